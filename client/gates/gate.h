@@ -29,6 +29,9 @@ class Gate {
   bool has_admitted() const { return has_admitted_; }
   // What an admitted program gets once the relay has connected, before the server's replies.
   virtual std::string_view greeting() const { return {}; }
+  // Not empty once the gate has forwarded a logout: the server's reply to that. The input after it is left
+  // for a new gate, and a new connection to the server.
+  virtual std::string_view logout_reply() const { return {}; }
   // The answer for a program that cannot be served. By default it is a RESP error.
   virtual std::string unavailable(const Error& why) const;
 

@@ -22,17 +22,12 @@ RequestParser::Arguments login_within(RequestParser::Arguments words) {
 }  // namespace
 
 Result<void> PasswordGate::filter(GateBuffers& buffers) {
-  while (!buffers.from_program.empty()) {
+  while (!buffers.from_program.empty() && identity_ != Identity::kLoggedOut) {
     const RequestParser::Status status = parser_.next(buffers.from_program.view());
     if (status == RequestParser::Status::kNeedMore) break;
     if (status == RequestParser::Status::kError) return refuse_malformed(buffers);
-    if (const Words words = parser_.args(); !words.empty()) {
-      if (!has_admitted()) {
-        authenticate(words, buffers);
-      } else if (const Result<void> forwarded = forward(words, buffers); !forwarded) {
-        return forwarded.error();
-      }
-    }
+    if (const Words words = parser_.args(); !words.empty())
+      has_admitted() ? forward(words, buffers) : authenticate(words, buffers);
     buffers.from_program.consume(parser_.consumed());
   }
   return {};
@@ -60,23 +55,20 @@ void PasswordGate::authenticate(Words words, GateBuffers& buffers) {
   parser_.set_limits({});
 }
 
-Result<void> PasswordGate::forward(Words words, GateBuffers& buffers) {
+void PasswordGate::forward(Words words, GateBuffers& buffers) {
   const Words login = login_within(words);
   // Without credentials the tunnel cannot undo the program's own login, so the server judges the attempt.
   if (is_secret(login) && (credentials_ || identity_ == Identity::kTunnel)) {
     replace_login(words, login, buffers.to_server);
     identity_ = Identity::kTunnel;
-    return {};
+    return;
   }
   if (words.size() == 1 && equals_ignore_case(words[0], "reset")) {
-    identity_ = credentials_ ? Identity::kDropped : Identity::kTunnel;
-  } else if (identity_ == Identity::kDropped) {
-    return Error{"closed a connection that did not log in with the password of REDIS_URL after RESET"};
+    identity_ = credentials_ ? Identity::kLoggedOut : Identity::kTunnel;
   } else if (!login.empty()) {
     identity_ = Identity::kProgram;
   }
   buffers.to_server.append(buffers.from_program.view().substr(0, parser_.consumed()));
-  return {};
 }
 
 void PasswordGate::replace_login(Words words, Words login, ByteBuffer& out) const {
@@ -93,7 +85,7 @@ void PasswordGate::replace_login(Words words, Words login, ByteBuffer& out) cons
 Error PasswordGate::refuse_malformed(GateBuffers& buffers) const {
   if (!has_admitted()) {
     ReplyWriter(buffers.to_program, RespVersion::k2).error(parser_.error());
-  } else if (identity_ != Identity::kDropped) {
+  } else {
     forward_all(buffers);
   }
   return Error{"closed a connection that did not send valid RESP"};

@@ -2,6 +2,9 @@
 //
 // The relay's connection has already logged in with `credentials`, if there are any. The gate answers the
 // first AUTH itself. Every other login with the secret becomes one command that has the same reply.
+//
+// RESET undoes the credentials, so nothing may follow it on that connection: if the next login failed, a
+// tenant's commands would run as the certificate's user.
 #pragma once
 
 #include <optional>
@@ -21,19 +24,22 @@ class PasswordGate final : public Gate {
 
   Result<void> filter(GateBuffers& buffers) override;
   std::string_view greeting() const override { return greeting_; }
+  std::string_view logout_reply() const override {
+    return identity_ == Identity::kLoggedOut ? "+RESET\r\n" : "";
+  }
 
  private:
   // Who the server takes the connection for.
   enum class Identity {
     kTunnel,
-    kProgram,  // the program has sent a password of its own
-    kDropped,  // RESET has undone `credentials_`, so a tenant's commands would reach other keys
+    kProgram,    // the program has sent a password of its own
+    kLoggedOut,  // RESET has undone `credentials_`
   };
   using Words = RequestParser::Arguments;
 
   bool is_secret(Words login) const;
   void authenticate(Words words, GateBuffers& buffers);
-  Result<void> forward(Words words, GateBuffers& buffers);
+  void forward(Words words, GateBuffers& buffers);
   void replace_login(Words words, Words login, ByteBuffer& out) const;
   Error refuse_malformed(GateBuffers& buffers) const;
 

@@ -123,9 +123,9 @@ void Tunnel::serve(Descriptor program, const TlsContextPtr& tls) {
   const RelayEnds ends{.program = program.get(),
                        .stop = stop_.get(),
                        .admit_by = deadline_after(policy_.admission_timeout),
-                       .connect = [&] { return connect(tls); }};
-  if (const Result<void> outcome = relay_connection(ends, *policy_.make_gate()); !outcome)
-    complain(outcome.error());
+                       .connect = [&] { return connect(tls); },
+                       .make_gate = policy_.make_gate};
+  if (const Result<void> outcome = relay_connection(ends); !outcome) complain(outcome.error());
 }
 
 // A program that reconnects all the time causes one line a minute.

@@ -1,15 +1,18 @@
-// The life of a relay: it reads until the gate admits the program, connects, and copies. It never connects a
-// second time, since a command could then be executed twice. When one side ends, the other still gets all
-// that was sent.
+// The life of a relay: it reads until the gate admits the program, connects, and copies. When one side
+// ends, the other still gets all that was sent. It starts over only after a logout that the server has
+// answered, so no command is executed twice, and no reply is skipped.
 #include "client/modes/tunnel_relay.h"
 
 #include <poll.h>
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <chrono>
 #include <cstddef>
+#include <string>
+#include <utility>
 
 #include "common/base/byte_buffer.h"
 #include "common/base/limits.h"
@@ -27,26 +30,41 @@ pollfd interest_in(int socket, bool reads, bool writes) {
 
 class TunnelRelay {
  public:
-  TunnelRelay(const RelayEnds& ends, Gate& gate) : ends_(ends), gate_(gate) {}
+  explicit TunnelRelay(RelayEnds ends) : ends_(std::move(ends)) {}
 
   Result<void> run() {
-    while (!gate_.has_admitted()) {
+    Result<void> outcome = serve_login();
+    while (std::exchange(is_logout_answered_, false)) {
+      gate_ = ends_.make_gate();
+      ends_.admit_by.reset();  // the program has shown the secret, and may keep the connection in a pool
+      has_said_goodbye_ = false;
+      filter();
+      outcome = serve_login();
+    }
+    return outcome;
+  }
+
+ private:
+  bool is_logging_out() const { return !gate_->logout_reply().empty(); }
+  bool expects_input() const { return program_sends_ && !is_logging_out(); }
+
+  Result<void> serve_login() {
+    while (!gate_->has_admitted()) {
       if (!deliver_own_replies() || !program_sends_ || !wait_for_program(true, false)) return verdict_;
       read_program();
     }
     const auto server = ends_.connect();
     if (!server) {
-      buffers_.to_program.append(gate_.unavailable(server.error()));
+      buffers_.to_program.append(gate_->unavailable(server.error()));
       deliver_rest(buffers_.to_program);
       return server.error();
     }
-    buffers_.to_program.append(gate_.greeting());
+    buffers_.to_program.append(gate_->greeting());
     if (!deliver_own_replies()) return verdict_;
     const Result<void> outcome = copy(**server);
     return verdict_ ? outcome : verdict_;
   }
 
- private:
   // Nothing is read meanwhile, so the replies to one read are all that is ever held.
   bool deliver_own_replies() {
     while (!buffers_.to_program.empty()) {
@@ -58,22 +76,33 @@ class TunnelRelay {
 
   Result<void> copy(TlsConnection& server) {
     ByteBuffer& replies = server.input();
+    std::string tail;
     Result<void> outcome = pass_on(server);
     while (outcome && !server.said_goodbye()) {
-      const bool takes_commands = program_sends_ && server.unsent() < limits::kTunnelBufferBytes;
+      const bool takes_commands = expects_input() && server.unsent() < limits::kTunnelBufferBytes;
       const bool takes_replies = replies.size() < limits::kTunnelBufferBytes;
       if (!wait(interest_in(ends_.program, takes_commands, !replies.empty()),
                 interest_in(server.socket(), takes_replies, server.unsent() > 0)))
         return {};
       if (takes_commands && polled_[0].revents != 0) read_program();
       outcome = pass_on(server);
-      if (outcome && takes_replies && polled_[1].revents != 0) {
-        if (const auto got = server.read_some(); !got) outcome = got.error();
-      }
+      if (outcome && takes_replies && polled_[1].revents != 0) outcome = read_server(server, tail);
       write_program(replies);
     }
     deliver_rest(replies);
+    is_logout_answered_ =
+        is_logging_out() && server.said_goodbye() && replies.empty() && tail == gate_->logout_reply();
     return server.said_goodbye() || has_said_goodbye_ ? Result<void>() : outcome;
+  }
+
+  // Keeps in `tail` as many of the server's last bytes as the reply to a logout has.
+  Result<void> read_server(TlsConnection& server, std::string& tail) const {
+    const std::size_t before = server.input().size();
+    if (const auto got = server.read_some(); !got) return got.error();
+    if (!is_logging_out()) return {};
+    tail += server.input().view().substr(before);
+    tail.erase(0, tail.size() - std::min(tail.size(), gate_->logout_reply().size()));
+    return {};
   }
 
   // The server must hear at once that the program has gone, so that it takes no element for it.
@@ -83,7 +112,7 @@ class TunnelRelay {
       commands.clear();
       if (commands.capacity() > limits::kMiB) commands.release_if_empty();
     }
-    if (!program_sends_ && !has_said_goodbye_) {
+    if (!expects_input() && !has_said_goodbye_) {
       server.queue_goodbye();
       has_said_goodbye_ = true;
     }
@@ -92,16 +121,15 @@ class TunnelRelay {
 
   // The program may read only when it has written everything, so what it still writes is dropped.
   void deliver_rest(ByteBuffer& replies) {
-    while (!replies.empty() && wait_for_program(program_sends_, true)) {
+    while (!replies.empty() && wait_for_program(expects_input(), true)) {
       read_program();
       buffers_.to_server.clear();
       write_program(replies);
     }
   }
 
-  // A refusal by the gate counts as the end of the program's input.
   void read_program() {
-    if (!program_sends_) return;
+    if (!expects_input()) return;
     ByteBuffer& input = buffers_.from_program;
     const ssize_t got =
         ::recv(ends_.program, input.prepare(limits::kTunnelBufferBytes), limits::kTunnelBufferBytes, 0);
@@ -110,9 +138,14 @@ class TunnelRelay {
       return;
     }
     input.commit(static_cast<std::size_t>(got));
-    verdict_ = gate_.filter(buffers_);
-    program_sends_ = verdict_.ok();
+    filter();
     if (input.capacity() > limits::kMiB) input.release_if_empty();
+  }
+
+  // A refusal by the gate counts as the end of the program's input.
+  void filter() {
+    verdict_ = gate_->filter(buffers_);
+    program_sends_ = verdict_.ok();
   }
 
   // Replies to a program that has gone are dropped, while its last commands are still passed on.
@@ -127,12 +160,12 @@ class TunnelRelay {
     return wait(interest_in(ends_.program, reads, writes), {-1, 0, 0});
   }
 
-  // False if the tunnel ends, the program is not admitted in time, or the server does not answer the goodbye.
+  // False if the tunnel ends, the program is not admitted in time, or a goodbye or a logout stalls.
   bool wait(const pollfd& program, const pollfd& server) {
     polled_ = {program, server, interest_in(ends_.stop, true, false)};
     std::chrono::milliseconds timeout{-1};
-    if (program.fd < 0 && server.events == POLLIN) timeout = limits::kHalfClosedTimeout;
-    if (ends_.admit_by && !gate_.has_admitted()) {
+    if (is_logging_out() || (program.fd < 0 && server.events == POLLIN)) timeout = limits::kHalfClosedTimeout;
+    if (ends_.admit_by && !gate_->has_admitted()) {
       timeout =
           std::chrono::ceil<std::chrono::milliseconds>(*ends_.admit_by - std::chrono::steady_clock::now());
       if (timeout.count() <= 0) return false;
@@ -141,19 +174,20 @@ class TunnelRelay {
     return ready < 0 ? errno == EINTR : ready > 0 && polled_[2].revents == 0;
   }
 
-  const RelayEnds& ends_;
-  Gate& gate_;
+  RelayEnds ends_;
+  std::unique_ptr<Gate> gate_ = ends_.make_gate();
   GateBuffers buffers_;
   Result<void> verdict_;  // of the gate
   std::array<pollfd, 3> polled_{};
   bool program_sends_ = true;
   bool has_said_goodbye_ = false;
+  bool is_logout_answered_ = false;
 };
 
 }  // namespace
 
-Result<void> relay_connection(const RelayEnds& ends, Gate& gate) {
-  return TunnelRelay(ends, gate).run();
+Result<void> relay_connection(const RelayEnds& ends) {
+  return TunnelRelay(ends).run();
 }
 
 }  // namespace ringhold::client

@@ -15,9 +15,10 @@ struct RelayEnds {
   int stop = -1;      // becomes readable when the tunnel ends
   Deadline admit_by;  // the connection is closed unless the gate has admitted it by then
   std::function<Result<std::unique_ptr<TlsConnection>>()> connect;
+  std::function<std::unique_ptr<Gate>()> make_gate;
 };
 
 // Copies bytes both ways until the connection is over. An error is worth a line on stderr.
-Result<void> relay_connection(const RelayEnds& ends, Gate& gate);
+Result<void> relay_connection(const RelayEnds& ends);
 
 }  // namespace ringhold::client

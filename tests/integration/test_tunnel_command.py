@@ -91,12 +91,42 @@ def the_writes_of_a_tenant_stay_in_the_tenant():
             login, write = encode("AUTH", url.password), encode("INCR", "n")
             with Connection(url.port, plain=True) as program:
                 program.send((login + write + encode("RESET")) * 2 + write)
-                assert [program.reply() for _ in range(6)] == ["OK", 1, "RESET", "OK", 2, "RESET"] and program.closed_within(5)
+                assert [program.reply() for _ in range(6)] == ["OK", 1, "RESET", "OK", 2, "RESET"] and says(program.reply(), "NOAUTH")
             define(cluster.proxy, "shop resetpass >changed")
             with Connection(url.port, plain=True) as program:
                 program.send(login + write)
                 assert says(program.reply(), "WRONGPASS") and program.closed_within(5)
         assert cluster.proxy.redis().dbsize() == 0
+
+
+@case()
+def a_failed_login_after_reset_runs_nothing_as_another_user():
+    with Cluster(1) as cluster:
+        add_tenant(cluster.proxy, "shop")
+        with url_of_program(cluster.proxy, "--user", "shop", "-a", "secret") as url, Connection(url.port, plain=True) as program:
+            assert program.command("AUTH", url.password) == "OK"
+            program.send(encode("RESET") + encode("HELLO", 4, "AUTH", "default", url.password) + encode("ACL", "WHOAMI"))
+            assert program.reply() == "RESET" and says(program.reply(), "NOPROTO")
+            assert program.reply() == b"shop"
+            define(cluster.proxy, "shop resetpass >changed")
+            program.send(encode("RESET") + encode("AUTH", url.password) + encode("INCR", "n"))
+            assert program.reply() == "RESET" and says(program.reply(), "WRONGPASS") and program.closed_within(5)
+        assert cluster.proxy.redis().dbsize() == 0
+
+
+@case()
+def no_reply_is_skipped_at_a_reset():
+    value = b"v" * 300_000
+    with standalone() as server:
+        define(server, "joe on >secret ~* &* +@all")
+        with url_of_program(server, "--user", "joe", "-a", "secret") as url, Connection(url.port, plain=True) as program:
+            login = encode("AUTH", url.password)
+            again = encode("RESET") + login
+            program.send(login + encode("SET", "k", value) + encode("GET", "k") * 30 + encode("MULTI") + again + encode("CLIENT", "REPLY", "OFF") + again)
+            assert [program.reply() for _ in range(37)] == ["OK", "OK", *[value] * 30, "OK", "RESET", "OK", "RESET", "OK"]
+            # The server gives up the pop without a reply, so the program would take the next reply for it.
+            program.send(encode("BLPOP", "jobs", 0) + again + encode("DEL", "k"))
+            assert program.closed_within(5) and server.redis().exists("k")
 
 
 @case()

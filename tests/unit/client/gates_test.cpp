@@ -100,16 +100,18 @@ TEST_CASE("password gate: other logins become one command each") {
   CHECK(through_tunnel(script).to_program.empty());
   CHECK(through_tunnel(script).to_server ==
         gate_commands("HELLO 3 SETNAME a;RESET;CLIENT CAPA tunnel;hello 2 setname b"));
+  script = "HELLO 3 AUTH default s3 SETNAME a;AUTH s3;hello 2 setname b auth default s3";
   CHECK(through_tunnel(script, Credentials{"u", "p"}).to_server ==
-        gate_commands("HELLO 3 AUTH u p SETNAME a;RESET;AUTH u p;hello 2 setname b AUTH u p"));
+        gate_commands("HELLO 3 AUTH u p SETNAME a;AUTH u p;hello 2 setname b AUTH u p"));
   CHECK(through_tunnel("AUTH s3;AUTH joe x;AUTH s3").to_server == gate_commands("AUTH joe x;AUTH s3"));
 }
 
 TEST_CASE("password gate: after RESET no command runs as another user") {
   CHECK(through_tunnel("AUTH s3;RESET;DEL k").to_server == gate_commands("RESET;DEL k"));
-  for (const char* script : {"AUTH s3;reset;DEL k", "AUTH s3;reset;AUTH x;DEL k"})
+  for (const char* script :
+       {"AUTH s3;reset;DEL k", "AUTH s3;reset;AUTH x;DEL k", "AUTH s3;reset;AUTH s3;DEL k"})
     CHECK((through_tunnel(script, Credentials{"u", "p"}) ==
-           GateOutcome{gate_commands("reset"), "+OK\r\n", true, true}));
+           GateOutcome{gate_commands("reset"), "+OK\r\n", true, false}));
 }
 
 TEST_CASE("browser gate: the server gets the client's login, and neither secret nor cookies") {
