@@ -1,4 +1,4 @@
-"""The dashboard and the manual behind nginx: with another Host, under a prefix, and over plain HTTP."""
+"""The dashboard and the manual behind nginx (another Host, a prefix, plain HTTP), and behind a load balancer."""
 
 import contextlib
 import re
@@ -9,7 +9,9 @@ from harness import aside, workspace
 from harness.browser import Browser
 from harness.case import case
 from harness.cluster import Cluster
-from harness.dashboard import check_clean, click, enter, go, shows
+from harness.dashboard import check_clean, click, enter, go, shows, url_of, wait_live
+from harness.relay import Relay
+from harness.second_proxy import second_proxy
 from harness.users import define
 from harness.wait import eventually
 
@@ -89,3 +91,23 @@ def everything_works_behind_nginx():
         page.key("Enter")
         shows(page, "#output", "must forward the Upgrade header")
         assert set(referers.read_text().split()) == {"-"}
+
+
+@case(timeout=120, variants={"certificate": "default", "password": "alice"})
+def a_balancer_may_send_the_websocket_to_another_proxy(user):
+    with Cluster(1) as cluster, Relay(cluster.proxy) as balancer, Browser(cluster.certs) as page:
+        if user != "default":
+            define(cluster.proxy, f"{user} on >secret ~* +@all")
+            page.log_in_as(user, "secret")
+        with second_proxy(cluster) as there:
+            if user != "default":
+                define(cluster.proxy, "default off")
+            page.open(url_of(balancer.port))
+            wait_live(page)
+            # The ticket comes over a connection that is open already.
+            balancer.target = there.proxy.port
+            go(page, "console")
+            shows(page, "#prompt", f"{user}[0]>")
+            enter(page, "#command", "INFO server")
+            page.key("Enter")
+            shows(page, "#output", f"tcp_port:{there.proxy.port}")

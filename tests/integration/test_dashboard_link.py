@@ -51,9 +51,11 @@ def opens_in_a_browser_with_an_empty_profile():
         type_command(page, "SUBSCRIBE news", '"subscribe"')
         client.publish("news", "it streams")
         shows(page, "#output", "it streams")
+        check_clean(page, link.geturl())
         page.open(link.geturl() + "docs/dashboard")
         shows(page, "body", "ringhold dashboard")
-        check_clean(page, link.geturl())
+        page.evaluate("Promise.all([...document.querySelectorAll('main img')].map(image => (image.loading = 'eager', image.decode())))")
+        assert not page.problems, page.problems
 
         add_tenant(cluster.proxy, "shop")
         define(cluster.proxy, "default off")
