@@ -29,9 +29,9 @@ def certificates_are_asked_for(place):
         outcome = run(["curl", "-q", "--noproxy", "*", "-sS", "--cacert", certificates.foreign().cert("server"), "--cert", node.certs.cert("client"),
                        "--key", node.certs.key("client"), url_of(node, "/healthz")])  # fmt: skip
         assert outcome.returncode == 60, outcome
-        # Plain HTTP gets no HTTP.
-        outcome = run(["curl", "-q", "--noproxy", "*", "-sS", url_of(node, "/healthz").replace("https", "http")])
-        assert outcome.returncode in (1, 52, 56) and "ok" not in outcome.stdout, outcome
+        # Plain HTTP gets only the advice to use TLS.
+        outcome = run(["curl", "-q", "--noproxy", "*", "-sS", "-w", "%{http_code}", url_of(node, "/healthz").replace("https", "http")])
+        assert outcome.stdout.startswith("This port needs TLS") and outcome.stdout.splitlines()[1:] == ["400"], outcome
         assert curl(node, "/key/k", "-X", "PUT", "-d", "x", who="admin").status == 201
         assert curl(node, "/key/k").body == b"x"
         # HTTP/2 alone is not spoken, and not pretended.
