@@ -54,7 +54,7 @@ def a_full_set():
     assert "CA:TRUE" in ca and "Certificate Sign" in ca
     p12 = run(["openssl", "pkcs12", "-in", folder / "client.p12", "-passin", "pass:ringhold", "-nodes"])
     assert "PRIVATE KEY" in p12.stdout and "ringhold-client" in p12.stdout, p12
-    assert "client.p12" in result.stdout and "ca.crt as an authority" in result.stdout, result
+    assert "the password of client.p12" in result.stdout, result
 
 
 @case()
