@@ -134,16 +134,18 @@ def fifty_increments_at_once(place):
 @case(timeout=90, variants=PLACES)
 def fifty_who_create_at_once(place):
     with place() as node:
-        answers = []
+        answers, connected = [], threading.Barrier(50 if not SANITIZED else 20)
 
         def create():
             with connect(node, timeout=30) as connection:
+                assert connection.request("GET", "/healthz").status == 200
+                connected.wait(30)  # so that the writes race, and not the handshakes
                 for turn in range(5):
                     mine = f"{threading.get_ident()}".encode()
                     answer = connection.request("PUT", f"/key/new:{turn}", mine, {"If-None-Match": "*"})
                     answers.append((turn, answer.status, mine))
 
-        at_once(50 if not SANITIZED else 20, create)
+        at_once(connected.parties, create)
         for turn in range(5):
             created = [mine for number, status, mine in answers if number == turn and status == 201]
             refused = [mine for number, status, mine in answers if number == turn and status == 412]
