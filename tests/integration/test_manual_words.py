@@ -8,7 +8,7 @@ from harness.case import case
 
 INDEX = reference.PAGES / "README.md"
 # The glossary's words that are also plain English, or Redis's: a search cannot tell which sense a page means.
-ORDINARY = {"attempt", "batch", "cut", "effects", "entry", "home", "link", "outcome", "part", "row", "run", "step", "turn", "unit"}
+ORDINARY = {"attempt", "batch", "cut", "effects", "entry", "group", "home", "link", "member", "outcome", "part", "row", "run", "step", "turn", "unit"}
 
 
 def prose(page):
