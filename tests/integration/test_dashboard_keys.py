@@ -147,6 +147,7 @@ def each_type_has_its_pages_and_edits():
         click(page, "Delete", ".items tr:last-child")
         confirm(page, "Delete")
         assert client.lrange("list", -3, -1) == [b"99999", b"same", b"last"]
+        shows(page, "#key", "100,000 to 100,001")
         click(page, "First", "#key")
         shows(page, "#key", "0 to 49")
         click(page, "Edit", ".items")
