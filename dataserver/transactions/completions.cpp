@@ -93,8 +93,11 @@ void Completions::unlock(Completion& completion, std::size_t part) {
   const TransactionOutcome::Part& logged = completion.outcome->parts[part];
   const Part& own = completion.parts[part];
   const bool wants_reply = own.replies.size() < own.replies_wanted;
+  // The successor of a shard that has left may hold a lock of this attempt, too, and must keep it for its own
+  // part.
+  const Id128 shard = steps_.present_shard(logged.shard, logged.slot);
   const UnlockStep step{.not_before = shard_.archive_time(),
-                        .attempt = completion.outcome->attempt,
+                        .attempt = shard == logged.shard ? completion.outcome->attempt : Id128(),
                         .token = logged.work.empty() ? 0 : logged.token,
                         .wants_reply = wants_reply,
                         .work = own.is_executed ? "" : std::string_view(logged.work),
@@ -103,8 +106,7 @@ void Completions::unlock(Completion& completion, std::size_t part) {
   const auto answered = [this, &completion, part](StepAnswer answer) {
     on_unlock_answer(completion, part, std::move(answer));
   };
-  steps_.send(steps_.present_shard(logged.shard, logged.slot), StepKind::kUnlock, encode_step(step),
-              completion.guard.wrap(answered));
+  steps_.send(shard, StepKind::kUnlock, encode_step(step), completion.guard.wrap(answered));
 }
 
 void Completions::on_unlock_answer(Completion& completion, std::size_t part, StepAnswer answer) {
