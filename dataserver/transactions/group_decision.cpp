@@ -120,7 +120,7 @@ std::optional<std::vector<std::uint64_t>> GroupDecision::estimate_replies(std::s
   }
   for (std::size_t own = 0; own < bytes.size(); ++own) {
     const std::size_t share = planned.shares[own];
-    if (totals_[share].work_bytes > 0 &&
+    if (totals_[share].work_bytes > 0 && bytes[own] > limits::kSmallReplyBytes &&
         totals_[share].reply_bytes + bytes[own] > grants_[share].reply_room_bytes)
       return std::nullopt;
   }
@@ -150,9 +150,34 @@ void GroupDecision::accept(std::size_t member, TransactionDecision decision,
     total.reply_bytes += reply_bytes[own];
   }
   if (member < last_reader_ && decision.has_work()) writes_.add(plan_->plan_of(member));
+  if (member + 1 < members_.size()) grow_measured_keys(member, decision);
   bytes_ += decision.bytes();
   accepted_.push_back(member);
   members_[member] = {Fate::kAccepted, {}, std::move(decision)};
+}
+
+void GroupDecision::grow_measured_keys(std::size_t member, const TransactionDecision& decision) {
+  const TransactionPlan& plan = plan_->plan_of(member);
+  for (const TransactionPlan::Command& command : plan.commands) {
+    if (command.row->is_read_only() && !is_script(*command.row)) continue;
+    std::uint64_t argument_bytes = 0;
+    for (std::size_t i = 2; i < command.args.size(); ++i) argument_bytes += command.args[i].size();
+    const CommandId id = command.row->id;
+    for (const std::string_view key : command.keys) {
+      const std::size_t own = plan.share_of(key);
+      const std::size_t share = plan_->members[member].shares[own];
+      const std::size_t position = plan_->shares[share].measured.position_of(key);
+      if (position >= grants_[share].sizes.size()) continue;
+      const ShareNeeds& needs = decision.needs[own];
+      const std::uint64_t added = command.runs_at_home ? needs.bytes : argument_bytes;
+      MeasuredKey& size = grants_[share].sizes[position];
+      size.bytes += added;
+      // A string is one element. A command with an offset may add far more than its arguments.
+      if (id == CommandId::kSetrange || command.row->group == CommandGroup::kBitmap)
+        size.element_bytes = size.bytes = std::max(size.bytes, needs.largest_extra);
+      size.element_bytes = id == CommandId::kAppend ? size.bytes : std::max(size.element_bytes, added);
+    }
+  }
 }
 
 // --- the COMMIT ---

@@ -62,6 +62,8 @@ class GroupDecision {
   std::optional<std::vector<std::uint64_t>> estimate_replies(std::size_t member) const;
   bool fits(std::size_t member, const TransactionDecision& decision) const;
   void accept(std::size_t member, TransactionDecision decision, std::span<const std::uint64_t> reply_bytes);
+  // Adds the member's writes to the sizes that the LOCKs have measured, since later members may return them.
+  void grow_measured_keys(std::size_t member, const TransactionDecision& decision);
   TransactionOutcome::Part take_part(std::size_t share);
 
   std::shared_ptr<const GroupPlan> plan_;  // shared with the attempt, which may end first

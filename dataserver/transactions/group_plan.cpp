@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <set>
 
+#include "common/base/text.h"
+
 namespace ringhold {
 namespace {
 
@@ -21,14 +23,35 @@ void merge_last_member(GroupPlan& group) {
   }
 }
 
+// The elements between the two ranks of an LRANGE or the like; 0 if that depends on the key.
+std::size_t elements_in_range(CommandArguments args) {
+  if (args.size() < 4) return 0;
+  const auto keeps_ranks = [](std::string_view option) {
+    return equals_ignore_case(option, "withscores") || equals_ignore_case(option, "rev");
+  };
+  const std::optional<std::int64_t> first = parse_int64(args[2]);
+  const std::optional<std::int64_t> last = parse_int64(args[3]);
+  if (!first || !last || (*first < 0) != (*last < 0) || !std::ranges::all_of(args.subspan(4), keeps_ranks))
+    return 0;
+  return static_cast<std::size_t>(std::clamp<std::int64_t>(*last - *first, 0, INT32_MAX)) + 1;
+}
+
 // A fast command returns about one element for each argument, unless it is a pop with a count.
+std::size_t elements_returned_by(const TransactionPlan::Command& command, const Effects& effects) {
+  const CommandId id = command.row->id;
+  if (id == CommandId::kLrange || id == CommandId::kZrange || id == CommandId::kZrevrange)
+    return elements_in_range(command.args);
+  const bool may_have_count = (effects.first_key_flags & kKeyDelete) != 0 && command.args.size() > 2;
+  return command.row->has(kFast) && !may_have_count ? command.args.size() - 1 : 0;
+}
+
+// Commands on bitmaps return only numbers.
 void find_returned_keys(GroupPlan& group, GroupPlan::Member& member) {
   const TransactionPlan& plan = member.command->plan;
   for (const TransactionPlan::Command& command : plan.commands) {
-    if (command.runs_at_home) continue;
+    if (command.runs_at_home || command.row->group == CommandGroup::kBitmap) continue;
     const Effects effects = effects_of(*command.row, command.args);
-    const bool may_have_count = (effects.first_key_flags & kKeyDelete) != 0 && command.args.size() > 2;
-    const std::size_t elements = command.row->has(kFast) && !may_have_count ? command.args.size() - 1 : 0;
+    const std::size_t elements = elements_returned_by(command, effects);
     for (std::size_t i = 0; i < command.keys.size(); ++i) {
       if ((effects.flags_of_key(i) & kKeyAccess) == 0) continue;
       const std::size_t share = plan.share_of(command.keys[i]);
@@ -57,6 +80,11 @@ std::size_t DistinctTexts::add(std::string_view text) {
   const auto [place, is_new] = positions_.try_emplace(std::string(text), texts_.size());
   if (is_new) texts_.emplace_back(text);
   return place->second;
+}
+
+std::size_t DistinctTexts::position_of(std::string_view text) const {
+  const auto found = positions_.find(text);
+  return found == positions_.end() ? SIZE_MAX : found->second;
 }
 
 const TransactionPlan::Share& GroupPlan::share_of(std::size_t member, const Id128& shard) const {

@@ -26,13 +26,13 @@ class DistinctTexts {
  public:
   // Returns the text's position.
   std::size_t add(std::string_view text);
-  // Precondition: it was added.
-  std::size_t position_of(const std::string& text) const { return positions_.at(text); }
+  // SIZE_MAX unless it was added.
+  std::size_t position_of(std::string_view text) const;
   const std::vector<std::string>& all() const { return texts_; }
 
  private:
   std::vector<std::string> texts_;
-  std::map<std::string, std::size_t> positions_;
+  std::map<std::string, std::size_t, std::less<>> positions_;
 };
 
 struct GroupPlan {

@@ -103,9 +103,32 @@ TEST_CASE("groups: room, sizes and replies are summed, and only what fails alone
     writes.grant.room_bytes = limits::kGiB;
   }
   CHECK(writes.decide() == "adra");
-  DecidedGroup reads({{"lrange", "a", "0", "-1"}, {"lpop", "a", "1000"}, {"lpop", "a"}, {"lpush", "a", "x"}});
+  DecidedGroup reads({{"lrange", "a", "0", "-1"}, {"lpop", "a", "2"}, {"lpop", "a"}, {"lpush", "a", "x"}});
   reads.grant.sizes.push_back({600'000, 100});
   CHECK(reads.decide() == "adaa");
+}
+
+TEST_CASE("groups: replies are estimated with the writes of earlier members") {
+  const std::string large(300'000, 'v');
+  for (const std::string_view write : {"set", "append"}) {
+    DecidedGroup group(
+        {{write, "a", large}, {write, "a", large}, {"get", "a"}, {"get", "a"}, {"get", "a"}, {"get", "a"}});
+    group.grant.sizes.emplace_back();
+    CHECK(group.decide() == (write == "set" ? "aaaaad" : "aaaddd"));
+  }
+}
+
+TEST_CASE("groups: small reads of a large key go together") {
+  DecidedGroup group({{"zrevrange", "a", "0", "9", "withscores"},
+                      {"zrange", "a", "-10", "-1"},
+                      {"zrange", "a", "0", "-1"},
+                      {"zrange", "a", "0", "9", "byscore"},
+                      {"bitcount", "a"}});
+  group.grant.sizes.push_back({limits::kGiB, 100});
+  CHECK(group.decide() == "aadda");
+  DecidedGroup behind_large({{"smembers", "a"}, {"sadd", "a", "x"}});
+  behind_large.grant.sizes = group.grant.sizes;
+  CHECK(behind_large.decide() == "aa");
 }
 
 TEST_CASE("groups: nobody sees what a refused member has written on the copies") {
