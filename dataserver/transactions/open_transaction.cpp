@@ -11,6 +11,14 @@ namespace {
 
 constexpr std::string_view kSlotsWereBusy = "CLUSTERDOWN its slots were busy; the command was not executed";
 
+// What the log keeps under a proxy's stamp that was sent back. A script can return any error after its
+// writes, but it does not know its stamp.
+std::string record_of_sending_back(const Stamp& stamp) {
+  return encode_error(
+      fmt::format("CLUSTERDOWN the slots of request {:x}.{} were busy; the command was not executed",
+                  stamp.session, stamp.sequence));
+}
+
 }  // namespace
 
 OpenTransaction::OpenTransaction(TransactionHome& home, const Call& call, AtomicSender sender,
@@ -162,7 +170,8 @@ void OpenTransaction::answer_nil() {
 // A proxy will use a new stamp. So the error is kept under the old one, and a late copy is not executed.
 void OpenTransaction::send_back() {
   status_ = ReplyStatus::kQueued;
-  conclude(encode_error(kSlotsWereBusy), /*is_refusal=*/is_clients_stamp_);
+  conclude(is_clients_stamp_ ? encode_error(kSlotsWereBusy) : record_of_sending_back(stamp_),
+           /*is_refusal=*/is_clients_stamp_);
 }
 
 void OpenTransaction::conclude(std::string reply, bool is_refusal) {
@@ -198,8 +207,10 @@ void OpenTransaction::on_committed(const StepAnswer& answer) {
     case StepVerdict::kDone:
       if (!messages_.empty()) shard_.observers().notify(&ShardObserver::on_messages, messages_);
       return end(status_, reply_);
-    case StepVerdict::kRepeated:
-      return end(ReplyStatus::kDone, answer.text);
+    case StepVerdict::kRepeated: {
+      const bool was_sent_back = !is_clients_stamp_ && answer.text == record_of_sending_back(stamp_);
+      return end(was_sent_back ? ReplyStatus::kQueued : ReplyStatus::kDone, answer.text);
+    }
     case StepVerdict::kTooLate:
       return end(ReplyStatus::kTooLate);
     case StepVerdict::kNotServed:

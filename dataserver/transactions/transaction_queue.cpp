@@ -146,15 +146,20 @@ void TransactionQueue::start_group_soon() {
 }
 
 void TransactionQueue::start_group() {
-  NextGroup group(home_.shard.store(), group_size_max_);
+  NextGroup group(home_.shard.store(), limits::kGroupMembersMax);
+  std::size_t contenders = 0;
   for (auto next = waiting_.begin(); next != waiting_.end() && !group.is_full();) {
     const auto place = next++;
     OpenTransaction& transaction = *place->second;
-    if (!group.suits(transaction) || !is_ready(transaction)) continue;
+    const bool contends =
+        std::ranges::any_of(transaction.slots(), [this](Slot slot) { return contended_.test(slot.value); });
+    if ((contends && contenders >= contenders_max_) || !group.suits(transaction) || !is_ready(transaction))
+      continue;
     const std::optional<bool> may_join = may_join_group(transaction);
     if (!may_join.has_value() && !group.empty()) continue;
     std::optional<PlannedTransaction> taken = take(place);
     if (!taken) continue;
+    if (contends && may_join.value_or(false)) ++contenders;
     // The answers to a try tell the levels of its shards.
     if (!may_join.has_value()) return start(AttemptKind::kTry, {*taken}, Holds::kAll);
     const AttemptKind alone = transaction.history().has_met_lock ? AttemptKind::kInOrder : AttemptKind::kTry;
@@ -179,12 +184,21 @@ void TransactionQueue::on_attempt_ended(std::uint64_t number, Holds holds) {
     for (const Slot slot : members.all().front()->slots()) tried_alone_.reset(slot.value);
   } else if (holds == Holds::kAll) {
     home_.group_time = home_.world.clock.turn_time() - *std::exchange(group_since_, std::nullopt);
-    // If few members get through, planning and locking for all of them again would take quadratic time.
-    const std::size_t settled = members.all().size() - members.deferred();
-    const std::size_t wanted = members.deferred() > 0 ? 2 * settled : 4 * group_size_max_;
-    group_size_max_ = std::min(std::max(wanted, limits::kGroupMembersMin), limits::kGroupMembersMax);
+    limit_contenders(members);
   }
   start_group_soon();
+}
+
+// If few members get through, planning and locking for all of them again would take quadratic time.
+void TransactionQueue::limit_contenders(const GroupMembers& members) {
+  const std::size_t settled = members.all().size() - members.deferred();
+  const std::size_t wanted = members.deferred() > 0 ? 2 * settled : 4 * contenders_max_;
+  contenders_max_ = std::min(std::max(wanted, limits::kGroupMembersMin), limits::kGroupMembersMax);
+  if (contenders_max_ == limits::kGroupMembersMax) contended_.reset();
+  for (const TransactionPtr& member : members.all()) {
+    if (!member->is_open() || !member->history().was_deferred) continue;
+    for (const Slot slot : member->slots()) contended_.set(slot.value);
+  }
 }
 
 void TransactionQueue::tick() {

@@ -44,6 +44,7 @@ class TransactionQueue {
   void start_group();
   void start(AttemptKind kind, std::vector<PlannedTransaction> members, Holds holds);
   void on_attempt_ended(std::uint64_t number, Holds holds);
+  void limit_contenders(const GroupMembers& members);
 
   TransactionHome& home_;
   Waiting waiting_;
@@ -53,8 +54,9 @@ class TransactionQueue {
   std::uint64_t last_attempt_ = 0;
   std::vector<std::uint32_t> users_;  // by slot: transactions in the queue or in attempts; empty at first
   SlotSet tried_alone_;
-  std::size_t group_size_max_ = limits::kGroupMembersMax;
-  std::optional<MonoTime> group_since_;  // nullopt: no group is running
+  SlotSet contended_;                                      // the slots of members that were deferred lately
+  std::size_t contenders_max_ = limits::kGroupMembersMax;  // members of the next group on those slots
+  std::optional<MonoTime> group_since_;                    // nullopt: no group is running
   bool starts_soon_ = false;
   Guard guard_;
 };

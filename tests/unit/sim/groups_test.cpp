@@ -74,6 +74,37 @@ TEST_CASE("groups: a queue that outlasts the deadline fails nobody") {
   w.expect_counts(seconds(40));
 }
 
+TEST_CASE("groups: a link that breaks while members are sent back fails nobody") {
+  const testing::ShrunkLimit size(limits::kGroupMembersMax, 1);
+  GroupWorld w(milliseconds(60));
+  w.send_from_all(GroupWorld::count_both(w.a, w.b));
+  w.sim.run_for(milliseconds(500));
+  w.proxy().pause();
+  w.sim.fabric().cut(w.proxy(), *w.server(0).process, 100);
+  w.sim.run_for(milliseconds(500));
+  w.proxy().resume();
+  w.expect_counts(seconds(40));
+}
+
+TEST_CASE("groups: members that get through one by one do not hold up other slots") {
+  GroupWorld w(milliseconds(20));
+  const auto other_key_at = [&w](std::size_t i) {
+    std::string key = "other";
+    while (w.topology()->owner(slot_of(key)).name != w.server(i).shard) key += '+';
+    return key;
+  };
+  // Each may write the key that the next one watches, and none does.
+  w.send_from_all({{"WATCH", w.a}, {"MULTI"}, {"DEL", w.a}, {"INCR", w.b}, {"EXEC"}});
+  RespClient& first = w.connect();
+  RespClient& second = w.connect();
+  w.sim.run_for(milliseconds(300));
+  for (RespClient* client : {&first, &second})
+    w.send(*client, {"MSETNX", other_key_at(0), "v", other_key_at(1), "v"});
+  CHECK(
+      w.sim.run_until([&] { return !first.replies.empty() && !second.replies.empty(); }, milliseconds(500)));
+  CHECK(w.last_replies(seconds(20)).contains(fmt::format("*2\r\n:0\r\n:{}\r\n", GroupWorld::kCrowd)));
+}
+
 TEST_CASE("groups: members that come again find their own replies") {
   GroupWorld w(milliseconds(20));
   w.send_from_all(GroupWorld::count_both(w.a, w.b));
