@@ -3,6 +3,7 @@
 import contextlib
 import itertools
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 from harness.case import case
 from harness.cluster import Cluster, keys_of, proxy
@@ -118,14 +119,16 @@ def waiting_transactions_stay_within_buffer_memory():
     with Cluster(2, *SMALL[:2], dataserver_flags=SMALL) as cluster, contextlib.ExitStack() as stack:
         modest, *clients = (stack.enter_context(cluster.proxy.connect()) for _ in range(21))
         home = keys_of(cluster.owners(), "b", 2)[1]
-        with locked_key(cluster) as (server, key), server.connect("admin") as admin:
+        with ThreadPoolExecutor(len(clients)) as pool, locked_key(cluster) as (server, key), server.connect("admin") as admin:
             # Each carries a name of 1 MB, and they may fill 8 MB.
             for client in clients:
-                client.send_command("EVAL", "return 1", 2, home, f"{{{key}}}" + "x" * (1 << 20))
+                client.settimeout(30)
+            calls = [pool.submit(client.command, "EVAL", "return 1", 2, home, f"{{{key}}}" + "x" * (1 << 20)) for client in clients]
+            eventually(lambda: sum(call.done() for call in calls) >= 12, "those that do not fit are refused", 15)
             eventually(lambda: b"transactions across shards wait for earlier ones" in admin.command("INFO", "ringhold"), "the queue is named")
             modest.send_command("EVAL", "return 1", 2, home, key)
-        errors = [str(reply) for client in clients if (reply := client.reply()) != 1]
-        assert len(errors) == 12 and all(error.startswith("OOM not enough --buffer-memory") for error in errors), errors
+        errors = [str(reply) for call in calls if (reply := call.result()) != 1]
+        assert len(errors) == 12 and all(error.startswith("OOM not enough --buffer-memory") for error in errors), (len(errors), set(errors))
         assert modest.reply() == 1
 
 

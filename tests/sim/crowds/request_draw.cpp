@@ -59,6 +59,8 @@ return replies)";
 constexpr int kSlowScriptRounds = 1'500'000;
 // More than a transaction may write, where the scenario has shrunk that limit.
 constexpr std::size_t kOversizedBytes = 2 * limits::kMiB;
+// So many that none of their slots gets hot, which would make the stopped shard a home.
+constexpr std::size_t kStoppedTags = 300;
 constexpr std::chrono::seconds kWorkerTimeout{1};
 constexpr const char* kQuietMember = "default";
 
@@ -113,7 +115,8 @@ RequestDraw::RequestDraw(std::uint64_t seed, const KeyTest& is_stopped, CrowdHis
   // With so few slots, two requests of kOwn meet as often as two of some hundred keys do.
   for (std::int64_t i = 10 + own_keys_ * own_keys_ / rng_.between(2, 6); i > 0; --i)
     cold_tags_.push_back(new_tag());
-  if (is_stopped) stopped_tag_ = new_tag(/*at_stopped_shard=*/true);
+  while (is_stopped && stopped_tags_.size() < kStoppedTags)
+    stopped_tags_.push_back(new_tag(/*at_stopped_shard=*/true));
   quiet_set_ = hot_key("quiet");
   for (std::int64_t i = rng_.between(2, 6); i > 0; --i) journals_.push_back(hot_key("journal"));
   queues_ = {hot_key("queue"), hot_key("queue")};
@@ -142,7 +145,7 @@ CrowdRequest RequestDraw::draw(RequestShape shape, bool may_need_stopped_shard) 
   history_.emplace_back();
   add_steps();
   request_.needs_stopped_shard = may_need_stopped_shard && request_.form != RequestForm::kCommand;
-  if (request_.needs_stopped_shard) count(stopped_tag_);
+  if (request_.needs_stopped_shard) count(stopped_tags_[request_.number % kStoppedTags]);
   return std::exchange(request_, {});
 }
 

@@ -120,7 +120,7 @@ class RequestDraw {
   std::uint64_t keys_ = 0;
   std::vector<std::string> hot_tags_;
   std::vector<std::string> cold_tags_;
-  std::string stopped_tag_;
+  std::vector<std::string> stopped_tags_;
   std::vector<std::string> journals_;
   std::vector<std::string> queues_;
   std::vector<std::string> job_sets_;  // the first is stocked

@@ -7,6 +7,7 @@
 #include <list>
 
 #include "dataserver/replica/slot_locks.h"
+#include "dataserver/replica/transaction_limits.h"
 #include "tests/sim/crowds/crowd_archive.h"
 #include "tests/sim/crowds/heavy_commands.h"
 #include "tests/sim/everything/knobs.h"
@@ -37,6 +38,13 @@ constexpr std::array kCrowdDrills = {CrowdDrill::kFailovers,  CrowdDrill::kCalm,
 const KnobRow kCrowdKnobs[] = {
     {"kReplicaCommandBytesMax", limits::kReplicaCommandBytesMax, 200 * limits::kKiB},
     {"kTransactionReplyBytesMax", limits::kTransactionReplyBytesMax, 200 * limits::kKiB},
+};
+
+// Queues get long, and replies take several pages.
+const KnobRow kSmallGroupKnobs[] = {
+    {"kGroupMembersMax", limits::kGroupMembersMax, 4},
+    {"kGroupKeysMax", limits::kGroupKeysMax, 50},
+    {"kReplyPageBytes", limits::kReplyPageBytes, 200},
 };
 
 void add_crowd_trouble(Plan& plan, CrowdDrill drill, SimRng& rng) {
@@ -174,10 +182,9 @@ class CrowdsRun {
   }
 
   // Exempt by docs/guarantees.md: "slots that it has locked on **other** shards get"
-  // So the stopped shard is no request's home. Nor does it have slot 0, which may be the home of any request.
+  // So the stopped shard is no request's home: it has neither a first key nor a hot one.
   void stop_a_shard() {
-    std::string shard;
-    while (shard.empty() || shard == topology()->owner(Slot{0}).name) shard = rng_.pick(servers()).shard;
+    const std::string shard = rng_.pick(servers()).shard;
     Burst& burst = add_burst(rng_.between(10, rng_.one_in(2) ? 40 : 300),
                              [&](const std::string& key) { return shard_of_key(site_, key) == shard; });
     burst.start(/*keeps_bystanders=*/true);
@@ -260,8 +267,13 @@ RunResult run_crowds_seed(const RunOptions& options) {
   const CrowdDrill drill = kCrowdDrills[options.seed % kCrowdDrills.size()];
   const ShrunkKnobs knobs(
       options.seed, drill == CrowdDrill::kHeavy ? std::span<const KnobRow>() : kCrowdKnobs, /*all=*/true);
+  const bool is_timed =
+      drill == CrowdDrill::kCalm || drill == CrowdDrill::kStandstill || drill == CrowdDrill::kHeavy;
+  const ShrunkKnobs group_knobs(
+      options.seed, is_timed || options.seed % 3 != 0 ? std::span<const KnobRow>() : kSmallGroupKnobs);
   RunResult result = CrowdsRun(options, drill).run(options);
   if (!knobs.text().empty()) result.plan += "; " + knobs.text();
+  if (!group_knobs.text().empty()) result.plan += ", " + group_knobs.text();
   return result;
 }
 

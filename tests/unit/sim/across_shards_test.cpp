@@ -10,7 +10,10 @@ struct TwoClocks : ClusterWorld {
   TwoClocks(std::uint32_t replicas, std::int64_t skew_ms)
       : ClusterWorld(Plan{.servers = 2, .replicas = replicas, .spares = 0}) {
     REQUIRE(ask(client, {"DEL", from, to}) == ":0\r\n");
-    server(skew_ms > 0 ? 1 : 0).process->set_wall_skew(std::abs(skew_ms));
+    // Servers start with clocks that are up to this far ahead, and none is to be set back.
+    constexpr std::int64_t kAheadMs = 200;
+    server(0).process->set_wall_skew(kAheadMs + std::max<std::int64_t>(-skew_ms, 0));
+    server(1).process->set_wall_skew(kAheadMs + std::max<std::int64_t>(skew_ms, 0));
     sim.run_for(seconds(3));
   }
 
@@ -75,7 +78,7 @@ TEST_CASE("across shards: a date stays exact if the clocks agree, also when one 
   w.ask(w.client, {"SET", w.from, "v", "PXAT", "9000000000000"});
   w.server(1).process->pause();
   w.send(w.client, {"RENAME", w.from, w.to});
-  w.sim.run_for(milliseconds(300));
+  w.sim.run_for(milliseconds(200));  // too short to count as silent, so its late answer is used
   w.server(1).process->resume();
   w.sim.run_for(milliseconds(300));
   CHECK(w.number({"PEXPIRETIME", w.to}) == 9'000'000'000'000);
