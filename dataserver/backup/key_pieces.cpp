@@ -80,40 +80,43 @@ void KeyPacker::clear() {
 
 void KeyBundle::add(const Entry& entry, UnixMs log_time) {
   packer_.add(entry, {}, log_time);
-  while (packer_.is_full()) write_piece();
+  while (packer_.is_full()) append_piece(bytes_, packer_.take());
 }
 
 std::string KeyBundle::take() {
-  while (!packer_.empty()) write_piece();
+  while (!packer_.empty()) append_piece(bytes_, packer_.take());
   return std::string(std::exchange(bytes_, {}).view());
 }
 
-void KeyBundle::write_piece() {
-  const KeyPiece piece = packer_.take();
-  WireWriter out(bytes_);
+void append_piece(ByteBuffer& bundle, const KeyPiece& piece) {
+  WireWriter out(bundle);
   out.bytes(piece.entries);
   out.bytes(piece.part);
 }
 
+Result<void> unpack_piece(WireReader& bundle, Restorer& restorer, BackupRecord& open) {
+  const std::string_view entries = bundle.bytes();
+  const std::string_view body = bundle.bytes();
+  if (!bundle.ok()) return Error{"its keys are cut off"};
+  if (!entries.empty()) {
+    const Result<std::vector<BackupRecord>> records = decode_backup_entries(entries);
+    if (!records) return records.error();
+    for (const BackupRecord& record : *records) {
+      if (Result<void> taken = restorer.take(record, true, true); !taken) return taken;
+    }
+  }
+  if (body.empty()) return {};
+  Result<BackupPart> part = decode_backup_part(body);
+  if (!part) return part.error();
+  part->first ? void(open = std::move(part->record)) : void(open.items = std::move(part->record.items));
+  return restorer.take(open, part->first, part->last);
+}
+
 Result<void> unpack_keys(std::string_view bundle, Store& store, UnixMs now) {
   Restorer restorer(store, now);
-  BackupRecord open;  // the value whose parts follow
+  BackupRecord open;
   for (WireReader in(bundle); in.left() > 0;) {
-    const std::string_view entries = in.bytes();
-    const std::string_view body = in.bytes();
-    if (!in.ok()) return Error{"its keys are cut off"};
-    if (!entries.empty()) {
-      const Result<std::vector<BackupRecord>> records = decode_backup_entries(entries);
-      if (!records) return records.error();
-      for (const BackupRecord& record : *records) {
-        if (Result<void> taken = restorer.take(record, true, true); !taken) return taken;
-      }
-    }
-    if (body.empty()) continue;
-    Result<BackupPart> part = decode_backup_part(body);
-    if (!part) return part.error();
-    part->first ? void(open = std::move(part->record)) : void(open.items = std::move(part->record.items));
-    if (Result<void> taken = restorer.take(open, part->first, part->last); !taken) return taken;
+    if (Result<void> unpacked = unpack_piece(in, restorer, open); !unpacked) return unpacked;
   }
   return {};
 }

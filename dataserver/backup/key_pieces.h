@@ -11,12 +11,15 @@
 
 #include "common/base/byte_buffer.h"
 #include "common/base/ids.h"
+#include "common/wire/codec.h"
 #include "dataserver/backup/backup_records.h"
 #include "dataserver/backup/item_reader.h"
 #include "dataserver/store/entry.h"
 #include "dataserver/store/store.h"
 
 namespace ringhold {
+
+class Restorer;
 
 // Bodies as in backup_records.h; one of them is empty.
 struct KeyPiece {
@@ -57,13 +60,15 @@ class KeyBundle {
   std::string take();
 
  private:
-  void write_piece();
-
   KeyPacker packer_;
   ByteBuffer bytes_;
 };
 
 // Adds those keys to the store, which has none of them, except for the ones that are due at `now`.
 Result<void> unpack_keys(std::string_view bundle, Store& store, UnixMs now);
+
+// The same format, one piece at a time. `open` is the value whose parts follow; keep it for the next piece.
+void append_piece(ByteBuffer& bundle, const KeyPiece& piece);
+Result<void> unpack_piece(WireReader& bundle, Restorer& restorer, BackupRecord& open);
 
 }  // namespace ringhold

@@ -172,6 +172,7 @@ StepAnswer apply_any_step(ShardState& state, CommandContext& context) {
     case StepKind::kAsk:
       return apply_step_as<AskStep>(state, context);
     case StepKind::kReserve:
+    case StepKind::kCopy:
       break;
   }
   return {};

@@ -1,15 +1,26 @@
 // The limits of transactions across shards: dataserver/transactions/README.md.
+// A small --buffer-memory lowers some of them: dataserver/transactions/home_limits.h.
 #pragma once
 
 #include "common/base/limits.h"
 
 namespace ringhold::limits {
 
-// A transaction first asks for copies of this size, not of kCopyBytesMax. Those that need more take turns, so
+// Copies of this size come with the answer to a LOCK. Transactions that need more take turns, so
 // that the copies of all of them stay below about 400 MB.
-inline constexpr std::size_t kSmallCopyBytes = 256 * kKiB;
+inline constinit Knob kSmallCopyBytes = 256 * kKiB;
 inline constexpr std::size_t kSmallCopiersMax = 1024;
 inline constexpr std::size_t kLargeCopiersMax = 2;
+// Larger copies travel in pages, each of which costs a round trip. Others have their turn after one slice of
+// packing or unpacking.
+inline constinit Knob kCopyPageBytes = kMiB;
+inline constexpr auto kCopySliceTime = std::chrono::milliseconds(10);
+// Deadlines give way to work that takes this long, but for no longer than many times what the largest copies
+// need.
+inline constexpr auto kLongWorkAfter = std::chrono::milliseconds(100);
+inline constexpr auto kLongWorkMax = std::chrono::seconds(60);
+// The parts of an outcome of this size may take long to execute.
+inline constexpr std::size_t kLongOutcomeBytes = 256 * kKiB;
 // A script on copies is ended after this time, since other shards wait for it with their slots locked.
 inline constexpr auto kCopyRunTimeMax = std::chrono::seconds(1);
 // The log, the status and an alert name a key from this size on that is copied, long before transactions on
@@ -70,6 +81,9 @@ inline constexpr auto kObstacleTime = std::chrono::milliseconds(500);
 inline constexpr auto kLockAskAfter = std::chrono::milliseconds(250);
 // Before a step is sent again, or an attempt is made again that has met a slot on the move.
 inline constexpr auto kStepRetryPause = std::chrono::milliseconds(20);
+// The pause grows to a quarter of the time for which it has been failing. This is below kObstacleTime, and
+// adds little to a failover.
+inline constexpr auto kStepRetryPauseMax = std::chrono::milliseconds(400);
 
 // An element that is offered to a client goes to no other for this long: many round trips, and little for a
 // queue to lose if that client's proxy is stuck.

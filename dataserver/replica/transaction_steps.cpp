@@ -127,6 +127,11 @@ void write_group_answer(WireWriter& out, const StepAnswer& answer) {
     out.varint(size.element_bytes);
   }
   out.varint(answer.reply_room_bytes);
+  out.varint(answer.copy_sizes.size());
+  for (const CopySize& size : answer.copy_sizes) {
+    out.varint(size.bytes);
+    out.u8(size.has_stand_in ? 1 : 0);
+  }
 }
 
 bool read_group_answer(WireReader& in, StepAnswer& answer) {
@@ -135,6 +140,8 @@ bool read_group_answer(WireReader& in, StepAnswer& answer) {
   for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left)
     answer.sizes.push_back({in.varint(), in.varint()});
   answer.reply_room_bytes = in.varint();
+  for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left)
+    answer.copy_sizes.push_back({in.varint(), in.u8() != 0});
   return in.ok();
 }
 
@@ -284,6 +291,21 @@ bool read_step(WireReader& in, ReserveStep& step) {
   step.attempt = in.id();
   step.bytes = in.varint();
   return in.ok();
+}
+
+void write_step(WireWriter& out, const CopyStep& step) {
+  out.id(step.attempt);
+  out.u64(step.token);
+  out.varint(step.page);
+  write_texts(out, step.keys);
+  write_texts(out, step.replaced);
+}
+
+bool read_step(WireReader& in, CopyStep& step) {
+  step.attempt = in.id();
+  step.token = in.u64();
+  step.page = in.varint();
+  return read_texts(in, step.keys) && read_texts(in, step.replaced);
 }
 
 void write_step(WireWriter& out, const LockRequest& request) {

@@ -23,7 +23,8 @@ enum class StepKind : char {
   kUnlock = 'U',
   kForget = 'F',
   kAsk = 'A',
-  kReserve = 'R'
+  kReserve = 'R',
+  kCopy = 'P'
 };
 inline constexpr std::size_t kStepKindArgument = 1;
 inline constexpr std::size_t kStepBodyArgument = 3;
@@ -117,6 +118,16 @@ struct ReserveStep {
   std::uint64_t bytes = 0;
 };
 
+// Asks for a page of copies. It enters no log, and needs kLevelOfGroups.
+struct CopyStep {
+  Id128 attempt;
+  std::uint64_t token = 0;
+  std::uint64_t page = 0;
+  // Only page 0 names keys.
+  std::vector<std::string> keys;
+  std::vector<std::string> replaced;  // stand-ins are wanted for these
+};
+
 // A LOCK, with what concerns only the leader that gets it.
 struct LockRequest {
   LockStep step;
@@ -136,13 +147,13 @@ enum class StepVerdict : std::uint8_t {
   kDone,       // locked, reserved, committed, unlocked or forgotten; for ASK, the attempt is over
   kRefused,    // `text` is the error for the client
   kChanged,    // LOCK: a watched key has changed
-  kTaken,      // LOCK: another attempt has a slot. COMMIT: another has the stamp. ASK: it is not over
+  kTaken,      // LOCK: another attempt has a slot. COMMIT: another has the stamp. ASK, COPY: not over
   kNotServed,  // a slot is not this shard's, or is being handed over
   kEarly,      // the log has not reached `not_before`
   kTooLarge,   // LOCK: locked, but the copies are too large; `text` is the largest key. RESERVE: no room
   kRepeated,   // COMMIT: the stamp has a reply already, which is `text`
   kTooLate,    // COMMIT: the stamp's deadline has passed
-  kLost,       // UNLOCK, RESERVE: there is no such lock, and no reply of its part
+  kLost,       // UNLOCK, RESERVE, COPY: there is no such lock, and no reply of its part
 };
 
 // Why a step has no verdict.
@@ -156,6 +167,11 @@ enum class StepFailure : std::uint8_t {
 struct MeasuredKey {
   std::uint64_t bytes = 0;
   std::uint64_t element_bytes = 0;  // on average; for a string or a packed collection, all of its bytes
+};
+
+struct CopySize {
+  std::uint64_t bytes = 0;  // 0: there is no such key
+  bool has_stand_in = false;
 };
 
 struct StepAnswer {
@@ -172,7 +188,7 @@ struct StepAnswer {
   bool is_full = false;              // commands that need room are refused
   std::uint64_t room_bytes = 0;      // up to the ceiling of its memory
   std::uint64_t step_bytes_max = 0;  // that its links take
-  std::string copies;                // a KeyBundle
+  std::string copies;                // a KeyBundle; of COPY, some of its pieces
   std::vector<std::string> probe_replies;
 
   // These are sent from kLevelOfExactCopies on.
@@ -186,6 +202,7 @@ struct StepAnswer {
   std::vector<Slot> stuck;               // those of them whose locks have outlasted a deadline
   std::vector<MeasuredKey> sizes;
   std::uint64_t reply_room_bytes = 0;  // for the replies of all members
+  std::vector<CopySize> copy_sizes;    // for each key to be copied
 };
 
 void write_step(WireWriter& out, const SlotLock& lock);
@@ -196,6 +213,7 @@ void write_step(WireWriter& out, const UnlockStep& step);
 void write_step(WireWriter& out, const ForgetStep& step);
 void write_step(WireWriter& out, const AskStep& step);
 void write_step(WireWriter& out, const ReserveStep& step);
+void write_step(WireWriter& out, const CopyStep& step);
 void write_step(WireWriter& out, const LockRequest& request);
 void write_step(WireWriter& out, const StepAnswer& answer);
 
@@ -208,6 +226,7 @@ bool read_step(WireReader& in, UnlockStep& step);
 bool read_step(WireReader& in, ForgetStep& step);
 bool read_step(WireReader& in, AskStep& step);
 bool read_step(WireReader& in, ReserveStep& step);
+bool read_step(WireReader& in, CopyStep& step);
 bool read_step(WireReader& in, LockRequest& request);
 bool read_step(WireReader& in, StepAnswer& answer);
 

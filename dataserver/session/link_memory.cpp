@@ -4,10 +4,23 @@
 #include <utility>
 
 #include "common/base/log.h"
+#include "common/command/command_table.h"
 #include "common/resp/memory_errors.h"
 #include "common/wire/frame.h"
+#include "dataserver/replica/transaction_steps.h"
 
 namespace ringhold {
+namespace {
+
+// Its transaction is committed, and its slots stay locked until it is taken. The home has checked its size,
+// but perhaps against another leader's flags. The beginning of the command is enough.
+bool is_unlock_step(const CommandMessage& command) {
+  const auto args = first_arguments(command.arguments);
+  return args[0] == command_row(CommandId::kTransactStep).name &&
+         args[kStepKindArgument].starts_with(static_cast<char>(StepKind::kUnlock));
+}
+
+}  // namespace
 
 LinkMemory::LinkMemory(const World& world)
     : world_(world),
@@ -88,13 +101,15 @@ std::size_t LinkMemory::Link::await_frame(std::size_t missing) {
     if (gate_.is_receiving()) watch_progress();
     return 0;
   }
-  constexpr std::size_t kCommandHeadBytes = kFrameHeaderBytes + 16 * kVarintBytesMax;
+  constexpr std::size_t kCommandHeadBytes = kFrameHeaderBytes + 20 * kVarintBytesMax;
   const std::string_view input = stream_.input().view();
   if (input.size() < kCommandHeadBytes) return 0;
   CommandMessage command;
   if (static_cast<PeerMessage>(input[kFrameHeaderBytes - 1]) == PeerMessage::kCommand &&
-      read_message(input.substr(kFrameHeaderBytes), command))
+      read_message(input.substr(kFrameHeaderBytes), command)) {
+    if (is_unlock_step(command) && input.size() + missing <= 2 * limits::kReplicaCommandBytesMax) return 0;
     hooks_.refuse(command, gate_.was_short_of_memory() ? kNoBufferMemory : kRequestBeyondBufferMemory);
+  }
   gate_.skip(stream_, missing);
   return drop_skipped();
 }

@@ -249,6 +249,8 @@ void PeerControl::on_load_changed() {
 }
 
 void PeerControl::tick() {
+  // A busy signal would make proxies hold back the commands that can be served.
+  if (shard_.locks().has_long_work()) send_to_all([this](PeerConnection& peer) { write_pong(peer); });
   on_load_changed();
   // The loop runs, so its streams send no busy signal, but commands wait all the same.
   const bool is_saturated = process_.turns.take_waited_time() >= limits::kBusyAfter;
@@ -311,7 +313,7 @@ void PeerControl::write_pong(PeerConnection& peer, std::uint64_t ping) {
       policy = evicts_any_key(policy) ? EvictionPolicy::kAllKeysLru : EvictionPolicy::kVolatileLru;
     pong.eviction = name_of(policy);
   }
-  pong.is_busy = shard_.work().is_busy();
+  pong.is_busy = shard_.work().is_busy() || shard_.locks().has_long_work();
   pong.refuses_keys = shard_.work().is_long();
   pong.refuses_data = shard_.memory().is_full();
   if (replica() != nullptr) {

@@ -133,7 +133,7 @@ bool LockGate::is_overdue(const Waiter& waiter) const {
 
 bool LockGate::is_stuck(Slot slot) const {
   const std::optional<UnixMs> since = locks_.locked_since(slot);
-  return since && *since < shard_.log_time() - deadline_.count();
+  return since && *since < shard_.log_time() - deadline_.count() && !is_in_long_work(slot);
 }
 
 bool LockGate::meets_stuck_lock(const Waiter& waiter) const {
@@ -153,6 +153,7 @@ void LockGate::release() {
   if (awaits_script_) return;
   // Clients that wait for an element come first.
   shard_.observers().notify(&ShardObserver::on_unlocked);
+  if (!long_work_.empty()) extend_waits();
   std::set<std::uint64_t> held_senders;
   std::bitset<kAllSlots> held_slots;
   bool holds_all = false;
@@ -174,6 +175,33 @@ void LockGate::release() {
     awaits_script_ = shard_.work().is_busy();
   }
   if (on_clear_ && is_clear()) std::exchange(on_clear_, nullptr)();
+}
+
+// --- long work ---
+
+// Proxies go on extending for another deadline, in which the commands that have waited are answered.
+bool LockGate::report_work(MonoTime since) {
+  const MonoTime::duration age = world_.clock.turn_time() - since;
+  if (age > limits::kLongWorkMax) return false;
+  if (age >= limits::kLongWorkAfter) long_work_until_ = world_.clock.listening_time() + deadline_;
+  return true;
+}
+
+bool LockGate::is_in_long_work(Slot slot) const {
+  return std::ranges::any_of(long_work_, [this, slot](const auto& one) {
+    const auto held = locks_.locks().find(one.first);
+    return held != locks_.locks().end() && std::ranges::binary_search(held->second->claim.slots, slot);
+  });
+}
+
+// LOCKs and blocking commands have their own ways to go on waiting.
+void LockGate::extend_waits() {
+  for (auto& [ticket, waiter] : waiters_) {
+    if (!waiter.sender || waiter.is_patient) continue;
+    if (waiter.is_for_all ||
+        std::ranges::any_of(waiter.slots, [this](Slot slot) { return is_in_long_work(slot); }))
+      waiter.until = std::max(waiter.until, world_.clock.turn_time() + deadline_ / 2);
+  }
 }
 
 // --- steps on their way into the log ---
@@ -220,6 +248,9 @@ SlotSet LockGate::stuck_slots() const {
 
 void LockGate::tick() {
   if (!shard_.leads()) doubt_until_ = 0;
+  std::erase_if(long_work_, [this](const auto& one) {
+    return !shard_.leads() || !locks_.locks().contains(one.first) || !report_work(one.second);
+  });
   if (!shard_.is_durable() && !locks_.empty()) shard_.state().locks().advance(shard_.log_time());
   release_if_needed();
 }

@@ -56,7 +56,7 @@ class LockGate final : public ShardObserver {
   bool blocks_lock(std::span<const Slot> slots) const;
 
   std::chrono::milliseconds deadline() const { return deadline_; }
-  // Whether the slot has a lock that has outlasted a whole deadline.
+  // Whether the slot has a lock that has outlasted a whole deadline, and not for long work.
   bool is_stuck(Slot slot) const;
   // Until when a command can wait that must be answered by this log time. `extra` is added to --deadline.
   MonoTime patience_until(UnixMs deadline, std::chrono::milliseconds extra = {}) const;
@@ -72,6 +72,15 @@ class LockGate final : public ShardObserver {
   void remove(Ticket ticket);
   // Makes a command late, with all others of its sender, so that they keep their order.
   void expire(Ticket ticket);
+
+  // Commands wait for this attempt's lock beyond their deadlines, for at most limits::kLongWorkMax.
+  void begin_long_work(const Id128& attempt) { long_work_.try_emplace(attempt, world_.clock.turn_time()); }
+  void end_long_work(const Id128& attempt) { long_work_.erase(attempt); }
+  // Call it at each tick while work that began at `since` goes on. Returns whether that may still be waited
+  // for.
+  bool report_work(MonoTime since);
+  // Whether proxies are to extend the deadlines of the commands that they have sent here.
+  bool has_long_work() const { return world_.clock.listening_time() < long_work_until_; }
 
   // A LOCK of these slots is on its way into the log.
   void begin_lock(std::span<const Slot> slots);
@@ -112,6 +121,8 @@ class LockGate final : public ShardObserver {
   bool meets_closed(const Waiter& waiter) const;
   bool is_overdue(const Waiter& waiter) const;
   bool meets_stuck_lock(const Waiter& waiter) const;
+  bool is_in_long_work(Slot slot) const;
+  void extend_waits();
   bool is_clear() const;
   Waiter take(Ticket ticket);
 
@@ -130,6 +141,8 @@ class LockGate final : public ShardObserver {
   std::map<Slot, std::size_t> pending_;           // LOCKs
   std::map<Slot, std::size_t> committing_;        // COMMITs
   std::uint64_t doubt_until_ = 0;                 // a log index
+  std::map<Id128, MonoTime> long_work_;           // when it began, by attempt
+  MonoTime long_work_until_{};                    // by Clock::listening_time
   std::function<void()> on_clear_;
   bool releases_soon_ = false;
   bool awaits_script_ = false;

@@ -48,6 +48,9 @@ LockRequest AttemptLocks::request_for(const GroupPlan::Share& share) const {
                       .probes = share.probes.all(),
                       .is_for_group = options_.is_for_group,
                       .measured = share.measured.all()};
+  // An older shard knows no COPY, so all its copies come with the answer.
+  if (home_.watch.knows_groups(share.shard).value_or(false))
+    request.copy_bytes_max = std::min<std::uint64_t>(request.copy_bytes_max, limits::kSmallCopyBytes);
   if (waits()) {
     const auto left =
         std::chrono::ceil<std::chrono::milliseconds>(*options_.waits_until - home_.world.clock.turn_time());
@@ -76,6 +79,9 @@ void AttemptLocks::ask(std::size_t share) {
 void AttemptLocks::on_answer(std::size_t share, const Id128& id, LockGrant answer) {
   const Id128& shard = plan_.shares[share].shard;
   awaited_.erase(awaited_.find(shard));
+  answer.lacks_copies = answer.verdict == StepVerdict::kTooLarge && answer.level >= kLevelOfGroups &&
+                        answer.copy_sizes.size() == plan_.shares[share].copied.all().size();
+  if (answer.lacks_copies) answer.verdict = StepVerdict::kDone;
   if (id == id_ && answer.verdict == StepVerdict::kDone) {
     if (held_.empty()) held_since_ = home_.world.clock.turn_time();
     held_.push_back(shard);

@@ -21,6 +21,8 @@ struct ClockOffset {
 // The answer to a LOCK, with what its round trip has shown.
 struct LockGrant : StepAnswer {
   ClockOffset clock;
+  bool lacks_copies = false;      // they have to be fetched, and `copy_sizes` is complete
+  std::uint64_t freed_bytes = 0;  // see CopyPlan
 };
 
 // The grants of the shards that one transaction names, in the order of its shares.

@@ -4,6 +4,7 @@
 
 #include "common/base/bug.h"
 #include "dataserver/replica/group_part.h"
+#include "dataserver/replica/transaction_limits.h"
 #include "dataserver/transactions/reply_shape.h"
 
 namespace ringhold {
@@ -26,7 +27,9 @@ void Completions::join(const Id128& attempt, std::size_t member, std::vector<Ato
     for (const AtomicSender& sender : senders) sender.done(ReplyStatus::kNotLeader, {});
     return;
   }
-  Member& own = (known != open_.end() ? known->second : begin(committed->second)).members.at(member);
+  Completion& completion = known != open_.end() ? known->second : begin(committed->second);
+  if (std::ranges::any_of(senders, &AtomicSender::is_in_long_work)) completion.is_long = true;
+  Member& own = completion.members.at(member);
   if (!messages.empty()) own.messages = std::move(messages);
   for (AtomicSender& sender : senders)
     own.reply ? sender.done(ReplyStatus::kDone, *own.reply) : own.senders.push_back(std::move(sender));
@@ -56,6 +59,10 @@ void Completions::reconcile() {
     }
   }
   for (auto& [attempt, completion] : open_) {
+    // The router fails a step whose shard is neither answering nor busy.
+    const bool is_failing =
+        completion.failing_since < world_.clock.turn_time() - shard_.locks().deadline() / 4;
+    if (completion.is_long && !is_failing && shard_.locks().report_work(completion.since)) continue;
     for (std::size_t member = 0; member < completion.members.size(); ++member)
       answer_overdue(completion, member);
   }
@@ -72,6 +79,7 @@ Completions::Completion& Completions::begin(const std::shared_ptr<const Transact
   Completion& completion = open_[outcome->attempt];
   completion.outcome = outcome;
   completion.since = world_.clock.turn_time();
+  completion.is_long = outcome->bytes() >= limits::kLongOutcomeBytes;
   completion.members.resize(outcome->members.size());
   completion.parts.resize(outcome->parts.size());
   for (std::size_t member = 0; member < outcome->members.size(); ++member) {
@@ -116,7 +124,7 @@ void Completions::on_unlock_answer(Completion& completion, std::size_t part, Ste
     const bool is_lost =
         answer.failure == StepFailure::kAnswerTooLarge || answer.failure == StepFailure::kLasting;
     if (is_lost && own.replies.size() < own.replies_wanted) own.replies.emplace_back();
-    return steps_.retry_later(completion.guard.wrap([this, &completion, part] { unlock(completion, part); }));
+    return retry(completion, answer, [this, &completion, part] { unlock(completion, part); });
   }
   own.is_executed = true;
   completion.unlocked_at = std::max(completion.unlocked_at, answer.archive_time);
@@ -126,6 +134,12 @@ void Completions::on_unlock_answer(Completion& completion, std::size_t part, Ste
   }
   for (const std::string_view reply : replies_in(answer.text)) own.replies.emplace_back(reply);
   own.replies.size() < own.replies_wanted ? unlock(completion, part) : finish_part(completion, own);
+}
+
+void Completions::retry(Completion& completion, const StepAnswer& failure, std::function<void()> step) {
+  completion.failing_since = std::min(completion.failing_since, world_.clock.turn_time());
+  completion.error = step_error(failure);
+  steps_.retry_later(completion.guard.wrap(std::move(step)), completion.failing_since);
 }
 
 void Completions::finish_part(Completion& completion, Part& part) {
@@ -167,7 +181,7 @@ void Completions::forget(Completion& completion) {
   }
   const auto answered = [this, &completion](const StepAnswer& answer) {
     if (answer.verdict != StepVerdict::kDone)
-      return steps_.retry_later(completion.guard.wrap([this, &completion] { forget(completion); }));
+      return retry(completion, answer, [this, &completion] { forget(completion); });
     const std::shared_ptr<const TransactionOutcome> done = completion.outcome;
     open_.erase(done->attempt);
     for (const TransactionOutcome::Part& part : done->parts) {
@@ -204,8 +218,10 @@ void Completions::report_waits(WaitReport& waits) const {
   const auto oldest = std::ranges::min_element(open_, {}, [](const auto& one) { return one.second.since; });
   if (oldest == open_.end()) return;
   const std::vector<Id128> awaited = awaited_shards(oldest->first);
-  waits.add(WaitName("transaction"), oldest->second.since, "a committed transaction waits for shard '{}'",
-            steps_.name_of(awaited.empty() ? shard_.served_shard() : awaited.front()));
+  const std::string& error = oldest->second.error;
+  waits.add(WaitName("transaction"), oldest->second.since, "a committed transaction waits for shard '{}'{}{}",
+            steps_.name_of(awaited.empty() ? shard_.served_shard() : awaited.front()),
+            error.empty() ? "" : ": ", error);
 }
 
 }  // namespace ringhold

@@ -2,7 +2,8 @@
 // until every shard has answered, answers each member when its own shards have, and has the outcome
 // forgotten.
 //
-// The present leader also completes the outcomes of earlier leaders, and retries without a limit.
+// The present leader also completes the outcomes of earlier leaders, and retries without a limit, at
+// growing intervals.
 #pragma once
 
 #include <map>
@@ -17,9 +18,10 @@ namespace ringhold {
 // A sender of an ATOMIC. `done` is called once; with any status but kDone, the sender has to send it again.
 struct AtomicSender {
   std::function<void(ReplyStatus status, std::string_view reply)> done;
-  MonoTime until{};             // it is answered by then, or soon after
-  std::uint64_t waited_ms = 0;  // before it was sent back with kQueued
-  bool may_return = false;      // it understands kQueued, and can get more time
+  MonoTime until{};              // it is answered by then, or soon after
+  std::uint64_t waited_ms = 0;   // before it was sent back with kQueued
+  bool may_return = false;       // it understands kQueued, and can get more time
+  bool is_in_long_work = false;  // `until` counts only if steps fail
 };
 
 class Completions {
@@ -60,6 +62,9 @@ class Completions {
     std::vector<Member> members;
     std::vector<Part> parts;
     UnixMs unlocked_at = 0;  // the latest archive time of the answers
+    bool is_long = false;    // its parts may take longer than a deadline
+    MonoTime failing_since = MonoTime::max();
+    std::string error;  // of the last step that has failed
     std::function<void()> unlocked;
     Guard guard;
   };
@@ -67,6 +72,7 @@ class Completions {
   Completion& begin(const std::shared_ptr<const TransactionOutcome>& outcome);
   void unlock(Completion& completion, std::size_t part);
   void on_unlock_answer(Completion& completion, std::size_t part, StepAnswer answer);
+  void retry(Completion& completion, const StepAnswer& failure, std::function<void()> step);
   void finish_part(Completion& completion, Part& part);
   void answer_member(Member& member, std::string_view reply_shape);
   void forget(Completion& completion);

@@ -25,6 +25,12 @@ class CopyTurns {
     waiting_.push_back(std::move(take));
     if (waiting_.size() == 1) serve();
   }
+  // Null if none is free.
+  Turn try_take() {
+    if (free_ == 0 || !waiting_.empty()) return nullptr;
+    --free_;
+    return Turn(this);
+  }
 
  private:
   void serve() {

@@ -107,6 +107,10 @@ std::string too_many_writes_error() {
       format_bytes(limits::kReplicaCommandBytesMax));
 }
 
+std::string unreadable_copies_error(const Error& why) {
+  return "ERR a shard has sent copies that cannot be read: " + why.message;
+}
+
 Result<TransactionDecision> decide_transaction(const TransactionPlan& plan, LockGrants grants,
                                                std::span<const std::string_view> probe_replies,
                                                RespVersion resp, const CopyRun::Means& means,
@@ -125,7 +129,6 @@ Result<TransactionDecision> decide_transaction(const TransactionPlan& plan, Lock
     running = nullptr;
   }
   if (!at_home) return at_home.error();
-  for (ShareWrites& own : writes) own.needs.bytes += static_cast<std::uint64_t>(own.peak_growth);
   Result<std::string> shape = shape_of(plan, *at_home);
   if (!shape) return shape.error();
   decision.reply_shape = std::move(*shape);
@@ -133,6 +136,8 @@ Result<TransactionDecision> decide_transaction(const TransactionPlan& plan, Lock
   std::size_t bytes = 0;
   for (std::size_t share = 0; share < writes.size(); ++share) {
     const LockGrant& grant = *grants[share];
+    const auto growth = static_cast<std::uint64_t>(writes[share].peak_growth);
+    writes[share].needs.bytes += growth - std::min(growth, grant.freed_bytes);
     const std::string& work = decision.work.emplace_back(
         writes[share].writer.encode(plan.shares[share].commands, resp, means.rng.next(),
                                     grant.level >= kLevelOfExactCopies ? reply_shares : 1));

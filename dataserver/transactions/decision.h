@@ -24,6 +24,7 @@ inline std::size_t outcome_bytes_max() {
   return limits::kReplicaCommandBytesMax + limits::kMiB;
 }
 std::string too_many_writes_error();
+std::string unreadable_copies_error(const Error& why);
 
 // A part cannot be refused when it is executed, so this is checked before. The error is for the client.
 Result<void> check_part(const CommandRow& row, const ShareNeeds& needs, std::size_t work_bytes,

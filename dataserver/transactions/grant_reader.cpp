@@ -9,6 +9,7 @@
 #include "dataserver/commands/command_events.h"
 #include "dataserver/replica/transaction_limits.h"
 #include "dataserver/store/collection.h"
+#include "dataserver/transactions/copy_source.h"
 #include "dataserver/transactions/element_move.h"
 
 namespace ringhold {
@@ -65,6 +66,7 @@ void GrantReader::add_copies(const LockRequest& request, StepAnswer& grant) {
     const Place place = find(key);
     const std::size_t own = place ? place.entry->bytes() : 0;
     bytes += own;
+    grant.copy_sizes.push_back({own, place && has_stand_in(*place.entry)});
     record_copy(key, own);
     largest = std::max(largest, {own, key});
   }

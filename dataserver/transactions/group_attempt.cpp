@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "common/base/text.h"
+
 namespace ringhold {
 namespace {
 
@@ -44,24 +46,31 @@ void GroupAttempt::begin() {
 }
 
 void GroupAttempt::check() {
+  const bool is_overdue = work_since_ && !shard_.locks().report_work(*work_since_);
+  if (is_overdue && phase_ == Phase::kLocking)
+    return refuse_all(
+        "ERR a command on keys of several slots could not copy them in a minute, and has written nothing");
   if (phase_ != Phase::kLocking && phase_ != Phase::kReserving) return end_if_unlocked();
   const std::vector<OpenTransaction*> present = members_.present();
   const bool is_void = phase_ == Phase::kReserving && !members_.is_complete(*decision_);
-  if (present.empty() || is_void || lets_go(present)) return wind_up();
+  if (present.empty() || is_void || is_overdue || lets_go(present)) return wind_up();
   // It may be waiting for a script here, without a step.
   if (shard_.work().is_busy()) home_.watch.expect_answer(shard_.served_shard());
 }
 
-// A shard is also silent while it packs copies. So large ones are waited for, and patience grows with each
-// attempt that has let go.
+// An older shard is also silent while it packs copies, so large ones are waited for. Patience grows with each
+// attempt that has let go, and with the work that would be lost.
 bool GroupAttempt::lets_go(const std::vector<OpenTransaction*>& present) {
-  if (members_.has_large_copies()) return false;
+  if (members_.has_large_copies() && !work_since_) return false;
   const MonoTime now = home_.world.clock.turn_time();
   // Commands that wait for its slots are about to be refused.
-  if (now - locks_.held_since().value_or(now) > shard_.locks().deadline() * 3 / 4) return true;
+  if (!work_since_ && now - locks_.held_since().value_or(now) > shard_.locks().deadline() * 3 / 4)
+    return true;
   MonoTime silent_since = home_.watch.silent_since(shard_.served_shard());
   for (const GroupPlan::Share& share : plan_.shares)
     silent_since = std::min(silent_since, home_.watch.silent_since(share.shard));
+  if (work_since_ && silent_since < now && now - silent_since < 2 * (silent_since - *work_since_))
+    return false;
   int silences = 0;
   for (OpenTransaction* member : present) silences = std::max(silences, member->history().silences);
   if (silent_since > now - silences * (limits::kPollAfter + limits::kPollPatience)) return false;
@@ -76,14 +85,15 @@ void GroupAttempt::lock(bool waits) {
   AttemptLocks::Options options{.home_slot = all.front()->home_slot(),
                                 .is_for_group = kind_ == AttemptKind::kGroup,
                                 .copy_bytes_max = copy_bytes_max()};
+  if (!members_.has_large_copies())
+    options.copy_bytes_max /= std::max<std::size_t>(plan_.shares_with_copies(), 1);
   if (waits) options.waits_until = (*std::ranges::max_element(all, {}, &OpenTransaction::until))->until();
   locks_.acquire(options);
 }
 
 std::uint64_t GroupAttempt::copy_bytes_max() const {
-  if (members_.has_large_copies()) return limits::kCopyBytesMax;
-  const std::size_t bytes = kind_ == AttemptKind::kGroup ? limits::kGroupCopyBytes : limits::kSmallCopyBytes;
-  return bytes / std::max<std::size_t>(plan_.shares_with_copies(), 1);
+  if (members_.has_large_copies()) return home_.max.copy_bytes;
+  return kind_ == AttemptKind::kGroup ? home_.max.group_copy_bytes : limits::kSmallCopyBytes;
 }
 
 void GroupAttempt::on_lock_answer(std::size_t share, const StepAnswer& answer) {
@@ -102,23 +112,72 @@ void GroupAttempt::on_slot_taken(std::size_t share) {
 }
 
 void GroupAttempt::on_locked(std::vector<LockGrant> grants) {
-  std::size_t copied_bytes = 0;
-  for (const LockGrant& grant : grants) copied_bytes += grant.copies.size();
-  if (copied_bytes > limits::kCopyBytesMax) {
-    for (std::size_t share = 0; share < grants.size(); ++share) members_.on_too_large(share, {});
-    return wind_up();
+  const bool lacks_copies = std::ranges::any_of(grants, &LockGrant::lacks_copies);
+  if (!lacks_copies && !members_.has_large_copies()) return on_copied(std::move(grants));
+  CopyPlan copies = plan_fetch(plan_, grants);
+  if (has_room_for(copies))
+    return lacks_copies ? fetch(std::move(grants), std::move(copies)) : on_copied(std::move(grants));
+  for (std::size_t share = 0; share < grants.size(); ++share) {
+    if (copies.largest_key.empty() || share == copies.share_of_largest)
+      members_.on_too_large(share, printable(copies.largest_key));
   }
-  decision_ = std::make_shared<GroupDecision>(members_.plan(), std::move(grants));
-  plan_.runs_at_home() ? decide_when_possible() : decide();
+  wind_up();
+}
+
+// --- large copies ---
+
+// A lone transaction keeps its locks if it gets a turn at once.
+bool GroupAttempt::has_room_for(const CopyPlan& copies) {
+  if (copies.bytes <= copy_bytes_max()) return true;
+  if (copies.bytes > home_.max.copy_bytes || plan_.members.size() > 1) return false;
+  turn_ = home_.large_copies.try_take();
+  return turn_ != nullptr;
+}
+
+void GroupAttempt::fetch(std::vector<LockGrant> grants, CopyPlan copies) {
+  for (OpenTransaction* member : members_.present()) member->set_in_long_work(member->may_go_on());
+  if (members_.present().empty()) return wind_up();
+  work_since_ = home_.world.clock.turn_time();
+  fetched_ = make_store_for_copies();
+  prepare_store(*fetched_);
+  const auto failed = [this](std::size_t share, const StepAnswer& answer) {
+    members_.on_share_failed(share, answer);
+    wind_up();
+  };
+  fetch_ = std::make_unique<CopyFetch>(
+      home_, plan_, *fetched_,
+      CopyFetch::Hooks{.loaded = [this](std::vector<LockGrant> loaded) { on_copied(std::move(loaded)); },
+                       .failed = failed,
+                       .refused = [this](std::string_view error) { refuse_all(error); }});
+  fetch_->begin(locks_.id(), std::move(grants), std::move(copies));
+}
+
+// So a scan in one script goes on where that in another has ended. A group's scripts have the same seed.
+void GroupAttempt::prepare_store(Store& store) const {
+  const std::vector<TransactionPtr>& all = members_.all();
+  const auto script =
+      std::ranges::find_if(all, [](const TransactionPtr& one) { return runs_scripts(one->row()); });
+  store.reseed(shard_.store().seed((script != all.end() ? *script : all.front())->home_slot()));
+  store.encoding() = shard_.store().encoding();
+}
+
+void GroupAttempt::refuse_all(std::string_view error) {
+  for (OpenTransaction* member : members_.present()) member->refuse(error);
+  wind_up();
 }
 
 // --- the decision ---
 
+void GroupAttempt::on_copied(std::vector<LockGrant> grants) {
+  decision_ = std::make_shared<GroupDecision>(members_.plan(), std::move(grants), home_.max.group_bytes);
+  plan_.runs_at_home() ? decide_when_possible() : decide();
+}
+
 void GroupAttempt::decide_when_possible() {
   shard_.work().when_idle(until_wound_up_.wrap([this] {
     // A few words of a script may write megabytes.
-    if (home_.decided_bytes < limits::kDecidedBytesMax &&
-        shard_.state().locks().outcome_bytes() < limits::kOutcomeBytesMax)
+    if (home_.decided_bytes < home_.max.decided_bytes &&
+        shard_.state().locks().outcome_bytes() < home_.max.outcome_bytes)
       return decide();
     home_.steps.retry_later(until_wound_up_.wrap([this] { decide_when_possible(); }));
   }));
@@ -128,21 +187,18 @@ void GroupAttempt::decide() {
   if (!members_.begin_decision(*decision_)) return wind_up();
   phase_ = Phase::kDeciding;
   if (home_.scratch == nullptr) home_.scratch = make_store_for_copies();
-  const CopyRun::Means means{*home_.scratch, home_.world.rng, &shard_.scripts(), &shard_.state().functions()};
-  const auto work = [decision = decision_, scratch = home_.scratch, means, &clock = home_.world.clock] {
+  const std::shared_ptr<Store> scratch = fetched_ != nullptr ? fetched_ : home_.scratch;
+  const CopyRun::Means means{*scratch, home_.world.rng, &shard_.scripts(), &shard_.state().functions()};
+  const auto work = [decision = decision_, scratch, means, &clock = home_.world.clock] {
     decision->decide(means, clock);
   };
   if (!plan_.runs_at_home()) {
     work();
     return on_decided();
   }
-  // So a scan in one script goes on where that in another has ended. A group's scripts have the same seed.
-  const std::vector<TransactionPtr>& all = members_.all();
-  const auto script =
-      std::ranges::find_if(all, [](const TransactionPtr& one) { return runs_scripts(one->row()); });
-  home_.scratch->reseed(shard_.store().seed((script != all.end() ? *script : all.front())->home_slot()));
-  home_.scratch->encoding() = shard_.store().encoding();
-  phase_until_ = home_.world.clock.turn_time() + limits::kCopyRunTimeMax;
+  if (fetched_ == nullptr) prepare_store(*scratch);
+  deciding_since_ = home_.world.clock.now();
+  phase_until_ = deciding_since_ + limits::kCopyRunTimeMax;
   if (shard_.work().run(work, guard_.wrap([this] { on_decided(); }))) return on_decided();
   paused_member_ = SIZE_MAX;
   script_timer_ = home_.world.scheduler.make_timer([this] { check_script(); });
@@ -167,6 +223,11 @@ void GroupAttempt::check_script() {
 void GroupAttempt::on_decided() {
   phase_ = Phase::kReserving;
   turn_.reset();
+  if (!work_since_ && deciding_since_ <= home_.world.clock.now() - limits::kLongWorkAfter) {
+    work_since_ = deciding_since_;
+    for (const TransactionPtr& member : members_.all())
+      member->set_in_long_work(member->stage() == OpenTransaction::Stage::kDeciding);
+  }
   members_.end_decision(*decision_);
   if (decision_->accepted().empty()) return wind_up();
   decided_bytes_ = decision_->bytes();
@@ -180,7 +241,7 @@ void GroupAttempt::reserve_from(std::size_t share) {
   if (share == plan_.shares.size()) return commit();
   const auto answered = [this, share](const StepAnswer& answer) {
     if (answer.verdict == StepVerdict::kDone) return reserve_from(share + 1);
-    members_.on_reserve_failed(share, answer);
+    members_.on_share_failed(share, answer);
     wind_up();
   };
   home_.steps.send(plan_.shares[share].shard, StepKind::kReserve,
@@ -213,6 +274,10 @@ void GroupAttempt::wind_up() {
   locks_.release();
   turn_.reset();
   decision_.reset();
+  fetch_.reset();
+  fetched_.reset();
+  work_since_.reset();
+  for (const TransactionPtr& member : members_.all()) member->set_in_long_work(false);
   home_.decided_bytes -= std::exchange(decided_bytes_, 0);
   for (OpenTransaction* member : members_.present()) member->set_stage(OpenTransaction::Stage::kWaiting);
   phase_ = Phase::kUnlocking;

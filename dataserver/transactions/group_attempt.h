@@ -1,6 +1,6 @@
 // GroupAttempt: one attempt to commit a group of transactions. A lone transaction is a group of one.
 //
-//   LOCK at each shard ─▶ decide ─▶ perhaps RESERVE ─▶ COMMIT ─▶ wait until the slots are open ─▶ ended
+//   LOCK at each shard ─▶ perhaps COPY ─▶ decide ─▶ perhaps RESERVE ─▶ COMMIT ─▶ wait for open slots ─▶ ended
 //
 // Before its COMMIT it gives up if nobody is left, a shard is silent, or it has held locks for too long.
 // Members that have not ended with it return to the queue.
@@ -9,6 +9,7 @@
 #pragma once
 
 #include "dataserver/transactions/attempt_locks.h"
+#include "dataserver/transactions/copy_fetch.h"
 #include "dataserver/transactions/group_members.h"
 
 namespace ringhold {
@@ -36,6 +37,12 @@ class GroupAttempt {
   void on_locked(std::vector<LockGrant> grants);
   bool lets_go(const std::vector<OpenTransaction*>& present);
 
+  bool has_room_for(const CopyPlan& copies);
+  void fetch(std::vector<LockGrant> grants, CopyPlan copies);
+  void prepare_store(Store& store) const;
+  void refuse_all(std::string_view error);
+
+  void on_copied(std::vector<LockGrant> grants);
   void decide_when_possible();
   void decide();
   void check_script();
@@ -60,6 +67,10 @@ class GroupAttempt {
   Phase phase_ = Phase::kLocking;
   MonoTime phase_until_{};  // of kDeciding and kUnlocking
   CopyTurns::Turn turn_;
+  std::optional<MonoTime> work_since_;         // set for long work: README.md#long-work
+  MonoTime deciding_since_ = MonoTime::max();  // max unless something runs on copies
+  std::shared_ptr<Store> fetched_;             // null unless copies are fetched; shared like `decision_`
+  std::unique_ptr<CopyFetch> fetch_;
   std::shared_ptr<GroupDecision> decision_;  // shared with its run, which may pause
   std::unique_ptr<Timer> script_timer_;      // null unless that has paused
   std::size_t paused_member_ = 0;            // when the timer was started

@@ -9,11 +9,13 @@
 
 namespace ringhold {
 
-GroupDecision::GroupDecision(std::shared_ptr<const GroupPlan> plan, std::vector<LockGrant> grants)
+GroupDecision::GroupDecision(std::shared_ptr<const GroupPlan> plan, std::vector<LockGrant> grants,
+                             std::size_t bytes_max)
     : plan_(std::move(plan)),
       grants_(std::move(grants)),
       members_(plan_->members.size()),
-      totals_(grants_.size()) {
+      totals_(grants_.size()),
+      bytes_max_(bytes_max) {
   for (std::size_t member = 1; member < members_.size(); ++member) {
     if (plan_->plan_of(member).reads_at_lock()) last_reader_ = member;
   }
@@ -35,8 +37,8 @@ void GroupDecision::decide(const CopyRun::Means& means, const Clock& clock) {
 
 // The member that passes this bound still counts, so that its work is not thrown away.
 bool GroupDecision::is_full() const {
-  return bytes_ >= limits::kGroupBytesMax || std::ranges::any_of(totals_, [](const Total& total) {
-           return total.growth_bytes >= limits::kGroupBytesMax;
+  return bytes_ >= bytes_max_ || std::ranges::any_of(totals_, [this](const Total& total) {
+           return total.growth_bytes >= bytes_max_;
          });
 }
 
@@ -46,7 +48,7 @@ bool GroupDecision::may_run(const CopyRun::Means& means, const Clock& clock) {
   if (runs_until_) return clock.now() < *runs_until_;
   for (const LockGrant& grant : grants_) {
     if (const Result<void> loaded = unpack_keys(grant.copies, means.scratch, grant.lock_time); !loaded)
-      load_error_ = "ERR a shard has sent copies that cannot be read: " + loaded.error().message;
+      load_error_ = unreadable_copies_error(loaded.error());
   }
   runs_until_ = clock.now() + limits::kGroupRunTime;
   return true;

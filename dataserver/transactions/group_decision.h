@@ -2,6 +2,7 @@
 // they ask of each shard. The first member that takes part is decided as if it were alone.
 #pragma once
 
+#include "dataserver/replica/transaction_limits.h"
 #include "dataserver/transactions/decision.h"
 #include "dataserver/transactions/group_plan.h"
 #include "dataserver/transactions/group_writes.h"
@@ -24,10 +25,12 @@ class GroupDecision {
   };
 
   // `grants` has one element for each share. Members that name a shard without a lock must be left out.
-  GroupDecision(std::shared_ptr<const GroupPlan> plan, std::vector<LockGrant> grants);
+  GroupDecision(std::shared_ptr<const GroupPlan> plan, std::vector<LockGrant> grants,
+                std::size_t bytes_max = limits::kGroupBytesMax);
 
   void leave_out(std::size_t member) { members_[member].fate = Fate::kAbsent; }
-  // The scratch store is empty before and afterwards. A script may pause in this call.
+  // The scratch store has only the fetched copies before, and is empty once it has been used. A script may
+  // pause in this call.
   void decide(const CopyRun::Means& means, const Clock& clock);
 
   // --- while a script has paused ---
@@ -71,6 +74,7 @@ class GroupDecision {
   std::vector<Member> members_;
   std::vector<Total> totals_;
   std::vector<std::size_t> accepted_;
+  std::size_t bytes_max_;
   std::size_t bytes_ = 0;
   GroupWrites writes_;
   std::size_t last_reader_ = 0;         // no later member depends on `writes_`

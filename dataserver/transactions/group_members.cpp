@@ -5,6 +5,7 @@
 #include "common/base/bug.h"
 #include "common/base/text.h"
 #include "dataserver/commands/memory_bound.h"
+#include "dataserver/transactions/copy_plan.h"
 
 namespace ringhold {
 namespace {
@@ -13,11 +14,12 @@ constexpr std::string_view kCopiesBeyondBuffers =
     "ERR a command on keys of several slots copies more than --buffer-memory lets through, and has written "
     "nothing; give its keys one hash tag, or use a database from 1 to 15";
 
-std::string too_many_copies_error(std::string_view key) {
+std::string too_many_copies_error(std::string_view key, std::size_t bytes_max) {
   return fmt::format(
-      "ERR a command on keys of several slots copies at most {} MB of them{}; give its keys one hash tag, or "
-      "use a database from 1 to 15",
-      limits::kCopyBytesMax / limits::kMiB, key.empty() ? "" : fmt::format(", and '{}' is the largest", key));
+      "ERR a command on keys of several slots copies at most {} MB of them{}{}; it has written nothing; "
+      "give its keys one hash tag, or use a database from 1 to 15",
+      bytes_max / limits::kMiB, bytes_max < limits::kCopyBytesMax ? " with this --buffer-memory" : "",
+      key.empty() ? "" : fmt::format(", and '{}' is the largest", key));
 }
 
 }  // namespace
@@ -50,7 +52,7 @@ std::vector<OpenTransaction*> GroupMembers::present() const {
   return members;
 }
 
-// --- LOCK and RESERVE ---
+// --- LOCK, COPY and RESERVE ---
 
 void GroupMembers::on_lock_answer(std::size_t share, const StepAnswer& answer) {
   if (answer.verdict == StepVerdict::kTooLarge) return on_too_large(share, answer.text);
@@ -96,15 +98,21 @@ void GroupMembers::on_too_large(std::size_t share, std::string_view key) {
     const std::vector<std::string>& copied = plan_->share_of(position, planned.shard).copied;
     if (copied.empty() && !key.empty()) continue;
     if (has_large_copies_ || (all_.size() > 1 && std::ranges::none_of(copied, is_largest))) {
-      split_or_refuse(member, too_many_copies_error(key));
+      split_or_refuse(member, too_many_copies_error(key, home_.max.copy_bytes));
     } else {
+      // Its writes would fill a group, and the copies of the others would be thrown away.
+      const auto replaces = [](const TransactionPlan::Command& one) {
+        return replaced_key_of(one).has_value();
+      };
+      if (std::ranges::any_of(plan_->plan_of(position).commands, replaces))
+        member.history().group_size_max = 1;
       member.history().copies =
           kind_ == AttemptKind::kGroup ? AttemptHistory::Copies::kLarge : AttemptHistory::Copies::kMedium;
     }
   }
 }
 
-void GroupMembers::on_reserve_failed(std::size_t share, const StepAnswer& answer) {
+void GroupMembers::on_share_failed(std::size_t share, const StepAnswer& answer) {
   for (const std::size_t member : plan_->shares[share].members) {
     if (!is_present(member)) continue;
     answer.verdict == StepVerdict::kTooLarge

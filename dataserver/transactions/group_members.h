@@ -38,7 +38,8 @@ class GroupMembers {
   void on_lock_answer(std::size_t share, const StepAnswer& answer);
   // `key` is empty if no single shard has too much.
   void on_too_large(std::size_t share, std::string_view key);
-  void on_reserve_failed(std::size_t share, const StepAnswer& answer);
+  // Takes the answer to a COPY or a RESERVE.
+  void on_share_failed(std::size_t share, const StepAnswer& answer);
 
   // False if nobody is left.
   bool begin_decision(GroupDecision& decision);

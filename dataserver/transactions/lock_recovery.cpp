@@ -16,12 +16,22 @@ void LockRecovery::tick() {
     const bool knows_home = lock->claim.version <= shard_.placement().topology().version();
     if (lock->time <= asks_until && knows_home && asked_.insert(attempt).second) old.push_back(lock);
   }
-  for (const auto& lock : old) ask(lock->claim);
+  for (const auto& lock : old) ask(*lock);
 }
 
-void LockRecovery::ask(const LockClaim& claim) {
+MonoTime LockRecovery::granted_at(const SlotLock& lock) const {
+  return world_.clock.turn_time() -
+         std::chrono::milliseconds(std::max<UnixMs>(shard_.log_time() - lock.time, 0));
+}
+
+void LockRecovery::ask(const SlotLock& lock) {
+  const LockClaim& claim = lock.claim;
   const auto done =
-      guard_.wrap([this, attempt = claim.attempt](const StepAnswer&) { asked_.erase(attempt); });
+      guard_.wrap([this, attempt = claim.attempt, since = granted_at(lock)](const StepAnswer& answer) {
+        if (answer.verdict != StepVerdict::kUnknown) return void(asked_.erase(attempt));
+        shard_.locks().end_long_work(attempt);
+        steps_.retry_later(guard_.wrap([this, attempt] { asked_.erase(attempt); }), since);
+      });
   const auto answered = [this, attempt = claim.attempt, home = claim.home, done](const StepAnswer& answer) {
     if (answer.verdict != StepVerdict::kDone) return done(answer);
     // A leader that has failed leaves many such attempts, and each would keep the slot for kLockAskAfter.
@@ -37,10 +47,8 @@ void LockRecovery::report_waits(WaitReport& waits) const {
   if (locks.empty() || !shard_.leads()) return;
   const SlotLock& oldest =
       *std::ranges::min_element(locks, {}, [](const auto& one) { return one.second->time; })->second;
-  const std::chrono::milliseconds age(std::max<UnixMs>(shard_.log_time() - oldest.time, 0));
-  waits.add(WaitName("slot-lock"), world_.clock.turn_time() - age,
-            "slot {} is locked by a transaction of shard '{}'", oldest.claim.slots.front().value,
-            steps_.name_of(oldest.claim.home));
+  waits.add(WaitName("slot-lock"), granted_at(oldest), "slot {} is locked by a transaction of shard '{}'",
+            oldest.claim.slots.front().value, steps_.name_of(oldest.claim.home));
 }
 
 }  // namespace ringhold

@@ -20,7 +20,8 @@ class LockRecovery {
   void report_waits(WaitReport& waits) const;
 
  private:
-  void ask(const LockClaim& claim);
+  void ask(const SlotLock& lock);
+  MonoTime granted_at(const SlotLock& lock) const;
 
   World world_;
   LocalShard& shard_;

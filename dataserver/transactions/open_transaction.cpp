@@ -109,6 +109,7 @@ MonoTime OpenTransaction::sent_back_at() const {
 void OpenTransaction::check() {
   if (stage_ >= Stage::kDeciding) return;
   if (!is_at_home()) return end_elsewhere();
+  if (is_in_long_work_ && stage_ == Stage::kInAttempt) return;
   const MonoTime now = home_.world.clock.turn_time();
   const Obstacle met = obstacle();
   // An obstacle that has come late has not had its whole deadline yet.
@@ -135,7 +136,8 @@ bool OpenTransaction::joins_earlier_copy() {
 bool OpenTransaction::may_go_on() {
   if (joins_earlier_copy()) return false;
   const ReplyRecords& records = shard_.state().records();
-  const UnixMs now = shard_.log_time();
+  const UnixMs now =
+      is_in_long_work_ ? stamp_.deadline : std::max(shard_.log_time(), shard_.state().moves().stamps_from());
   std::string_view why = is_clients_stamp_ ? why_stamp_is_refused(records, stamp_, now) : "";
   if (stamp_.session != 0 && !records.is_new(stamp_, now) && !broken(Bug::kCommitIgnoresStamp))
     why = "CLUSTERDOWN the command has reached its shard too late, and was not executed";
@@ -145,7 +147,7 @@ bool OpenTransaction::may_go_on() {
 
 PlannedCommandPtr OpenTransaction::prepare() {
   if (!may_go_on()) return nullptr;
-  if (shard_.state().locks().outcome_bytes() >= limits::kOutcomeBytesMax) {
+  if (shard_.state().locks().outcome_bytes() >= home_.max.outcome_bytes) {
     pause("too many committed transactions wait for other shards");
     return nullptr;
   }
@@ -189,6 +191,9 @@ void OpenTransaction::begin_commit(TransactionOutcome::Member& logged, std::vect
   messages_ = std::move(messages);
   logged.home_slot = home_slot_;
   logged.stamp = stamp_;
+  if (is_in_long_work_ && stamp_.session != 0)
+    logged.stamp.deadline =
+        std::max(stamp_.deadline, shard_.clock().fresh() + limits::kPartReplyTime.count());
   logged.is_clients_stamp = is_clients_stamp_;
   if (!logged.shares.empty()) return;
   reply_ = std::exchange(logged.reply_shape, {});
@@ -198,6 +203,7 @@ void OpenTransaction::begin_commit(TransactionOutcome::Member& logged, std::vect
 // Messages count only with the COMMIT that they were made for.
 void OpenTransaction::complete(const Id128& attempt, std::size_t member) {
   if (stage_ != Stage::kCommitting) messages_.clear();
+  for (AtomicSender& sender : senders_) sender.is_in_long_work = is_in_long_work_;
   home_.completions.join(attempt, member, std::exchange(senders_, {}), std::exchange(messages_, {}));
   end(ReplyStatus::kDone);
 }

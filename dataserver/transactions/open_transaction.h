@@ -64,6 +64,12 @@ class OpenTransaction {
   PlannedCommandPtr prepare();
   // It has met an obstacle, and tries again after a pause. `why` is for the client, if that lasts.
   void pause(std::string why);
+  // When it first met the obstacle of its last pause.
+  MonoTime paused_since() const { return last_obstacle_.since; }
+
+  // Its deadline does not run meanwhile. Precondition of true: may_go_on() has agreed while its attempt held
+  // all locks, and still holds them. No other copy can have been executed then: README.md#long-work.
+  void set_in_long_work(bool is_in) { is_in_long_work_ = is_in; }
 
   // These two end it without writes. An error is not kept as the reply to its stamp.
   void refuse(std::string_view error);
@@ -108,6 +114,7 @@ class OpenTransaction {
   std::function<void()> ended_;
 
   Stage stage_ = Stage::kWaiting;
+  bool is_in_long_work_ = false;
   AttemptHistory history_;
   std::vector<Id128> shards_;
   TopologyPtr topology_of_shards_;

@@ -17,6 +17,8 @@ void Participant::handle(StepKind kind, std::string_view body, StepAnswered answ
     if (const auto step = decode_step<UnlockStep>(body)) return unlock(*step, body, std::move(answered));
   } else if (kind == StepKind::kReserve) {
     if (const auto step = decode_step<ReserveStep>(body)) return room_.reserve(*step, std::move(answered));
+  } else if (kind == StepKind::kCopy) {
+    if (auto step = decode_step<CopyStep>(body)) return copies_.copy(std::move(*step), std::move(answered));
   } else if (kind == StepKind::kAsk) {
     if (const auto step = decode_step<AskStep>(body)) return ask(*step, std::move(answered));
   }
@@ -88,6 +90,7 @@ void Participant::tick() {
     for (const auto& [attempt, held] : shard_.state().locks().locks()) watch_.expect_answer(held->claim.home);
   }
   room_.tick();
+  copies_.drop_ended();
 }
 
 void Participant::return_waiting_locks(const Id128& home) {
@@ -201,6 +204,7 @@ void Participant::unlock(const UnlockStep& step, std::string_view body, StepAnsw
   log_.submit(StepKind::kUnlock, std::string(body), step.not_before,
               guard_.wrap([this, attempt = step.attempt, answered = std::move(answered)](StepAnswer answer) {
                 room_.release(attempt);
+                copies_.drop_ended();
                 if (answered) answered(std::move(answer));
               }));
 }

@@ -1,5 +1,6 @@
-// Participant: takes the steps that the home of a transaction sends to this shard: LOCK, RESERVE and UNLOCK;
-// and ASK, which comes to a home. It adds what only the leader does: waiting for a lock, and copying keys.
+// Participant: takes the steps that the home of a transaction sends to this shard: LOCK, COPY, RESERVE and
+// UNLOCK; and ASK, which comes to a home. It adds what only the leader does: waiting for a lock, and copying
+// keys.
 #pragma once
 
 #include <map>
@@ -7,6 +8,7 @@
 
 #include "common/base/guard.h"
 #include "common/reactor/buffer_memory.h"
+#include "dataserver/transactions/copy_source.h"
 #include "dataserver/transactions/grant_reader.h"
 #include "dataserver/transactions/reserved_room.h"
 #include "dataserver/transactions/shard_watch.h"
@@ -27,7 +29,7 @@ class Participant {
   void return_waiting_locks(const Id128& home);
   // Call it at intervals, and when a shard has fallen silent.
   void tick();
-  bool is_idle() const { return open_.empty() && room_.empty(); }
+  bool is_idle() const { return open_.empty() && room_.empty() && copies_.empty(); }
   const ReservedRoom& room() const { return room_; }
   CopiedKey large_copy() const { return reader_.large_copy(); }
 
@@ -68,6 +70,7 @@ class Participant {
   ReservedRoom room_{world_.clock, shard_, log_};
   std::size_t counted_bytes_ = 0;
   BufferMemory::Reservation reserved_{world_.network.memory()};
+  CopySource copies_{world_.clock, shard_, log_};
   GrantReader reader_{world_.clock, shard_};
   Guard guard_;
 };

@@ -1,8 +1,16 @@
 #include "dataserver/transactions/step_sender.h"
 
+#include <algorithm>
+
+#include "common/base/log.h"
 #include "dataserver/replica/transaction_limits.h"
 
 namespace ringhold {
+
+std::string_view step_error(const StepAnswer& answer) {
+  if (answer.verdict == StepVerdict::kEarly) return "its log has not reached the time of the commit";
+  return answer.text.empty() ? "its leader could not log the step" : std::string_view(answer.text);
+}
 
 void StepSender::send(const Id128& shard, StepKind kind, std::string_view body, StepAnswered answered) {
   answered = watch_.track(shard, std::move(answered));
@@ -10,7 +18,10 @@ void StepSender::send(const Id128& shard, StepKind kind, std::string_view body, 
   if (sender_ == nullptr) sender_ = std::make_unique<Sender>(router_, /*client=*/0);
   const std::string id = shard.hex();
   const auto args = step_arguments(kind, id, body);
-  sent_[++next_tag_] = std::move(answered);
+  sent_[++next_tag_] = [this, shard, answered = std::move(answered)](StepAnswer answer) {
+    if (answer.verdict == StepVerdict::kUnknown && !answer.text.empty()) log_failure(shard, answer);
+    answered(std::move(answer));
+  };
   sender_->submit({command_row(CommandId::kTransactStep), args}, *this, next_tag_);
 }
 
@@ -42,14 +53,29 @@ std::string StepSender::why_not_locked(const Id128& shard) const {
   return fmt::format("shard '{}' has not locked its slots in time", name_of(shard));
 }
 
-void StepSender::retry_later(std::function<void()> task) {
-  if (retry_timer_ == nullptr) {
-    retry_timer_ = world_.scheduler.make_timer([this] {
-      for (const auto& retry : std::exchange(retries_, {})) retry();
-    });
-  }
-  retries_.push_back(std::move(task));
+void StepSender::log_failure(const Id128& shard, const StepAnswer& answer) {
+  constexpr auto kWarningPause = std::chrono::seconds(10);
+  if (world_.clock.turn_time() < may_warn_at_) return;
+  may_warn_at_ = world_.clock.turn_time() + kWarningPause;
+  log::warn("a step of a transaction has failed at shard '{}': {}", name_of(shard), step_error(answer));
+}
+
+// Retries share the ticks of one timer, so that transactions which have paused together form a group again.
+void StepSender::retry_later(std::function<void()> task, MonoTime failing_since) {
+  if (retry_timer_ == nullptr) retry_timer_ = world_.scheduler.make_timer([this] { run_due_retries(); });
+  const MonoTime now = world_.clock.turn_time();
+  const MonoTime::duration failing_for = now - std::min(now, failing_since);
+  retries_.emplace(now + std::min<MonoTime::duration>(failing_for / 4, limits::kStepRetryPauseMax),
+                   std::move(task));
   if (!retry_timer_->active()) retry_timer_->start(limits::kStepRetryPause);
+}
+
+void StepSender::run_due_retries() {
+  std::vector<std::function<void()>> due;
+  while (!retries_.empty() && retries_.begin()->first <= world_.clock.turn_time())
+    due.push_back(std::move(retries_.extract(retries_.begin()).mapped()));
+  if (!retries_.empty()) retry_timer_->start(limits::kStepRetryPause);
+  for (const std::function<void()>& retry : due) retry();
 }
 
 }  // namespace ringhold

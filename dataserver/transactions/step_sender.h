@@ -12,6 +12,9 @@
 
 namespace ringhold {
 
+// Why a step has not had its effect, in words for people.
+std::string_view step_error(const StepAnswer& answer);
+
 class StepSender final : private ReplySink {
  public:
   StepSender(const World& world, LocalShard& shard, Router& router, Participant& participant,
@@ -29,11 +32,13 @@ class StepSender final : private ReplySink {
   std::string name_of(const Id128& shard) const;
   // The words for a client whose transaction has waited for the shard in vain.
   std::string why_not_locked(const Id128& shard) const;
-  // Calls `task` after limits::kStepRetryPause at the latest.
-  void retry_later(std::function<void()> task);
+  // Calls `task` after a pause, which grows with the time since `failing_since`.
+  void retry_later(std::function<void()> task, MonoTime failing_since = MonoTime::max());
 
  private:
   void on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view arguments) override;
+  void log_failure(const Id128& shard, const StepAnswer& answer);
+  void run_due_retries();
 
   World world_;
   LocalShard& shard_;
@@ -42,7 +47,8 @@ class StepSender final : private ReplySink {
   ShardWatch& watch_;
   std::map<std::uint64_t, StepAnswered> sent_;
   std::uint64_t next_tag_ = 0;
-  std::vector<std::function<void()>> retries_;
+  std::multimap<MonoTime, std::function<void()>> retries_;
+  MonoTime may_warn_at_{};
   // These two are made when they are first needed.
   std::unique_ptr<Timer> retry_timer_;
   std::unique_ptr<Sender> sender_;

@@ -4,9 +4,9 @@
 #include <memory>
 #include <set>
 
-#include "dataserver/replica/transaction_limits.h"
 #include "dataserver/transactions/completions.h"
 #include "dataserver/transactions/copy_turns.h"
+#include "dataserver/transactions/home_limits.h"
 
 namespace ringhold {
 
@@ -18,8 +18,9 @@ struct TransactionHome {
   Completions& completions;
   ShardWatch& watch;
   std::set<Id128>& running;  // see Participant
-  CopyTurns small_copies{world.scheduler, limits::kSmallCopiersMax};
-  CopyTurns large_copies{world.scheduler, limits::kLargeCopiersMax};
+  HomeLimits max = home_limits_for(world.network.memory().limit());
+  CopyTurns small_copies{world.scheduler, max.small_copiers};
+  CopyTurns large_copies{world.scheduler, max.large_copiers};
   std::size_t decided_bytes = 0;    // of the decisions that are not committed yet
   MonoTime::duration group_time{};  // that the last group has taken
   // Made for the first decision. A script that has paused keeps it alive.

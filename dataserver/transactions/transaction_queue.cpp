@@ -16,11 +16,12 @@ std::size_t bytes_in_queue(const OpenTransaction& transaction) {
 // The members of the next group, within its bounds.
 class TransactionQueue::NextGroup {
  public:
-  NextGroup(const Store& store, std::size_t size_max) : store_(store), size_max_(size_max) {}
+  NextGroup(const Store& store, const HomeLimits& max, std::size_t size_max)
+      : store_(store), bytes_max_(max.group_bytes), size_max_(size_max) {}
 
   bool empty() const { return members_.empty(); }
   bool is_full() const {
-    return members_.size() >= size_max_ || keys_ >= limits::kGroupKeysMax || bytes_ >= limits::kGroupBytesMax;
+    return members_.size() >= size_max_ || keys_ >= limits::kGroupKeysMax || bytes_ >= bytes_max_;
   }
   // One that does not suit will lead a later group.
   bool suits(OpenTransaction& transaction) const {
@@ -28,8 +29,7 @@ class TransactionQueue::NextGroup {
     if (script_seed_ && runs_scripts(transaction.row()) &&
         store_.seed(transaction.home_slot()) != *script_seed_)
       return false;
-    return members_.size() < transaction.history().group_size_max &&
-           transaction.bytes() < limits::kGroupBytesMax &&
+    return members_.size() < transaction.history().group_size_max && transaction.bytes() < bytes_max_ &&
            has_large_copies(transaction) == has_large_copies(*members_.front().transaction);
   }
   void add(PlannedTransaction member) {
@@ -49,6 +49,7 @@ class TransactionQueue::NextGroup {
   }
 
   const Store& store_;
+  std::size_t bytes_max_;
   std::size_t size_max_;
   std::size_t keys_ = 0;
   std::size_t bytes_ = 0;
@@ -94,11 +95,12 @@ void TransactionQueue::count_or_refuse(OpenTransaction& transaction) {
 
 void TransactionQueue::resume_later(const TransactionPtr& transaction) {
   if (transaction->stage() != OpenTransaction::Stage::kPaused) return;
-  home_.steps.retry_later(guard_.wrap([this, transaction] {
+  const auto resume = [this, transaction] {
     if (transaction->stage() == OpenTransaction::Stage::kPaused)
       transaction->set_stage(OpenTransaction::Stage::kWaiting);
     start_group_soon();
-  }));
+  };
+  home_.steps.retry_later(guard_.wrap(resume), transaction->paused_since());
 }
 
 void TransactionQueue::forget(OpenTransaction& transaction) {
@@ -146,7 +148,7 @@ void TransactionQueue::start_group_soon() {
 }
 
 void TransactionQueue::start_group() {
-  NextGroup group(home_.shard.store(), limits::kGroupMembersMax);
+  NextGroup group(home_.shard.store(), home_.max, limits::kGroupMembersMax);
   std::size_t contenders = 0;
   for (auto next = waiting_.begin(); next != waiting_.end() && !group.is_full();) {
     const auto place = next++;

@@ -1,0 +1,35 @@
+// The limits of a home that follow from its --buffer-memory. They only decide what its leader proposes, and
+// applying reads none of them. So replicas may have different flags.
+#pragma once
+
+#include <algorithm>
+
+#include "dataserver/replica/transaction_limits.h"
+
+namespace ringhold {
+
+struct HomeLimits {
+  std::size_t copy_bytes;  // of one attempt
+  std::size_t large_copiers;
+  std::size_t small_copiers;
+  std::size_t group_copy_bytes;
+  std::size_t group_bytes;
+  std::size_t decided_bytes;
+  std::size_t outcome_bytes;
+};
+
+inline HomeLimits home_limits_for(std::size_t buffer_bytes) {
+  // As in fit_limits_into(): ordinary commands and a durable shard's largest value must fit.
+  const std::size_t whole = std::max(buffer_bytes, 32 * limits::kMiB);
+  const std::size_t half_or_value = std::max(whole / 2, limits::kReplicaCommandBytesMax + limits::kMiB);
+  const std::size_t copy_bytes = std::min(half_or_value, limits::kCopyBytesMax);
+  return {.copy_bytes = copy_bytes,
+          .large_copiers = std::min(half_or_value / copy_bytes, limits::kLargeCopiersMax),
+          .small_copiers = std::min(whole / 4 / limits::kSmallCopyBytes, limits::kSmallCopiersMax),
+          .group_copy_bytes = std::min(whole / 8, limits::kGroupCopyBytes),
+          .group_bytes = std::min(whole / 16, limits::kGroupBytesMax),
+          .decided_bytes = std::min(whole / 4, limits::kDecidedBytesMax),
+          .outcome_bytes = std::min(half_or_value, limits::kOutcomeBytesMax)};
+}
+
+}  // namespace ringhold
