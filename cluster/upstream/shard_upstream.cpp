@@ -199,7 +199,10 @@ void ShardUpstream::renew_deadline(UpstreamRequest& request) const {
 
 void ShardUpstream::record_pace(Lane& lane, const UpstreamRequest& request, std::uint64_t end,
                                 std::size_t count) const {
-  lane.window.record({end, count, request.attempt.head, world_.clock.turn_time() - request.attempt.sent_at});
+  // The window aims at a share of the deadline, which is set longer where commits are slow.
+  const auto latency = world_.clock.turn_time() - request.attempt.sent_at;
+  const auto at_default_deadline = latency * RouterOptions().deadline.count() / options_.deadline.count();
+  lane.window.record({end, count, request.attempt.head, at_default_deadline});
   // A cache and a log work in order, so earlier commands without a reply wait for something else.
   if (!is_durable() || (!request.has_reads() && request.has_writes() && !request.may_wait()))
     lane.window.advance_to(end);

@@ -61,8 +61,9 @@ bool PeerSession::accept(const CommandMessage& message, Call& call) {
 // The commands of a burst have nearly the same deadline. If one is late, the rest go back with it, so that
 // none overtakes it and its sender can retry them all.
 bool PeerSession::is_overdue(UnixMs deadline) {
-  if (deadline >= missed_deadline_ && deadline < missed_deadline_ + limits::kLinkQueueTime.count())
-    return true;
+  // With a short --deadline, a fixed span would also return new commands.
+  const auto span = std::min(limits::kLinkQueueTime, shard_.locks().deadline() / 8);
+  if (deadline >= missed_deadline_ && deadline < missed_deadline_ + span.count()) return true;
   if (deadline >= shard_.log_time()) return false;
   missed_deadline_ = deadline;
   return true;

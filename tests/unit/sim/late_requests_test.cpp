@@ -46,4 +46,24 @@ TEST_CASE("late requests: a deadline is postponed while the shard says that it i
   CHECK(w.replies.text[1].starts_with("-UNCERTAIN"));
 }
 
+TEST_CASE("late requests: a reply is slow only in proportion to the deadline") {
+  constexpr std::size_t kCommands = 4 * limits::kSendWindowMin;
+  const auto sent_after_slow_reply = [](seconds deadline) {
+    RouterWorld w(deadline);
+    const auto client = w.new_client();
+    w.submit(*client, {"SET", "k", "v"}, 1);
+    w.pass(milliseconds(500));
+    w.on_shard([](ScriptedPeer& shard) {
+      write_message(shard.stream->output(), BusyMessage{});
+      shard.answer(shard.commands[0].request, "+OK\r\n", ReplyStatus::kDone);
+    });
+    w.pass(milliseconds(10));
+    for (std::size_t i = 0; i < kCommands; ++i) w.submit(*client, {"SET", "k", "v"}, 2 + i);
+    w.pass(milliseconds(10));
+    return w.shard().commands.size() - 1;
+  };
+  CHECK(sent_after_slow_reply(seconds(2)) == limits::kSendWindowMin);
+  CHECK(sent_after_slow_reply(seconds(10)) == kCommands);
+}
+
 }  // namespace ringhold::sim
