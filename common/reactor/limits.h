@@ -67,10 +67,10 @@ constexpr std::size_t tracking_share(std::size_t total, std::size_t tables) {
 constexpr std::size_t script_texts_share(std::size_t total) {
   return total / 4;
 }
-// The default of --connections-max. Connections are outside the account; if all are busy, they take twice as
-// much again.
+// The default of --connections-max. Connections are outside the account, and an idle one takes 28 KB. So
+// many fill nearly all of a proxy's cgroup, or a quarter of a data server's.
 constexpr std::uint32_t default_connections_max(std::size_t total) {
-  return static_cast<std::uint32_t>(std::clamp<std::size_t>(total / (32 * kKiB), 1024, kConnectionsMax));
+  return static_cast<std::uint32_t>(std::clamp<std::size_t>(total / (8 * kKiB), 1024, kConnectionsMax));
 }
 // Requests that one loop keeps for reuse.
 constexpr std::size_t spare_requests_max(std::size_t total) {

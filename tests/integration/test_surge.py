@@ -121,7 +121,7 @@ def a_proxy_reaches_a_server_that_clients_have_filled():
 
 @case()
 def the_limit_of_connections_follows_from_the_buffers():
-    with Cluster(1, "--buffer-memory", "128mb", dataserver_flags=("--buffer-memory", "8mb")) as cluster:
+    with Cluster(1, "--buffer-memory", "32mb", dataserver_flags=("--buffer-memory", "4mb")) as cluster:
         limits = [node.redis("admin").info("clients")["maxclients"] for node in (cluster.proxy, cluster["a"])]
         assert limits == [4096, 1024], limits
 
