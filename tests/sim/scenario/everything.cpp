@@ -131,8 +131,7 @@ void Everything::add_administrators() {
 void Everything::pause() {
   load_.is_over = books_.is_over = true;
   if (workshop_ != nullptr) world_.run_on(*workers_, [this] { workshop_->end_orders(); });
-  // This may restart a majority at once, which is more than a failover.
-  if (!plan_.has_only_failovers) cluster_.upgrade_older_servers();
+  cluster_.upgrade_older_servers();
   for (const auto& administrator : administrators_) administrator->lift_memory_limit();
   world_.after(std::chrono::seconds(plan_.max_memory == 0 ? 0 : 4),
                [this] { world_.run_on(*administration_, [this] { administrators_.clear(); }); });

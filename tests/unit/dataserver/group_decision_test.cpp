@@ -114,6 +114,7 @@ TEST_CASE("groups: replies are estimated with the writes of earlier members") {
     DecidedGroup group(
         {{write, "a", large}, {write, "a", large}, {"get", "a"}, {"get", "a"}, {"get", "a"}, {"get", "a"}});
     group.grant.sizes.emplace_back();
+    group.grant.room_bytes = limits::kGiB;
     CHECK(group.decide() == (write == "set" ? "aaaaad" : "aaaddd"));
   }
 }

@@ -87,7 +87,7 @@ TEST_CASE("groups: a link that breaks while members are sent back fails nobody")
 }
 
 TEST_CASE("groups: members that get through one by one do not hold up other slots") {
-  GroupWorld w(milliseconds(20));
+  GroupWorld w(milliseconds(1));
   const auto other_key_at = [&w](std::size_t i) {
     std::string key = "other";
     while (w.topology()->owner(slot_of(key)).name != w.server(i).shard) key += '+';
@@ -97,11 +97,19 @@ TEST_CASE("groups: members that get through one by one do not hold up other slot
   w.send_from_all({{"WATCH", w.a}, {"MULTI"}, {"DEL", w.a}, {"INCR", w.b}, {"EXEC"}});
   RespClient& first = w.connect();
   RespClient& second = w.connect();
-  w.sim.run_for(milliseconds(300));
-  for (RespClient* client : {&first, &second})
-    w.send(*client, {"MSETNX", other_key_at(0), "v", other_key_at(1), "v"});
-  CHECK(
-      w.sim.run_until([&] { return !first.replies.empty() && !second.replies.empty(); }, milliseconds(500)));
+  const auto answered = [&w] {
+    return std::ranges::count(w.crowd, w.sent,
+                              [](const RespClient* client) { return client->replies.size(); });
+  };
+  REQUIRE(w.sim.run_until([&] { return answered() >= 8; }, seconds(2)));
+  // Either shard may be the crowd's home.
+  for (std::size_t home = 0; home < 2; ++home) {
+    for (RespClient* client : {&first, &second})
+      w.send(*client, {"MSETNX", other_key_at(home), "v", other_key_at(1 - home), "v"});
+    REQUIRE(w.sim.run_until([&] { return first.replies.size() > home && second.replies.size() > home; },
+                            seconds(20)));
+  }
+  CHECK(answered() < 20);
   CHECK(w.last_replies(seconds(20)).contains(fmt::format("*2\r\n:0\r\n:{}\r\n", GroupWorld::kCrowd)));
 }
 
