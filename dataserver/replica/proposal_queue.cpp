@@ -272,7 +272,8 @@ void ProposalQueue::record_commit(const Proposal& batch) {
     gather_until_ = now + std::min<MonoTime::duration>(now - batch.sealed_at, kGatherTimeMax);
   gathered_ = 0;
   pace_.record_commit(batch.sealed_at, now);
-  if (now - batch.since > limits::kLinkQueueTime && bytes() >= full_batch_bytes())
+  // A shorter wait is usual for deep pipelines on a slow disk, and holding them back would leave it idle.
+  if (now - batch.since > deadline_ / 2 && bytes() >= full_batch_bytes())
     backlog_until_ = now + limits::kLinkQueueTime;
 }
 
