@@ -1,5 +1,6 @@
 #include "dataserver/transactions/copy_plan.h"
 
+#include <algorithm>
 #include <set>
 
 #include "common/base/text.h"
@@ -10,9 +11,12 @@ namespace {
 std::set<std::string_view> keys_read_by(const GroupPlan& plan) {
   std::set<std::string_view> keys;
   for (const GroupPlan::Member& member : plan.members) {
+    // A script can reach every key that its transaction copies, also one that it has not declared.
+    const bool has_script = std::ranges::any_of(member.command->plan.commands,
+                                                [](const auto& one) { return is_script(*one.row); });
     for (const TransactionPlan::Command& command : member.command->plan.commands) {
       for (std::size_t i = 0; command.runs_at_home && i < command.keys.size(); ++i) {
-        if (replaced_key_of(command) != i) keys.insert(command.keys[i]);
+        if (has_script || replaced_key_of(command) != i) keys.insert(command.keys[i]);
       }
     }
   }

@@ -66,6 +66,19 @@ def a_value_that_is_replaced_is_not_copied():
             assert client.command(*command) in ("OK", 0, 1) and client.command("TYPE", target) == kind, command
 
 
+@case()
+def a_script_sees_the_whole_value_that_is_replaced_after_it():
+    with Cluster(2) as cluster, cluster.proxy.connect() as client:
+        (source, kept), (target, _) = (keys_of(cluster.owners(), shard, 2) for shard in "ab")
+        client.command("SET", source, "new")
+        client.command("RPUSH", target, *[b"x" * 100_000] * 10)
+        client.command("MULTI")
+        client.command("EVAL", "return redis.call('RENAME', ARGV[1], KEYS[1])", 2, kept, source, target)
+        client.command("RENAME", source, target)
+        assert client.command("EXEC") == ["OK", "OK"]
+        assert [client.command("LLEN", kept), client.command("GET", target)] == [10, b"new"]
+
+
 @case(slow=True)
 def a_decided_part_is_taken_with_less_buffer_memory():
     script = "redis.log(redis.LOG_WARNING, 'deciding') for i = 1, ARGV[1] do end return redis.call('SET', KEYS[2], string.rep(string.rep('x', 1e4), 1200))"
