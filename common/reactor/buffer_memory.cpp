@@ -55,8 +55,8 @@ void BufferMemory::choose_clients(MonoTime now) {
     if (weight == 0) continue;
     // Else a crowd of small holders could have each client closed that sends a value larger than theirs.
     const bool is_long = now - account->since_.load() >= limits::kLongHoldTime;
-    const std::size_t raised = is_long ? std::min(weight * limits::kLongHoldFactor, limit_ / 8) : 0;
-    ranked.emplace_back(std::max(weight, raised), account);
+    const std::size_t raised = std::min(weight * limits::kLongHoldFactor, weight + limit_ / 8);
+    ranked.emplace_back(is_long ? raised : weight, account);
   }
   std::sort(ranked.begin(), ranked.end(), [](const auto& a, const auto& b) { return a.first > b.first; });
   std::size_t leaving = 0;

@@ -57,6 +57,13 @@ TEST_CASE_FIXTURE(MemoryFixture,
   CHECK(chosen == 4);
 }
 
+TEST_CASE_FIXTURE(MemoryFixture, "buffer memory: large holders go before a slightly larger newcomer") {
+  for (int i = 0; i < 4; ++i) client(16 * kMiB);
+  fake.scheduler.advance(limits::kLongHoldTime);
+  CHECK_FALSE(client(20 * kMiB).is_chosen());
+  CHECK(chosen == 2);
+}
+
 TEST_CASE_FIXTURE(MemoryFixture,
                   "buffer memory: a failed reservation closes a client that has long held much") {
   const BufferMemory::Account& hoarder = client(40 * kMiB);
