@@ -26,6 +26,8 @@ inline constexpr std::size_t kChainCommandsMin = 2;
 inline constexpr int kGatheredWaves = 4;
 // The smallest SendWindow. With ten links, commands of 20 ms each still meet the default deadline.
 inline constexpr std::size_t kSendWindowMin = 8;
+// Clients change to an unused link when theirs has a backlog, and bring all their commands at once.
+inline constexpr std::size_t kSendWindowInitial = 32;
 // The replies of wake-ups are acknowledged after this time, or as soon as they add up to this size. A busy
 // worker acknowledges its reply with its next wake-up before that, at no cost.
 inline constexpr auto kAcknowledgeAfter = std::chrono::seconds(1);

@@ -197,12 +197,11 @@ void ShardUpstream::renew_deadline(UpstreamRequest& request) const {
   request.delivery.deadline = std::max(request.delivery.deadline, renewed);
 }
 
-void ShardUpstream::record_pace(Lane& lane, const UpstreamRequest& request, std::uint64_t end,
-                                std::size_t count) const {
+void ShardUpstream::record_pace(Lane& lane, const UpstreamRequest& request, std::uint64_t end) const {
   // The window aims at a share of the deadline, which is set longer where commits are slow.
   const auto latency = world_.clock.turn_time() - request.attempt.sent_at;
   const auto at_default_deadline = latency * RouterOptions().deadline.count() / options_.deadline.count();
-  lane.window.record({end, count, request.attempt.head, at_default_deadline});
+  lane.window.record({end, request.attempt.head, at_default_deadline});
   // A cache and a log work in order, so earlier commands without a reply wait for something else.
   if (!is_durable() || (!request.has_reads() && request.has_writes() && !request.may_wait()))
     lane.window.advance_to(end);
@@ -581,7 +580,7 @@ void ShardUpstream::on_link_reply(PeerLink& link, const ReplyMessage& message) {
   if (request->is_run()) take_apart(*request);
   request = std::exchange(lane.in_flight[message.request - lane.first_number], nullptr);
   if (message.status == ReplyStatus::kDone || message.status == ReplyStatus::kWaits)
-    record_pace(lane, *request, message.request + 1, 1);
+    record_pace(lane, *request, message.request + 1);
   drop_answered(lane);
   if (message.status == ReplyStatus::kWaits) {
     lane.waiting.emplace(request->attempt.number, request);

@@ -180,7 +180,7 @@ class ShardUpstream final : private PeerLinkHandler {
   bool may_write(Lane& lane, const UpstreamRequest& request) const;
   void renew_deadline(UpstreamRequest& request) const;
   // Records `count` replies to the request, the last of which has the number `end` - 1.
-  void record_pace(Lane& lane, const UpstreamRequest& request, std::uint64_t end, std::size_t count) const;
+  void record_pace(Lane& lane, const UpstreamRequest& request, std::uint64_t end) const;
   // Refuses a request that the server of this lane must not get. Returns false if it may.
   bool refuse_if_unfit(const Lane& lane, UpstreamRequest& request);
   void refuse(UpstreamRequest& request, std::string_view why);

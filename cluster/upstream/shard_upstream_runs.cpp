@@ -45,7 +45,7 @@ std::size_t ShardUpstream::take_run_replies(UpstreamRequest& request, std::uint6
   std::size_t count = 0;
   for (; count < replies.size() && place != lane.in_flight.end() && *place == &request; ++count)
     *place++ = nullptr;
-  record_pace(lane, request, number + count, count);
+  record_pace(lane, request, number + count);
   drop_answered(lane);
   pending_ -= count;
   latency_.record(static_cast<std::uint64_t>((world_.clock.turn_time() - request.attempt.sent_at).count()),

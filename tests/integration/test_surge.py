@@ -17,7 +17,7 @@ from harness.replicas import ReplicatedCluster
 from harness.resp import ReplyError, encode
 
 LINK = "ringhold-peer/1"
-COSTLY = encode("BITCOUNT", "bitmap") + encode("INCR", "count")
+COSTLY = encode("LCS", "text", "text", "LEN") + encode("INCR", "count")
 SURGE_SECONDS = 10 if FULL else 2
 
 
@@ -37,7 +37,7 @@ def three_times_the_peak_waits_and_is_executed_once(start):
     """No command is long enough to make a turn long, but their queue outlasts the deadline."""
     with start() as cluster, contextlib.ExitStack() as stack:
         first, *clients = (stack.enter_context(cluster.proxy.connect(timeout=100)) for _ in range(21))
-        first.command("SET", "bitmap", b"x" * (2 << 20))
+        first.command("SET", "text", b"xy" * 400)
         rate, before = 3 * max(peak_of(first), peak_of(first)), terms(cluster)
         first.command("DEL", "count")
         began, senders = time.monotonic(), [clients[number % len(clients)] for number in range(int(rate * SURGE_SECONDS))]
