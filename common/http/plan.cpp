@@ -285,6 +285,14 @@ std::optional<HttpPlan> plan_health(std::string_view path) {
   return plan;
 }
 
+// HAProxy probes with OPTIONS unless it is given a method, and at "/" unless it is given a path.
+std::optional<HttpPlan> plan_options_probe(const HttpRequest& request, std::string_view path) {
+  if (request.method != "OPTIONS") return std::nullopt;
+  std::optional<HttpPlan> plan = plan_health(path == "/" ? "/readyz/self" : path);
+  if (plan) plan->answer.more = kProbeMethodsField;
+  return plan;
+}
+
 // Pages that are what a command says; nullopt: there is none at this path.
 std::optional<HttpPlan> plan_report(std::string_view path) {
   if (path == "/cluster") return command({"CLUSTER", "STATUS"}, ReplyForm::kJson);
@@ -340,7 +348,8 @@ HttpPlan plan_request(const HttpRequest& request, const HttpPages& pages) {
     return refuse(400, "a request needs one Host field, not several");
   }
   if (!is_host(request.field("host"))) return refuse(400, "the Host field names no host");
-  const auto target = parse_target(request.target);
+  const bool is_about_server = request.method == "OPTIONS" && request.target == "*";
+  const auto target = parse_target(is_about_server ? "/" : std::string_view(request.target));
   if (!target) return refuse(400, target.error().message);
   if (request.has("expect") && !equals_ignore_case(request.field("expect"), "100-continue")) {
     return refuse(417, "the only supported expectation is 100-continue");
@@ -348,6 +357,7 @@ HttpPlan plan_request(const HttpRequest& request, const HttpPages& pages) {
   const std::string_view ticket = ticket_of(*target);
   if (const std::string_view why = why_foreign(request, target->path, !ticket.empty()); !why.empty())
     return refuse(403, why);
+  if (auto probe = plan_options_probe(request, target->path)) return std::move(*probe);
   if (pages.is_health_only) return plan_health_only(request, target->path);
   if (target->path.starts_with(kKeyPrefix)) return plan_key(request, *target);
   if (target->path == kTunnelPath) return plan_tunnel(request, ticket);

@@ -13,6 +13,9 @@
 
 namespace ringhold {
 
+// Probes also answer OPTIONS, whose answer lists the methods.
+inline constexpr const char* kProbeMethodsField = "Allow: GET, HEAD, OPTIONS\r\n";
+
 class SocketTickets;
 
 // How to convert a command's reply to a response.

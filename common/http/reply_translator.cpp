@@ -116,7 +116,7 @@ ReplyTranslator::Progress ReplyTranslator::read_head(ByteBuffer& reply, ByteBuff
       return finish(reply, first.end, out,
                     {.content_type = kMetricsType, .body = std::string(first.payload)});
     case ReplyForm::kReady:
-      return finish(reply, first.end, out, {.body = "ready\n"});
+      return finish(reply, first.end, out, {.body = "ready\n", .more = kProbeMethodsField});
     case ReplyForm::kJson:
       return finish(reply, first.end, out,
                     {.content_type = kJsonType, .body = std::string(first.payload) + "\n"});

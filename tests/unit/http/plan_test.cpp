@@ -53,6 +53,17 @@ TEST_CASE("http: requests for keys become commands") {
   CHECK(plan_request(request("GET", "/key/%00%ff"), {}).before[2] == std::string("\0\xff", 2));
 }
 
+TEST_CASE("http: OPTIONS is a probe, as HAProxy sends it") {
+  for (const char* target : {"/", "*", "/readyz/self"}) {
+    CHECK(plan_of(request("OPTIONS", target)) == "READY SELF");
+    CHECK_FALSE(plan_request(request("OPTIONS", target), kPages).needs_role);
+    CHECK(plan_request(request("OPTIONS", target), {.is_health_only = true}).is_command);
+  }
+  CHECK(plan_of(request("OPTIONS", "/readyz")) == "READY");
+  CHECK(plan_request(request("GET", "/"), kPages).needs_role);
+  CHECK(plan_request(request("OPTIONS", "/cluster"), kPages).needs_role);
+}
+
 TEST_CASE("http: what is wrong with a request for a key is said before it is executed") {
   for (const char* key : {"%", "%4", "%zz", "a%2", "%%20"}) {
     CHECK(plan_of(request("GET", std::string("/key/") + key)) == "400");
