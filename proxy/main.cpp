@@ -213,12 +213,10 @@ int run(int argc, char** argv) {
   line.text("sentinel-name", flags.sentinel.name, "The master's name that clients of --sentinel ask for");
   line.address("sentinel-master", flags.sentinel.master,
                "HOST:PORT that --sentinel names as master (default: that of --one-redis)");
-  line.address(
-      "sentinel-replica", flags.sentinel.replica,
-      "HOST:PORT to listen on as that master's replica (default: a free port, or the master itself)");
-  line.text(
-      "sentinel-peers", flags.sentinel_peers,
-      "HOST:PORT,... that --sentinel names as the other sentinels (default: two free ports of this proxy)");
+  line.address("sentinel-replica", flags.sentinel.replica,
+               "HOST:PORT to listen on as that master's replica (default: --sentinel's port + 10)");
+  line.text("sentinel-peers", flags.sentinel_peers,
+            "HOST:PORT,... that --sentinel names as the other sentinels (default: its port + 20 and + 30)");
   line.text("servers", flags.servers, "The file that lists the data servers; it is watched");
   line.number("conns", flags.conns, {1, 1000}, "Connections to each data server, shared by the threads");
   line.number("threads", flags.threads, {1, 64},

@@ -62,7 +62,7 @@ class Proxy::Impl final : private WorkerHost {
       Result<Address> second = listen(*options_.one_redis, kOneRedis);
       if (!second) return second;
       log::info("applications that were written for one Redis connect to {}", second->text());
-      // Last, so that the free ports that it takes are none that a flag names.
+      // Last, so that the further ports that it takes are none that a flag names.
       if (const Result<void> named = listen_as_sentinel(*second); !named) return named.error();
     }
     if (const Result<void> started = control_.start(); !started) return started.error();
@@ -100,6 +100,8 @@ class Proxy::Impl final : private WorkerHost {
  private:
   // The usual size of a set of sentinels. Redisson does not start with fewer than two.
   static constexpr std::size_t kOwnSentinels = 3;
+  // Not 1, since the proxies of one machine often have consecutive ports.
+  static constexpr std::size_t kSentinelPortStep = 10;
 
   Result<Address> listen(const Address& wanted, Database first_database) {
     Result<Address> address = wanted;
@@ -115,6 +117,26 @@ class Proxy::Impl final : private WorkerHost {
     return address;
   }
 
+  // Opens the port `steps` steps above that of --sentinel, or else a free one. Clients remember these
+  // addresses, so they should be the same after a restart.
+  Result<Address> listen_above_sentinel(const std::string& host, std::size_t steps,
+                                        const std::function<Result<Address>(const Address&)>& open) const {
+    const std::size_t base = options_.sentinel.addr.value_or(Address{}).port;
+    if (base == 0) return open({host, 0});
+    const std::size_t port = base + steps * kSentinelPortStep;
+    // Workers share their ports, so opening one of these again would succeed.
+    const bool is_own =
+        port == options_.addr.port || (options_.one_redis && port == options_.one_redis->port);
+    if (!is_own && port <= UINT16_MAX) {
+      if (Result<Address> opened = open({host, static_cast<std::uint16_t>(port)})) return opened;
+    }
+    log::warn(
+        "--sentinel cannot use port {}, and takes one that changes at each start; set --sentinel-replica and "
+        "--sentinel-peers",
+        port);
+    return open({host, 0});
+  }
+
   Result<void> listen_as_sentinel(const Address& one_redis) {
     const SentinelOptions& sentinel = options_.sentinel;
     if (!sentinel.addr) return {};
@@ -122,13 +144,14 @@ class Proxy::Impl final : private WorkerHost {
     if (master.is_wildcard() || master.port == 0)
       return Error{"clients of --sentinel cannot connect to " + master.text() +
                    ": give --sentinel-master HOST:PORT, where they reach --one-redis"};
-    const Result<Address> first = workers_.front()->listen_as_sentinel(*sentinel.addr);
+    const auto open = [this](const Address& at) { return workers_.front()->listen_as_sentinel(at); };
+    const Result<Address> first = open(*sentinel.addr);
     if (!first) return first.error();
     const Result<Address> replica = listen_as_replica(one_redis, master);
     if (!replica) return replica.error();
     std::vector<Address> own = {advertised(*first)};
     while (sentinel.peers.empty() && !own.front().is_wildcard() && own.size() < kOwnSentinels) {
-      const Result<Address> next = workers_.front()->listen_as_sentinel({sentinel.addr->host, 0});
+      const Result<Address> next = listen_above_sentinel(sentinel.addr->host, own.size() + 1, open);
       if (!next) return next.error();
       own.push_back(advertised(*next));
     }
@@ -147,9 +170,11 @@ class Proxy::Impl final : private WorkerHost {
   // Returns the address that the sentinels name as the replica.
   Result<Address> listen_as_replica(const Address& one_redis, const Address& master) {
     const SentinelOptions& sentinel = options_.sentinel;
-    // No load balancer or container forwards a port that was chosen here, and clients would fail at it.
-    if (!sentinel.replica && (sentinel.master || options_.advertise)) return master;
-    Result<Address> address = listen(sentinel.replica.value_or(Address{one_redis.host, 0}), kOneRedis);
+    // A load balancer forwards only the ports that its operator has chosen.
+    if (!sentinel.replica && sentinel.master) return master;
+    const auto open = [this](const Address& at) { return listen(at, kOneRedis); };
+    Result<Address> address =
+        sentinel.replica ? open(*sentinel.replica) : listen_above_sentinel(one_redis.host, 1, open);
     if (!address) return address;
     for (const auto& worker : workers_) worker->pose_as_replica(*address, master);
     const Address own = advertised(*address);

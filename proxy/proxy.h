@@ -24,10 +24,9 @@ struct SentinelOptions {
   std::optional<Address> addr;
   std::string name = "mymaster";
   std::optional<Address> master;  // none: this proxy's one-redis address
-  // Where the replica listens. None: on a free port; with `master` or `advertise`, the master is its own
-  // replica.
+  // Where the replica listens. None: above the port of `addr`; with `master`, the master is its own replica.
   std::optional<Address> replica;
-  std::vector<Address> peers;  // the other sentinels; none: this proxy plays them, on free ports
+  std::vector<Address> peers;  // the other sentinels; none: this proxy emulates two
 };
 
 struct ProxyOptions {

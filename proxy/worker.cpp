@@ -65,14 +65,20 @@ Result<Address> Worker::listen(const Address& address, Database first_database) 
   ClientPort& port = *client_ports_.emplace_back(std::make_unique<ClientPort>(*this, first_database));
   sample_timer_->start(until_beat(world_.clock.turn_time(), limits::kRateSampleInterval));
   Result<std::unique_ptr<Listener>> listener = world_.network.listen(address, options, port);
-  if (!listener) return listener.error();
+  if (!listener) {
+    client_ports_.pop_back();
+    return listener.error();
+  }
   port.listener = std::move(*listener);
   return port.listener->address();
 }
 
 Result<Address> Worker::listen_as_sentinel(const Address& address) {
   SentinelPort& port = *sentinel_ports_.emplace_back(std::make_unique<SentinelPort>(world_, users_));
-  return port.listen(address, {options_.connections_max, options_.connections_per_address_max});
+  Result<Address> opened =
+      port.listen(address, {options_.connections_max, options_.connections_per_address_max});
+  if (!opened) sentinel_ports_.pop_back();
+  return opened;
 }
 
 void Worker::announce(const std::vector<SentinelMaster>& masters) {

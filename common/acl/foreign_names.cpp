@@ -20,6 +20,8 @@ constexpr std::string_view kForeignNames =
     // Valkey 9.1
     "client|capa client|import-source cluster|cancelslotmigrations cluster|flushslot "
     "cluster|getslotmigrations cluster|migrateslots clusterscan commandlog script|show "
+    // Their Sentinels. The address of --sentinel has this command, but checks no rules.
+    "sentinel "
     // The modules that their packages may have
     "@bloom @cms @cuckoo @json @search @tdigest @timeseries @topk";
 

@@ -21,7 +21,7 @@ from harness.wait import eventually
 
 EVERYTHING = (
     "tls.source=cert-manager,tls.extraHosts={redis.example.org,192.0.2.7},passwordSecret=users,usersSecret=acl,"
-    "monitoring.podMonitor=true,monitoring.alerts=true,"
+    "proxy.sentinelName=shop,monitoring.podMonitor=true,monitoring.alerts=true,"
     "monitoring.job=shop,monitoring.labels.release=prometheus,s3.secret=bucket,backup.to=s3://b/new,restore.from=s3://b/old,"
     "networkPolicy.clients[0].podSelector.matchLabels.app=shop,dataServer.nodeSelector.disk=ssd,proxy.extraArgs={--conns,4}"
 )
@@ -57,6 +57,18 @@ def the_programs_know_the_flags():
             words = [word.replace("$(POD)", "pod").replace("$(ZONE)", "") for word in container["args"]]
             done = run([workspace.BIN / container["command"][0], *words])
             assert done.returncode == 1 and "certs/server.crt does not exist" in done.stderr, done
+
+
+@case(timeout=180)
+def sentinel_clients_reach_every_port_that_they_are_told():
+    for name, more in (("", set()), ("shop", {26379, 26389, 26399, 26409})):
+        objects = rendered(f"proxy.sentinelName={name}")
+        (container,) = pods_of(objects)["proxy"]["spec"]["containers"]
+        numbers = {port["name"]: port["containerPort"] for port in container["ports"]}
+        served = {port["port"] for port in objects["Service", "rh-ringhold"]["spec"]["ports"] if numbers[port["targetPort"]] == port["port"]}
+        allowed = {port["port"] for port in objects["NetworkPolicy", "rh-ringhold-proxy"]["spec"]["ingress"][0]["ports"]}
+        assert served == allowed == {9442, 9443} | more
+        assert [word for word in container["args"] if "sentinel" in word] == (["--sentinel=0.0.0.0:26379", "--sentinel-name=shop"] if name else [])
 
 
 @case(timeout=180)

@@ -1,6 +1,7 @@
 """`ringhold-proxy --sentinel`: clients find the one-redis address there, and nothing else."""
 
 import contextlib
+import socket
 
 from redis.sentinel import Sentinel
 
@@ -17,7 +18,7 @@ WHERE = ("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster")
 
 @contextlib.contextmanager
 def with_sentinel(*flags, make=lambda *flags: Cluster(1, *flags)):
-    port = workspace.free_port()
+    port = workspace.free_port(31)
     with cluster_with_second_door(lambda *more: make("--sentinel", f"127.0.0.1:{port}", *flags, *more)) as (cluster, door):
         yield cluster, door, port
 
@@ -138,9 +139,38 @@ def behind_a_load_balancer_it_names_the_given_addresses():
 
 
 @case()
-def in_a_container_it_names_no_replica_that_may_be_out_of_reach():
-    with with_sentinel("--advertise", "localhost:6380") as (cluster, door, port), Connection(port, cluster.certs.context()) as client:
-        assert list(map(address_of, instances(client, "REPLICAS"))) == [("localhost", door.port)]
+def its_addresses_outlast_a_restart():
+    def named():
+        with Connection(port, cluster.certs.context()) as client:
+            replica, *others = map(address_of, instances(client, "REPLICAS") + instances(client, "SENTINELS"))
+        with Connection(replica[1], cluster.certs.context()) as reader, Connection(others[0][1], cluster.certs.context()) as other:
+            assert reader.command("ROLE")[0] == b"slave"
+            assert other.command(*WHERE) == [b"localhost", b"%d" % door.port]
+        return [replica, *others]
+
+    with with_sentinel("--advertise", "localhost:6380", "--threads", "2") as (cluster, door, port):
+        usual = [("localhost", port + step) for step in (10, 20, 30)]
+        assert named() == usual
+        cluster.proxy.stop()
+        cluster.proxy.start()
+        assert named() == usual
+        cluster.proxy.stop()
+        with socket.create_server(("127.0.0.1", port + 10)), socket.create_server(("127.0.0.1", port + 20)):
+            cluster.proxy.start()
+            assert set(named()) & set(usual) == {usual[2]}
+            cluster.proxy.wait_log(f"cannot use port {port + 10}")
+
+
+@case()
+def rules_for_sentinels_are_taken():
+    of_server = "+multi +slaveof +ping +exec +subscribe +config|rewrite +role +publish +info +client|setname +client|kill +script|kill"
+    of_client = "+auth +hello +command -sentinel +sentinel|masters +sentinel|get-master-addr-by-name +sentinel|myid"
+    with with_sentinel() as (cluster, door, port), cluster.proxy.connect("admin") as admin:
+        for name, rules in (("watcher", of_server), ("finder", of_client)):
+            assert admin.command("ACL", "SETUSER", name, "on", ">secret", *rules.split()) == "OK", name
+        assert any(line.decode().endswith(of_client) for line in admin.command("ACL", "LIST"))
+        with Connection(port, cluster.certs.context()) as client:
+            assert client.command("AUTH", "finder", "secret") == "OK" and len(client.command("SENTINEL", "MASTERS")) == 1
 
 
 @case()

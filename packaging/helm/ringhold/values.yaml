@@ -69,6 +69,9 @@ proxy:
   stopDelaySeconds: 5
   # HOST:PORT that cluster-aware clients are sent to. Empty: the Service's name inside Kubernetes.
   advertise: ""
+  # The master's name for Sentinel clients, such as mymaster. It opens port 26379, and 26389, 26399 and 26409 for the replica and the
+  # two other sentinels that clients learn of there.
+  sentinelName: ""
   service:
     type: ClusterIP
     annotations: {}

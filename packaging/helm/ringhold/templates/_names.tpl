@@ -86,3 +86,8 @@ labels:
 {{- $made := and (include "ringhold.makesAccount" $values) (printf "%s-backup" (include "ringhold.name" .)) -}}
 {{- $values.name | default $made | default (include "ringhold.account" .) -}}
 {{- end -}}
+
+{{/* Name: number, as YAML. The proxy derives the other ports from the first. */}}
+{{- define "ringhold.sentinelPorts" -}}
+{{- if .Values.proxy.sentinelName }}{sentinel: 26379, replica: 26389, sentinel-2: 26399, sentinel-3: 26409}{{ end -}}
+{{- end -}}

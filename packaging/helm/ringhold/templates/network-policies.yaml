@@ -13,7 +13,7 @@ spec:
       {{- include "ringhold.selector" (list $ $component) | nindent 6 }}
   policyTypes: [Ingress]
   ingress:
-    - ports: [{port: 9443}{{ if eq $component "proxy" }}, {port: 9442}{{ end }}]
+    - ports: [{port: 9443}{{ if eq $component "proxy" }}, {port: 9442}{{ range include "ringhold.sentinelPorts" $ | fromYaml }}, {port: {{ . }}}{{ end }}{{ end }}]
       {{- with $from }}
       from: {{ toJson . }}
       {{- end }}

@@ -1,6 +1,7 @@
 {{- $name := include "ringhold.name" . }}
 {{- $values := .Values.proxy }}
 {{- $selector := include "ringhold.selector" (list . "proxy") }}
+{{- $sentinelPorts := include "ringhold.sentinelPorts" . | fromYaml }}
 apiVersion: v1
 kind: Service
 metadata:
@@ -13,6 +14,9 @@ spec:
   ports:
     - {name: resp, port: 9443, targetPort: resp}
     - {name: one-redis, port: 9442, targetPort: one-redis}
+    {{- range $port, $number := $sentinelPorts }}
+    - {name: {{ $port }}, port: {{ $number }}, targetPort: {{ $port }}}
+    {{- end }}
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -60,6 +64,10 @@ spec:
             - "--health-addr={{ .Values.listenOn }}:9441"
             - "--advertise={{ $values.advertise | default (printf "%s:9443" (include "ringhold.proxyHost" .)) }}"
             - --stop-delay={{ int $values.stopDelaySeconds }}s
+            {{- if $sentinelPorts }}
+            - "--sentinel={{ .Values.listenOn }}:{{ $sentinelPorts.sentinel }}"
+            - {{ printf "--sentinel-name=%s" $values.sentinelName | quote }}
+            {{- end }}
             {{- if .Values.passwordSecret }}
             - --client-auth=optional
             - --password-file=/ringhold/passwords/passwords
@@ -74,6 +82,9 @@ spec:
             - {name: resp, containerPort: 9443}
             - {name: one-redis, containerPort: 9442}
             - {name: health, containerPort: 9441}
+            {{- range $port, $number := $sentinelPorts }}
+            - {name: {{ $port }}, containerPort: {{ $number }}}
+            {{- end }}
           {{- include "ringhold.probes" . | nindent 10 }}
           resources: {{ toJson $values.resources }}
           # Folders, not files: only those follow a change.
