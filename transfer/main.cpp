@@ -25,15 +25,15 @@ namespace {
 
 Result<std::unique_ptr<ObjectStore>> open_archive_store(Tasks& tasks, const std::string& place,
                                                         const Options& options) {
-  std::optional<std::string> secret;
+  ArchiveSecrets secrets;
   if (!options.encryption_key_file.empty()) {
-    Result<std::string> read = read_archive_secret(tasks.world().disk, options.encryption_key_file);
+    Result<ArchiveSecrets> read = read_archive_secrets(tasks.world().disk, options.encryption_key_file);
     if (!read) return read.error();
-    secret = std::move(*read);
+    secrets = std::move(*read);
   }
   Result<std::unique_ptr<ObjectStore>> store = open_store(tasks, place, options.s3);
   if (!store) return store;
-  return with_encryption(std::move(*store), std::move(secret));
+  return with_encryption(std::move(*store), std::move(secrets));
 }
 
 // Unlike read(), poll() ends at a signal.

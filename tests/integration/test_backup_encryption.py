@@ -37,6 +37,16 @@ def only_its_key_opens_it():
 
 
 @case()
+def the_key_may_be_saved_in_any_form():
+    archive, text = workspace.new_folder("archive"), os.urandom(48).hex("\n", 24) + "\n"
+    with standalone() as server:
+        send(server, ("SET", "key", 1))
+        done(server, "backup", archive, *key_flags(text.encode("utf-8-sig")))
+        for encoding, line_end in (("utf-8", "\n"), ("utf-8", "\r\n"), ("utf-16", "\r\n")):
+            assert done(server, "backup", "check", archive, *key_flags(text.replace("\n", line_end).encode(encoding)))["keys"] == 1
+
+
+@case()
 def a_changed_or_renamed_object_is_refused():
     archive, flags = workspace.new_folder("archive"), key_flags(os.urandom(32))
     with standalone() as server:

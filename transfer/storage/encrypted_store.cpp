@@ -8,15 +8,12 @@
 #include <array>
 #include <utility>
 
-#include "common/base/limits.h"
 #include "transfer/storage/hmac.h"
 
 namespace ringhold::transfer {
 
 namespace {
 
-constexpr std::size_t kSecretBytesMin = 32;
-constexpr std::size_t kSecretBytesMax = 4 * limits::kKiB;
 constexpr std::size_t kKeyIdBytes = 8;
 constexpr std::size_t kSaltBytes = 24;
 constexpr std::size_t kSaltAt = kEncryptedObjectMagic.size() + kKeyIdBytes;
@@ -29,9 +26,10 @@ unsigned char* bytes_at(std::string& text, std::size_t offset) {
 
 class EncryptedStore final : public ObjectStore {
  public:
-  EncryptedStore(std::unique_ptr<ObjectStore> store, std::optional<std::string> secret)
-      : store_(std::move(store)), secret_(std::move(secret)) {
-    if (secret_) key_id_ = hmac_sha256(*secret_, "id").substr(0, kKeyIdBytes);
+  EncryptedStore(std::unique_ptr<ObjectStore> store, ArchiveSecrets secrets)
+      : store_(std::move(store)), secrets_(std::move(secrets)) {
+    for (const std::string& secret : secrets_)
+      key_ids_.push_back(hmac_sha256(secret, "id").substr(0, kKeyIdBytes));
   }
 
   std::string location() const override { return store_->location(); }
@@ -41,10 +39,11 @@ class EncryptedStore final : public ObjectStore {
   Result<void> remove_folder(const std::string& folder) override { return store_->remove_folder(folder); }
 
   Result<void> put(const std::string& name, std::string bytes) override {
-    if (!secret_) return store_->put(name, std::move(bytes));
-    bytes.insert(0, std::string(kEncryptedObjectMagic) + key_id_ + std::string(kSaltBytes, '\0'));
+    if (secrets_.empty()) return store_->put(name, std::move(bytes));
+    bytes.insert(0, std::string(kEncryptedObjectMagic) + key_ids_.front() + std::string(kSaltBytes, '\0'));
     bytes.append(kTagBytes, '\0');
-    if (RAND_bytes(bytes_at(bytes, kSaltAt), kSaltBytes) != 1 || !transform(name, bytes, /*encrypts=*/true))
+    if (RAND_bytes(bytes_at(bytes, kSaltAt), kSaltBytes) != 1 ||
+        !transform(secrets_.front(), name, bytes, /*encrypts=*/true))
       return Error{fmt::format("{}/{} cannot be encrypted: OpenSSL has failed", location(), name)};
     return store_->put(name, std::move(bytes));
   }
@@ -54,18 +53,22 @@ class EncryptedStore final : public ObjectStore {
     if (!stored || !stored->has_value()) return stored;
     std::string& object = **stored;
     const bool is_encrypted = object.starts_with(kEncryptedObjectMagic);
-    if (!secret_ && is_encrypted)
+    if (secrets_.empty() && is_encrypted)
       return Error{fmt::format("{} is encrypted: give its key with --encryption-key FILE", location())};
-    if (secret_ && object.starts_with(kPlainObjectMagic)) {
+    if (!secrets_.empty() && object.starts_with(kPlainObjectMagic)) {
       return Error{
           fmt::format("{}/{} is not encrypted: leave out --encryption-key, or begin an encrypted archive in "
                       "another place",
                       location(), name)};
     }
     if (!is_encrypted || object.size() < kCiphertextAt + kTagBytes) return stored;
-    if (transform(name, object, /*encrypts=*/false))
+    const auto id =
+        std::find(key_ids_.begin(), key_ids_.end(), object.substr(kEncryptedObjectMagic.size(), kKeyIdBytes));
+    // An unknown id may only be damaged.
+    const std::size_t index = id == key_ids_.end() ? 0 : static_cast<std::size_t>(id - key_ids_.begin());
+    if (transform(secrets_[index], name, object, /*encrypts=*/false))
       return std::optional(object.substr(kCiphertextAt, object.size() - kCiphertextAt - kTagBytes));
-    if (object.compare(kEncryptedObjectMagic.size(), kKeyIdBytes, key_id_) != 0)
+    if (id == key_ids_.end())
       return Error{fmt::format("{}/{} was encrypted with another key than that of --encryption-key",
                                location(), name)};
     return std::optional(std::string(kEncryptedObjectMagic));
@@ -73,12 +76,12 @@ class EncryptedStore final : public ObjectStore {
 
  private:
   // Encrypts or decrypts the object's middle in place, and writes or checks its tag.
-  bool transform(std::string name, std::string& object, bool encrypts) const {
+  static bool transform(std::string_view secret, std::string name, std::string& object, bool encrypts) {
     constexpr std::array<unsigned char, 12> kNonce{};
     const std::unique_ptr<EVP_CIPHER_CTX, decltype(&EVP_CIPHER_CTX_free)> owner(EVP_CIPHER_CTX_new(),
                                                                                 &EVP_CIPHER_CTX_free);
     EVP_CIPHER_CTX* const cipher = owner.get();
-    std::string key = hmac_sha256(*secret_, "object" + object.substr(kSaltAt, kSaltBytes));
+    std::string key = hmac_sha256(secret, "object" + object.substr(kSaltAt, kSaltBytes));
     unsigned char* const text = bytes_at(object, kCiphertextAt);
     unsigned char* const tag = bytes_at(object, object.size() - kTagBytes);
     int size = 0;
@@ -93,31 +96,14 @@ class EncryptedStore final : public ObjectStore {
   }
 
   std::unique_ptr<ObjectStore> store_;
-  std::optional<std::string> secret_;
-  std::string key_id_;
+  ArchiveSecrets secrets_;
+  std::vector<std::string> key_ids_;  // one for each secret
 };
 
 }  // namespace
 
-Result<std::string> read_archive_secret(Disk& disk, const std::string& path) {
-  constexpr std::string_view kBlanks = " \t\r\n";
-  Result<std::string> secret = disk.read_file(path, kSecretBytesMax);
-  if (!secret) return Error{"cannot read the encryption key: " + secret.error().message};
-  const auto is_text = [&](char c) {
-    return (c > ' ' && c <= '~') || kBlanks.find(c) != std::string_view::npos;
-  };
-  if (std::all_of(secret->begin(), secret->end(), is_text)) {
-    secret->erase(secret->find_last_not_of(kBlanks) + 1);
-    secret->erase(0, secret->find_first_not_of(kBlanks));
-  }
-  if (secret->size() >= kSecretBytesMin) return secret;
-  return Error{
-      fmt::format("{} is too short for an encryption key; make one with `openssl rand -base64 32`", path)};
-}
-
-std::unique_ptr<ObjectStore> with_encryption(std::unique_ptr<ObjectStore> store,
-                                             std::optional<std::string> secret) {
-  return std::make_unique<EncryptedStore>(std::move(store), std::move(secret));
+std::unique_ptr<ObjectStore> with_encryption(std::unique_ptr<ObjectStore> store, ArchiveSecrets secrets) {
+  return std::make_unique<EncryptedStore>(std::move(store), std::move(secrets));
 }
 
 }  // namespace ringhold::transfer

@@ -9,22 +9,15 @@
 #pragma once
 
 #include <memory>
-#include <optional>
-#include <string>
 
-#include "common/reactor/disk.h"
+#include "transfer/storage/archive_secrets.h"
 #include "transfer/storage/object_store.h"
 
 namespace ringhold::transfer {
 
-// The file has at least 32 random bytes, or as many characters; blanks and line ends around text do not
-// count.
-Result<std::string> read_archive_secret(Disk& disk, const std::string& path);
-
 // Without a secret it stores objects as they are. get() fails if the object needs another secret, or none. Of
 // an object that is not authentic it returns only the magic, so that readers treat it like any other damaged
 // one.
-std::unique_ptr<ObjectStore> with_encryption(std::unique_ptr<ObjectStore> store,
-                                             std::optional<std::string> secret);
+std::unique_ptr<ObjectStore> with_encryption(std::unique_ptr<ObjectStore> store, ArchiveSecrets secrets);
 
 }  // namespace ringhold::transfer
