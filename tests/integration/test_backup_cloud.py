@@ -13,9 +13,9 @@ from harness.transfer import Transfer, done, expect_words, refused
 ARCHIVE = "s3://b/prod+test"
 
 
-def file_with(text):
+def file_with(text, encoding="utf-8"):
     path = workspace.new_folder("aws") / "file"
-    path.write_text(text)
+    path.write_text(text, encoding)
     return path
 
 
@@ -25,7 +25,7 @@ def web_identity(aws):
 
 
 def container(aws):
-    token = file_with(IDENTITY)
+    token = file_with(IDENTITY + "\r\n", "utf-16")
     return token, aws.env(AWS_CONTAINER_CREDENTIALS_FULL_URI=f"{aws.url}/credentials", AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE=str(token))
 
 
@@ -46,6 +46,23 @@ def a_role_gives_the_credentials(variant):
         secret_file.write_text("hunter2")
         error = refused(server, "backup", ARCHIVE, env=env)["error"]
         assert "cannot get credentials" in error and complaint in error and "hunter2" not in error, error
+
+
+@case()
+def a_profile_gives_the_region_and_a_role():
+    """Its endpoint_url is left to the unit tests: here the variable keeps every request at the mock, whatever goes wrong."""
+    with MockAws() as aws, standalone() as server:
+        keys = "[mine]\naws_access_key_id={AccessKeyId}\naws_secret_access_key={SecretAccessKey}\naws_session_token={SessionToken}".format(**aws.new_keys())
+        config = "[profile mine]\nregion = eu-north-1\nrole_arn = arn:backup\nsource_profile = mine\nexternal_id = a+b\nduration_seconds = 900\n"
+        env = aws.env(AWS_PROFILE="mine", AWS_SHARED_CREDENTIALS_FILE=str(file_with(keys)), AWS_CONFIG_FILE=str(file_with(config, "utf-16")))
+        done(server, "backup", ARCHIVE, env=env)
+        assert [(form["RoleArn"], form["ExternalId"], form["DurationSeconds"]) for form in aws.assumed] == [("arn:backup", "a+b", "900")]
+        own, of_role = aws.keys
+        for _, headers in aws.requests:
+            expect_words(headers["authorization"], f"Credential={of_role}/", "/eu-north-1/s3/")
+        del aws.keys[own]
+        expect_words(refused(server, "backup", ARCHIVE, env=env)["error"], "from the role arn:backup", "InvalidAccessKeyId")
+        assert aws.refusals == 0, "the profile's own keys never go to the bucket"
 
 
 @case(timeout=90)

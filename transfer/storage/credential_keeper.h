@@ -40,8 +40,11 @@ class CredentialKeeper {
  private:
   bool is_valid() const;
   void fetch();
+  Result<S3Credentials> fetch_first();
+  Result<S3Credentials> assume(const AssumedRole& role, const S3Credentials& source);
   Result<std::string> read_token(const S3Role& role) const;
-  Result<std::string> ask(S3Request request, const std::string& token);
+  Result<std::string> ask(S3Request request, const S3Credentials& hidden);
+  S3Request sts_request(const std::string& address, std::string form) const;
   Result<S3Credentials> ask_sts(const S3Role& role);
   Result<S3Credentials> ask_container(const S3Role& role);
   Result<S3Credentials> ask_process(const S3Role& role);

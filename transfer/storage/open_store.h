@@ -9,7 +9,7 @@
 
 namespace ringhold::transfer {
 
-// What is empty here comes from the AWS_* variables.
+// What is empty here comes from the AWS_* variables, or else from the profile.
 struct S3Options {
   std::string endpoint;  // https://HOST[:PORT] of another service than AWS
   std::string region;

@@ -3,63 +3,17 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <map>
 #include <utility>
 
-#include "common/base/limits.h"
+#include "common/base/log.h"
 #include "common/base/text.h"
-#include "common/base/text_file.h"
 
 namespace ringhold::transfer {
 
 namespace {
 
-// Room for hundreds of profiles with session tokens.
-constexpr std::size_t kCredentialsFileBytesMax = limits::kMiB;
-
-std::string_view without_blanks(std::string_view text) {
-  constexpr std::string_view kBlanks = " \t\r\n";
-  text.remove_prefix(std::min(text.find_first_not_of(kBlanks), text.size()));
-  return text.substr(0, text.find_last_not_of(kBlanks) + 1);
-}
-
-// People add quotes and comments. A secret may contain '#' or ';', but hardly after a blank.
-std::string credential_in(std::string_view value) {
-  for (const char* comment : {" #", "\t#", " ;", "\t;"}) value = value.substr(0, value.find(comment));
-  value = without_blanks(value);
-  const bool is_quoted =
-      value.size() >= 2 && value.front() == value.back() && (value[0] == '"' || value[0] == '\'');
-  return std::string(is_quoted ? value.substr(1, value.size() - 2) : value);
-}
-
-// By their names in lower case, as they stand in the file.
-using ProfileSettings = std::map<std::string, std::string>;
-
-// Nullopt if the text has no such section.
-Result<std::optional<ProfileSettings>> parse_profile(std::string_view text, const std::string& profile) {
-  ProfileSettings settings;
-  bool is_listed = false;
-  bool is_inside = false;
-  for (std::size_t number = 1; !text.empty(); ++number) {
-    const std::size_t end = std::min(text.find('\n'), text.size() - 1) + 1;
-    const std::string_view line = without_blanks(text.substr(0, end));
-    text.remove_prefix(end);
-    if (line.empty() || line[0] == '#' || line[0] == ';') continue;
-    if (const std::size_t close = line.find(']'); line[0] == '[' && close != std::string_view::npos) {
-      const std::string_view section = without_blanks(line.substr(1, close - 1));
-      is_inside = section == profile || section == "profile " + profile;
-      is_listed = is_listed || is_inside;
-      continue;
-    }
-    const std::size_t sign = line.find_first_of("=:");
-    if (line[0] == '[' || (is_inside && sign == std::string_view::npos)) {
-      return error_at(number, "expected [PROFILE] or NAME = VALUE");
-    }
-    if (is_inside)
-      settings[to_lower(without_blanks(line.substr(0, sign)))] = without_blanks(line.substr(sign + 1));
-  }
-  return is_listed ? std::optional(std::move(settings)) : std::nullopt;
-}
+// Real chains of source_profile have two or three roles; a longer one is a loop.
+constexpr std::size_t kAssumedRolesMax = 8;
 
 // Plain HTTP is only for this machine, and for the addresses of ECS and EKS, as in AWS's own libraries.
 bool may_hand_out_credentials(std::string_view url) {
@@ -76,15 +30,45 @@ bool may_hand_out_credentials(std::string_view url) {
          (is_loopback || host == "169.254.170.2" || host == "169.254.170.23" || host == "[fd00:ec2::23]");
 }
 
+bool has_any_setting(const AwsSection& profile, std::initializer_list<const char*> names) {
+  return std::any_of(names.begin(), names.end(),
+                     [&](const char* name) { return !profile.get(name).empty(); });
+}
+
+Error profile_error(const AwsSection& profile, std::string_view what) {
+  return {fmt::format("{}: [{}] {}", profile.path, printable(profile.name), what)};
+}
+
 class CredentialSearch {
  public:
-  CredentialSearch(const Variables& variables, Disk& disk) : variables_(variables), disk_(disk) {}
+  explicit CredentialSearch(const AwsSettings& settings) : settings_(settings) {}
 
-  Result<CredentialSource> run(const std::string& file) {
-    if (!file.empty()) {
-      auto found = in_files({file});
-      return found ? std::move(*found) : lack_;
+  Result<CredentialSource> run(bool is_file_given) const {
+    const AwsSection& profile = settings_.profile();
+    if (is_file_given || profile.get("credential_source") == "Environment") return of_profile(profile, 0);
+    if (auto found = of_variables()) {
+      if (!profile.get("role_arn").empty())
+        log::warn("the role_arn of the AWS profile [{}] is not used: the AWS_* variables give credentials",
+                  profile.name);
+      return std::move(*found);
     }
+    // Whoever names a profile, or credentials in it, does not mean the container's role.
+    const bool means_profile = !value("AWS_PROFILE").empty() || settings_.unreadable() ||
+                               has_any_setting(profile, {"aws_access_key_id", "aws_secret_access_key",
+                                                         "credential_process", "role_arn", "sso_role_name"});
+    auto found = means_profile ? std::nullopt : of_container();
+    return found ? std::move(*found) : of_profile(profile, 0);
+  }
+
+ private:
+  // Nullopt: nothing names this source.
+  using Found = std::optional<Result<CredentialSource>>;
+
+  std::string value(const char* name) const { return settings_.variable(name); }
+
+  static std::string session_or_default(const std::string& name) { return name.empty() ? "ringhold" : name; }
+
+  Found of_variables() const {
     const std::string key_id = value("AWS_ACCESS_KEY_ID");
     const std::string secret = value("AWS_SECRET_ACCESS_KEY");
     if (key_id.empty() != secret.empty())
@@ -92,28 +76,11 @@ class CredentialSearch {
     if (!key_id.empty())
       return with_keys(
           {key_id, secret, value("AWS_SESSION_TOKEN"), "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"});
-    if (const std::string token_file = value("AWS_WEB_IDENTITY_TOKEN_FILE"); !token_file.empty()) {
-      if (value("AWS_ROLE_ARN").empty())
-        return Error{"AWS_WEB_IDENTITY_TOKEN_FILE needs AWS_ROLE_ARN; set both, or neither"};
-      return web_identity(token_file, value("AWS_ROLE_ARN"), value("AWS_ROLE_SESSION_NAME"));
-    }
-    if (auto found = in_files(
-            {path_of("AWS_SHARED_CREDENTIALS_FILE", "credentials"), path_of("AWS_CONFIG_FILE", "config")}))
-      return std::move(*found);
-    // Whoever names a profile does not mean the container's role.
-    return value("AWS_PROFILE").empty() ? of_container() : lack_;
-  }
-
- private:
-  std::string value(const char* name) const { return std::string(without_blanks(variables_(name))); }
-
-  // Empty if the variable is not set, and ~/.aws has no such file.
-  std::string path_of(const char* variable, const char* usual_name) const {
-    const std::string home = variables_("HOME");
-    std::string path = variables_(variable);
-    if (path.starts_with("~/") && !home.empty()) path.replace(0, 1, home);
-    const std::string usual = fmt::format("{}/.aws/{}", home, usual_name);
-    return path.empty() && !home.empty() && disk_.file_exists(usual) ? usual : path;
+    const std::string token_file = value("AWS_WEB_IDENTITY_TOKEN_FILE");
+    if (token_file.empty()) return std::nullopt;
+    if (value("AWS_ROLE_ARN").empty())
+      return Error{"AWS_WEB_IDENTITY_TOKEN_FILE needs AWS_ROLE_ARN; set both, or neither"};
+    return web_identity(token_file, value("AWS_ROLE_ARN"), value("AWS_ROLE_SESSION_NAME"));
   }
 
   static Result<CredentialSource> with_keys(S3Credentials keys) {
@@ -123,20 +90,19 @@ class CredentialSearch {
 
   CredentialSource web_identity(std::string token_file, const std::string& arn,
                                 const std::string& session) const {
-    const std::string sts = value("AWS_ENDPOINT_URL_STS");
     return {{.origin = "the role " + printable(arn, 200)},
             S3Role{.kind = S3Role::Kind::kWebIdentity,
-                   .address = sts.empty() ? value("AWS_ENDPOINT_URL") : sts,
+                   .address = settings_.endpoint("sts"),
                    .token_file = std::move(token_file),
                    .arn = arn,
-                   .session = session.empty() ? "ringhold" : session}};
+                   .session = session_or_default(session)}};
   }
 
-  Result<CredentialSource> of_container() const {
+  Found of_container() const {
     const std::string relative = value("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI");
     std::string url =
         relative.empty() ? value("AWS_CONTAINER_CREDENTIALS_FULL_URI") : "http://169.254.170.2" + relative;
-    if (url.empty()) return lack_;
+    if (url.empty()) return std::nullopt;
     if (!may_hand_out_credentials(url)) {
       return Error{
           "the container's endpoint for credentials must use https://, or be on this machine or at the "
@@ -150,62 +116,82 @@ class CredentialSearch {
                                    .token = value("AWS_CONTAINER_AUTHORIZATION_TOKEN")}};
   }
 
-  // Nullopt if they say nothing about the profile's credentials; lack_ then says why.
-  std::optional<Result<CredentialSource>> in_files(std::initializer_list<std::string> paths) {
-    const std::string profile = value("AWS_PROFILE").empty() ? "default" : value("AWS_PROFILE");
-    for (const std::string& path : paths) {
-      if (path.empty()) continue;
-      const Result<std::string> bytes = disk_.read_file(path, kCredentialsFileBytesMax);
-      if (!bytes) return Error{fmt::format("cannot read the credentials for S3: {}", bytes.error().message)};
-      const Result<TextFile> file = read_text(*bytes);
-      auto settings = file ? parse_profile(file->text, profile) : file.error();
-      if (!settings) return Error{fmt::format("{}: {}", path, settings.error().message)};
-      if (!*settings) {
-        lack_ = Error{fmt::format("{}: there is no section [{}]; add it, or set AWS_PROFILE", path, profile)};
-      } else if (auto found = in_profile(**settings, profile, path)) {
-        return found;
-      }
-    }
-    return std::nullopt;
+  // `depth`: how many roles wait for these credentials. As in botocore, a source's keys come before its role.
+  Result<CredentialSource> of_profile(const AwsSection& profile, std::size_t depth) const {
+    const std::string arn = profile.get("role_arn");
+    if (arn.empty() || (depth > 0 && !profile.get("aws_access_key_id").empty())) return without_role(profile);
+    if (const std::string token_file = profile.get("web_identity_token_file"); !token_file.empty())
+      return web_identity(token_file, arn, profile.get("role_session_name"));
+    if (!profile.get("mfa_serial").empty())
+      return profile_error(profile,
+                           "has mfa_serial, but Ringhold cannot ask for a code; use a credential_process");
+    if (depth == kAssumedRolesMax)
+      return profile_error(
+          profile, fmt::format("is in a loop of source_profile, or a chain of more than {} roles", depth));
+    Result<CredentialSource> source = source_of_role(profile, depth);
+    if (!source) return source;
+    source->assumed.push_back({.address = settings_.endpoint("sts"),
+                               .arn = arn,
+                               .session = session_or_default(profile.get("role_session_name")),
+                               .external_id = profile.get("external_id"),
+                               .duration_seconds = profile.get("duration_seconds")});
+    return source;
   }
 
-  std::optional<Result<CredentialSource>> in_profile(ProfileSettings& settings, const std::string& profile,
-                                                     const std::string& path) {
-    const auto setting = [&settings](const char* name) { return credential_in(settings[name]); };
-    const std::string origin = fmt::format("[{}] in {}", profile, path);
-    const S3Credentials keys{setting("aws_access_key_id"), setting("aws_secret_access_key"),
-                             setting("aws_session_token"), origin};
+  Result<CredentialSource> source_of_role(const AwsSection& profile, std::size_t depth) const {
+    const std::string name = profile.get("source_profile");
+    if (const std::string kind = profile.get("credential_source"); !kind.empty()) {
+      if (!name.empty())
+        return profile_error(profile, "has both source_profile and credential_source; remove one");
+      Found found = kind == "Environment"    ? of_variables()
+                    : kind == "EcsContainer" ? of_container()
+                                             : Found();
+      if (found) return std::move(*found);
+      return profile_error(profile,
+                           "has a credential_source that gives nothing; use Environment or EcsContainer, and "
+                           "set its variables");
+    }
+    if (name.empty() || name == profile.name) return without_role(profile);
+    const Result<AwsSection> source = settings_.find_profile(name);
+    return source ? of_profile(*source, depth + 1) : source.error();
+  }
+
+  Result<CredentialSource> without_role(const AwsSection& profile) const {
+    const std::string origin = fmt::format("[{}] in {}", profile.name, profile.path);
+    const S3Credentials keys{profile.get("aws_access_key_id"), profile.get("aws_secret_access_key"),
+                             profile.get("aws_session_token"), origin};
     if (!keys.key_id.empty() && !keys.secret.empty()) return with_keys(keys);
-    if (!setting("web_identity_token_file").empty() && !setting("role_arn").empty())
-      return web_identity(setting("web_identity_token_file"), setting("role_arn"),
-                          setting("role_session_name"));
-    if (const std::string& command = settings["credential_process"]; !command.empty()) {
-      return CredentialSource{{.origin = "the credential_process of " + origin},
-                              S3Role{.kind = S3Role::Kind::kProcess, .address = command}};
-    }
-    lack_ = Error{fmt::format(
-        "{}: [{}] needs both aws_access_key_id and aws_secret_access_key, or a credential_process. For "
-        "single "
-        "sign-on or source_profile, let that be `aws configure export-credentials --profile OTHER`",
-        path, profile)};
-    // Credentials from elsewhere would be those of somebody else.
-    const bool names_some =
-        !(keys.key_id + keys.secret + setting("role_arn") + setting("sso_role_name")).empty();
-    if (names_some) return lack_;
-    return std::nullopt;
+    const auto command = profile.settings.find("credential_process");
+    if (command == profile.settings.end()) return why_none_in(profile);
+    return CredentialSource{{.origin = "the credential_process of " + origin},
+                            S3Role{.kind = S3Role::Kind::kProcess, .address = command->second}};
   }
 
-  const Variables& variables_;
-  Disk& disk_;
-  Error lack_{
-      "there are no credentials for S3; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, write "
-      "~/.aws/credentials, or give the pod or task a role (that of an EC2 instance is not used)"};
+  Error why_none_in(const AwsSection& profile) const {
+    if (const auto& why = settings_.unreadable())
+      return {"cannot read the credentials for S3: " + why->message};
+    if (!profile.path.empty()) {
+      return profile_error(profile,
+                           "needs both aws_access_key_id and aws_secret_access_key, role_arn and "
+                           "source_profile, or a credential_process. For single sign-on, let that be "
+                           "`aws configure export-credentials --profile OTHER`");
+    }
+    if (const std::string path = settings_.first_path(); !path.empty())
+      return {fmt::format("{}: there is no section [{}]; add it, or set AWS_PROFILE", path,
+                          printable(profile.name))};
+    return {
+        "there are no credentials for S3; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, write "
+        "~/.aws/credentials, or give the pod or task a role (that of an EC2 instance is not used)"};
+  }
+
+  const AwsSettings& settings_;
 };
 
 }  // namespace
 
 Result<CredentialSource> find_credentials(const std::string& file, const Variables& variables, Disk& disk) {
-  return CredentialSearch(variables, disk).run(file);
+  const Result<AwsSettings> settings = AwsSettings::read(file, variables, disk);
+  return settings ? CredentialSearch(*settings).run(!file.empty()) : settings.error();
 }
 
 Result<void> check_credentials(const S3Credentials& credentials) {

@@ -3,19 +3,17 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "common/base/ids.h"
 #include "common/base/result.h"
 #include "common/reactor/disk.h"
+#include "transfer/storage/aws_settings.h"
 
 namespace ringhold::transfer {
-
-// The value of an environment variable; empty if it is not set.
-using Variables = std::function<std::string(const char* name)>;
 
 struct S3Credentials {
   std::string key_id;
@@ -37,9 +35,21 @@ struct S3Role {
   std::string session;
 };
 
+// A profile's role_arn: STS exchanges other credentials for those of this role.
+struct AssumedRole {
+  std::string address;  // empty: the STS of the bucket's region
+  std::string arn;
+  std::string session;
+  std::string external_id;
+  std::string duration_seconds;
+};
+
 struct CredentialSource {
-  S3Credentials keys;  // with a role, only their origin
+  S3Credentials keys;  // with `role`, only their origin
   std::optional<S3Role> role;
+  std::vector<AssumedRole> assumed;  // in turn, beginning with the credentials of `keys` or `role`
+
+  bool needs_fetching() const { return role || !assumed.empty(); }
 };
 
 // The first that is given counts: `file`, AWS_ACCESS_KEY_ID, AWS_WEB_IDENTITY_TOKEN_FILE, the profile in the

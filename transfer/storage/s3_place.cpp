@@ -34,12 +34,11 @@ std::string percent_encoded(std::string_view text, std::string_view kept) {
   return encoded;
 }
 
-std::string option_or_variable(std::string value, const Variables& variables,
-                               std::initializer_list<const char*> names) {
-  for (const char* name : names) {
-    if (value.empty()) value = variables(name);
+std::string first_given(std::initializer_list<std::string> values) {
+  for (const std::string& value : values) {
+    if (!value.empty()) return value;
   }
-  return value;
+  return {};
 }
 
 // Servers and proxies disagree on what "a//b" and "a/../b" mean.
@@ -72,7 +71,7 @@ Result<std::string> parse_endpoint(std::string_view text) {
   }
   return Error{
       "the S3 endpoint must be https://HOST[:PORT] or http://HOST[:PORT], without a user or a query; "
-      "correct the option, AWS_ENDPOINT_URL_S3 or AWS_ENDPOINT_URL"};
+      "correct the option, AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL or the profile's endpoint_url"};
 }
 
 // AWS's certificate covers only one label before "s3", so a bucket with dots must be in the path.
@@ -91,7 +90,7 @@ std::string S3Place::location(const std::string& name) const {
   return text;
 }
 
-Result<S3Place> find_place(std::string_view path, const S3Options& options, const Variables& variables) {
+Result<S3Place> find_place(std::string_view path, const S3Options& options, const AwsSettings& settings) {
   S3Place place;
   place.bucket = path.substr(0, path.find('/'));
   // The error does not quote it, because it may be KEY:SECRET@BUCKET.
@@ -104,9 +103,11 @@ Result<S3Place> find_place(std::string_view path, const S3Options& options, cons
       parse_prefix(path.substr(std::min(place.bucket.size() + 1, path.size())));
   if (!prefix) return prefix.error();
   place.prefix = *prefix;
-  place.ca_file = option_or_variable(options.ca_file, variables, {"AWS_CA_BUNDLE"});
-  place.region = option_or_variable(options.region, variables, {"AWS_REGION", "AWS_DEFAULT_REGION"});
-  if (place.region.empty()) place.region = "us-east-1";
+  const AwsSection& profile = settings.profile();
+  place.ca_file =
+      first_given({options.ca_file, settings.variable("AWS_CA_BUNDLE"), profile.get("ca_bundle")});
+  place.region = first_given({options.region, settings.variable("AWS_REGION"),
+                              settings.variable("AWS_DEFAULT_REGION"), profile.get("region"), "us-east-1"});
   if (!is_word_with(place.region, "-_")) {
     return Error{
         fmt::format("'{}' is not a region; expected a name like eu-west-1", printable(place.region))};
@@ -114,8 +115,7 @@ Result<S3Place> find_place(std::string_view path, const S3Options& options, cons
   place.kms_key = options.kms_key;
   if (!place.kms_key.empty() && !is_word_with(place.kms_key, "-_:/"))
     return Error{fmt::format("'{}' is not the id, alias or ARN of a KMS key", printable(place.kms_key))};
-  const std::string endpoint =
-      option_or_variable(options.endpoint, variables, {"AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"});
+  const std::string endpoint = first_given({options.endpoint, settings.endpoint("s3")});
   if (endpoint.empty()) {
     use_aws(place);
     return place;

@@ -1,6 +1,7 @@
-// S3Place: where a prefix in a bucket is, from its s3:// name, the options and the AWS_* variables.
+// S3Place: where a prefix in a bucket is, from its s3:// name, the options and AWS's settings.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -13,9 +14,10 @@ struct S3Place {
   std::string bucket;
   std::string prefix;  // empty, or it ends with '/'
   std::string region;
-  std::string server;      // scheme, host and port, for messages
-  std::string bucket_url;  // without a final '/'
-  std::string ca_file;     // empty: the system's CAs
+  std::string server;                         // scheme, host and port, for messages
+  std::string bucket_url;                     // without a final '/'
+  std::string ca_file;                        // empty: the system's CAs
+  std::shared_ptr<const std::string> ca_pem;  // see S3Request
   std::string kms_key;
 
   // s3://BUCKET/PREFIX/NAME, without a final '/'.
@@ -23,7 +25,7 @@ struct S3Place {
 };
 
 // `path`: what follows s3://.
-Result<S3Place> find_place(std::string_view path, const S3Options& options, const Variables& variables);
+Result<S3Place> find_place(std::string_view path, const S3Options& options, const AwsSettings& settings);
 
 // "s3.eu-west-1.amazonaws.com"
 std::string aws_host(std::string_view service, std::string_view region);

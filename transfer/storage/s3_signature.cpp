@@ -55,7 +55,7 @@ void sign_request(const S3Request& request, const S3Credentials& credentials, Ht
   const std::string canonical = fmt::format("{}\n{}\n{}\n{}\n{}\n{}", method_name(request.method), url.path,
                                             url.query, lines, names, body_digest);
   const std::string scope =
-      fmt::format("{}/{}/s3/aws4_request", time.substr(0, time.find('T')), request.region);
+      fmt::format("{}/{}/{}/aws4_request", time.substr(0, time.find('T')), request.region, request.service);
   std::string key = "AWS4" + credentials.secret;
   for (const std::string_view part : split_at(scope, '/')) key = hmac_sha256(key, part);
   std::string& authorization = headers["authorization"];

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/base/log.h"
+#include "common/tls/pem_text.h"
 #include "transfer/storage/credential_keeper.h"
 #include "transfer/storage/read_ahead.h"
 #include "transfer/storage/s3_replies.h"
@@ -62,6 +63,7 @@ S3Request S3Store::request_for(S3Method method, const std::string& name) const {
   request.url = place_.bucket_url + '/' + encode_url_path(place_.prefix + name);
   request.region = place_.region;
   request.ca_file = place_.ca_file;
+  request.ca_pem = place_.ca_pem;
   request.stall_timeout = timing_.stall_timeout;
   return request;
 }
@@ -205,24 +207,35 @@ Result<void> S3Store::remove_folder(const std::string& folder) {
   return remove(folder + '/');
 }
 
+// libcurl reads a plain file itself, and so notices when it is renewed.
+Result<void> prepare_ca_file(Disk& disk, S3Place& place) {
+  constexpr std::size_t kBundleBytesMax = 16 * limits::kMiB;  // all public CAs take 0.2 MB
+  if (place.ca_file.empty()) return {};
+  const Result<std::string> bytes = disk.read_file(place.ca_file, kBundleBytesMax);
+  if (!bytes) return Error{fmt::format("cannot read the CAs for S3: {}", bytes.error().message)};
+  if (std::string pem = as_plain_pem(*bytes); !pem.starts_with(*bytes))
+    place.ca_pem = std::make_shared<const std::string>(std::move(pem));
+  return {};
+}
+
 }  // namespace
 
 Result<std::unique_ptr<ObjectStore>> make_s3_store(Tasks& tasks, std::string_view path,
                                                    const S3Options& options, const Variables& variables,
                                                    const S3Timing& timing) {
-  Result<S3Place> place = find_place(path, options, variables);
-  if (!place) return place.error();
   Disk& disk = tasks.world().disk;
-  if (!place->ca_file.empty()) {
-    if (const auto file = disk.open_file(place->ca_file); !file) {
-      return Error{fmt::format("cannot read the CAs for S3: {}", file.error().message)};
-    }
-  }
+  const Result<AwsSettings> settings = AwsSettings::read(options.credentials_file, variables, disk);
+  if (!settings) return settings.error();
+  Result<S3Place> place = find_place(path, options, *settings);
+  if (!place) return place.error();
+  if (const Result<void> prepared = prepare_ca_file(disk, *place); !prepared) return prepared.error();
   auto find = [file = options.credentials_file, variables, &disk] {
     return find_credentials(file, variables, disk);
   };
   Result<CredentialSource> credentials = find();
   if (!credentials) return credentials.error();
+  if (const auto& why = settings->unreadable())
+    log::warn("a file of AWS profiles is not used: {}", why->message);
   return std::unique_ptr<ObjectStore>(
       std::make_unique<S3Store>(tasks, std::move(*place), std::move(*credentials), std::move(find), timing));
 }

@@ -64,6 +64,7 @@ void S3Transfer::set(CURLoption option, Value value) {
 S3Transfer::S3Transfer(S3Request request) : request_(std::move(request)), handle_(curl_easy_init()) {
   INVARIANT(handle_ != nullptr);  // only for lack of memory
   set_up_connection();
+  set_up_trust();
   set_up_headers();
   set_up_download();
   if (request_.body) set_up_upload();
@@ -94,10 +95,20 @@ void S3Transfer::set_up_connection() {
   set(CURLOPT_LOW_SPEED_TIME, stall_seconds);
   set(CURLOPT_LOW_SPEED_LIMIT, limits::kS3BytesPerSecondMin);
   if (request_.avoids_proxy) set(CURLOPT_NOPROXY, "*");
+}
+
+void S3Transfer::set_up_trust() {
   const char* ca_file = request_.ca_file.empty() ? relocated_ca_bundle() : request_.ca_file.c_str();
   if (ca_file == nullptr) return;
   set(CURLOPT_CAINFO, ca_file);
   set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
+#if CURL_AT_LEAST_VERSION(7, 77, 0)
+  if (!request_.ca_pem) return;
+  std::string pem = *request_.ca_pem;
+  curl_blob blob{pem.data(), pem.size(), CURL_BLOB_COPY};
+  // A libcurl that lacks this option reads the file.
+  static_cast<void>(curl_easy_setopt(handle_, CURLOPT_CAINFO_BLOB, &blob));
+#endif
 }
 
 void S3Transfer::set_up_headers() {

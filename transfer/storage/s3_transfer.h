@@ -41,7 +41,10 @@ struct S3Request {
   bool avoids_proxy = false;
   std::size_t reply_bytes_max = limits::kObjectBytesMax;
   std::string region;
+  const char* service = "s3";  // of the signature
   std::string ca_file;
+  // That file as plain PEM, if it was saved in another form; shared by all requests.
+  std::shared_ptr<const std::string> ca_pem;
   std::chrono::seconds stall_timeout{};
 };
 
@@ -72,6 +75,7 @@ class S3Transfer {
   template <typename Value>
   void set(CURLoption option, Value value);
   void set_up_connection();
+  void set_up_trust();
   void set_up_headers();
   void set_up_upload();
   void set_up_download();

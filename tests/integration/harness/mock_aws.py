@@ -49,6 +49,7 @@ class MockAws:
     def __init__(self, lifetime=3600):
         self.lifetime = lifetime  # of new keys, in seconds
         self.keys = {}  # id -> (secret, session token, end)
+        self.assumed = []  # the forms of AssumeRole
         self.objects, self.requests, self.refusals = {}, [], 0
 
     def __enter__(self):
@@ -79,7 +80,8 @@ class MockAws:
 
     def answer(self, method, url, headers, body):
         if method == "POST":
-            return self.assume_role(dict(parse_qsl(body.decode())))
+            form = dict(parse_qsl(body.decode()))
+            return self.assume_role(form, url, headers, body) if form["Action"] == "AssumeRole" else self.web_identity(form)
         if url.path == "/credentials":
             if headers["authorization"] != IDENTITY:
                 return 401, ""
@@ -97,11 +99,20 @@ class MockAws:
         self.objects.update({name: body}) if method == "PUT" else self.objects.pop(name, None)
         return 200, ""
 
-    def assume_role(self, form):
+    def assume_role(self, form, url, headers, body):
+        if code := self.refusal("POST", url.path, {}, headers, body):
+            return 403, f"<ErrorResponse>{failure(403, code)[1]}</ErrorResponse>"
+        self.assumed.append(form)
+        return self.grant(form["Action"])
+
+    def web_identity(self, form):
         if (form["Action"], form["RoleArn"], form["WebIdentityToken"]) != ("AssumeRoleWithWebIdentity", "arn:aws:iam::1:role/backup", IDENTITY):
             return 400, f"<ErrorResponse><Error><Code>InvalidIdentityToken</Code><Message>{form['WebIdentityToken']}</Message></Error></ErrorResponse>"
+        return self.grant(form["Action"])
+
+    def grant(self, action):
         xml = "".join(f"<{name}>{value}</{name}>" for name, value in self.new_keys().items())
-        for name in ("Credentials", "AssumeRoleWithWebIdentityResult", "AssumeRoleWithWebIdentityResponse"):
+        for name in ("Credentials", f"{action}Result", f"{action}Response"):
             xml = f"<{name}>{xml}</{name}>"
         return 200, xml
 
@@ -118,7 +129,7 @@ class MockAws:
         lines = [method, quote(path), parameters, *(f"{name}:{headers[name]}" for name in signed), "", ";".join(signed), hashlib.sha256(body).hexdigest()]
         text = "\n".join(["AWS4-HMAC-SHA256", headers["x-amz-date"], scope, hashlib.sha256("\n".join(lines).encode()).hexdigest()])
         key = b"AWS4" + secret.encode()
-        for part in [*scope.split("/"), text]:
+        for part in [*scope.split("/")[:2], "sts" if method == "POST" else "s3", "aws4_request", text]:
             key = hmac.digest(key, part.encode(), "sha256")
         return None if key.hex() == signature else "SignatureDoesNotMatch"
 

@@ -11,14 +11,21 @@ using doctest::Contains;
 
 struct S3Settings : OnDisk {
   Result<transfer::S3Place> place(const std::string& name) {
-    return transfer::find_place(name, options, variables);
+    const auto settings = transfer::AwsSettings::read(options.credentials_file, variables, disk);
+    return settings ? transfer::find_place(name, options, *settings) : settings.error();
   }
   // KEY/SECRET/TOKEN, who hands out those of a role, or the error. Nothing is asked.
   doctest::String credentials() {
     const auto found = transfer::find_credentials(options.credentials_file, variables, disk);
     if (!found) return error_of(found);
     if (found->role) return (found->role->address + found->role->arn).c_str();
-    return (found->keys.key_id + '/' + found->keys.secret + '/' + found->keys.token).c_str();
+    std::string text = found->keys.key_id + '/' + found->keys.secret + '/' + found->keys.token;
+    for (const auto& role : found->assumed) text += " > " + role.address + role.arn;
+    return text.c_str();
+  }
+  void configure(const std::string& text) {
+    dir.write("config", text);
+    set["AWS_CONFIG_FILE"] = path("config");
   }
 
   std::map<std::string, std::string> set;
@@ -107,6 +114,51 @@ TEST_CASE_FIXTURE(S3Settings, "S3 credentials: a role is used only if it is name
   CHECK(credentials() == Contains("needs AWS_ROLE_ARN"));
   set["AWS_ROLE_ARN"] = "arn:role";
   CHECK(credentials() == "arn:role");
+}
+
+TEST_CASE_FIXTURE(S3Settings, "S3 place: a profile gives what options and variables leave out") {
+  const std::string profile = "[default]\nregion = eu-west-1\nca_bundle = my.pem\n";
+  const std::string endpoint = "endpoint_url = https://all.example\n";
+  configure(profile + "sqs =\n  endpoint_url = https://queues.example\n  region = other\n");
+  CHECK(place("b")->bucket_url == "https://b.s3.eu-west-1.amazonaws.com");
+  CHECK(place("b")->ca_file == "my.pem");
+  configure(profile + "s3 =\n  max_queue_size = 1\n" + endpoint);
+  CHECK(place("b")->bucket_url == "https://all.example/b");
+  configure(profile + endpoint + "ignore_configured_endpoint_urls = true\n");
+  CHECK(place("b")->bucket_url == "https://b.s3.eu-west-1.amazonaws.com");
+  configure(profile + "services = own\n");
+  CHECK(error_of(place("b")) == Contains("needs a section [services own]"));
+  configure(profile + endpoint + "services = own\n[services own]\ns3 =\n\tendpoint_url = https://s3.example");
+  CHECK(place("b")->bucket_url == "https://s3.example/b");
+  set["AWS_ENDPOINT_URL"] = "https://variable.example";
+  set["AWS_DEFAULT_REGION"] = "us-west-2";
+  CHECK(place("b")->bucket_url == "https://variable.example/b");
+  CHECK(place("b")->region == "us-west-2");
+  set["AWS_CONFIG_FILE"] = path("missing");
+  CHECK(place("b").ok());
+}
+
+TEST_CASE_FIXTURE(S3Settings, "S3 credentials: a profile's role is assumed, or refused with the reason") {
+  dir.write("keys", "[default]\naws_access_key_id=k\naws_secret_access_key=s\n");
+  set["AWS_SHARED_CREDENTIALS_FILE"] = path("keys");
+  const auto with = [&](const std::string& lines) {
+    configure("[default]\nrole_arn = A\n" + lines);
+    return credentials();
+  };
+  CHECK(with("aws_session_token = stale") == "k/s/ > A");
+  CHECK(with("source_profile = default\nendpoint_url = https://sts.example/") ==
+        "k/s/ > https://sts.example/A");
+  CHECK(with("source_profile = b\n[profile b]\nrole_arn = B\nsource_profile = default") == "k/s/ > B > A");
+  CHECK(with("source_profile=b\n[b]\nrole_arn=B\nsource_profile=c\n[c]\nrole_arn=C\nsource_profile=b") ==
+        Contains("loop"));
+  CHECK(with("source_profile = b") == Contains("no section [b]"));
+  CHECK(with("mfa_serial = 1") == Contains("cannot ask for a code"));
+  CHECK(with("source_profile = b\ncredential_source = Environment") == Contains("has both"));
+  CHECK(with("credential_source = Environment") == Contains("gives nothing"));
+  CHECK(with("credential_source = Other") == Contains("gives nothing"));
+  set["AWS_ACCESS_KEY_ID"] = set["AWS_SECRET_ACCESS_KEY"] = "v";
+  CHECK(with("credential_source = Environment") == "v/v/ > A");
+  CHECK(with("source_profile = default") == "v/v/");
 }
 
 TEST_CASE_FIXTURE(S3Settings, "S3 credentials: files as people save them") {

@@ -2,6 +2,9 @@
 
 #include <cstdlib>
 
+#include <curl/curlver.h>
+
+#include "common/base/text_file.h"
 #include "tests/unit/transfer_storage/mock_s3.h"
 #include "tests/unit/transfer_storage/store_fixture.h"
 
@@ -193,6 +196,11 @@ TEST_CASE_FIXTURE(OnMockS3, "S3 store: the server's certificate is verified") {
   CHECK(secure.server().connections() == 1);
   open(endpoint, dir.path("ca.pem"));
   in_task([&] { CHECK(object_in(*store, "a") == "x"); });
+#if CURL_AT_LEAST_VERSION(7, 77, 0)
+  dir.write("saved.pem", write_text(authority.pem(), {TextEncoding::kUtf16Le, true, "\r\n"}));
+  open(endpoint, dir.path("saved.pem"));
+  in_task([&] { CHECK(object_in(*store, "a") == "x"); });
+#endif
 }
 
 // RINGHOLD_TEST_S3 names an empty prefix; tests/integration/harness/s3.py starts a server and gives the AWS_*
