@@ -510,6 +510,13 @@ inline constexpr std::int64_t kPackedItemsMax = 16383;
 // The latest deadline of a hash's field, in the year 4199. It is Redis's, which refuses files with later
 // ones.
 inline constexpr std::int64_t kFieldDeadlineMax = (std::int64_t{1} << 46U) - 1;
+// Entries of a stream share their field names once it has this many; fewer would save little.
+inline constexpr std::size_t kStreamPlainEntries = 16;
+// A stream has at most this many lists of names, of this size: XADD searches them, and a reader copies them.
+// Other entries keep their own names, as do those that are too large to be packed on the stack.
+inline constexpr std::size_t kStreamSchemasMax = 64;
+inline constexpr std::size_t kStreamSchemaBytesMax = 512;
+inline constexpr std::size_t kStreamPackedBytesMax = 4 * kKiB;
 // Eviction removes this many keys in one slice (about 2 ms), before a command or between two turns.
 inline constexpr std::size_t kEvictKeysPerSlice = 2000;
 // If memory exceeds its limit by more than 1/16, commands wait until eviction has caught up.

@@ -10,6 +10,7 @@
 #include "common/base/log.h"
 #include "dataserver/backup/read_back.h"
 #include "dataserver/backup/restore.h"
+#include "dataserver/store/stream_value.h"
 
 namespace ringhold {
 
@@ -191,7 +192,7 @@ Walked BackupJob::write_entry(const Entry& entry, Database database) {
   if (is_left_out(entry, database)) return Walked::kGoOn;
   ++keys_;
   const BackupKey about = about_key(entry, database);
-  const bool is_large = entry.bytes() > limits::kBackupPartBytes;
+  const bool is_large = expanded_bytes(entry) > limits::kBackupPartBytes;
   if (is_large && entry.payload() == Payload::kTable) {
     large_.emplace_back(next_value_++, about, entry, held_, due_at(entry, database));
     return Walked::kEnough;

@@ -8,6 +8,7 @@
 #include "common/wire/codec.h"
 #include "dataserver/backup/restorer.h"
 #include "dataserver/backup/value_items.h"
+#include "dataserver/store/stream_value.h"
 
 namespace ringhold {
 
@@ -22,7 +23,7 @@ void KeyPacker::add(const Entry& entry, Database database, UnixMs log_time) {
   INVARIANT(!is_full());
   const BackupKey about{entry.type(), std::min(entry.deadline(), deadline_max_), entry.idle_s(log_time),
                         database, entry.has_field_deadlines()};
-  if (entry.bytes() <= limits::kBackupPartBytes) {
+  if (expanded_bytes(entry) <= limits::kBackupPartBytes) {
     encoder_.begin_record(about, entry.key());
     visit_items(entry, [this](std::string_view item) { encoder_.item(item); });
     encoder_.end_record();

@@ -99,7 +99,8 @@ bool is_of_redis88(std::string_view bytes) {
 
 // --- out ---
 
-StreamReader::StreamReader(StreamValue& stream, std::size_t& held) : SlowReader(held), stream_(stream) {
+StreamReader::StreamReader(StreamValue& stream, std::size_t& held)
+    : SlowReader(held), stream_(stream), schemas_(stream.schemas()) {
   const StreamMarks& marks = stream.marks;
   add_part(kEntry, stream.entries(), held)
       .heads.push_back(ItemWriter(kHead).id(marks.last).id(marks.max_deleted).number(marks.added).end());
@@ -140,16 +141,20 @@ bool StreamReader::read(std::size_t bytes_max, const std::function<void(std::str
     visit(item);
     given += item.size();
   };
+  std::string text;
+  ByteBuffer scratch;
   while (!parts_.empty() && given < bytes_max) {
     Part& part = parts_.front();
     if (part.head < part.heads.size()) {
       give(part.heads[part.head++]);
       continue;
     }
-    std::string text(1, part.kind);
-    const bool has_more = part.items && part.items->read(bytes_max - given, [&](const StringValue& item) {
-      text.resize(1);
-      give(text.append(item.bytes()));
+    // One at a time, since the plain form is larger than what the list counts.
+    const bool has_more = part.items && part.items->read(1, [&](const StringValue& item) {
+      WireReader in(item.bytes());
+      read_id(in);
+      text.assign(1, part.kind).append(item.bytes().substr(0, item.bytes().size() - in.left()));
+      give(text.append(part.kind == kEntry ? schemas_.plain(in.rest(), scratch) : in.rest()));
     });
     if (!has_more) parts_.pop_front();
   }

@@ -73,6 +73,7 @@ class StreamReader final : public SlowReader {
   Part& add_part(char kind, const ItemsById& items, std::size_t& held);
 
   StreamValue& stream_;
+  StreamSchemas schemas_;  // a copy, since the stream may replace those of entries that it trims
   std::list<Part> parts_;
 };
 

@@ -20,6 +20,7 @@
 #include "dataserver/store/lists.h"
 #include "dataserver/store/set_members.h"
 #include "dataserver/store/sets.h"
+#include "dataserver/store/stream_value.h"
 #include "dataserver/store/strings.h"
 #include "dataserver/store/zset_view.h"
 #include "dataserver/store/zsets.h"
@@ -276,10 +277,10 @@ void dump(CommandContext& context) {
   const Entry& entry = *place.entry;
   if (entry.type() == ValueType::kStream && !has_all_dumps(context))
     return context.reply.error("ERR streams cannot be dumped");
-  if (context.store.entry_bytes(entry) > limits::kBulkBytesMax)
+  if (expanded_bytes(entry) + sizeof(EntryTable::Bucket) > limits::kBulkBytesMax)
     return context.reply.error("ERR the value is too large to be dumped");
   // The payload is a string, which holds its old and its doubled memory while it grows.
-  if (CommandRoom(context).refuses(3 * entry.bytes())) return;
+  if (CommandRoom(context).refuses(3 * expanded_bytes(entry))) return;
   dumps::Writer writer;
   write_items(context, key, entry, writer);
   context.reply.bulk(std::move(writer).finish());

@@ -68,9 +68,10 @@ void restore_producers(const rdb::Producers& dumped, CountedHeap& heap, StreamVa
 void dump_stream(const StreamValue& stream, dumps::Writer& writer) {
   rdb::StreamWriter nodes;
   std::vector<std::string_view> fields;
+  ByteBuffer scratch;
   stream.entries().walk(0, ListEnd::kBack, [&](const ItemById& entry) {
     StreamFields::visit(
-        entry.rest, [&fields](std::uint64_t /*count*/) { fields.clear(); },
+        stream.schemas().plain(entry.rest, scratch), [&fields](std::uint64_t /*count*/) { fields.clear(); },
         [&fields](std::string_view field) { fields.push_back(field); });
     nodes.add(dumped_id(entry.id), fields);
     return true;

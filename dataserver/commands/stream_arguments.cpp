@@ -69,14 +69,16 @@ void reply_id(CommandContext& context, const StreamId& id) {
   context.reply.bulk(id.text());
 }
 
-void reply_entry(CommandContext& context, const ItemById& entry) {
+void reply_entry(CommandContext& context, const StreamValue& stream, const ItemById& entry) {
   context.reply.array(2);
   reply_id(context, entry.id);
-  reply_fields(context, entry);
+  reply_fields(context, stream, entry);
 }
 
-void reply_fields(CommandContext& context, const ItemById& entry) {
-  StreamFields::visit(
+void reply_fields(CommandContext& context, const StreamValue& stream, const ItemById& entry) {
+  // Shared names can make a reply much larger than its stream. CommandCost replaces one that is too large.
+  if (context.reply.is_beyond_end()) return;
+  stream.schemas().visit(
       entry.rest, [&context](std::size_t count) { context.reply.array(count); },
       [&context](std::string_view field) { context.reply.bulk(field); });
 }

@@ -44,7 +44,7 @@ void reply_bad_subcommand(CommandContext& context, std::string_view container);
 
 void reply_id(CommandContext& context, const StreamId& id);
 // [ID, [field, value, ...]]
-void reply_entry(CommandContext& context, const ItemById& entry);
-void reply_fields(CommandContext& context, const ItemById& entry);
+void reply_entry(CommandContext& context, const StreamValue& stream, const ItemById& entry);
+void reply_fields(CommandContext& context, const StreamValue& stream, const ItemById& entry);
 
 }  // namespace ringhold

@@ -124,7 +124,7 @@ void reply_whole_stream(CommandContext& context, const StreamValue& stream, std:
   reply_marks(context, stream, 2);
   context.reply.bulk("entries");
   reply_some(context, stream.entries(), limit,
-             [&context](const ItemById& entry) { reply_entry(context, entry); });
+             [&](const ItemById& entry) { reply_entry(context, stream, entry); });
   context.reply.bulk("groups");
   context.reply.array(stream.groups().size());
   for (const auto& [name, group] : stream.groups()) reply_whole_group(context, stream, name, *group, limit);
@@ -141,7 +141,7 @@ const StreamValue* stream_argument(CommandContext& context, const Stream& stream
 void reply_end(CommandContext& context, const StreamValue& stream, std::string_view name, bool is_first) {
   context.reply.bulk(name);
   if (stream.size() == 0) return context.reply.null();
-  reply_entry(context, stream.entries().at(is_first ? 0 : stream.size() - 1));
+  reply_entry(context, stream, stream.entries().at(is_first ? 0 : stream.size() - 1));
 }
 
 void xinfo_consumers(CommandContext& context) {

@@ -171,7 +171,7 @@ class Claim {
     context_.reply.array(taken_.size());
     for (const StreamId& id : taken_) {
       options_.is_brief ? reply_id(context_, id)
-                        : reply_entry(context_, stream_.entries().at(*stream_.entries().find(id)));
+                        : reply_entry(context_, stream_, stream_.entries().at(*stream_.entries().find(id)));
     }
   }
 

@@ -51,7 +51,7 @@ void reply_key(CommandContext& context, std::string_view key, std::size_t entrie
 void reply_entries(CommandContext& context, BoundedReply& bound, const StreamPart& part) {
   reply_key(context, part.key, part.count);
   part.stream.value().entries().walk(part.from, ListEnd::kBack, part.count, [&](const ItemById& entry) {
-    reply_entry(context, entry);
+    reply_entry(context, part.stream.value(), entry);
     return !bound.is_over();
   });
 }
@@ -64,7 +64,7 @@ void reply_history(CommandContext& context, BoundedReply& bound, const StreamPar
   const ItemsById& entries = part.stream.value().entries();
   pending.walk(part.from, ListEnd::kBack, part.count, [&](const ItemById& item) {
     if (const auto index = entries.find(item.id)) {
-      reply_entry(context, entries.at(*index));
+      reply_entry(context, part.stream.value(), entries.at(*index));
     } else {
       context.reply.array(2);
       reply_id(context, item.id);
@@ -80,7 +80,7 @@ void reply_claims(CommandContext& context, BoundedReply& bound, const StreamPart
   const auto reply_one = [&](const ItemById& entry, const std::optional<PendingEntry>& pending) {
     context.reply.array(4);
     reply_id(context, entry.id);
-    reply_fields(context, entry);
+    reply_fields(context, part.stream.value(), entry);
     context.reply.integer(pending ? std::max<UnixMs>(context.now - pending->idle_since(), 0) : 0);
     context.reply.integer(pending ? static_cast<std::int64_t>(pending->deliveries) : 0);
     return !bound.is_over();

@@ -84,7 +84,7 @@ void reply_range(CommandContext& context, std::string_view first, std::string_vi
   BoundedReply bound(context.reply);
   context.reply.array(left);
   entries.walk(towards == ListEnd::kBack ? from : end - 1, towards, left, [&](const ItemById& entry) {
-    reply_entry(context, entry);
+    reply_entry(context, stream.value(), entry);
     return !bound.is_over();
   });
 }

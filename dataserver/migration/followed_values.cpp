@@ -2,12 +2,14 @@
 
 #include "common/base/limits.h"
 #include "dataserver/backup/apply_edits.h"
+#include "dataserver/store/stream_value.h"
 
 namespace ringhold {
 
 // Changes of packed collections are not described.
 void FollowedValues::follow(const Entry& entry, Database database) {
-  if ((entry.is_packed() && !type_row(entry.type()).is_text) || entry.bytes() <= limits::kMoveEditedBytesMin)
+  if ((entry.is_packed() && !type_row(entry.type()).is_text) ||
+      expanded_bytes(entry) <= limits::kMoveEditedBytesMin)
     return;
   values_.try_emplace({database, std::string(entry.key())}, bytes_);
 }

@@ -5,6 +5,7 @@
 
 #include "common/base/limits.h"
 #include "common/base/slot.h"
+#include "dataserver/store/stream_value.h"
 
 namespace ringhold {
 
@@ -148,7 +149,7 @@ bool SlotCopy::is_nearly_done() const {
 std::size_t SlotCopy::changed_bytes() const {
   std::size_t bytes = followed_.bytes();
   for (const NamedKey& key : changed_) {
-    if (const Entry* entry = peek(key); entry != nullptr) bytes += entry->bytes();
+    if (const Entry* entry = peek(key); entry != nullptr) bytes += expanded_bytes(*entry);
   }
   return bytes;
 }

@@ -47,7 +47,10 @@ std::uint64_t digest_of_stream(const StreamValue& stream, std::uint64_t seed) {
   };
   add(stream.marks.last, stream.size());
   add(stream.first_id(), stream.groups().size());
-  if (stream.size() > 0) digest = digest_of_text(stream.entries().at(stream.size() - 1).rest, digest);
+  ByteBuffer scratch;
+  if (stream.size() > 0)
+    digest =
+        digest_of_text(stream.schemas().plain(stream.entries().at(stream.size() - 1).rest, scratch), digest);
   std::size_t groups = 0;
   for (const auto& [name, group] : stream.groups()) {
     if (++groups > limits::kDigestItemsAlways) break;

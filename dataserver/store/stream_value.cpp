@@ -9,7 +9,7 @@ namespace ringhold {
 // --- the collection ---
 
 std::size_t StreamValue::recount_bytes() const {
-  std::size_t bytes = size_class(sizeof(StreamValue)) + entries_.recount_bytes();
+  std::size_t bytes = size_class(sizeof(StreamValue)) + entries_.recount_bytes() + schemas_.bytes();
   for (const auto& [name, group] : groups_) bytes += bytes_of(name) + group->recount_bytes();
   for (const auto& [name, group] : removed_) bytes += bytes_of(name) + group->recount_bytes();
   return bytes +
@@ -21,6 +21,8 @@ Collection* StreamValue::clone(CountedHeap& heap) const {
   copy->change(heap, [&] {
     copy->entries_.destroy(heap);
     copy->entries_ = entries_.clone(heap);
+    copy->schemas_ = schemas_;
+    heap.enter(schemas_.bytes());
     for (const auto& [name, group] : groups_) {
       heap.enter(bytes_of(name));
       copy->groups_.emplace(name, std::make_unique<StreamGroup>(heap, *group));
@@ -52,6 +54,7 @@ bool StreamValue::free_some(CountedHeap& heap, std::size_t& steps) {
   }
   if (!entries_.free_some(heap, steps)) return false;
   entries_.release(heap);
+  heap.leave(std::exchange(schemas_, {}).bytes());
   return true;
 }
 
@@ -67,7 +70,8 @@ void StreamValue::free_removed(CountedHeap& heap) {
 void StreamValue::add(CountedHeap& heap, const ItemById& entry) {
   if (recorder_ != nullptr)
     recorder_->add({ValueEdit::kAddEntry, {entry.id.ms, entry.id.number}, {}, entry.rest});
-  entries_.put(heap, entry);
+  StreamSchemas::Buffer buffer;
+  entries_.put(heap, {entry.id, schemas_.pack(heap, entry, entries_, buffer)});
   // Behind XSETID an ID can come again, and what is claimed must not depend on the layout.
   if (entry.id > last_unindexed_) return;
   for (const auto& [name, group] : groups_) group->drop_idle_index(heap);
@@ -202,19 +206,10 @@ void StreamValue::clear_produced(CountedHeap& heap) {
   made_producers(heap).free_some(heap, steps);
 }
 
-// --- fields ---
-
-void StreamFields::encode(ByteBuffer& out, std::span<const std::string_view> fields) {
-  WireWriter writer(out);
-  writer.varint(fields.size());
-  for (const std::string_view field : fields) writer.bytes(field);
-}
-
-bool StreamFields::check(std::string_view encoded) {
-  WireReader in(encoded);
-  const std::uint64_t count = in.varint();
-  for (std::uint64_t i = 0; i < count && in.ok(); ++i) in.bytes();
-  return in.done() && count % 2 == 0 && count > 0;
+std::size_t expanded_bytes(const Entry& entry) {
+  if (entry.type() != ValueType::kStream) return entry.bytes();
+  const auto& stream = static_cast<const StreamValue&>(*entry.collection());
+  return entry.bytes() + stream.schemas().shared_bytes(stream.size());
 }
 
 }  // namespace ringhold

@@ -17,6 +17,7 @@
 #include "common/base/release_level.h"
 #include "common/wire/codec.h"
 #include "dataserver/store/collection.h"
+#include "dataserver/store/stream_fields.h"
 #include "dataserver/store/stream_group.h"
 #include "dataserver/store/stream_producers.h"
 
@@ -45,8 +46,9 @@ class StreamValue final : public Collection {
   ReaderList& readers() override { return readers_; }
 
   StreamMarks marks;
-  // Each is an ID, and a rest for StreamFields.
+  // Each is an ID, and its fields in a form that only schemas() can read.
   const ItemsById& entries() const { return entries_; }
+  const StreamSchemas& schemas() const { return schemas_; }
   StreamId first_id() const { return entries_.empty() ? StreamId() : entries_.at(0).id; }
   StreamId top_id() const { return entries_.empty() ? StreamId() : entries_.at(size() - 1).id; }
   // How many entries there have ever been up to this one; none: nobody knows, as some were deleted.
@@ -78,7 +80,7 @@ class StreamValue final : public Collection {
     if (!removed_.empty() && !is_being_read()) free_removed(heap);
     return change();
   }
-  // Precondition: its ID is larger than that of any other.
+  // Precondition: its ID is larger than that of any other, and its fields are plain (StreamFields).
   void add(CountedHeap& heap, const ItemById& entry);
   bool remove(CountedHeap& heap, const StreamId& id);
   // Takes the first ones away. Null, or what is to be freed: it is not counted here any more.
@@ -104,6 +106,7 @@ class StreamValue final : public Collection {
   StreamProducers& made_producers(CountedHeap& heap);
 
   ItemsById entries_;
+  StreamSchemas schemas_;
   Groups groups_;
   std::unique_ptr<StreamProducers> producers_;
   ReleaseLevel level_ = kLevelOfStreams;
@@ -115,21 +118,7 @@ class StreamValue final : public Collection {
       removed_;  // readers are not done with them
 };
 
-// The fields of an entry, one after the other: names and values in turn.
-//
-//   | number of both, varint | length, varint | bytes | ...
-class StreamFields {
- public:
-  static void encode(ByteBuffer& out, std::span<const std::string_view> fields);
-  // False: they are not well-formed.
-  static bool check(std::string_view encoded);
-  // Gives them to `visit`, after their number to `begin`.
-  template <typename Begin, typename Visit>
-  static void visit(std::string_view encoded, Begin&& begin, Visit&& visit) {
-    WireReader in(encoded);
-    std::uint64_t left = in.varint();
-    for (begin(left); left > 0; --left) visit(in.bytes());
-  }
-};
+// Entry::bytes(), plus the field names that a stream's entries share. Use it to estimate the serialised size.
+std::size_t expanded_bytes(const Entry& entry);
 
 }  // namespace ringhold

@@ -9,6 +9,7 @@
 #include "dataserver/commands/command_events.h"
 #include "dataserver/replica/transaction_limits.h"
 #include "dataserver/store/collection.h"
+#include "dataserver/store/stream_value.h"
 #include "dataserver/transactions/copy_source.h"
 #include "dataserver/transactions/element_move.h"
 
@@ -64,7 +65,7 @@ void GrantReader::add_copies(const LockRequest& request, StepAnswer& grant) {
   std::pair<std::size_t, std::string_view> largest;
   for (const std::string& key : request.copied) {
     const Place place = find(key);
-    const std::size_t own = place ? place.entry->bytes() : 0;
+    const std::size_t own = place ? expanded_bytes(*place.entry) : 0;
     bytes += own;
     grant.copy_sizes.push_back({own, place && has_stand_in(*place.entry)});
     record_copy(key, own);

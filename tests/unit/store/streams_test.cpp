@@ -123,5 +123,86 @@ TEST_CASE("stream group: an entry is with one consumer at a time") {
   CHECK(heap.used_bytes() == 0);
 }
 
+TEST_CASE("stream: an entry with four short fields takes at most 30 bytes") {
+  constexpr std::uint64_t kEntries = 10000;
+  Store store({});
+  streams::Stream stream(store, "a", kStreamTime, Use::kWrite);
+  stream.create();
+  std::uint64_t ms = kStreamTime;
+  const auto add_others = [&](int each) {
+    for (int i = 0; i < 200 * each; ++i) {
+      const std::string name = std::to_string(i / each);
+      const std::string_view fields[] = {name, "x"};
+      stream.add({++ms, 0}, fields);
+    }
+  };
+  SUBCASE("from the start") {}
+  SUBCASE("after names that occur once") {
+    add_others(1);
+  }
+  SUBCASE("after more schemas than a stream holds have been trimmed") {
+    add_others(3);
+    stream.cut(500);
+  }
+  for (std::uint64_t i = 0; i < kEntries; ++i) {
+    const std::string number = std::to_string(1000000 + i);
+    const std::string_view fields[] = {"sensor",   number, "temperature", "21.5",
+                                       "humidity", "40",   "status",      "ok"};
+    stream.add({++ms, 0}, fields);
+  }
+  CAPTURE(store.used_bytes());
+  CHECK(store.used_bytes() <= 30 * kEntries);
+  CHECK(expanded_bytes(*store.peek(store.hash("a"))) >= 55 * kEntries);
+}
+
+TEST_CASE("stream: fields come back byte for byte while schemas come and go") {
+  const std::vector<std::string> values = {"",
+                                           "0",
+                                           "-0",
+                                           "007",
+                                           "+1",
+                                           "-1",
+                                           "31",
+                                           "32",
+                                           "-33",
+                                           "4611686018427387903",
+                                           "4611686018427387904",
+                                           "-4611686018427387904",
+                                           "-4611686018427387905",
+                                           "-9223372036854775808",
+                                           std::string(64, 'x'),
+                                           std::string(128, 'x'),
+                                           std::string(4080, 'x')};
+  TestRandom random(2);
+  Store store({});
+  streams::Stream stream(store, "a", kStreamTime, Use::kWrite);
+  stream.create();
+  std::map<StreamId, std::string> expected;
+  for (std::uint64_t step = 1; step <= 5000; ++step) {
+    const std::string name = random.one_in(20) ? random.text(random.below(300)) : std::to_string(step / 12);
+    std::vector<std::string_view> fields;
+    for (std::uint64_t left = 1 + random.below(3); left > 0; --left) {
+      fields.push_back(left == 2 ? std::string_view() : name);
+      fields.emplace_back(values[random.below(values.size())]);
+    }
+    ByteBuffer bytes;
+    StreamFields::encode(bytes, fields);
+    stream.add({step, 0}, fields);
+    expected[{step, 0}] = bytes.view();
+    if (!random.one_in(100)) continue;
+    store.copy(store.hash("a"), store.hash("b"), kStreamTime);
+    const streams::Stream copy(store, "b", kStreamTime, Use::kRead);
+    for (const auto& [id, stored] : contents(copy.value().entries())) {
+      const bool is_same = copy.value().schemas().plain(stored, bytes) == expected.at(id);
+      REQUIRE(is_same);
+    }
+    REQUIRE(copy.value().bytes() == copy.value().recount_bytes());
+    REQUIRE(stream.value().bytes() == stream.value().recount_bytes());
+    stream.cut(random.below(stream.value().size() + 1));
+  }
+  free_all(store);
+  CHECK(store.used_bytes() == 0);
+}
+
 }  // namespace
 }  // namespace ringhold
