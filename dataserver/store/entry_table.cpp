@@ -18,4 +18,15 @@ EntryTable::Bucket* EntryTable::first_from(HashOrder order, std::uint64_t seed) 
   return bucket;
 }
 
+// Counts buckets instead of branching on each: the next `index` of them cannot hold more than `index`
+// entries.
+EntryTable::Bucket* EntryTable::nth(std::size_t index) const {
+  Bucket* bucket = first();
+  while (index > 0) {
+    for (const Bucket* end = bucket + index; bucket != end; ++bucket)
+      index -= static_cast<std::size_t>(occupied(*bucket));
+  }
+  return occupied(*bucket) ? bucket : next(bucket);
+}
+
 }  // namespace ringhold

@@ -47,6 +47,8 @@ class EntryTable {
   Bucket* first() const { return table_.first(); }
   Bucket* first_from(HashOrder order, std::uint64_t seed) const;
   Bucket* next(const Bucket* bucket) const { return table_.next(bucket); }
+  // The entry with `index` entries before it. Precondition: index < count().
+  Bucket* nth(std::size_t index) const;
 
   // Takes all buckets out and leaves the table empty; for freeing them in slices.
   Detached detach() { return table_.detach(); }

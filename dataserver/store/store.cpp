@@ -80,6 +80,7 @@ void Store::insert(const HashedKey& key, Place& place) {
     report_creation(key, *place.entry);
   place.bucket = slots_[key.slot.value].table.insert(heap_, key.order, place.entry, seed(key.slot));
   ++size_;
+  occupied_.add(key.slot, 1);
   if (place.entry->has_field_deadlines()) count_timed_hash(key.slot, *place.entry, 1);
   if (DatabaseFigures* whole = whole_of(key.slot)) ++whole->keys;
   change_deadline(key.slot, kNoDeadline, place.entry->deadline());
@@ -92,6 +93,8 @@ Entry* Store::take_out(const HashedKey& key, Place place, KeyEvent event) {
     report_removal(key, *place.entry, event);
   slots_[key.slot.value].table.erase(heap_, place.bucket);
   --size_;
+  const bool is_empty = slots_[key.slot.value].table.empty();
+  occupied_.remove(key.slot, 1, is_empty);
   if (place.entry->has_field_deadlines()) count_timed_hash(key.slot, *place.entry, -1);
   if (DatabaseFigures* whole = whole_of(key.slot)) --whole->keys;
   change_deadline(key.slot, place.entry->deadline(), kNoDeadline);
@@ -263,6 +266,11 @@ void Store::count_slot(Slot slot, std::int64_t sign) {
   const SlotKeys& keys = slots_[slot.value];
   const SlotDeadlines& deadlines = deadlines_[slot.value];
   size_ += factor * keys.table.count();
+  if (sign > 0) {
+    occupied_.add(slot, keys.table.count());
+  } else {
+    occupied_.remove(slot, keys.table.count(), /*is_empty_now=*/true);
+  }
   all_deadlines_.count += factor * deadlines.count;
   all_deadlines_.sum += factor * deadlines.sum;
   all_deadlines_.hashes += factor * deadlines.hashes;

@@ -45,6 +45,7 @@
 #include "dataserver/store/free_queue.h"
 #include "dataserver/store/hashed_key.h"
 #include "dataserver/store/key_observer.h"
+#include "dataserver/store/occupied_slots.h"
 #include "dataserver/store/random_sequence.h"
 #include "dataserver/store/scan_position.h"
 #include "dataserver/store/value_edits.h"
@@ -618,6 +619,7 @@ class Store {
     ScanPosition next;
   };
   std::optional<Aging> aging_;  // the round of age_slice
+  OccupiedSlots occupied_;
 };
 
 // What every command does is inlined into it, but for hashing and probing.
@@ -709,12 +711,12 @@ template <typename Visit>
 ScanPosition Store::scan(ScanPosition position, std::size_t count, Visit&& visit, std::uint32_t end) const {
   std::size_t visited = 0;
   ScanPosition last = {kAllSlots, 0};
-  const auto slots = std::min<std::size_t>(end, slots_.size());
-  for (; position.slot < slots; position = position.next_slot()) {
+  const std::uint32_t slots = std::min(end, slots_in_use());
+  for (; position.slot < slots; position = {occupied_.next(position.slot + 1, slots), 0}) {
     const EntryTable& table = slots_[position.slot].table;
     const std::uint64_t seed = seed_of(position.slot);
-    for (auto* bucket = table.first_from(position.order(), seed); bucket != nullptr;
-         bucket = table.next(bucket)) {
+    for (auto* bucket = position.hash == 0 ? table.first() : table.first_from(position.order(), seed);
+         bucket != nullptr; bucket = table.next(bucket)) {
       const auto here = [&] { return ScanPosition::of(position.slot, EntryTable::order_of(*bucket, seed)); };
       if (visited >= count && here() != last) return here();
       visit(static_cast<const Entry&>(*EntryTable::entry_of(*bucket)));

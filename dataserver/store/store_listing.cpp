@@ -16,11 +16,9 @@ std::vector<std::string_view> Store::keys_in_slot(Slot slot, std::size_t count_m
 
 // The key that has `index` keys before it in slot and hash order. Precondition: there are more.
 std::pair<HashedKey, Place> Store::key_at(std::uint64_t index) const {
-  std::uint32_t slot = first_slot(database_);
-  for (; index >= slots_[slot].table.count(); ++slot) index -= slots_[slot].table.count();
-  const EntryTable& table = slots_[slot].table;
-  auto* bucket = table.first();
-  for (; index > 0; --index) bucket = table.next(bucket);
+  const std::uint32_t slot =
+      occupied_.locate(database_, index, [this](std::uint32_t one) { return slots_[one].table.count(); });
+  auto* bucket = slots_[slot].table.nth(index);
   Entry* entry = EntryTable::entry_of(*bucket);
   const HashedKey key{entry->key(), Slot{static_cast<std::uint16_t>(slot)},
                       EntryTable::order_of(*bucket, seed_of(slot))};

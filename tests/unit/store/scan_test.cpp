@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "dataserver/store/random_sequence.h"
 #include "dataserver/store/store.h"
 #include "dataserver/store/strings.h"
 #include "tests/unit/store/random.h"
@@ -145,6 +146,34 @@ TEST_CASE("keys of a slot") {
   CHECK(store.slot_size(slot) == 0);
   CHECK(store.slot_bytes(slot) == 0);
   CHECK(store.size() == 1);
+}
+
+TEST_CASE("scan: all keys are listed and picked in order while slots fill, empty and change hands") {
+  for (const Database database : {Database{0}, Database{2}, Database{kWholeDatabases}}) {
+    Store store({});
+    Store other(store.options());
+    store.select(database);
+    other.select(database);
+    RandomSequence random(1);
+    for (std::uint64_t step = 0; step < 600; ++step) {
+      const std::string name = "{" + std::to_string(random.below(60)) + "}" + std::to_string(random.below(9));
+      const HashedKey key = store.hash(name);
+      if (step % 10 == 0) {
+        strings::set(other, name, "v", {}, 0);
+        store.take_slot(key.slot, other);
+      } else if (step % 10 == 5) {
+        store.drop_slot(key.slot);
+      } else if (const Place place = store.find(key, 0, Use::kWrite)) {
+        store.erase(key, place);
+      } else {
+        strings::set(store, name, "v", {}, 0);
+      }
+      std::vector<const Entry*> all;
+      store.scan({}, SIZE_MAX, [&all](const Entry& entry) { all.push_back(&entry); });
+      REQUIRE(all.size() == store.size());
+      REQUIRE(store.random_entry(step, 0) == all.at(RandomSequence(step).below(all.size())));
+    }
+  }
 }
 
 }  // namespace
