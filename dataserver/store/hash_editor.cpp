@@ -24,10 +24,10 @@ void HashEditor::set_deadline(std::string_view field, UnixMs deadline) {
           edits.add({ValueEdit::kFieldDeadline, {static_cast<std::uint64_t>(deadline)}, field});
         },
         [&](CountedHeap& heap) { put_deadline(heap, large(), field, deadline); });
-    return store_.record_field_deadline(key_.slot, *place_.entry, deadline);
+    return store_.record_field_deadline(key_, *place_.entry, deadline);
   }
   if (!has_deadlines()) append_deadlines(fields().size());
-  store_.record_field_deadline(key_.slot, *place_.entry, deadline);
+  store_.record_field_deadline(key_, *place_.entry, deadline);
   const std::size_t at = FieldDeadlines(*place_.entry).offset_of(field);
   char* payload =
       store_.splice_packed(key_, place_, {.at = at, .removed = sizeof(deadline), .added = sizeof(deadline)});

@@ -47,7 +47,8 @@ Place Store::miss(std::string_view key, Slot slot, Use use) {
 
 // --- changes of one key ---
 
-void Store::count_deadline(Slot slot, UnixMs before, UnixMs after) {
+void Store::count_deadline(const HashedKey& key, UnixMs before, UnixMs after) {
+  const Slot slot = key.slot;
   if (DatabaseFigures* whole = whole_of(slot)) {
     if (before == kNoDeadline) ++whole->expires;
     if (after == kNoDeadline) --whole->expires;
@@ -63,12 +64,14 @@ void Store::count_deadline(Slot slot, UnixMs before, UnixMs after) {
       deadlines->sum += static_cast<std::uint64_t>(after);
     }
   }
-  lower_earliest(slot, after);
+  lower_earliest(key, after);
 }
 
-void Store::lower_earliest(Slot slot, UnixMs deadline) {
+void Store::lower_earliest(const HashedKey& key, UnixMs deadline) {
+  const Slot slot = key.slot;
   if (deadline == kNoDeadline) return;
   if (sweeping_ && slot.value == sweep_.slot) earliest_left_ = std::min(earliest_left_, deadline);
+  ranges_.lower(slot, key.order, deadline);
   deadlines_[slot.value].earliest = std::min(deadlines_[slot.value].earliest, deadline);
   all_deadlines_.earliest = std::min(all_deadlines_.earliest, deadline);
 }
@@ -81,9 +84,9 @@ void Store::insert(const HashedKey& key, Place& place) {
   place.bucket = slots_[key.slot.value].table.insert(heap_, key.order, place.entry, seed(key.slot));
   ++size_;
   occupied_.add(key.slot, 1);
-  if (place.entry->has_field_deadlines()) count_timed_hash(key.slot, *place.entry, 1);
+  if (place.entry->has_field_deadlines()) count_timed_hash(key, *place.entry, 1);
   if (DatabaseFigures* whole = whole_of(key.slot)) ++whole->keys;
-  change_deadline(key.slot, kNoDeadline, place.entry->deadline());
+  change_deadline(key, kNoDeadline, place.entry->deadline());
 }
 
 // Removes the entry from its table; the caller has it then.
@@ -95,9 +98,10 @@ Entry* Store::take_out(const HashedKey& key, Place place, KeyEvent event) {
   --size_;
   const bool is_empty = slots_[key.slot.value].table.empty();
   occupied_.remove(key.slot, 1, is_empty);
-  if (place.entry->has_field_deadlines()) count_timed_hash(key.slot, *place.entry, -1);
+  if (is_empty) ranges_.forget(key.slot);
+  if (place.entry->has_field_deadlines()) count_timed_hash(key, *place.entry, -1);
   if (DatabaseFigures* whole = whole_of(key.slot)) --whole->keys;
-  change_deadline(key.slot, place.entry->deadline(), kNoDeadline);
+  change_deadline(key, place.entry->deadline(), kNoDeadline);
   return place.entry;
 }
 
@@ -120,7 +124,7 @@ void Store::set_string(const HashedKey& key, Place& place, const StringValue& va
   const UnixMs before = place.entry->deadline();
   place.entry = Entry::assign_string(heap_, place.entry, value, deadline);
   EntryTable::replace(place.bucket, place.entry);
-  change_deadline(key.slot, before, deadline);
+  change_deadline(key, before, deadline);
 }
 
 void Store::set_large_string(const HashedKey& key, Place& place, LargeBytes bytes, UnixMs deadline,
@@ -177,11 +181,11 @@ void Store::set_deadline(const HashedKey& key, Place& place, UnixMs deadline) {
   const SlotGrowth bytes(*this, key.slot);
   const UnixMs before = place.entry->deadline();
   const bool is_timed_hash = place.entry->has_field_deadlines();
-  if (is_timed_hash) count_timed_hash(key.slot, *place.entry, -1);
+  if (is_timed_hash) count_timed_hash(key, *place.entry, -1);
   place.entry = Entry::set_deadline(heap_, place.entry, deadline);
-  if (is_timed_hash) count_timed_hash(key.slot, *place.entry, 1);
+  if (is_timed_hash) count_timed_hash(key, *place.entry, 1);
   EntryTable::replace(place.bucket, place.entry);
-  change_deadline(key.slot, before, deadline);
+  change_deadline(key, before, deadline);
 }
 
 void Store::erase(const HashedKey& key, Place place, KeyEvent event) {
@@ -270,6 +274,7 @@ void Store::count_slot(Slot slot, std::int64_t sign) {
     occupied_.add(slot, keys.table.count());
   } else {
     occupied_.remove(slot, keys.table.count(), /*is_empty_now=*/true);
+    ranges_.forget(slot);
   }
   all_deadlines_.count += factor * deadlines.count;
   all_deadlines_.sum += factor * deadlines.sum;

@@ -37,6 +37,7 @@
 #include "common/base/tenants.h"
 #include "dataserver/store/collection.h"
 #include "dataserver/store/counted_heap.h"
+#include "dataserver/store/deadline_ranges.h"
 #include "dataserver/store/dropped_tables.h"
 #include "dataserver/store/entry.h"
 #include "dataserver/store/entry_table.h"
@@ -248,7 +249,7 @@ class Store {
   void discard(const HashedKey& key, Collection* part);
   void set_deadline(const HashedKey& key, Place& place, UnixMs deadline);  // kNoDeadline removes it
   // For HashEditor: the hash has the form with deadlines now, and a field gets this one, or kNoDeadline.
-  void record_field_deadline(Slot slot, Entry& entry, UnixMs deadline);
+  void record_field_deadline(const HashedKey& key, Entry& entry, UnixMs deadline);
   void erase(const HashedKey& key, Place place, KeyEvent event = KeyEvent::kDel);
   // Moves or copies the value and the deadline of `from`, which exists, over whatever `to` has. The keys
   // differ, and their slots have the same seed: in a cluster, they are in one slot or one whole database.
@@ -550,13 +551,13 @@ class Store {
   }
   void insert(const HashedKey& key, Place& place);
   Entry* take_out(const HashedKey& key, Place place, KeyEvent event);
-  void change_deadline(Slot slot, UnixMs before, UnixMs after) {
-    if (before != after) count_deadline(slot, before, after);
+  void change_deadline(const HashedKey& key, UnixMs before, UnixMs after) {
+    if (before != after) count_deadline(key, before, after);
   }
-  void count_deadline(Slot slot, UnixMs before, UnixMs after);
-  void lower_earliest(Slot slot, UnixMs deadline);
+  void count_deadline(const HashedKey& key, UnixMs before, UnixMs after);
+  void lower_earliest(const HashedKey& key, UnixMs deadline);
   // Counts a hash that has_field_deadlines(), or with `sign` -1 ceases to.
-  [[gnu::noinline]] void count_timed_hash(Slot slot, const Entry& entry, std::int64_t sign);
+  [[gnu::noinline]] void count_timed_hash(const HashedKey& key, const Entry& entry, std::int64_t sign);
   void erase_due(const HashedKey& key, Place place);
   // Removes up to `count_max` due fields of a hash that is not due itself, and returns how many.
   std::size_t expire_fields(HashedKey key, Place& place, UnixMs now, std::size_t count_max);
@@ -570,7 +571,8 @@ class Store {
   void sample_for_eviction(UnixMs now, Evictable which, EvictionPool& pool);
   // The next that is to go, where it still stands and was not used since it was met; none: look at others.
   std::optional<std::pair<HashedKey, Place>> take_victim(UnixMs now, Evictable which);
-  void sweep_slot(UnixMs now, std::size_t budget, ExpirySlice& slice);
+  void sweep_range(UnixMs now, std::size_t budget, ExpirySlice& slice);
+  void end_range(UnixMs now);
   // Of the selected database.
   std::pair<HashedKey, Place> key_at(std::uint64_t index) const;
 
@@ -589,7 +591,7 @@ class Store {
   StoreStats stats_;
   ScanPosition sweep_;     // where expire_slice goes on
   bool sweeping_ = false;  // in the middle of a slot
-  // The bound that this slot will have when it has been swept: of what the sweep has left, and what is new.
+  // The bound that the current range will have when it has been swept: of what is left, and what is new.
   UnixMs earliest_left_ = kNever;
   bool active_expiry_ = true;
   std::map<std::optional<Database>, EvictionPool> eviction_pools_;  // by Evictable::database
@@ -619,6 +621,7 @@ class Store {
     ScanPosition next;
   };
   std::optional<Aging> aging_;  // the round of age_slice
+  DeadlineRanges ranges_;
   OccupiedSlots occupied_;
 };
 

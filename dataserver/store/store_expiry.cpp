@@ -56,22 +56,23 @@ std::size_t Store::expire_fields(HashedKey key, Place& place, UnixMs now, std::s
   return count;
 }
 
-void Store::record_field_deadline(Slot slot, Entry& entry, UnixMs deadline) {
+void Store::record_field_deadline(const HashedKey& key, Entry& entry, UnixMs deadline) {
   if (!entry.has_field_deadlines()) {
     entry.mark_grown();
-    count_timed_hash(slot, entry, 1);
+    count_timed_hash(key, entry, 1);
   }
-  lower_earliest(slot, deadline);
+  lower_earliest(key, deadline);
 }
 
-void Store::count_timed_hash(Slot slot, const Entry& entry, std::int64_t sign) {
+void Store::count_timed_hash(const HashedKey& key, const Entry& entry, std::int64_t sign) {
+  const Slot slot = key.slot;
   for (SlotDeadlines* deadlines : {&deadlines_[slot.value], &all_deadlines_}) {
     deadlines->hashes += static_cast<std::uint64_t>(sign);
     if (!entry.has_deadline()) deadlines->only_fields += static_cast<std::uint64_t>(sign);
     if (deadlines->empty()) deadlines->earliest = kNever;
   }
   if (DatabaseFigures* whole = whole_of(slot)) whole->timed_hashes += static_cast<std::uint64_t>(sign);
-  if (sign > 0) lower_earliest(slot, FieldDeadlines(entry).first());
+  if (sign > 0) lower_earliest(key, FieldDeadlines(entry).first());
 }
 
 }  // namespace ringhold

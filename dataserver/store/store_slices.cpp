@@ -10,9 +10,9 @@
 namespace ringhold {
 
 // Every slot has a lower bound of its deadlines. A slot whose bound has passed is swept: its due keys go, and
-// then the bound becomes exact again. Sweeping looks at all keys of a slot, but a slot is small, and it is
-// swept only when something in it is due. Where the budget is too small for that, due keys stay longer in
-// memory; they are never served.
+// then the bound becomes exact again. The sweep looks at all keys of a small slot, and at the due
+// DeadlineRanges of a large one. Where the budget is too small for that, due keys stay longer in memory; they
+// are never served.
 ExpirySlice Store::expire_slice(UnixMs now, std::size_t budget) {
   ExpirySlice slice;
   if (!active_expiry_) return slice;
@@ -21,7 +21,7 @@ ExpirySlice Store::expire_slice(UnixMs now, std::size_t budget) {
       slice.more = true;
       break;
     }
-    sweep_slot(now, budget, slice);
+    sweep_range(now, budget, slice);
   }
   stats_.expired += slice.expired;
   return slice;
@@ -32,27 +32,33 @@ bool Store::next_due_slot(UnixMs now) {
   if (all_deadlines_.empty() || all_deadlines_.earliest > now) return false;
   const auto slots = static_cast<std::uint32_t>(slots_.size());
   UnixMs earliest = kNever;
-  for (std::uint32_t i = 1; i <= slots; ++i) {
-    const std::uint32_t slot = (sweep_.slot + i) % slots;
-    if (deadlines_[slot].earliest > now || is_kept(Slot{static_cast<std::uint16_t>(slot)})) {
-      earliest = std::min(earliest, deadlines_[slot].earliest);
-      continue;
+  for (const auto& [first, end] : {std::pair(sweep_.slot + 1, slots), std::pair(0U, sweep_.slot + 1)}) {
+    for (std::uint32_t at = occupied_.next(first, end); at < end; at = occupied_.next(at + 1, end)) {
+      const Slot slot{static_cast<std::uint16_t>(at)};
+      if (deadlines_[at].earliest > now || is_kept(slot)) {
+        earliest = std::min(earliest, deadlines_[at].earliest);
+        continue;
+      }
+      ranges_.fit(slot, slots_[at].table.count(), deadlines_[at].earliest);
+      earliest_left_ = kNever;
+      sweep_ = ScanPosition::of(at, ranges_.next_due(slot, 0, now).value_or(HashOrder()));
+      sweeping_ = true;
+      return true;
     }
-    earliest_left_ = kNever;
-    sweep_ = {slot, 0};
-    sweeping_ = true;
-    return true;
   }
   all_deadlines_.earliest = earliest;
   return false;
 }
 
-void Store::sweep_slot(UnixMs now, std::size_t budget, ExpirySlice& slice) {
+void Store::sweep_range(UnixMs now, std::size_t budget, ExpirySlice& slice) {
   const EntryTable& table = slots_[sweep_.slot].table;
   const Slot slot{static_cast<std::uint16_t>(sweep_.slot)};
   const std::uint64_t seed = this->seed(slot);
   auto* bucket = table.first_from(sweep_.order(), seed);
-  while (bucket != nullptr && slice.examined < budget) {
+  const auto is_in_range = [end = ranges_.end_tag(slot, sweep_.order())](const EntryTable::Bucket* one) {
+    return one != nullptr && TagTable::tag_of(*one) < end;
+  };
+  while (is_in_range(bucket) && slice.examined < budget) {
     ++slice.examined;
     Entry* entry = EntryTable::entry_of(*bucket);
     if (const UnixMs first = first_deadline(*entry); !has_passed(first, now)) {
@@ -71,12 +77,23 @@ void Store::sweep_slot(UnixMs now, std::size_t budget, ExpirySlice& slice) {
     }
     bucket = table.first_from(order, seed);
   }
-  sweeping_ = bucket != nullptr;
-  if (sweeping_) {
-    sweep_ = ScanPosition::of(sweep_.slot, EntryTable::order_of(*bucket, seed));
-  } else {
-    deadlines_[sweep_.slot].earliest = earliest_left_;
+  if (!is_in_range(bucket)) return end_range(now);
+  sweep_ = ScanPosition::of(sweep_.slot, EntryTable::order_of(*bucket, seed));
+}
+
+// Goes on to the slot's next due range, or ends the sweep of the slot.
+void Store::end_range(UnixMs now) {
+  const Slot slot{static_cast<std::uint16_t>(sweep_.slot)};
+  const UnixMs left = std::exchange(earliest_left_, kNever);
+  ranges_.set(slot, sweep_.order(), left);
+  if (const auto next = ranges_.next_due(slot, ranges_.end_tag(slot, sweep_.order()), now)) {
+    sweep_ = ScanPosition::of(sweep_.slot, *next);
+    return;
   }
+  sweeping_ = false;
+  SlotDeadlines& deadlines = deadlines_[slot.value];
+  deadlines.earliest = deadlines.empty() ? kNever : ranges_.earliest(slot).value_or(left);
+  all_deadlines_.earliest = std::min(all_deadlines_.earliest, deadlines.earliest);
 }
 
 void Store::keep_due_in(const std::bitset<kUnitCount>& units) {
@@ -173,6 +190,7 @@ void Store::take_slot(Slot slot, Store& from) {
   keys = std::exchange(source, {});
   SlotDeadlines& deadlines = deadlines_[slot.value] = std::exchange(from.deadlines_[slot.value], {});
   count_slot(slot, 1);
+  if (sweep_.slot == slot.value) sweeping_ = false;
   all_deadlines_.earliest = std::min(all_deadlines_.earliest, deadlines.earliest);
   if (backup_ == nullptr) return;
   // They have come after the moment that the backup shows.

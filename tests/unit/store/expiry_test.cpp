@@ -4,6 +4,7 @@
 
 #include "dataserver/store/store.h"
 #include "dataserver/store/strings.h"
+#include "tests/unit/store/random.h"
 
 namespace ringhold {
 namespace {
@@ -152,6 +153,41 @@ TEST_CASE("expiry: the average of what is left") {
   CHECK(store.average_ttl_ms(kStart) > 0);
   set(store, "far", kNoDeadline);
   CHECK(store.average_ttl_ms(kStart) == 200);
+}
+
+TEST_CASE("expiry: a due key of a large slot costs a look at few others") {
+  Store store({});
+  for (int i = 0; i < 4000; ++i) set(store, "{t}" + std::to_string(i), i < 100 ? kStart + i : kNoDeadline);
+  store.expire_slice(kStart, SIZE_MAX);
+  for (int i = 1; i < 200; ++i) {
+    if (i >= 100) set(store, "{t}" + std::to_string(i), kStart + i);
+    const ExpirySlice slice = store.expire_slice(kStart + i, SIZE_MAX);
+    REQUIRE(slice.expired == 1);
+    REQUIRE(slice.examined <= 40);
+  }
+}
+
+TEST_CASE("expiry: no deadline is overlooked while a large slot changes in the middle of sweeps") {
+  TestRandom random(1);
+  Store store({});
+  Store other(store.options());
+  const Slot slot = slot_of("t");
+  for (UnixMs now = kStart; now < kStart + 20000; ++now) {
+    const std::string key = "{t}" + std::to_string(random.below(1000));
+    set(random.one_in(5) ? other : store, key, now + 1 + static_cast<UnixMs>(random.below(1500)));
+    if (random.one_in(1500)) store.take_slot(slot, other);
+    if (random.one_in(3000)) store.drop_slot(slot);
+    if (random.one_in(100)) store.stop_time(slot, now);
+    store.resume_time(slot);
+    const bool is_done = !store.expire_slice(now, random.below(20)).more;
+    if (!random.one_in(10)) continue;
+    bool has_due = false;
+    store.scan({}, SIZE_MAX, [&](const Entry& entry) {
+      has_due = has_due || entry.is_due(now);
+      if (entry.is_due(now + 20)) REQUIRE(store.is_due_since(entry.key(), slot, 0, entry.deadline()));
+    });
+    REQUIRE_FALSE((is_done && has_due));
+  }
 }
 
 }  // namespace
