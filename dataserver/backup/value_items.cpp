@@ -57,9 +57,8 @@ void visit_list(const Entry& entry, const VisitItem& visit) {
 
 void visit_hash(const Entry& entry, const VisitItem& visit, UnixMs now) {
   if (entry.has_field_deadlines()) {
-    return FieldDeadlines(entry).for_each(
-        [&](std::string_view field, std::string_view value, UnixMs deadline) {
-          if (has_passed(deadline, now)) return;
+    return FieldDeadlines(entry).for_each_live(
+        now, [&](std::string_view field, std::string_view value, UnixMs deadline) {
           visit(encode_field_item({field, deadline}));
           visit(value);
         });

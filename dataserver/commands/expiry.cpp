@@ -43,8 +43,8 @@ void set_expiry(CommandContext& context, TimeUnit unit, TimeBase base) {
   if (!rule) return;
   const auto deadline = parse_deadline(context, unit, base);
   if (!deadline) return;
-  const HashedKey key = context.store.hash(context.args[1]);
-  Place place = context.store.find(key, context.now, Use::kWrite);
+  HashedKey key;
+  Place place = context.store.find_lazily(context.args[1], context.now, Use::kWrite, key);
   if (!place || !rule_allows(*rule, place.entry->deadline(), *deadline)) return context.reply.integer(0);
   if (context.store.is_over(*deadline, context.store.database(), context.now)) {
     context.store.erase(key, place);
@@ -57,7 +57,8 @@ void set_expiry(CommandContext& context, TimeUnit unit, TimeBase base) {
 void tell_expiry(CommandContext& context, TimeUnit unit, TimeBase base) {
   constexpr std::int64_t kNoKey = -2;
   constexpr std::int64_t kNoExpiry = -1;
-  const Place place = find(context, context.args[1], Use::kLook);
+  HashedKey key;
+  const Place place = context.store.find_lazily(context.args[1], context.now, Use::kLook, key);
   if (!place) return context.reply.integer(kNoKey);
   if (!place.entry->has_deadline()) return context.reply.integer(kNoExpiry);
   const std::int64_t ms = place.entry->deadline() - (base == TimeBase::kNow ? context.now : 0);
@@ -66,8 +67,8 @@ void tell_expiry(CommandContext& context, TimeUnit unit, TimeBase base) {
 }
 
 void persist(CommandContext& context) {
-  const HashedKey key = context.store.hash(context.args[1]);
-  Place place = context.store.find(key, context.now, Use::kWrite);
+  HashedKey key;
+  Place place = context.store.find_lazily(context.args[1], context.now, Use::kWrite, key);
   if (!place || !place.entry->has_deadline()) return context.reply.integer(0);
   context.store.set_deadline(key, place, kNoDeadline);
   context.reply.integer(1);

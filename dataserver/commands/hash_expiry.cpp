@@ -65,7 +65,7 @@ class DeadlineChange {
 };
 
 void hexpire(CommandContext& context, TimeUnit unit, TimeBase base) {
-  HashEditor hash(context.store, context.args[1], context.now);
+  HashEditor hash(context.store, context.args[1], context.args.subspan(2), context.now);
   if (hash.is_other_type()) return context.reply.error(errors::kWrongType);
   const auto options = parse_hexpire(context.args, unit, base, context.now, context.store.level());
   if (reply_if_invalid(context, options)) return;
@@ -76,7 +76,7 @@ void hexpire(CommandContext& context, TimeUnit unit, TimeBase base) {
 }
 
 void hpersist(CommandContext& context) {
-  HashEditor hash(context.store, context.args[1], context.now);
+  HashEditor hash(context.store, context.args[1], context.args.subspan(2), context.now);
   if (hash.is_other_type()) return context.reply.error(errors::kWrongType);
   const auto fields = parse_plain_fields(context.args);
   if (reply_if_invalid(context, fields)) return;
@@ -86,7 +86,7 @@ void hpersist(CommandContext& context) {
 }
 
 void httl(CommandContext& context, TimeUnit unit, TimeBase base) {
-  const HashEditor hash(context.store, context.args[1], context.now, Use::kRead);
+  const HashEditor hash(context.store, context.args[1], context.args.subspan(2), context.now, Use::kRead);
   if (hash.is_other_type()) return context.reply.error(errors::kWrongType);
   const auto fields = parse_plain_fields(context.args);
   if (reply_if_invalid(context, fields)) return;
@@ -121,14 +121,14 @@ void get_and_change_fields(CommandContext& context, HashEditor& hash,
 
 void hgetdel(CommandContext& context) {
   constexpr UnixMs kAlwaysOver = 0;
-  HashEditor hash(context.store, context.args[1], context.now);
+  HashEditor hash(context.store, context.args[1], context.args.subspan(2), context.now);
   if (hash.is_other_type()) return context.reply.error(errors::kWrongType);
   const auto fields = parse_plain_fields(context.args);
   if (!reply_if_invalid(context, fields)) get_and_change_fields(context, hash, *fields, kAlwaysOver);
 }
 
 void hgetex(CommandContext& context) {
-  HashEditor hash(context.store, context.args[1], context.now);
+  HashEditor hash(context.store, context.args[1], context.args.subspan(2), context.now);
   if (hash.is_other_type()) return context.reply.error(errors::kWrongType);
   const auto options =
       parse_field_access(context.args, FieldAccess::kGet, context.now, context.store.level());
@@ -140,9 +140,9 @@ void hsetex(CommandContext& context) {
   const auto options =
       parse_field_access(context.args, FieldAccess::kSet, context.now, context.store.level());
   if (reply_if_invalid(context, options)) return;
-  HashEditor hash(context.store, context.args[1], context.now);
+  HashEditor hash(context.store, context.args[1], context.args.subspan(2), context.now);
   if (hash.is_other_type()) return context.reply.error(errors::kWrongType);
-  if (options.key_must_exist == (hash.fields().size() == 0)) return context.reply.integer(0);
+  if (options.key_must_exist == (hash.size() == 0)) return context.reply.integer(0);
   const auto pairs = options.fields;
   for (std::size_t i = 0; options.must_exist && i < pairs.size(); i += 2) {
     if (hash.fields().find(pairs[i]).has_value() != options.must_exist) return context.reply.integer(0);

@@ -7,7 +7,7 @@
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/bounded_reply.h"
 #include "dataserver/commands/handler_tables.h"
-#include "dataserver/commands/hash_replies.h"
+#include "dataserver/store/hash_editor.h"
 #include "dataserver/store/keys_ahead.h"
 
 namespace ringhold::handlers {
@@ -44,18 +44,27 @@ void reply_value(CommandContext& context, const std::optional<StringValue>& valu
   }
 }
 
+// For reading the fields that follow the key, and no others. Nullopt after replying that it is not a hash.
+std::optional<hashes::Fields> named_fields_or_error(CommandContext& context) {
+  const hashes::HashEditor hash(context.store, context.args[1], context.args.subspan(2), context.now,
+                                Use::kRead);
+  if (!hash.is_other_type()) return hash.fields();
+  context.reply.error(errors::kWrongType);
+  return std::nullopt;
+}
+
 void hdel(CommandContext& context) {
   const auto args = context.args;
   reply_count(context, hashes::remove(context.store, args[1], args.subspan(2), context.now));
 }
 
 void hexists(CommandContext& context) {
-  const auto fields = fields_or_error(context, context.args[1]);
+  const auto fields = named_fields_or_error(context);
   if (fields) context.reply.integer(fields->find(context.args[2]) ? 1 : 0);
 }
 
 void hget(CommandContext& context) {
-  const auto fields = fields_or_error(context, context.args[1]);
+  const auto fields = named_fields_or_error(context);
   if (fields) reply_value(context, fields->find(context.args[2]));
 }
 
@@ -80,12 +89,13 @@ void hincrbyfloat(CommandContext& context) {
 }
 
 void hlen(CommandContext& context) {
-  const auto fields = fields_or_error(context, context.args[1]);
-  if (fields) context.reply.integer(static_cast<std::int64_t>(fields->size()));
+  const hashes::HashEditor hash(context.store, context.args[1], NamedFields(), context.now, Use::kRead);
+  if (hash.is_other_type()) return context.reply.error(errors::kWrongType);
+  context.reply.integer(static_cast<std::int64_t>(hash.size()));
 }
 
 void hmget(CommandContext& context) {
-  const auto fields = fields_or_error(context, context.args[1]);
+  const auto fields = named_fields_or_error(context);
   if (!fields) return;
   BoundedReply bound(context.reply);
   context.reply.array(context.args.size() - 2);
@@ -117,7 +127,7 @@ void hsetnx(CommandContext& context) {
 }
 
 void hstrlen(CommandContext& context) {
-  const auto fields = fields_or_error(context, context.args[1]);
+  const auto fields = named_fields_or_error(context);
   if (!fields) return;
   IntText scratch;
   const auto value = fields->find(context.args[2]);

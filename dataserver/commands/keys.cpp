@@ -16,7 +16,7 @@ void count_keys(CommandContext& context, Use use) {
   KeysAhead ahead(context.store, ArgumentKeys(context.args.subspan(1)));
   for (const std::string_view key : context.args.subspan(1)) {
     ahead.step();
-    if (find(context, key, use)) ++count;
+    if (HashedKey hashed; context.store.find_lazily(key, context.now, use, hashed)) ++count;
   }
   context.reply.integer(count);
 }
@@ -73,8 +73,8 @@ void del(CommandContext& context) {
   KeysAhead ahead(context.store, ArgumentKeys(context.args.subspan(1)));
   for (const std::string_view bytes : context.args.subspan(1)) {
     ahead.step();
-    const HashedKey key = context.store.hash(bytes);
-    if (const Place place = context.store.find(key, context.now, Use::kWrite)) {
+    HashedKey key;
+    if (const Place place = context.store.find_lazily(bytes, context.now, Use::kWrite, key)) {
       context.store.erase(key, place);
       ++count;
     }
@@ -83,7 +83,8 @@ void del(CommandContext& context) {
 }
 
 void type(CommandContext& context) {
-  const Place place = find(context, context.args[1], Use::kLook);
+  HashedKey key;
+  const Place place = context.store.find_lazily(context.args[1], context.now, Use::kLook, key);
   context.reply.simple(place ? type_row(place.entry->type()).name : "none");
 }
 

@@ -111,4 +111,20 @@ void FieldDeadlines::for_each(const Visit& visit) const {
   });
 }
 
+void FieldDeadlines::for_each_live(UnixMs now, const Visit& visit) const {
+  const std::size_t due = large_ != nullptr ? count_due(now) : 0;
+  if (due <= limits::kDueFieldsAtOnce) {
+    return for_each([&](std::string_view field, std::string_view value, UnixMs deadline) {
+      if (!has_passed(deadline, now)) visit(field, value, deadline);
+    });
+  }
+  const MemberTable& fields = static_cast<const MemberCollection*>(entry_.collection())->members();
+  for (const Element* lasting : fields.without(large_->members()))
+    visit(lasting->name(), lasting->value(), kNoDeadline);
+  if (due == large_->size()) return;
+  large_->order().walk(due, large_->size() - due, Direction::kForward, [&](const Element& timed) {
+    visit(timed.name(), fields.find(timed.name()).element->value(), deadline_in(timed));
+  });
+}
+
 }  // namespace ringhold

@@ -34,6 +34,9 @@ class FieldDeadlines {
   using Visit = std::function<void(std::string_view field, std::string_view value, UnixMs deadline)>;
   // Visits all fields, also those that have no deadline or are due.
   void for_each(const Visit& visit) const;
+  // Visits the fields that are not due, those of a large hash in any order. Many due ones do not slow it
+  // down.
+  void for_each_live(UnixMs now, const Visit& visit) const;
 
   // Where the field's deadline is in the payload. Precondition: the hash is packed, and the field exists.
   std::size_t offset_of(std::string_view field) const;

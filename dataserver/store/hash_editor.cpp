@@ -11,6 +11,10 @@ UnixMs HashEditor::deadline(std::string_view field) const {
   return has_deadlines() ? FieldDeadlines(*place_.entry).of(field) : kNoDeadline;
 }
 
+std::size_t HashEditor::count_due() const {
+  return FieldDeadlines(*place_.entry).count_due(store_.fields_due_by(key_.slot, now_));
+}
+
 void HashEditor::persist(std::string_view field) {
   if (deadline(field) != kNoDeadline) set_deadline(field, kNoDeadline);
 }

@@ -13,11 +13,18 @@ class HashEditor {
  public:
   HashEditor(Store& store, std::string_view key, UnixMs now, Use use = Use::kWrite)
       : store_(store), place_(store.find(key, now, use, key_)), now_(now) {}
+  // For a command that uses only the `named` fields. Others may be due, and fields().size() counts them.
+  HashEditor(Store& store, std::string_view key, NamedFields named, UnixMs now, Use use = Use::kWrite)
+      : store_(store), place_(store.find_lazily(key, now, use, key_, named)), now_(now), is_lazy_(true) {}
   // For a hash that exists, with any fields that are due.
   HashEditor(Store& store, const HashedKey& key, Place place) : store_(store), key_(key), place_(place) {}
 
   bool is_other_type() const { return place_ && place_.entry->type() != ValueType::kHash; }
   Fields fields() const { return place_ ? Fields(*place_.entry) : Fields(); }
+  // The number of fields, without due ones that Store::find_lazily has left.
+  std::size_t size() const {
+    return fields().size() - (is_lazy_ && place_ && has_deadlines() ? count_due() : 0);
+  }
   Place place() const { return place_; }
 
   // These two return whether the field is new. Only put() keeps its deadline.
@@ -45,6 +52,7 @@ class HashEditor {
   bool has_deadlines() const { return place_.entry->has_field_deadlines(); }
   MemberCollection& large() const { return *static_cast<MemberCollection*>(place_.entry->collection()); }
 
+  [[gnu::noinline]] std::size_t count_due() const;
   void unpack();
   bool put_packed(std::string_view field, std::string_view value);
   bool put_in_table(std::string_view field, std::string_view value);
@@ -60,6 +68,7 @@ class HashEditor {
   HashedKey key_;
   Place place_;
   UnixMs now_ = 0;
+  bool is_lazy_ = false;
 };
 
 }  // namespace ringhold::hashes

@@ -106,7 +106,7 @@ bool HashEditor::put_packed(std::string_view field, std::string_view value) {
 bool HashEditor::remove(std::string_view field) {
   if (!place_) return false;
   const bool found = is_table() ? remove_from_table(field) : remove_packed(field);
-  if (found && fields().empty()) {
+  if (found && size() == 0) {
     store_.erase(key_, place_);
     place_ = {};
   }
@@ -154,7 +154,7 @@ std::optional<StringValue> Fields::find_in_table(std::string_view field) const {
 // Flat, but for new fields, tables and several fields.
 [[gnu::flatten]] CountResult set(Store& store, std::string_view key, std::span<const std::string_view> pairs,
                                  UnixMs now) {
-  HashEditor hash(store, key, now);
+  HashEditor hash(store, key, pairs, now);
   if (hash.is_other_type()) return {Status::kWrongType};
   if (pairs.size() != 2) return {Status::kOk, hash.replace_all(pairs)};
   return {Status::kOk, hash.replace(pairs[0], pairs[1]) ? 1U : 0U};
@@ -162,7 +162,7 @@ std::optional<StringValue> Fields::find_in_table(std::string_view field) const {
 
 CountResult set_if_absent(Store& store, std::string_view key, std::string_view field, std::string_view value,
                           UnixMs now) {
-  HashEditor hash(store, key, now);
+  HashEditor hash(store, key, {&field, 1}, now);
   if (hash.is_other_type()) return {Status::kWrongType};
   if (hash.fields().find(field)) return {Status::kOk};
   hash.put(field, value);
@@ -170,7 +170,7 @@ CountResult set_if_absent(Store& store, std::string_view key, std::string_view f
 }
 
 CountResult remove(Store& store, std::string_view key, std::span<const std::string_view> fields, UnixMs now) {
-  HashEditor hash(store, key, now);
+  HashEditor hash(store, key, fields, now);
   if (hash.is_other_type()) return {Status::kWrongType};
   CountResult result{Status::kOk};
   MembersAhead ahead(store, key, fields);
@@ -183,7 +183,7 @@ CountResult remove(Store& store, std::string_view key, std::span<const std::stri
 
 IntegerResult increment(Store& store, std::string_view key, std::string_view field, std::int64_t by,
                         UnixMs now) {
-  HashEditor hash(store, key, now);
+  HashEditor hash(store, key, {&field, 1}, now);
   if (hash.is_other_type()) return {Status::kWrongType};
   std::int64_t value = 0;
   if (const auto old = hash.fields().find(field)) {
@@ -199,7 +199,7 @@ IntegerResult increment(Store& store, std::string_view key, std::string_view fie
 
 FloatResult increment_float(Store& store, std::string_view key, std::string_view field, long double by,
                             UnixMs now, strings::FloatText& scratch) {
-  HashEditor hash(store, key, now);
+  HashEditor hash(store, key, {&field, 1}, now);
   if (hash.is_other_type()) return {Status::kWrongType, {}};
   long double value = 0;
   if (const auto old = hash.fields().find(field)) {

@@ -39,4 +39,10 @@ namespace {
   return find(hashed, now, use);
 }
 
+[[gnu::flatten]] Place Store::find_lazily(std::string_view key, UnixMs now, Use use, HashedKey& hashed,
+                                          NamedFields fields) {
+  hashed = hash(key);
+  return look_up(hashed, now, use, &fields);
+}
+
 }  // namespace ringhold

@@ -80,6 +80,26 @@ MemberTable::Place MemberTable::first_from(std::uint64_t hash) const {
   return first_from_slot(first_slot(*leaf) + slots_of(*leaf));
 }
 
+// Both tables have one order. Two leaves with the same range of hashes and the same count have the same
+// names.
+std::vector<const Element*> MemberTable::without(const MemberTable& subset) const {
+  std::vector<const Element*> found;
+  Place other = subset.first();
+  for (Place own = first(); own && found.size() < size_ - subset.size_;) {
+    if (!other || own.element->name() != other.element->name()) {
+      found.push_back(own.element);
+      own = next(own);
+    } else if (own.leaf->depth == other.leaf->depth && own.leaf->table.count() == other.leaf->table.count()) {
+      own = first_from_slot(first_slot(*own.leaf) + slots_of(*own.leaf));
+      other = subset.first_from_slot(subset.first_slot(*other.leaf) + subset.slots_of(*other.leaf));
+    } else {
+      own = next(own);
+      other = subset.next(other);
+    }
+  }
+  return found;
+}
+
 // A bin is nearly always told from the leaf and the tag, without a look at the element.
 bool MemberTable::is_in_bin(const Place& place, unsigned bits, std::uint64_t bin) const {
   const unsigned known = place.leaf->depth + TagTable::kTagBits;

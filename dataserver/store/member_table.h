@@ -74,6 +74,9 @@ class MemberTable {
   // The first element whose hash is at least `hash`.
   Place first_from(std::uint64_t hash) const;
   std::uint64_t hash_of(const Place& place) const { return hash(place.element->name()); }
+  // The elements whose names are not in `subset`. It is fast if they are few. Precondition: `subset` has the
+  // same seed, and only names of this table.
+  std::vector<const Element*> without(const MemberTable& subset) const;
 
   // The element that has `index` others before it in its bin: the hash space has 2^bits bins, and an
   // element's is the top `bits` of its hash. Null if the bin has not so many. See random_pick.h.

@@ -90,6 +90,9 @@ struct Place {
   explicit operator bool() const { return entry != nullptr; }
 };
 
+// The fields of a hash that a command may look at or change. Other words among them do no harm.
+using NamedFields = std::span<const std::string_view>;
+
 struct StoreStats {
   std::uint64_t hits = 0;
   std::uint64_t misses = 0;
@@ -152,10 +155,16 @@ class Store {
     const HashedKey* known = ahead_.find(key, database);
     return known != nullptr ? known->slot : slot_of(key, database);
   }
-  Place find(const HashedKey& key, UnixMs now, Use use);
+  Place find(const HashedKey& key, UnixMs now, Use use) { return look_up(key, now, use, nullptr); }
   // Faster than hash() and that. The second is for a key that may be changed next.
   Place find(std::string_view key, UnixMs now, Use use);
   Place find(std::string_view key, UnixMs now, Use use, HashedKey& hashed);
+  // Like find, but a large hash may keep due fields other than `fields`. The caller must not look at those.
+  Place find_lazily(std::string_view key, UnixMs now, Use use, HashedKey& hashed, NamedFields fields = {});
+  // Fields with a deadline up to this time are absent for a command at `now`.
+  UnixMs fields_due_by(Slot slot, UnixMs now) const {
+    return std::min(expiry_time(database_of(slot), now), time_in(slot, kept_after_));
+  }
   // Whatever its time says, and without being used; null: there is none.
   const Entry* peek(const HashedKey& key) const;
   // Loads what commands on up to kKeysAhead keys will look at into the processor's caches, so that they wait
@@ -539,8 +548,10 @@ class Store {
   void walk_some(std::size_t count, Visit&& visit);
   std::uint64_t seed_of(std::uint32_t slot) const { return seed(Slot{static_cast<std::uint16_t>(slot)}); }
   Place miss(std::string_view key, Slot slot, Use use);
+  // `named`: null if all due fields have to go.
+  Place look_up(const HashedKey& key, UnixMs now, Use use, const NamedFields* named);
   // By value, so that find's own may stay in registers.
-  [[gnu::noinline]] Place find_due(HashedKey key, Place place, UnixMs now, Use use);
+  [[gnu::noinline]] Place find_due(HashedKey key, Place place, UnixMs now, Use use, const NamedFields* named);
   Place hit(Place place, UnixMs now, Use use) {
     if (use != Use::kWrite) ++stats_.hits;
     if (use != Use::kRead && use != Use::kWrite) return place;
@@ -559,8 +570,10 @@ class Store {
   // Counts a hash that has_field_deadlines(), or with `sign` -1 ceases to.
   [[gnu::noinline]] void count_timed_hash(const HashedKey& key, const Entry& entry, std::int64_t sign);
   void erase_due(const HashedKey& key, Place place);
-  // Removes up to `count_max` due fields of a hash that is not due itself, and returns how many.
-  std::size_t expire_fields(HashedKey key, Place& place, UnixMs now, std::size_t count_max);
+  // Removes up to `count_max` due fields of a hash that is not due itself, and returns how many. The due ones
+  // among `named` go in addition.
+  std::size_t expire_fields(HashedKey key, Place& place, UnixMs now, std::size_t count_max,
+                            NamedFields named = {});
   bool is_due_key(std::string_view key, Slot slot, UnixMs before, UnixMs now) const;
   void age_key(Entry& entry, UnixMs now) const;
   [[gnu::noinline, gnu::cold]] void age_all_keys(UnixMs now);
@@ -626,14 +639,14 @@ class Store {
 };
 
 // What every command does is inlined into it, but for hashing and probing.
-inline Place Store::find(const HashedKey& key, UnixMs now, Use use) {
+inline Place Store::look_up(const HashedKey& key, UnixMs now, Use use, const NamedFields* named) {
   if (!has(key.slot)) [[unlikely]]
     return miss(key.bytes, key.slot, use);
   EntryTable::Bucket* bucket = slots_[key.slot.value].table.find(key.order, key.bytes);
   if (bucket == nullptr) return miss(key.bytes, key.slot, use);
   Entry* entry = EntryTable::entry_of(*bucket);
   if (entry->may_be_due(now)) [[unlikely]]
-    return find_due(key, {entry, bucket}, now, use);
+    return find_due(key, {entry, bucket}, now, use, named);
   return hit({entry, bucket}, now, use);
 }
 

@@ -11,7 +11,7 @@
 
 namespace ringhold {
 
-Place Store::find_due(HashedKey key, Place place, UnixMs now, Use use) {
+Place Store::find_due(HashedKey key, Place place, UnixMs now, Use use, const NamedFields* named) {
   const UnixMs time = expiry_time(database_of(key.slot), now);
   const UnixMs kept_after = time_in(key.slot, kept_after_);
   if (place.entry->is_due(time)) {
@@ -21,7 +21,15 @@ Place Store::find_due(HashedKey key, Place place, UnixMs now, Use use) {
     }
     return miss(key.bytes, key.slot, use);
   }
-  if (place.entry->has_field_deadlines()) expire_fields(key, place, std::min(time, kept_after), SIZE_MAX);
+  if (!place.entry->has_field_deadlines()) return hit(place, now, use);
+  const UnixMs due_by = fields_due_by(key.slot, now);
+  const std::size_t due = FieldDeadlines(*place.entry).count_due(due_by);
+  if (named != nullptr && due > limits::kDueFieldsAtOnce && !place.entry->is_packed()) {
+    // Remove as many as the command can add, so that writers cannot outrun the sweep.
+    expire_fields(key, place, due_by, named->size(), *named);
+  } else if (due > 0) {
+    expire_fields(key, place, due_by, due);
+  }
   return place ? hit(place, now, use) : miss(key.bytes, key.slot, use);
 }
 
@@ -33,9 +41,10 @@ void Store::erase_due(const HashedKey& key, Place place) {
 }
 
 // Each replica does this in its own time, so it counts neither as a write nor as a command's change.
-std::size_t Store::expire_fields(HashedKey key, Place& place, UnixMs now, std::size_t count_max) {
+std::size_t Store::expire_fields(HashedKey key, Place& place, UnixMs now, std::size_t count_max,
+                                 NamedFields named) {
   constexpr std::size_t kNamesAtOnce = 256;
-  const std::size_t count = std::min(FieldDeadlines(*place.entry).count_due(now), count_max);
+  std::size_t count = std::min(FieldDeadlines(*place.entry).count_due(now), count_max);
   if (count == 0) return 0;
   const std::string name(key.bytes);  // they may be in the entry, which moves
   key.bytes = name;
@@ -49,6 +58,12 @@ std::size_t Store::expire_fields(HashedKey key, Place& place, UnixMs now, std::s
         FieldDeadlines(*place.entry).due_fields(now, std::min(count - done, kNamesAtOnce));
     for (const std::string& field : fields) hash.remove(field);
     place = hash.place();
+  }
+  for (const std::string_view field : named) {
+    if (!hash.fields().find(field) || !has_passed(hash.deadline(field), now)) continue;
+    hash.remove(field);
+    place = hash.place();
+    ++count;
   }
   observed_ = observed;
   changes_ = changes;

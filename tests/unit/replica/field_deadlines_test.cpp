@@ -46,6 +46,34 @@ TEST_CASE("fields: replicas agree whatever their forms, sweeps, reads and snapsh
   }
 }
 
+TEST_CASE("fields: a replica that still holds many due ones agrees with one that has removed them") {
+  TwoReplicas shard;
+  shard.stamps = true;
+  shard.run_ahead({script("for i = 1, 2000 do redis.call('hsetex', 'k', 'px', 5, 'fields', 1, i, i) end"),
+                   {"HSET", "k", "a", "1"}});
+  shard.now += 10;
+  shard.follower->store.expire_slice(shard.now, SIZE_MAX);
+  const std::vector<std::pair<Words, std::string>> steps = {
+      {{"HSET", "k", "900", "x"}, ":1\r\n"},
+      {{"HSETNX", "k", "901", "x"}, ":1\r\n"},
+      {{"HSETEX", "k", "FNX", "PX", "50", "FIELDS", "1", "902", "x"}, ":1\r\n"},
+      {{"HINCRBYFLOAT", "k", "903", "1"}, "$1\r\n1\r\n"},
+      {{"HPERSIST", "k", "FIELDS", "1", "904"}, "*1\r\n:-2\r\n"},
+      {{"HPEXPIRE", "k", "50", "FIELDS", "1", "905"}, "*1\r\n:-2\r\n"},
+      {{"HGETDEL", "k", "FIELDS", "1", "906"}, "*1\r\n$-1\r\n"},
+      {{"HGET", "k", "907"}, "$-1\r\n"},
+      {{"PEXPIRE", "k", "500"}, ":1\r\n"},
+      {{"HLEN", "k"}, ":5\r\n"},
+      {{"HDEL", "k", "a", "900", "901", "902", "903", "908"}, ":5\r\n"},
+      {{"EXISTS", "k"}, ":0\r\n"}};
+  for (const auto& [command, reply] : steps) {
+    CHECK(shard.apply_one(command) == reply);
+    CHECK(shard.leader->state.digest() == shard.follower->state.digest());
+  }
+  CHECK(shard.leader->store.stats().expired_fields < 100);
+  CHECK(shard.agree());
+}
+
 TEST_CASE("fields: an expiry after WATCH is a change, and one before it is none") {
   TwoReplicas shard;
   shard.apply({{"HSET", "k", "a", "1", "b", "2", "c", "3"},

@@ -8,6 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "dataserver/store/field_deadlines.h"
+#include "dataserver/store/hash_editor.h"
 #include "tests/unit/store/random.h"
 #include "tests/unit/store/values.h"
 
@@ -229,6 +231,37 @@ TEST_CASE("hashes: a field more in a large hash never costs a copy of it all") {
   while (store.free_slice(1000)) ++slices;
   CHECK(slices > 100);
   CHECK(store.used_bytes() == 0);
+}
+
+TEST_CASE("hash: a command on single fields leaves a mass of due ones to the sweep, and sees none of them") {
+  Store store({});
+  std::map<std::string, UnixMs> live;
+  hashes::HashEditor filled(store, "h", kNow);
+  for (int i = 0; i < 20000; ++i) {
+    const std::string field = std::to_string(i);
+    const UnixMs deadline = i < 5 ? kNoDeadline : kNow + (i < 10 ? 2 : 1);
+    filled.put(field, "7");
+    filled.set_deadline(field, deadline);
+    if (i < 10) live[field] = deadline;
+  }
+  const std::string_view pair[] = {"500", "new"};
+  CHECK(hashes::set(store, "h", pair, kNow + 1).count == 1);
+  CHECK(hashes::increment(store, "h", "501", 1, kNow + 1).value == 1);
+  live["500"] = live["501"] = kNoDeadline;
+  CHECK(store.stats().expired_fields <= 5);
+  while (store.stats().expired_fields < 18000) {
+    std::map<std::string, UnixMs> seen;
+    FieldDeadlines(*store.peek(store.hash("h")))
+        .for_each_live(kNow + 1, [&seen](std::string_view field, std::string_view /*value*/,
+                                         UnixMs deadline) { seen.emplace(field, deadline); });
+    REQUIRE(seen == live);
+    REQUIRE(hashes::HashEditor(store, "h", NamedFields(), kNow + 1).size() == live.size());
+    REQUIRE(store.expire_slice(kNow + 1, 500).more);
+  }
+  std::vector<std::string_view> names = {"9999"};
+  for (const auto& [field, deadline] : live) names.emplace_back(field);
+  CHECK(hashes::remove(store, "h", names, kNow + 1).count == live.size());
+  CHECK(store.size() == 0);
 }
 
 }  // namespace
