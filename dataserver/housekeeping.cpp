@@ -37,7 +37,7 @@ void Housekeeping::expire() {
 }
 
 bool Housekeeping::frees_gently() const {
-  const std::uint64_t bytes_max = shard_.memory().bytes_max();
+  const std::uint64_t bytes_max = shard_.memory().target_bytes();
   const bool is_short = bytes_max > 0 && shard_.store().used_bytes() > bytes_max;
   return load_.is_high() && !is_short && shard_.store().freeing_bytes() <= kGentleFreeBytesMax;
 }
@@ -46,6 +46,7 @@ void Housekeeping::free_memory() {
   const MonoTime started = clock_.now();
   const bool is_gentle = frees_gently();
   const bool to_evict = !shard_.work().is_busy() && shard_.memory().needs_eviction() && shard_.evict();
+  shard_.memory().follow_eviction();
   bool to_free = true;
   for (int i = 0; i < limits::kFreeSlicesPerTurn && to_free; ++i) {
     to_free = shard_.store().free_slice(limits::kFreeSliceEntries);

@@ -57,7 +57,7 @@ void CacheShard::propose(std::string payload, bool /*is_barrier*/, const Proposa
 }
 
 bool CacheShard::evict() {
-  return store_.evict_slice(log_time(), memory_.bytes_max(), limits::kEvictKeysPerSlice,
+  return store_.evict_slice(log_time(), memory_.target_bytes(), limits::kEvictKeysPerSlice,
                             memory_.evictable()) > 0;
 }
 

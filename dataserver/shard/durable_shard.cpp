@@ -253,7 +253,7 @@ bool DurableShard::has_caught_up() {
 
 bool DurableShard::evict() {
   return replica_ != nullptr && replica_->leads() &&
-         eviction_.make_room(*replica_, memory_.bytes_max(), memory_.evictable());
+         eviction_.make_room(*replica_, memory_.target_bytes(), memory_.evictable());
 }
 
 }  // namespace ringhold

@@ -40,10 +40,19 @@ void MemoryLimit::set_eviction(EvictionPolicy eviction) {
 
 void MemoryLimit::set_bytes_max(std::uint64_t bytes) {
   configured_bytes_ = bytes_max_ = bytes;
+  const std::uint64_t live = store_.live_bytes();
+  const std::uint64_t slices = store_.size() / limits::kEvictKeysPerSlice;
+  interim_bytes_ = bytes != 0 && slices > 0 && live - live / slices > bytes ? live : 0;
   observers_.notify(&ShardObserver::on_load_changed);
 }
 
+void MemoryLimit::follow_eviction() {
+  interim_bytes_ = needs_eviction() ? std::min(interim_bytes_, store_.live_bytes()) : 0;
+}
+
 void MemoryLimit::sample() {
+  // The target is reached even if writers refill what is evicted before follow_eviction() sees it.
+  interim_bytes_ -= std::min<std::uint64_t>(interim_bytes_, limits::kEvictKeysPerSlice * kSmallKeyBytes);
   if (configured_bytes_ == 0 || options_.process_memory == 0) return;
   const std::uint64_t resident_max = options_.process_memory - options_.process_memory / 5;
   const std::uint64_t resident = options_.probe->usage().resident_bytes;
@@ -53,6 +62,7 @@ void MemoryLimit::sample() {
       resident <= resident_max ? live + (resident_max - resident) : live - live / 128;
   const std::uint64_t least = std::min(configured_bytes_, options_.process_memory / 16);
   bytes_max_ = std::clamp(fitting, least, configured_bytes_);
+  if (resident > resident_max) interim_bytes_ = std::min(interim_bytes_, fitting);
   if (resident <= resident_max || std::exchange(is_lowering_logged_, true)) return;
   log::warn(
       "this process uses {} of the {} MB that its cgroup allows: while it does, keys cannot grow to "
@@ -85,7 +95,7 @@ bool MemoryLimit::make_room(std::span<const std::string_view> args, Database dat
   if (evicts_by_log_ || !can_evict()) return true;
   const std::size_t bytes = bytes_of_words(args);
   if (bytes > bytes_max_) return false;
-  store_.evict_slice(clock_.turn_time(), bytes_max_ - bytes, limits::kEvictKeysPerSlice, evictable());
+  store_.evict_slice(clock_.turn_time(), bytes_max() - bytes, limits::kEvictKeysPerSlice, evictable());
   // Further slices evict what is still above the limit: see is_overdrawn.
   return can_evict() || store_.live_bytes() <= bytes_max_;
 }
@@ -93,7 +103,7 @@ bool MemoryLimit::make_room(std::span<const std::string_view> args, Database dat
 // Commands that Redis runs on a full server go on up to the ceiling, so that clients can still drain it.
 bool MemoryLimit::has_room_in_bounds(const CommandRow& row, std::span<const std::string_view> args,
                                      Database database) {
-  const MemoryBound memory{bytes_max_, {}};
+  const MemoryBound memory{bytes_max(), {}};
   if (args.size() > limits::kFewElements &&
       args.size() * limits::kScratchBytesPerWord > scratch_bytes_max(store_, memory.ceiling()))
     return false;
@@ -135,7 +145,7 @@ bool MemoryLimit::is_full() const {
 bool MemoryLimit::is_far_above() const {
   std::uint64_t used = store_.used_bytes();
   for (const auto& [slot, time] : store_.stopped_slots()) used -= store_.slot_bytes(slot);
-  return can_evict() && used > bytes_max_ + bytes_max_ / limits::kOverMemoryPart &&
+  return can_evict() && used > bytes_max() + bytes_max() / limits::kOverMemoryPart &&
          (store_.freeing_bytes() > 0 || store_.size() > 1);
 }
 

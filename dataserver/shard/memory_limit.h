@@ -18,10 +18,18 @@ class MemoryLimit {
   MemoryLimit(const DataServerOptions& options, Store& store, ShardClock& clock,
               const ShardObservers& observers);
 
-  // The limit that was set, and the one in force, which sample() may have lowered. 0: there is no limit.
+  // The limit that was set, and the one that eviction aims at, which sample() may have lowered. 0: there is
+  // no limit.
   std::uint64_t configured_bytes() const { return configured_bytes_; }
-  std::uint64_t bytes_max() const { return bytes_max_; }
+  std::uint64_t target_bytes() const { return bytes_max_; }
+  // The limit for commands. After set_bytes_max() has lowered the target by more than a slice of eviction, it
+  // follows the keys down, so that a writer makes room only for what it adds.
+  std::uint64_t bytes_max() const {
+    return interim_bytes_ > bytes_max_ && can_evict() ? interim_bytes_ : bytes_max_;
+  }
   void set_bytes_max(std::uint64_t bytes);
+  // Call it after each slice of eviction in the background.
+  void follow_eviction();
   // Call it every limits::kHousekeepingInterval. Freed memory may lie in gaps that new values do not fit, so
   // keys may grow only by what the process has left before the kernel kills it.
   void sample();
@@ -30,7 +38,7 @@ class MemoryLimit {
   Evictable evictable() const { return {eviction_}; }
   // Whether keys may be evicted when memory is at its limit.
   bool can_evict() const;
-  MemoryBound bound() const { return {bytes_max_, can_evict() ? std::optional(evictable()) : std::nullopt}; }
+  MemoryBound bound() const { return {bytes_max(), can_evict() ? std::optional(evictable()) : std::nullopt}; }
 
   // Call it before a command. False if it must be refused; it may evict.
   bool has_room(const CommandRow& row, std::span<const std::string_view> args, Database database) {
@@ -45,7 +53,7 @@ class MemoryLimit {
   bool may_bound(Database database) const { return bytes_max_ != 0 || database.is_for_tenants(); }
   // What the keys leave free, and the room of one command.
   std::uint64_t spare_bytes() const {
-    return scratch_bytes_max(store_, MemoryBound{bytes_max_, {}}.ceiling());
+    return scratch_bytes_max(store_, MemoryBound{bytes_max(), {}}.ceiling());
   }
   // Whether a client that adds a small key is refused.
   bool is_full() const;
@@ -65,6 +73,7 @@ class MemoryLimit {
   const ShardObservers& observers_;
   std::uint64_t configured_bytes_;
   std::uint64_t bytes_max_;
+  std::uint64_t interim_bytes_ = 0;  // see bytes_max(); 0 once the target is reached
   bool is_lowering_logged_ = false;
   EvictionPolicy eviction_;
   const bool evicts_by_log_;

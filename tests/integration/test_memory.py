@@ -180,6 +180,20 @@ def bound_at_run_time():
         assert "noeviction, volatile-ttl" in output, output
 
 
+@case(timeout=120, slow=True)
+def lowering_the_bound_holds_no_writer():
+    """A write right after CONFIG SET maxmemory is answered before the keys above the new bound are evicted."""
+    with standalone() as server, server.redis("admin") as client:
+        for first in range(0, 2_000_000 if FULL else 200_000, 50_000):
+            client.eval("for i = ARGV[1], ARGV[1] + 49999 do redis.call('set', 'key:' .. i, i) end", 0, first)
+        bound = client.info("memory")["used_memory"] // 4
+        _, written, memory = client.pipeline(transaction=False).config_set("maxmemory", bound).set("new", 1).info("memory").execute()
+        assert written and memory["used_memory"] > 2 * bound, (memory["used_memory"], bound)
+        eventually(lambda: client.info("memory")["used_memory"] <= bound, "eviction reaches the new bound", 60)
+        write(client, "more", 2)
+        assert client.info("memory")["used_memory"] < bound * 1.01
+
+
 @case(timeout=60)
 def the_system_refuses_memory():
     """That is no bug: the process says what to do, and ends with status 1."""
