@@ -197,7 +197,8 @@ class SlowReaderTest {
     const StreamId id{random_.below(900), 0};
     const StreamId last = stream.value().marks.last;
     const std::string text = value();
-    const std::string_view fields[] = {"field", text};
+    const std::string field = "field" + std::to_string(last.number / 20);  // so that schemas are replaced
+    const std::string_view fields[] = {field, text};
     const std::uint64_t what = stream.value().size() < 300 ? 0 : random_.below(12);
     if (what < 4) {
       stream.add({last.ms + random_.below(2), last.number + 1}, fields);
