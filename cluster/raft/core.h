@@ -83,6 +83,7 @@ struct Bounds {
   std::size_t unsynced_bytes = 32 * limits::kMiB;     // received and not durable; then appends are ignored
   std::size_t entry_bytes = limits::kMiB;             // of one proposal
   std::size_t chunk_bytes = limits::kMiB;             // of a snapshot in one message
+  std::size_t window_chunks = 1;                      // of a snapshot, sent and not stored yet
   std::size_t reads = 16'384;                         // that wait for a round
   std::size_t held_messages = 4096;  // that wait for the disk; more are lost, as on a network
 };
@@ -317,6 +318,7 @@ class Core {
   void handle(const Message& message, const SnapshotReply& reply);
   void handle(const Message& message, const SnapshotChunk& chunk);
   void handle(const ChunkStored& event);
+  void handle(InstallProgress event);
   void handle(const SnapshotInstalled& event);
   void handle(const SnapshotUnusable& event);
   void handle(const Compacted& event);
@@ -325,6 +327,9 @@ class Core {
   void end_snapshot(ReplicaId to, Progress& peer);
   void give_up_snapshot(ReplicaId to, Progress& peer);
   void offer(ReplicaId to, SnapshotTransfer& transfer);
+  void fill_window(ReplicaId to, SnapshotTransfer& transfer);
+  void handle_while_busy(const SnapshotChunk& chunk);
+  void store_next(Payload data);
   void install_incoming();
   void reply_snapshot(SnapshotReply reply);
 
@@ -375,6 +380,9 @@ class Core {
     std::uint64_t next_offset = 0;
     bool storing = false;
     bool installing = false;
+    std::vector<Payload> queued{};  // chunks that follow the one that is being stored
+    std::uint64_t received = 0;     // while storing: where the last of them ends
+    std::uint64_t loaded = 0;       // while installing: see InstallProgress
   };
   std::optional<Incoming> incoming_;
 

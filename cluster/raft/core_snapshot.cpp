@@ -1,6 +1,6 @@
 // Snapshots, for replicas that need what is in the log no more (dissertation, chapter 5).
 //
-// The leader asks its shell for a file, offers it, and sends one chunk at a time; the follower says how much
+// The leader asks its shell for a file, offers it, and sends a window of chunks; the follower says how much
 // it has, so after a break they go on where they were. A chunk counts only from the leader of the present
 // term. When all is there, the shell of the follower checks and loads it; meanwhile it takes no entries.
 #include <algorithm>
@@ -11,6 +11,44 @@
 #include "common/base/check.h"
 
 namespace ringhold::raft {
+
+namespace {
+
+// False if the reply neither acknowledges chunks nor answers an offer. Such a reply must change nothing: else
+// one that came twice would be followed by two chunks, for ever.
+bool record_stored(SnapshotTransfer& transfer, std::uint64_t offset, std::size_t chunk_bytes, MonoTime now) {
+  const std::uint64_t more = offset - std::min(offset, transfer.next_offset);
+  const bool ends_chunk =
+      more == transfer.in_flight_bytes || (more < transfer.in_flight_bytes && more % chunk_bytes == 0);
+  if (more > 0 && ends_chunk) {
+    transfer.in_flight_bytes -= more;
+  } else if (transfer.offered) {
+    transfer.in_flight_bytes = 0;
+    transfer.loaded = 0;
+    transfer.stage_began = now;
+    transfer.stage_from = offset;
+  } else {
+    return false;
+  }
+  if (more > 0) transfer.went_on_at = now;
+  transfer.offered = false;
+  transfer.sent_at = now;
+  transfer.next_offset = offset;
+  return true;
+}
+
+// The number falls once if the follower has to check the file before it loads it.
+void record_loaded(SnapshotTransfer& transfer, std::uint64_t loaded, MonoTime now) {
+  if (loaded == 0 || loaded == transfer.loaded) return;
+  if (transfer.loaded == 0 || loaded < transfer.loaded) {
+    transfer.stage_began = now;
+    transfer.stage_from = loaded;
+  }
+  transfer.loaded = loaded;
+  transfer.went_on_at = now;
+}
+
+}  // namespace
 
 SnapshotMeta Core::describe_applied(Id128 id, std::uint64_t bytes) const {
   const auto term = log_.term_at(applied_);
@@ -43,7 +81,9 @@ void Core::handle(const SnapshotReady& event) {
     return;
   }
   peer->transfer->snapshot = event.snapshot;
-  peer->transfer->went_on_at = now_;
+  peer->transfer->went_on_at = peer->transfer->stage_began = now_;
+  peer->transfer->window_bytes =
+      options_.bounds.chunk_bytes * (event.queues_chunks ? options_.bounds.window_chunks : 1);
   offer(event.to, *peer->transfer);
 }
 
@@ -63,11 +103,18 @@ void Core::handle(const SnapshotFailed& event) {
 // during the transfer.
 void Core::ask_chunk(ReplicaId to, Progress& peer) {
   SnapshotTransfer& transfer = *peer.transfer;
-  // A replica that has received the whole snapshot does not answer while it is loading it.
+  // A replica that has received the whole snapshot may be silent while it frees its old keys. Before level
+  // 15, it is also silent while it loads.
   const bool has_all = transfer.snapshot && transfer.in_flight_bytes > 0 &&
                        transfer.next_offset + transfer.in_flight_bytes >= transfer.snapshot->bytes;
   const auto longest = options_.timing.election_max;
-  if (now_ - peer.heard_at > (has_all ? 100 : 4) * longest) return give_up_snapshot(to, peer);
+  if (now_ - peer.heard_at > (has_all ? 100 : 4) * longest) {
+    // It may come back with the snapshot installed, so the next probe asks for that.
+    const LogIndex expected = has_all ? transfer.snapshot->position.index : peer.match;
+    give_up_snapshot(to, peer);
+    peer.next = std::max(peer.next, expected.next());
+    return;
+  }
   if (transfer.snapshot && now_ - transfer.went_on_at > (has_all ? 1000 : 100) * longest)
     return give_up_snapshot(to, peer);
   if (!transfer.snapshot || transfer.reading || now_ - transfer.sent_at < options_.timing.election_max)
@@ -82,10 +129,19 @@ void Core::handle(const ChunkRead& event) {
   if (!transfer.snapshot || transfer.snapshot->id != event.snapshot || !transfer.reading) return;
   transfer.reading = false;
   if (event.data == nullptr || event.data->empty()) return give_up_snapshot(event.to, *peer);
-  if (event.offset != transfer.next_offset) return;
-  transfer.in_flight_bytes = event.data->size();
+  if (event.offset != transfer.next_offset + transfer.in_flight_bytes) return;
+  transfer.in_flight_bytes += event.data->size();
   transfer.sent_at = now_;
   say(event.to, SnapshotChunk{*transfer.snapshot, event.offset, event.data});
+  fill_window(event.to, transfer);
+}
+
+void Core::fill_window(ReplicaId to, SnapshotTransfer& transfer) {
+  const std::uint64_t offset = transfer.next_offset + transfer.in_flight_bytes;
+  const bool has_room = transfer.in_flight_bytes + options_.bounds.chunk_bytes <= transfer.window_bytes;
+  if (transfer.reading || !has_room || offset >= transfer.snapshot->bytes) return;
+  transfer.reading = true;
+  out_.read_chunk.push_back({to, *transfer.snapshot, offset, options_.bounds.chunk_bytes});
 }
 
 void Core::handle(const Message& message, const SnapshotReply& reply) {
@@ -104,18 +160,10 @@ void Core::handle(const Message& message, const SnapshotReply& reply) {
     case SnapshotReply::Status::kGoOn:
       break;
   }
-  // The answer to what was sent last, and to nothing else: else one that came twice would be followed by two
-  // chunks, for ever.
-  const bool is_expected =
-      transfer.offered || reply.next_offset == transfer.next_offset + transfer.in_flight_bytes;
-  if (!is_expected || transfer.reading || reply.next_offset >= transfer.snapshot->bytes) return;
-  transfer.offered = false;
-  if (reply.next_offset > transfer.next_offset) transfer.went_on_at = now_;
-  transfer.next_offset = reply.next_offset;
-  transfer.in_flight_bytes = 0;
-  transfer.reading = true;
-  out_.read_chunk.push_back(
-      {message.from, *transfer.snapshot, transfer.next_offset, options_.bounds.chunk_bytes});
+  const std::uint64_t bytes = transfer.snapshot->bytes;
+  if (reply.next_offset >= bytes) return record_loaded(transfer, reply.next_offset - bytes, now_);
+  if (record_stored(transfer, reply.next_offset, options_.bounds.chunk_bytes, now_))
+    fill_window(message.from, transfer);
 }
 
 void Core::end_snapshot(ReplicaId to, Progress& peer) {
@@ -143,7 +191,8 @@ void Core::handle(const Message& message, const SnapshotChunk& chunk) {
     say_when(Until::kVoteIsDurable, message.from, SnapshotReply{.snapshot = chunk.snapshot.id});
     return;
   }
-  if (stalled_ || (incoming_ && (incoming_->storing || incoming_->installing))) return;
+  if (stalled_) return;
+  if (incoming_ && (incoming_->storing || incoming_->installing)) return handle_while_busy(chunk);
   if (log_.has(chunk.snapshot.position)) commit_to(chunk.snapshot.position.index);
   if (chunk.snapshot.position.index <= commit_) {
     incoming_.reset();
@@ -160,8 +209,25 @@ void Core::handle(const Message& message, const SnapshotChunk& chunk) {
              SnapshotReply{chunk.snapshot.id, SnapshotReply::Status::kGoOn, incoming_->next_offset, {}});
     return;
   }
+  incoming_->received = chunk.offset + chunk.data->size();
+  store_next(chunk.data);
+}
+
+void Core::handle_while_busy(const SnapshotChunk& chunk) {
+  Incoming& incoming = *incoming_;
+  if (incoming.snapshot.id != chunk.snapshot.id) return;
+  if (incoming.loaded > 0)
+    return reply_snapshot(
+        {chunk.snapshot.id, SnapshotReply::Status::kGoOn, incoming.snapshot.bytes + incoming.loaded, {}});
+  const bool is_next = incoming.storing && chunk.data != nullptr && chunk.offset == incoming.received;
+  if (!is_next || incoming.queued.size() + 1 >= options_.bounds.window_chunks) return;
+  incoming.received += chunk.data->size();
+  incoming.queued.push_back(chunk.data);
+}
+
+void Core::store_next(Payload data) {
   incoming_->storing = true;
-  out_.store_chunk = StoreChunk{chunk.snapshot, chunk.offset, chunk.data};
+  out_.store_chunk = StoreChunk{incoming_->snapshot, incoming_->next_offset, std::move(data)};
 }
 
 void Core::reply_snapshot(SnapshotReply reply) {
@@ -172,9 +238,15 @@ void Core::handle(const ChunkStored& event) {
   if (!incoming_ || incoming_->snapshot.id != event.snapshot || !incoming_->storing) return;
   incoming_->storing = false;
   incoming_->next_offset = event.next_offset;
-  if (event.next_offset < incoming_->snapshot.bytes)
-    return reply_snapshot({event.snapshot, SnapshotReply::Status::kGoOn, event.next_offset, {}});
-  install_incoming();
+  if (event.next_offset >= incoming_->snapshot.bytes) return install_incoming();
+  reply_snapshot({event.snapshot, SnapshotReply::Status::kGoOn, event.next_offset, {}});
+  if (incoming_->queued.empty()) return;
+  store_next(incoming_->queued.front());
+  incoming_->queued.erase(incoming_->queued.begin());
+}
+
+void Core::handle(InstallProgress event) {
+  if (incoming_ && incoming_->installing) incoming_->loaded = event.offset;
 }
 
 void Core::install_incoming() {

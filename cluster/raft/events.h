@@ -59,6 +59,7 @@ struct LogRead {
 struct SnapshotReady {
   ReplicaId to;
   SnapshotMeta snapshot;
+  bool queues_chunks = true;  // false: the receiver drops chunks that arrive while it stores one
 };
 struct SnapshotFailed {
   ReplicaId to;
@@ -73,6 +74,10 @@ struct ChunkRead {
 struct ChunkStored {
   Id128 snapshot;
   std::uint64_t next_offset = 0;
+};
+// The shell is still carrying out Output::install, and has read the file up to here.
+struct InstallProgress {
+  std::uint64_t offset = 0;
 };
 // The answer to Output::install: the state machine has loaded the snapshot, and the log on disk begins after
 // it.
@@ -97,9 +102,10 @@ struct MayLead {
 // If this replica leads, it ends its term and campaigns for the next one at once.
 struct RenewTerm {};
 
-using Event = std::variant<Message, Tick, Propose, Persisted, DiskStalled, DiskWorks, Read, ChangeMembership,
-                           TransferLeadership, PeerLost, LogRead, SnapshotReady, SnapshotFailed, ChunkRead,
-                           ChunkStored, SnapshotInstalled, SnapshotUnusable, Compacted, MayLead, RenewTerm>;
+using Event =
+    std::variant<Message, Tick, Propose, Persisted, DiskStalled, DiskWorks, Read, ChangeMembership,
+                 TransferLeadership, PeerLost, LogRead, SnapshotReady, SnapshotFailed, ChunkRead, ChunkStored,
+                 SnapshotInstalled, SnapshotUnusable, Compacted, MayLead, RenewTerm, InstallProgress>;
 
 // --- what it wants done ---
 

@@ -88,6 +88,8 @@ struct SnapshotReply {
     kUnusable = 2,   // the received bytes are damaged; send another snapshot
   };
   Status status = Status::kGoOn;
+  // Beyond the snapshot's size: the follower has all of it, and has loaded as many bytes as this is larger.
+  // Releases before level 15 ignore such a reply.
   std::uint64_t next_offset = 0;
   LogIndex match;
 };

@@ -3,7 +3,7 @@
 //
 //               accepted                    too far behind
 //   probe ───────────────────▶ replicate ─────────────────────▶ snapshot
-//     ▲  one append at a time      │  many, up to a bound           │ one chunk at a time
+//     ▲  one append at a time      │  many, up to a bound           │ a window of chunks
 //     └────────────────────────────┘◀───────────────────────────────┘
 //          rejected, or lost                 installed
 #pragma once
@@ -28,12 +28,16 @@ struct InFlight {
 
 struct SnapshotTransfer {
   std::optional<SnapshotMeta> snapshot;  // nullopt: the shell has not provided one yet
-  std::uint64_t next_offset = 0;
-  bool offered = false;             // an offer was sent, and not answered
-  bool reading = false;             // the shell reads the next chunk
-  std::size_t in_flight_bytes = 0;  // of the chunk that was sent last
-  MonoTime sent_at;                 // the last chunk, or the offer
-  MonoTime went_on_at;              // when the follower last had more of it than before
+  std::uint64_t next_offset = 0;         // the follower has stored this much
+  std::uint64_t loaded = 0;              // and has loaded this much, after storing all
+  std::size_t window_bytes = 0;          // the bound of in_flight_bytes
+  bool offered = false;                  // an offer was sent, and not answered
+  bool reading = false;                  // the shell reads the next chunk
+  std::size_t in_flight_bytes = 0;       // sent, from next_offset on
+  MonoTime sent_at;                      // the last chunk, or the offer
+  MonoTime went_on_at;                   // when the follower last had more of it than before
+  MonoTime stage_began;                  // when the follower began to receive, or to load
+  std::uint64_t stage_from = 0;          // the offset at that time
 };
 
 struct Progress {

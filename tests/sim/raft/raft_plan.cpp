@@ -208,6 +208,7 @@ RaftPlan make_raft_plan(std::uint64_t seed) {
   plan.duration_ms = rng.between(1500, 3500);
   if (plan.theme == "leases") seek_stale_reads(plan, rng);
   if (plan.theme == "snapshots") seek_snapshots(plan, rng);
+  if (seed % 8 == 5) plan.bounds.window_chunks = 2 + SimRng(seed, "raft-window").below(7);
   // No lease can stand that.
   plan.freezes = plan.reads == raft_io::ReadMode::kQuorum && SimRng(seed, "raft-freezes").one_in(3);
   return plan;
