@@ -145,6 +145,7 @@ void Driver::carry_out(raft::Output out, ProposalDone done) {
   if (out.persist) {
     for (const raft::Entry& entry : out.persist->entries) {
       log_bytes_ += entry.cost();
+      snapshots_.disk_share().record_log_bytes(entry.cost());
       lags_.appended(entry.position.index, entry.cost());
     }
     const bool has_entries = !out.persist->entries.empty();
@@ -304,6 +305,7 @@ void Driver::note_disk() {
 
 void Driver::on_persisted(std::uint64_t number) {
   persisted_ = number;
+  if (asked_disk_at_) snapshots_.disk_share().record_log_write(*asked_disk_at_);
   asked_disk_at_.reset();
   if (persisted_ < asked_) asked_disk_at_ = world_.clock.listening_time();
   const Guard::Watch life = guard_.watch();

@@ -281,6 +281,7 @@ class Driver final : public ArchiveAccess, private TransportHandler {
   void give_snapshot(raft::ReplicaId to);
   void store(const raft::StoreChunk& chunk);
   void install(const raft::SnapshotMeta& snapshot);
+  void abandon_state(const raft::SnapshotMeta& successor);
   void on_installed(const raft::SnapshotMeta& snapshot, const SnapshotFiles::Installed& outcome);
   void rebuild_more();
   void end_rebuild();
@@ -293,6 +294,13 @@ class Driver final : public ArchiveAccess, private TransportHandler {
   void on_saved(const Result<raft::SnapshotMeta>& saved);
   void compact(const raft::SnapshotMeta& snapshot);
   raft::LogIndex keep_log_from(const raft::SnapshotMeta& snapshot) const;
+  // To spare a follower this snapshot: not if it fits into one message.
+  static bool is_worth_keeping_log(const raft::SnapshotMeta& snapshot) {
+    return snapshot.bytes > limits::kSnapshotChunkBytes;
+  }
+  raft::LogIndex kept_for_followers(const raft::SnapshotMeta& snapshot) const;
+  // The growth of the log after which a snapshot is due.
+  std::uint64_t log_bytes_due() const;
 
   World world_;
   DriverOptions options_;
@@ -345,6 +353,7 @@ class Driver final : public ArchiveAccess, private TransportHandler {
   std::uint64_t log_bytes_ = 0;                   // written since the last snapshot was begun
   std::optional<std::uint64_t> postponed_bytes_;  // that postpone_snapshot() has taken from it
   ReplayBudget replay_;
+  MonoTime save_began_;
   std::vector<raft::ReplicaId> want_snapshot_;
   std::vector<std::pair<raft::LogIndex, Saved>> savers_;  // wait for a snapshot with that entry
   DigestHistory digests_;

@@ -45,9 +45,11 @@ std::optional<raft::LogIndex> Driver::kept_for_archives() const {
   return std::nullopt;
 }
 
+// Also what was kept for followers.
 void Driver::drop_archived_log() {
-  if (core_ == nullptr || faulty_ || installing_ || !machine_.archived_up_to()) return;
+  if (core_ == nullptr || faulty_ || installing_) return;
   const raft::SnapshotMeta snapshot = core_->log().snapshot();
+  if (!machine_.archived_up_to() && !is_worth_keeping_log(snapshot)) return;
   if (keep_log_from(snapshot) > core_->log().first_index()) compact(snapshot);
 }
 

@@ -37,7 +37,7 @@ void Driver::give_snapshot(raft::ReplicaId to) {
   // What stands in the log from behind it on must be there as well.
   if (newest != nullptr && newest->position.index.next() >= core_->log().first_index()) {
     snapshots_.pin(to, *newest);
-    return feed(raft::SnapshotReady{to, *newest});
+    return feed(raft::SnapshotReady{to, *newest, transport_->level_of(to) >= kLevelOfChunkWindow});
   }
   want_snapshot_.push_back(to);
   take_snapshot();
@@ -46,8 +46,12 @@ void Driver::give_snapshot(raft::ReplicaId to) {
 // --- of its own ---
 
 // So the log is at most about as large as the state, and each byte is written twice.
+std::uint64_t Driver::log_bytes_due() const {
+  return std::max(options_.snapshot_log_bytes, machine_.bytes());
+}
+
 void Driver::take_snapshot_if_due() {
-  const std::uint64_t due = std::max(options_.snapshot_log_bytes, machine_.bytes());
+  const std::uint64_t due = log_bytes_due();
   // A wrong state should not replace the snapshot and the log from which a start may find the right one.
   if (log_bytes_ >= due * (is_outvoted() ? limits::kRefillLogFactor : 1)) take_snapshot();
   // Else the log would grow by much more meanwhile, where clients write all they can.
@@ -108,6 +112,7 @@ void Driver::take_snapshot() {
   if (snapshots_.saving() || !may_take_snapshot()) return;
   log_bytes_ = 0;
   postponed_bytes_.reset();
+  save_began_ = world_.clock.turn_time();
   replay_.restart();
   snapshots_.save([this] { return core_->describe_applied(draw_id(world_.rng), 0); },
                   [this](const Result<raft::SnapshotMeta>& saved) { on_saved(saved); });
@@ -150,7 +155,27 @@ raft::LogIndex Driver::keep_log_from(const raft::SnapshotMeta& snapshot) const {
   const auto needed = lags_.needed_from();
   if (needed && lags_.behind(needed->previous()) <= 2 * options_.snapshot_log_bytes)
     keep = std::min(keep, *needed);
+  if (is_worth_keeping_log(snapshot)) keep = std::min(keep, kept_for_followers(snapshot));
   return std::max(keep, core_->log().first_index());
+}
+
+// A follower that takes entries may have just loaded a snapshot, which was up to one interval old when it was
+// sent. For a follower that is away, the log is kept while it is cheaper to send than this snapshot.
+raft::LogIndex Driver::kept_for_followers(const raft::SnapshotMeta& snapshot) const {
+  raft::LogIndex keep = snapshot.position.index.next();
+  if (log_stalled_) return keep;
+  for (const raft::Member& member : core_->membership().members()) {
+    const raft::Progress* peer = core_->progress(member.id);
+    if (peer == nullptr || peer->transfer) continue;
+    const bool takes_entries = peer->state == raft::Progress::State::kReplicate;
+    const raft::LogIndex next = takes_entries ? peer->match.next() : peer->next;
+    if (next >= keep || next < core_->log().first_index()) continue;
+    // What follows this snapshot is kept in any case.
+    const std::uint64_t allowed =
+        lags_.missing(snapshot.position.index) + (takes_entries ? 2 * log_bytes_due() : snapshot.bytes);
+    if (lags_.missing(next.previous()) <= allowed) keep = next;
+  }
+  return keep;
 }
 
 // --- anew ---
@@ -235,6 +260,13 @@ void Driver::install(const raft::SnapshotMeta& snapshot) {
   });
 }
 
+// Until the load ends, nothing may read the state or apply entries to it: neither held ones, nor a rebuild's.
+void Driver::abandon_state(const raft::SnapshotMeta& successor) {
+  is_state_lost_ = true;
+  if (rebuilt_to_) rebuilt_to_ = successor.position.index;
+  held_.clear();
+}
+
 void Driver::on_installed(const raft::SnapshotMeta& snapshot, const SnapshotFiles::Installed& outcome) {
   if (faulty_) return;
   if (outcome.state_is_lost) return fault(outcome.error);
@@ -247,9 +279,7 @@ void Driver::on_installed(const raft::SnapshotMeta& snapshot, const SnapshotFile
   replay_.restart();
   digests_.restart(snapshot.position.index);
   end_refill(/*is_refilled=*/true);
-  if (rebuilt_to_) rebuilt_to_ = snapshot.position.index;
   is_state_lost_ = false;
-  held_.clear();
   log_->reset(snapshot, [this, snapshot] {
     installing_ = false;
     const Guard::Watch life = guard_.watch();

@@ -25,6 +25,8 @@ Driver::Driver(const World& world, DriverOptions options, StateMachine& machine,
       handler_(handler),
       snapshots_(world, options_.directory, machine, options_.bounds.chunk_bytes) {
   snapshots_.before_newest = [this](std::function<void()> go_on) { kept_.store(std::move(go_on)); };
+  snapshots_.before_load = [this](const raft::SnapshotMeta& snapshot) { abandon_state(snapshot); };
+  snapshots_.on_install_progress = [this](std::uint64_t offset) { feed(raft::InstallProgress{offset}); };
 }
 
 // May be called from one of the log's callbacks.
@@ -34,6 +36,7 @@ Driver::~Driver() {
 }
 
 void Driver::start(Started done) {
+  machine_.share_disk(snapshots_.disk_share());
   const auto opened = open_directory();
   if (!opened.ok()) {
     world_.scheduler.post(guard_.wrap([done = std::move(done), opened] { done(opened); }));

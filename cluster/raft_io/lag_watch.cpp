@@ -11,7 +11,8 @@ namespace ringhold::raft_io {
 
 namespace {
 constexpr std::uint64_t kMarksPerBound = 16;
-constexpr std::size_t kMarksMax = 4096;
+// There are more only for entries that are still in the log.
+constexpr std::size_t kMarksKept = 4096;
 constexpr std::uint64_t kNearerBy = 4;  // a quarter of what it takes
 }  // namespace
 
@@ -24,7 +25,6 @@ void LagWatch::appended(raft::LogIndex last, std::uint64_t bytes) {
   const std::uint64_t marked = marks_.empty() ? 0 : marks_.back().total;
   if (total_ - marked < bytes_max_ / kMarksPerBound) return;
   marks_.push_back({last, total_});
-  if (marks_.size() > kMarksMax) marks_.pop_front();
 }
 
 std::uint64_t LagWatch::total_at(raft::LogIndex match) const {
@@ -47,6 +47,7 @@ std::uint64_t LagWatch::missing(raft::LogIndex match) const {
 }
 
 void LagWatch::look(const raft::Core& core, MonoTime now) {
+  while (marks_.size() > kMarksKept && marks_[1].last < core.log().first_index()) marks_.pop_front();
   const bool leads = core.is_leader();
   if (leads && !is_far_ && total_ - looked_at_ < bytes_max_ / kMarksPerBound) return;
   looked_at_ = total_;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cluster/raft_io/damage.h"
+#include "cluster/raft_io/time_left.h"
 #include "common/base/check.h"
 #include "common/base/checksum.h"
 #include "common/base/log.h"
@@ -88,7 +89,7 @@ Result<SnapshotFiles::Found> SnapshotFiles::open() {
   Found found;
   if (const SnapshotMeta* meta = newest()) {
     found.newest = *meta;
-    const auto loaded = machine_.restore(path_of(*meta));
+    const auto loaded = load_at_once(*meta);
     if (!loaded.ok()) return with_way_out(loaded.error(), directory_);
   }
   found.incoming = find_incoming(*names);
@@ -103,9 +104,23 @@ Result<raft::LogIndex> SnapshotFiles::restore_newest() {
     return raft::LogIndex{};
   }
   const raft::LogIndex index = meta->position.index;
-  const auto loaded = machine_.restore(path_of(*meta));
+  const auto loaded = load_at_once(*meta);
   if (!loaded.ok()) return with_way_out(loaded.error(), directory_);
   return index;
+}
+
+Result<void> SnapshotFiles::load_at_once(const SnapshotMeta& snapshot) {
+  const StateMachine::Load step = machine_.begin_load(path_of(snapshot));
+  const MonoTime began = world_.clock.tick();
+  for (MonoTime logged = began;;) {
+    const auto offset = step();
+    if (!offset) return offset.error();
+    if (!offset->has_value()) return {};
+    if (world_.clock.tick() - logged < limits::kSnapshotLoadLogInterval) continue;
+    logged = world_.clock.tick();
+    log::info("loading the snapshot: {}",
+              describe_time_left({.done = **offset, .total = snapshot.bytes, .took = logged - began}));
+  }
 }
 
 // Of all that are there, the newest counts: it took its name when it was whole and durable.
@@ -149,7 +164,7 @@ std::optional<raft::Recovered::Incoming> SnapshotFiles::find_incoming(const std:
     }
     const std::uint64_t size = std::min((*file)->size(), meta->bytes);
     found = {*meta, size > chunk_bytes_ ? size - chunk_bytes_ : 0};
-    incoming_ = Incoming{*meta, nullptr};
+    incoming_ = Incoming{*meta, nullptr, machine_.begin_check(meta->bytes)};
   }
   for (const std::string& name : names) {
     const bool is_it = found && name.find(found->snapshot.id.hex()) != std::string::npos;
@@ -236,11 +251,13 @@ std::optional<raft::LogIndex> SnapshotFiles::oldest_pinned() const {
 
 void SnapshotFiles::read_chunk(const SnapshotMeta& snapshot, std::uint64_t offset, std::size_t bytes_max,
                                std::function<void(raft::Payload)> done) {
-  world_.disk.read_range(path_of(snapshot), offset, bytes_max,
-                         guard_.wrap([done = std::move(done)](Result<std::string> bytes) {
-                           if (!bytes.ok()) log::warn("cannot send a snapshot: {}", bytes.error().message);
-                           done(bytes.ok() ? raft::make_payload(std::move(*bytes)) : nullptr);
-                         }));
+  const auto on_read = guard_.wrap([done = std::move(done)](Result<std::string> bytes) {
+    if (!bytes.ok()) log::warn("cannot send a snapshot: {}", bytes.error().message);
+    done(bytes.ok() ? raft::make_payload(std::move(*bytes)) : nullptr);
+  });
+  if (snapshot.bytes >= limits::kSlicedSnapshotBytesMin)
+    return disk_share_.read(path_of(snapshot), offset, bytes_max, on_read);
+  world_.disk.read_range(path_of(snapshot), offset, bytes_max, on_read);
 }
 
 // --- of a replica that differs ---
@@ -263,7 +280,7 @@ std::string SnapshotFiles::refill_path() const {
 }
 
 void SnapshotFiles::adopt_refill(const SnapshotMeta& snapshot, DiskDone done) {
-  if (const Result<void> good = verify(refill_path(), snapshot); !good) return done(good);
+  if (const Result<void> good = verify(refill_path(), snapshot, /*all=*/true); !good) return done(good);
   give_name(refill_path(), snapshot, [this, snapshot, done = std::move(done)](const Result<void>& renamed) {
     if (renamed.ok()) {
       add(snapshot);
@@ -309,16 +326,16 @@ void SnapshotFiles::begin_incoming(const raft::StoreChunk& chunk,
 
 void SnapshotFiles::create_incoming(const raft::StoreChunk& chunk,
                                     const std::function<void(Result<std::uint64_t>)>& done) {
-  world_.disk.create_file(incoming_path(chunk.snapshot.id, "rh"),
-                          guard_.wrap([this, chunk, done](Result<std::unique_ptr<WritableFile>> created) {
-                            if (!created.ok()) return done(created.error());
-                            incoming_ = Incoming{chunk.snapshot, std::move(*created)};
-                            world_.disk.sync_directory(
-                                directory_, guard_.wrap([this, chunk, done](const Result<void>& synced) {
-                                  if (!synced.ok()) return done(synced.error());
-                                  write_incoming(chunk, done);
-                                }));
-                          }));
+  world_.disk.create_file(
+      incoming_path(chunk.snapshot.id, "rh"),
+      guard_.wrap([this, chunk, done](Result<std::unique_ptr<WritableFile>> created) {
+        if (!created.ok()) return done(created.error());
+        incoming_ = Incoming{chunk.snapshot, std::move(*created), machine_.begin_check(chunk.snapshot.bytes)};
+        world_.disk.sync_directory(directory_, guard_.wrap([this, chunk, done](const Result<void>& synced) {
+          if (!synced.ok()) return done(synced.error());
+          write_incoming(chunk, done);
+        }));
+      }));
 }
 
 void SnapshotFiles::open_incoming(const raft::StoreChunk& chunk,
@@ -340,6 +357,30 @@ void SnapshotFiles::write_incoming(const raft::StoreChunk& chunk,
                                   if (!written.ok()) return done(written.error());
                                   done(end);
                                 }));
+  if (incoming_->check && chunk.offset == incoming_->checked) check_incoming(*chunk.data);
+}
+
+void SnapshotFiles::check_incoming(std::string_view bytes) {
+  incoming_->checked += bytes.size();
+  if (incoming_->verdict) incoming_->verdict = incoming_->check(bytes);
+}
+
+// What arrived before a restart has to be read from the file, and so has all that follows it.
+void SnapshotFiles::check_rest(const InstallDone& done) {
+  storing_ = true;
+  const auto on_read = [this, done](const Result<std::string>& bytes) {
+    storing_ = false;
+    if (bytes && !bytes->empty()) {
+      check_incoming(*bytes);
+    } else {
+      incoming_->verdict = bytes ? Error{"the file ends too early"} : bytes.error();
+    }
+    const SnapshotMeta snapshot = incoming_->snapshot;
+    install(snapshot, done);
+  };
+  world_.disk.read_range(incoming_path(incoming_->snapshot.id, "rh"), incoming_->checked, chunk_bytes_,
+                         guard_.wrap(on_read));
+  on_install_progress(incoming_->checked);
 }
 
 void SnapshotFiles::drop_incoming() {
@@ -349,8 +390,8 @@ void SnapshotFiles::drop_incoming() {
   remove(incoming_path(id, "rh"));
 }
 
-Result<void> SnapshotFiles::verify(const std::string& path, const SnapshotMeta& announced) {
-  const auto meta = read_meta(path, true);
+Result<void> SnapshotFiles::verify(const std::string& path, const SnapshotMeta& announced, bool all) {
+  const auto meta = read_meta(path, all);
   if (!meta.ok()) return meta.error();
   if (meta->id != announced.id || meta->position != announced.position || meta->bytes != announced.bytes)
     return Error{path + " is not the snapshot that the leader announced"};
@@ -361,7 +402,11 @@ void SnapshotFiles::install(const SnapshotMeta& snapshot, std::function<void(con
   INVARIANT(incoming_ && incoming_->snapshot.id == snapshot.id);
   const std::string path = incoming_path(snapshot.id, "rh");
   incoming_->file.reset();
-  if (const Result<void> good = verify(path, snapshot); !good) {
+  const bool has_check = incoming_->check != nullptr;
+  if (has_check && incoming_->verdict && incoming_->checked < snapshot.bytes) return check_rest(done);
+  const Result<void> good =
+      incoming_->verdict ? verify(path, snapshot, /*all=*/!has_check) : incoming_->verdict;
+  if (!good) {
     drop_incoming();
     // From a later turn, like the rest.
     world_.scheduler.post(guard_.wrap([good, done] { done({false, good.error().message}); }));
@@ -380,8 +425,21 @@ void SnapshotFiles::load(const SnapshotMeta& snapshot, const std::function<void(
   remove(incoming_path(snapshot.id, "meta"));
   incoming_.reset();
   add(snapshot);
-  const auto loaded = machine_.restore(path_of(snapshot));
-  if (!loaded.ok()) return done({true, loaded.error().message});
+  before_load(snapshot);
+  load_ = machine_.begin_load(path_of(snapshot));
+  load_slice(done);
+}
+
+void SnapshotFiles::load_slice(const InstallDone& done) {
+  const MonoTime end = world_.clock.tick() + limits::kSnapshotLoadSliceTime;
+  auto offset = load_();
+  while (offset && offset->has_value() && world_.clock.tick() < end) offset = load_();
+  if (offset && offset->has_value()) {
+    world_.scheduler.post(guard_.wrap([this, done] { load_slice(done); }));
+    return on_install_progress(**offset);
+  }
+  load_ = nullptr;
+  if (!offset) return done({true, offset.error().message});
   remove_unneeded();
   done({});
 }

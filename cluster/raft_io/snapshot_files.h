@@ -9,7 +9,8 @@
 //   differed-again.rh
 //
 // The newest snapshot is kept, and those that are being sent to other replicas. A received snapshot is
-// verified completely before it replaces the state.
+// verified as it arrives, and replaces the state only if all of it is valid. It is loaded in slices, between
+// which the loop runs.
 //
 // Owned by the driver, on its loop. No callback follows its destruction.
 #pragma once
@@ -25,6 +26,7 @@
 #include "cluster/raft/core.h"
 #include "cluster/raft_io/state_machine.h"
 #include "common/base/guard.h"
+#include "common/reactor/disk_share.h"
 #include "common/reactor/world.h"
 
 namespace ringhold::raft_io {
@@ -41,6 +43,12 @@ class SnapshotFiles {
 
   // Is called before a file becomes the newest snapshot, which waits until it calls `go_on`.
   std::function<void(std::function<void()> go_on)> before_newest = [](const auto& go_on) { go_on(); };
+  // Is called just before a received snapshot begins to replace the state.
+  std::function<void(const raft::SnapshotMeta&)> before_load = [](const auto& /*snapshot*/) {};
+  // Is called between the steps of install(), with how far the file has been read.
+  std::function<void(std::uint64_t offset)> on_install_progress = [](std::uint64_t /*offset*/) {};
+
+  DiskShare& disk_share() { return disk_share_; }
 
   struct Found {
     std::optional<raft::SnapshotMeta> newest;
@@ -88,12 +96,17 @@ class SnapshotFiles {
   struct Incoming {
     raft::SnapshotMeta snapshot;
     std::unique_ptr<WritableFile> file;  // null: not open yet
+    StateMachine::Check check{};
+    std::uint64_t checked = 0;  // bytes that it has been given
+    Result<void> verdict{};     // on those
   };
+
+  using InstallDone = std::function<void(const Installed&)>;
 
   std::string path_of(const raft::SnapshotMeta& snapshot) const;
   std::string incoming_path(const Id128& id, const char* suffix) const;
   Result<raft::SnapshotMeta> read_meta(const std::string& path, bool all);
-  Result<void> verify(const std::string& path, const raft::SnapshotMeta& announced);
+  Result<void> verify(const std::string& path, const raft::SnapshotMeta& announced, bool all);
   Result<void> find_snapshots(const std::vector<std::string>& names);
   std::optional<raft::Recovered::Incoming> find_incoming(const std::vector<std::string>& names);
   std::function<std::string()> guarded_about(std::function<raft::SnapshotMeta()> describe);
@@ -104,6 +117,10 @@ class SnapshotFiles {
   void open_incoming(const raft::StoreChunk& chunk, std::function<void(Result<std::uint64_t>)> done);
   void write_incoming(const raft::StoreChunk& chunk, std::function<void(Result<std::uint64_t>)> done);
   void load(const raft::SnapshotMeta& snapshot, const std::function<void(const Installed&)>& done);
+  void check_incoming(std::string_view bytes);
+  void check_rest(const InstallDone& done);
+  void load_slice(const InstallDone& done);
+  Result<void> load_at_once(const raft::SnapshotMeta& snapshot);
   void give_name(const std::string& path, const raft::SnapshotMeta& snapshot, DiskDone done);
   void add(const raft::SnapshotMeta& snapshot);
   void remove_unneeded();
@@ -118,8 +135,10 @@ class SnapshotFiles {
   bool saving_ = false;
   raft::SnapshotMeta saving_as_;
   std::optional<Incoming> incoming_;
-  bool storing_ = false;                     // a chunk of it
+  bool storing_ = false;                     // a chunk of it is being written, or read to check it
   std::unique_ptr<WritableFile> meta_file_;  // of the one that comes in, while it is being written
+  StateMachine::Load load_;                  // of a received snapshot, while it runs
+  DiskShare disk_share_{world_};
   Guard guard_;
 };
 

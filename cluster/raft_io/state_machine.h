@@ -6,9 +6,14 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "cluster/raft/types.h"
 #include "common/base/result.h"
+
+namespace ringhold {
+class DiskShare;
+}  // namespace ringhold
 
 namespace ringhold::raft_io {
 
@@ -37,11 +42,31 @@ class StateMachine {
   virtual void hurry_save() {}
   // Lets the current save work for so long without giving way to others.
   virtual void grant_to_save(std::chrono::microseconds /*time*/) {}
+  // About how many millionths of the current save are done.
+  virtual std::uint64_t saved_millionths() const { return 0; }
+  // Saves should use the disk as this allows. It lives as long as the driver.
+  virtual void share_disk(DiskShare& /*share*/) {}
   // Reads the description that was stored with the state. With `all`, the whole file is verified. Blocks.
   virtual Result<std::string> inspect(const std::string& path, bool all) = 0;
   // Replaces the state by the one in the file; a current save ends with an error. Blocks. After an error, the
   // state must not be used.
   virtual Result<void> restore(const std::string& path) = 0;
+
+  // A state machine whose files can be large does the same two things in steps.
+  // A Check is given all bytes of a file in order, and has verified it if no call fails. Empty: use
+  // inspect().
+  using Check = std::function<Result<void>(std::string_view bytes)>;
+  virtual Check begin_check(std::uint64_t /*file_bytes*/) { return {}; }
+  // A Load does a short part of restore() in each call. It returns how far it has read the file, or nullopt
+  // at the end. From begin_load() until then, the state is incomplete.
+  using Load = std::function<Result<std::optional<std::uint64_t>>()>;
+  virtual Load begin_load(const std::string& path) {
+    return [this, path]() -> Result<std::optional<std::uint64_t>> {
+      if (const Result<void> restored = restore(path); !restored) return restored.error();
+      return std::optional<std::uint64_t>();
+    };
+  }
+
   // Resets to the state before the first entry; a current save ends with an error.
   virtual void clear() {}
   // The last entry that all archives have: the replica keeps later ones. Nullopt: no archive needs the log.

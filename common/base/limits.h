@@ -606,7 +606,7 @@ inline constexpr std::size_t kBackupChunkBytesMax = 2 * kGiB;
 // smaller.
 inline constexpr std::size_t kBackupEntriesBytesMax = 16 * kMiB;
 inline constexpr std::size_t kBackupPartItemsMax = kMiB;
-inline constexpr std::size_t kBackupReadBytes = kMiB;
+inline constinit Knob kBackupReadBytes = kMiB;
 // A check of a backup builds at most this much of one value at a time, so that it needs no second copy of a
 // huge one. It overlooks a member that comes twice with more than this in between.
 inline constinit Knob kCheckedValueBytesMax = 16 * kMiB;
@@ -668,6 +668,14 @@ inline constinit Knob kReplicaCommandBytesMax = 16 * kMiB;
 // The log grows by this, or by the size of the store if that is more, before the next snapshot. A restart
 // reads this much in about a second.
 inline constexpr std::uint64_t kSnapshotLogBytes = 256 * kMiB;
+// A snapshot travels in chunks. The window fills 125 MB/s at round trips of 30 ms, and fits
+// kRaftUnsentBytesMax.
+inline constinit Knob kSnapshotChunkBytes = kMiB;
+inline constexpr std::size_t kSnapshotWindowChunks = 8;
+// A replica that loads a received snapshot answers its leader and its probes between slices of this length.
+inline constexpr auto kSnapshotLoadSliceTime = std::chrono::milliseconds(20);
+// A start that loads for longer logs its progress at this interval.
+inline constexpr auto kSnapshotLoadLogInterval = std::chrono::seconds(10);
 // A leader slows down writes so that each follower's lag stays within this fraction of the above, and its
 // entries are still in memory.
 inline constexpr std::uint64_t kNearFollowerShare = 16;

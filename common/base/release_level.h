@@ -35,6 +35,7 @@
 //      kept; JSON filters on scalars, indexes before the first element, exact packed floats; XSETID, a
 //      group's lag and HEXPIRE's errors as in Redis 7.4; every Welcome has the advertised address
 //      one OFFER for several keys of a shard; the steps of a JSON path follow the size of its document
+//      a follower queues the chunks of a snapshot
 //      groups of transactions: outcomes with several members, group parts; the status kQueued
 //
 // Servers are upgraded one at a time, and a replica cannot skip an entry that it does not understand. So a
@@ -95,6 +96,7 @@ inline constexpr ReleaseLevel kLevelOfRedis88 = 14;
 inline constexpr ReleaseLevel kLevelOfOrderedStamps = 15;
 inline constexpr ReleaseLevel kLevelOfExactCopies = 15;
 inline constexpr ReleaseLevel kLevelOfGroups = 15;
+inline constexpr ReleaseLevel kLevelOfChunkWindow = 15;
 inline constexpr ReleaseLevel kLevelOfPortableMath = 15;
 inline constexpr ReleaseLevel kLevelOfKeptDeletions = 15;
 inline constexpr ReleaseLevel kLevelOfJsonFilters = 15;

@@ -33,4 +33,13 @@ Result<void> AppendBuffer::write(const std::string& path, int descriptor) {
   return {};
 }
 
+Result<void> AppendBuffer::write_blocks(const std::string& path, int descriptor) {
+  if (used_ < kBlockBytes) return {};
+  const std::string rest(memory_.view().substr(used_ - used_ % kBlockBytes, used_ % kBlockBytes));
+  used_ -= rest.size();
+  Result<void> outcome = write(path, descriptor);
+  if (outcome.ok()) take(rest);
+  return outcome;
+}
+
 }  // namespace ringhold

@@ -25,6 +25,8 @@ class AppendBuffer {
   // Writes the collected bytes to the file, without syncing. Blocks. After an error, the unwritten bytes are
   // dropped.
   Result<void> write(const std::string& path, int descriptor);
+  // The same without an incomplete last block.
+  Result<void> write_blocks(const std::string& path, int descriptor);
 
  private:
   LargeBytes memory_;

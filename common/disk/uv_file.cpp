@@ -87,6 +87,16 @@ class UvWritableFile final : public WritableFile {
     start_work(file_, append_all, [file = file_](Result<void> outcome) { file->finish(std::move(outcome)); });
   }
 
+  void append_unbuffered(std::string bytes, DiskDone done) override {
+    begin(std::move(done));
+    file_->bytes = std::move(bytes);
+    const auto work = [](OpenFile& file) {
+      const auto taken = append_all(file);
+      return taken.ok() ? file.appended.write_blocks(file.path, file.descriptor) : taken;
+    };
+    start_work(file_, work, [file = file_](Result<void> outcome) { file->finish(std::move(outcome)); });
+  }
+
   void write_synced(std::uint64_t offset, SharedBytes bytes, DiskDone done) override {
     // Most files are written once; who does it again is likely to go on.
     if (std::exchange(is_updated_, true) && file_->thread == nullptr) {

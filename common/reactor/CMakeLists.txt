@@ -1,3 +1,3 @@
 ringhold_library(rh_reactor
-  SOURCES address.cpp buffer_memory.cpp file_saver.cpp network.cpp read_ahead.cpp stream.cpp wait_report.cpp
+  SOURCES address.cpp buffer_memory.cpp disk_share.cpp file_saver.cpp network.cpp read_ahead.cpp stream.cpp wait_report.cpp
   LINKS rh_base)

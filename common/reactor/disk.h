@@ -66,6 +66,10 @@ class WritableFile {
   // until sync(): until then, other processes may not see them, and errors may be reported late. After an
   // error, the content after the last sync() is undefined.
   virtual void append(std::string bytes, DiskDone done) = 0;
+  // The same, but less than a block stays in memory: the caller decides how much the disk gets at once.
+  virtual void append_unbuffered(std::string bytes, DiskDone done) {
+    append(std::move(bytes), std::move(done));
+  }
   // Writes all of `bytes` at `offset` and syncs, as one job. The file grows if necessary. If offset, size and
   // memory are multiples of kBlockBytes, the bytes are not copied.
   virtual void write_synced(std::uint64_t offset, SharedBytes bytes, DiskDone done) = 0;

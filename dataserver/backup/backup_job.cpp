@@ -8,6 +8,7 @@
 #include "common/base/bug.h"
 #include "common/base/limits.h"
 #include "common/base/log.h"
+#include "common/reactor/disk_share.h"
 #include "dataserver/backup/read_back.h"
 #include "dataserver/backup/restore.h"
 #include "dataserver/store/stream_value.h"
@@ -147,6 +148,8 @@ void BackupJob::begin_walk() {
   writer_.emplace(pending_, version);
   keys_ = set_aside_keys_ = 0;
   next_value_ = 1;
+  keys_at_start_ = store_.size();
+  if (options_.disk_share != nullptr) options_.disk_share->begin_save();
   if (!flushed_) {
     take_point();
     store_.begin_backup(*this);
@@ -289,7 +292,7 @@ void BackupJob::walk_some() {
   for (int slices = 0; is_walking_; ++slices) {
     if (!piled_.empty() || slices >= kSlicesMax) {
       // Writes must not come to wait for the room that this takes.
-      if (!has_time(began) || piled_bytes_ >= set_aside_bytes_max() / 2) break;
+      if (!has_time(began) || piled_bytes_ >= granted_bytes_max()) break;
       is_piled_by_grant_ = true;
     }
     if (!large_.empty()) {
@@ -327,7 +330,37 @@ void BackupJob::append_pending() {
     piled_bytes_ -= bytes.size();
   }
   writing_bytes_ = bytes.size();
-  file_->append(std::move(bytes), guarded(&BackupJob::on_appended));
+  // Old values pile up faster than slices take them away, and writes would soon have to wait.
+  const bool is_urgent = full_ || piled_bytes_ + held_ > set_aside_bytes_max() / 4;
+  if (options_.disk_share == nullptr || is_urgent)
+    return file_->append(std::move(bytes), guarded(&BackupJob::on_appended));
+  sliced_ = std::move(bytes);
+  sliced_at_ = 0;
+  append_slice();
+}
+
+void BackupJob::append_slice() {
+  if (sliced_at_ == sliced_.size()) {
+    std::string().swap(sliced_);
+    return on_appended({});
+  }
+  const std::size_t allowed = options_.disk_share->begin_slice();
+  std::string slice = sliced_.substr(sliced_at_, full_ ? limits::kDiskSliceBytesMax : allowed);
+  slice_bytes_ = slice.size();
+  sliced_at_ += slice_bytes_;
+  file_->append_unbuffered(std::move(slice), guarded(&BackupJob::on_slice_appended));
+}
+
+void BackupJob::on_slice_appended(const Result<void>& outcome) {
+  if (!outcome) return on_appended(outcome);
+  end_slice(slice_bytes_, &BackupJob::append_slice);
+}
+
+void BackupJob::end_slice(std::size_t bytes, void (BackupJob::*next)()) {
+  if (options_.disk_share == nullptr) return (this->*next)();
+  options_.disk_share->end_slice(bytes, guard_.wrap([this, next, attempt = attempt_] {
+    if (attempt == attempt_) (this->*next)();
+  }));
 }
 
 void BackupJob::on_appended(const Result<void>& outcome) {
@@ -385,7 +418,9 @@ void BackupJob::read_back_some() {
   for (int steps = 0; steps < steps_max || has_time(began); ++steps) {
     if (read_back_->wants_bytes()) {
       is_reading_ = true;
-      const std::size_t bytes = granted_.count() > 0 ? set_aside_bytes_max() / 2 : limits::kBackupReadBytes;
+      std::size_t bytes = limits::kBackupReadBytes;
+      if (granted_.count() > 0) bytes = granted_bytes_max();
+      if (options_.disk_share != nullptr) bytes = std::min(bytes, options_.disk_share->begin_slice());
       spend_time(began);
       return world_.disk.read_range(replacement_.aside(), read_back_->offset(), bytes,
                                     guarded(&BackupJob::on_read));
@@ -401,10 +436,24 @@ void BackupJob::read_back_some() {
 }
 
 void BackupJob::on_read(const Result<std::string>& bytes) {
-  is_reading_ = false;
+  is_reading_ = bytes.ok();
   if (!bytes) return fail(bytes.error());
   read_back_->give(*bytes);
+  end_slice(bytes->size(), &BackupJob::end_read);
+}
+
+void BackupJob::end_read() {
+  is_reading_ = false;
   read_back_some();
+}
+
+// Writing counts as one half, and reading back as the other.
+double BackupJob::progress() const {
+  const auto share = [](std::uint64_t part, std::uint64_t all) {
+    return static_cast<double>(part) / static_cast<double>(std::max<std::uint64_t>(all, 1));
+  };
+  if (read_back_ != nullptr) return (1 + share(read_back_->offset(), writer_->bytes())) / 2;
+  return std::min(1.0, share(keys_, keys_at_start_)) / 2;
 }
 
 std::uint64_t BackupJob::handled_bytes() const {
@@ -458,6 +507,7 @@ void BackupJob::give_up_work() {
   large_.clear();
   drop_pending();
   pending_.shrink_to_fit();
+  std::string().swap(sliced_);
   writing_bytes_ = 0;
   update_full();
 }
@@ -491,6 +541,10 @@ void BackupJob::end(const Result<void>& outcome) {
 // What is set aside may grow to a tenth of the data, or to the least bound if that is more.
 std::size_t BackupJob::set_aside_bytes_max() const {
   return std::max<std::size_t>(limits::kBackupSetAsideBytesMin, store_.used_bytes() / 10);
+}
+
+std::size_t BackupJob::granted_bytes_max() const {
+  return std::min(set_aside_bytes_max() / 2, limits::kDiskSliceBytesMax);
 }
 
 void BackupJob::update_full() {

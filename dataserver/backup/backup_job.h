@@ -40,6 +40,7 @@
 
 namespace ringhold {
 
+class DiskShare;
 class ReadBack;
 
 class BackupJob final : private BackupObserver {
@@ -64,6 +65,8 @@ class BackupJob final : private BackupObserver {
     // If set, it makes what gets the bytes in place of a file, and the job ends with the last append. `path`
     // is then only a name for the log.
     std::function<std::unique_ptr<WritableFile>()> open_stream;
+    // If set, the file is written and read back in the slices that it allows.
+    DiskShare* disk_share = nullptr;
   };
   BackupJob(World world, Store& store, Options options);
   ~BackupJob() override;
@@ -100,6 +103,8 @@ class BackupJob final : private BackupObserver {
   const std::string& path() const { return options_.path; }
   // The bytes that the present or last job has written and read back: grows while it makes progress.
   std::uint64_t handled_bytes() const;
+  // About how much of the running job is done, from 0 to 1.
+  double progress() const;
   // Without the figures of keys that were loaded at the start.
   BackupState figures() const;
   // The last successful backup includes at least this number of changes (Store::changes).
@@ -133,6 +138,11 @@ class BackupJob final : private BackupObserver {
   void go_on_soon();
   void walk_some();
   void append_pending();
+  void append_slice();
+  void on_slice_appended(const Result<void>& outcome);
+  // Calls `next` after the pause that follows a slice, unless the job has ended by then.
+  void end_slice(std::size_t bytes, void (BackupJob::*next)());
+  void end_read();
   void on_appended(const Result<void>& outcome);
   void rest();
   bool may_skip_pause();
@@ -160,6 +170,8 @@ class BackupJob final : private BackupObserver {
   void give_up_work();
   void update_full();
   std::size_t set_aside_bytes_max() const;
+  // The most that a step with granted time writes or reads.
+  std::size_t granted_bytes_max() const;
   // Whether a step that began then may go on beyond its usual size.
   bool has_time(MonoTime began) const;
   void spend_time(MonoTime began);
@@ -186,6 +198,9 @@ class BackupJob final : private BackupObserver {
   std::deque<std::string> piled_;  // of kBackupAppendBytes, or somewhat more
   std::size_t piled_bytes_ = 0;
   std::size_t writing_bytes_ = 0;    // bytes of the current write
+  std::string sliced_;               // those bytes, if they are written in slices
+  std::size_t sliced_at_ = 0;        // where the next slice begins
+  std::size_t slice_bytes_ = 0;      // of the slice that is being written
   bool restart_ = false;             // everything written so far must be discarded
   bool flushed_ = false;             // this job shows the moment of a flush
   bool soon_ = false;                // go_on() is scheduled
@@ -208,6 +223,7 @@ class BackupJob final : private BackupObserver {
   std::deque<Large> large_;
   std::uint64_t next_value_ = 1;
   std::uint64_t keys_ = 0;
+  std::uint64_t keys_at_start_ = 0;
   std::uint64_t set_aside_keys_ = 0;
   std::uint64_t changes_at_start_ = 0;
   std::uint64_t changes_at_last_ = 0;

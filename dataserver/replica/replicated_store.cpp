@@ -11,8 +11,7 @@
 #include "common/command/envelopes.h"
 #include "common/command/json_options.h"
 #include "common/command/wait_time.h"
-#include "dataserver/backup/restore.h"
-#include "dataserver/backup/restorer.h"
+#include "common/reactor/disk_share.h"
 #include "dataserver/commands/command_cost.h"
 #include "dataserver/commands/command_writes.h"
 #include "dataserver/commands/handler.h"
@@ -507,10 +506,8 @@ void ReplicatedStore::save(const std::string& path, std::function<std::string()>
     header.snapshot = encode_state(about());
     return header;
   };
-  options.check_header = [this](const BackupHeader& header) -> Result<void> {
-    const Result<std::string> checked = check_state(header);
-    return checked ? Result<void>() : checked.error();
-  };
+  options.check_header = [this](const BackupHeader& header) { return check_header(header); };
+  if (bytes() >= limits::kSlicedSnapshotBytesMin) options.disk_share = disk_share_;
   job_ = std::make_unique<BackupJob>(world_, store_, std::move(options));
   job_->start(BackupJob::Pace::kGentle, [this](const Result<void>& outcome) {
     // The job is on the stack.
@@ -565,44 +562,8 @@ BackupState ReplicatedStore::snapshot_figures() const {
   return figures;
 }
 
-Result<std::string> ReplicatedStore::inspect(const std::string& path, bool all) {
-  if (all) {
-    const auto summary = check_backup(world_.disk, path, {}, /*with_advice=*/false);
-    return summary ? check_state(summary->header) : summary.error();
-  }
-  const auto header = read_backup_header(world_.disk, path);
-  if (!header) return header.error();
-  return decode_state(header->snapshot, /*take=*/false);
-}
-
-Result<void> ReplicatedStore::restore(const std::string& path) {
-  const auto header = read_backup_header(world_.disk, path);
-  if (!header) return header.error();
-  if (const auto about = restore_state(*header); !about) return about.error();
-  Result<std::unique_ptr<ReadableFile>> file = world_.disk.open_file(path);
-  if (!file) return file.error();
-  const Result<void> restored = restore_keys(std::move(*file));
-  return restored ? restored
-                  : Error{fmt::format("the backup {} cannot be used: {}", path, restored.error().message)};
-}
-
-// Before the keys: it says how they are ordered.
-Result<std::string> ReplicatedStore::restore_state(const BackupHeader& header) {
-  drop_keys();
-  log_time_ = header.log_time;
-  store_.keep_due_after(log_time_);
-  return decode_state(header.snapshot, /*take=*/true);
-}
-
-Result<void> ReplicatedStore::restore_keys(std::unique_ptr<ReadableFile> file) {
-  Restorer restorer(store_, log_time_);
-  const TakeRecord take = [&restorer](const BackupRecord& record, bool first, bool last) {
-    return restorer.take(record, first, last);
-  };
-  if (const auto summary = read_backup(std::move(file), take, {}); !summary) return summary.error();
-  state_.changed_keys().go_on();
-  if (!topology_.empty()) taker_.on_topology(topology_);
-  return {};
+std::uint64_t ReplicatedStore::saved_millionths() const {
+  return job_ == nullptr ? 0 : static_cast<std::uint64_t>(job_->progress() * 1e6);
 }
 
 std::optional<raft::LogIndex> ReplicatedStore::archived_up_to() const {

@@ -105,6 +105,10 @@ class ReplicatedStore final : public raft_io::StateMachine {
             std::function<void(Result<void>)> done) override;
   void hurry_save() override;
   void grant_to_save(std::chrono::microseconds time) override;
+  std::uint64_t saved_millionths() const override;
+  void share_disk(DiskShare& share) override { disk_share_ = &share; }
+  Check begin_check(std::uint64_t file_bytes) override;
+  Load begin_load(const std::string& path) override;
   Result<std::string> inspect(const std::string& path, bool all) override;
   Result<void> restore(const std::string& path) override;
   // The same from a file of any origin, in two steps: the state beside the keys, which its header has, and
@@ -174,6 +178,8 @@ class ReplicatedStore final : public raft_io::StateMachine {
   BackupState snapshot_figures() const;
 
  private:
+  Load begin_keys(std::unique_ptr<ReadableFile> file);
+  Result<void> check_header(const BackupHeader& header) const;
   void apply_payload(std::string_view payload);
   void report_flushes(raft::Position entry);
   void apply_batch(std::string_view payload);
@@ -262,6 +268,7 @@ class ReplicatedStore final : public raft_io::StateMachine {
   std::vector<SentMessage> messages_;   // scratch
 
   std::unique_ptr<BackupJob> job_;
+  DiskShare* disk_share_ = nullptr;
   std::function<void(Result<void>)> saved_;
   std::uint64_t saves_ = 0;  // finished ones
   BackupState figures_;

@@ -28,6 +28,8 @@ raft_io::DriverOptions driver_options(const DataServerOptions& options) {
   // A new leader counts inherited entries, too; its own proposals have the replica's bound.
   driver.bounds.uncommitted_bytes = 8 * limits::kProposedBytesMax;
   driver.bounds.memory_bytes = limits::kLogMemoryBytes;
+  driver.bounds.chunk_bytes = limits::kSnapshotChunkBytes;
+  driver.bounds.window_chunks = limits::kSnapshotWindowChunks;
   driver.snapshot_log_bytes = options.snapshot_log_bytes;
   driver.archive_log_bytes_max = options.archive_log_bytes_max;
   driver.keep_time = options.keep_flushed;

@@ -51,13 +51,13 @@ securityContext: {{ toJson .Values.securityContext }}
 terminationMessagePolicy: FallbackToLogsOnError
 {{- end -}}
 
-{{/* A server may take an hour to load its keys, and a command may keep it busy for a minute or two. */}}
+{{/* A server gets a day to load its keys, as under systemd, and a command may keep it busy for a minute or two. */}}
 {{- define "ringhold.probes" -}}
 startupProbe:
   httpGet: {scheme: HTTPS, port: health, path: /healthz}
   periodSeconds: 2
   timeoutSeconds: 5
-  failureThreshold: 1800
+  failureThreshold: 43200
 livenessProbe:
   httpGet: {scheme: HTTPS, port: health, path: /healthz}
   periodSeconds: 20

@@ -1,0 +1,89 @@
+#include "common/reactor/disk_share.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace ringhold {
+
+struct DiskShare::Reading {
+  std::string path;
+  std::uint64_t offset = 0;
+  std::size_t bytes_max = 0;
+  ReadDone done;
+  std::string bytes;
+};
+
+// A write that has waited for a slice ends after it. It must not count, or slices would make each other grow.
+void DiskShare::record_log_write(MonoTime began) {
+  constexpr int kAveragedWrites = 16;
+  log_idle_at_ = now() + limits::kLogIdleTime;
+  if (slice_ended_ > began) return;
+  // One write that has stalled says little about the next.
+  const auto took = std::min(now() - began, 2 * slice_time());
+  log_write_time_ += (took - log_write_time_) / kAveragedWrites;
+}
+
+std::chrono::microseconds DiskShare::slice_time() const {
+  return std::max(limits::kDiskSliceTimeMin, log_write_time_ * 3 / 2);
+}
+
+void DiskShare::record_slice(std::size_t bytes, MonoTime began) {
+  slice_ended_ = now();
+  if (now() - began > slice_time()) {
+    slice_bytes_ -= slice_bytes_ / 4;
+  } else if (bytes >= slice_bytes_) {
+    slice_bytes_ += slice_bytes_ / 8;
+  }
+  slice_bytes_ = std::clamp(slice_bytes_, limits::kDiskSliceBytesMin, limits::kDiskSliceBytesMax);
+}
+
+void DiskShare::begin_save() {
+  log_bytes_ = saved_bytes_ = 0;
+  slice_bytes_ = limits::kDiskSliceBytesMin;
+  pause_factor_ = limits::kDiskPauseFactorMin;
+}
+
+bool DiskShare::save_gives_way() const {
+  return is_log_in_use() &&
+         log_bytes_ * limits::kSavedBytesPerLogByte <= saved_bytes_ + limits::kSlicedSnapshotBytesMin;
+}
+
+std::size_t DiskShare::begin_slice() {
+  slice_began_ = now();
+  return save_gives_way() ? slice_bytes_ : limits::kDiskSliceBytesMax;
+}
+
+void DiskShare::end_slice(std::size_t bytes, std::function<void()> go_on) {
+  const bool was_limited = bytes <= slice_bytes_ && save_gives_way();
+  saved_bytes_ += bytes;
+  record_slice(bytes, slice_began_);
+  if (!was_limited) return go_on();
+  const std::chrono::duration<double> took = now() - slice_began_;
+  const bool has_stalled = took > limits::kDiskStallFactor * slice_time();
+  pause_factor_ = std::clamp(has_stalled ? 2 * pause_factor_ : pause_factor_ - took.count(),
+                             limits::kDiskPauseFactorMin, limits::kDiskPauseFactorMax);
+  pause_owed_ += std::chrono::duration_cast<std::chrono::microseconds>(took * pause_factor_);
+  if (pause_owed_ < limits::kDiskSliceTimeMin) return go_on();
+  pause_ = world_.scheduler.make_timer(std::move(go_on));
+  pause_->start(std::min(std::exchange(pause_owed_, {}), limits::kDiskPauseMax));
+}
+
+void DiskShare::read(const std::string& path, std::uint64_t offset, std::size_t bytes_max, ReadDone done) {
+  read_slice(std::make_shared<Reading>(Reading{path, offset, bytes_max, std::move(done), {}}));
+}
+
+void DiskShare::read_slice(const std::shared_ptr<Reading>& reading) {
+  std::size_t wanted = reading->bytes_max - reading->bytes.size();
+  if (is_log_in_use()) wanted = std::min(wanted, std::max(slice_bytes_, limits::kSentSliceBytesMin));
+  const auto on_read = [this, reading, wanted, began = now()](const Result<std::string>& slice) {
+    if (!slice) return reading->done(slice.error());
+    record_slice(slice->size(), began);
+    reading->bytes += *slice;
+    if (slice->size() == wanted && reading->bytes.size() < reading->bytes_max) return read_slice(reading);
+    reading->done(std::move(reading->bytes));
+  };
+  world_.disk.read_range(reading->path, reading->offset + reading->bytes.size(), wanted,
+                         guard_.wrap(on_read));
+}
+
+}  // namespace ringhold
