@@ -45,7 +45,7 @@ ringhold_library(rh_sim_scenario
 ringhold_library(rh_sim_transfer
   SOURCES
     transfer/backup_drill.cpp transfer/bucket.cpp transfer/flush_drill.cpp transfer/folio.cpp transfer/import_drill.cpp transfer/ledger.cpp transfer/redis_master.cpp
-    transfer/restore_drill.cpp transfer/run_transfer.cpp transfer/site.cpp transfer/tool.cpp
+    transfer/restore_drill.cpp transfer/run_transfer.cpp transfer/site.cpp transfer/throttled.cpp transfer/throttled_site.cpp transfer/tool.cpp
   LINKS rh_sim_scenario rh_transfer nlohmann_json::nlohmann_json
   CODE cold)
 

@@ -25,6 +25,7 @@
 #include "tests/sim/raft/run_raft.h"
 #include "tests/sim/scenario/run.h"
 #include "tests/sim/transfer/run_transfer.h"
+#include "tests/sim/transfer/throttled.h"
 
 namespace ringhold::sim {
 namespace {
@@ -35,7 +36,7 @@ struct Scenario {
 };
 
 // In the order in which "all" runs them.
-constexpr std::array<Scenario, 22> kScenarios = {{{"store", run_store_seed},
+constexpr std::array<Scenario, 23> kScenarios = {{{"store", run_store_seed},
                                                   {"cluster", run_cluster_seed},
                                                   {"replicas", run_replicas_seed},
                                                   {"direct", run_direct_seed},
@@ -50,6 +51,7 @@ constexpr std::array<Scenario, 22> kScenarios = {{{"store", run_store_seed},
                                                   {"across", run_across_seed},
                                                   {"cuts", run_cuts_seed},
                                                   {"traffic", run_traffic_seed},
+                                                  {"throttled", run_throttled_seed},
                                                   {"crowds", run_crowds_seed},
                                                   {"transfer", run_transfer_seed},
                                                   {"outages", run_outages_seed},
@@ -167,6 +169,7 @@ void declare(CommandLine& line, Options& options) {
       "applications (the same, with clients of several databases, which edits move), everything "
       "(all commands, faults and edits at once, with shrunk limits), traffic (pipelines, queues and pools, "
       "whose progress is judged), crowds (hundreds of clients at once, and work that takes time), "
+      "throttled (large shards on disks and links with a bandwidth), "
       "transfer (backups, restores and "
       "imports), outages (refused writes whose replies are lost), "
       "tenants (kept apart), tracking (clients that cache), users (rights that are withdrawn), "

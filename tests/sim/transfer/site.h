@@ -35,6 +35,7 @@ class Site {
 
   SimWorld& world() { return world_; }
   SimCluster& cluster() { return cluster_; }
+  FileEditor& editor() { return editor_; }
   const Plan& plan() const { return plan_; }
   SimRng& rng() { return rng_; }
   UnixMs now() const { return true_wall_ms(world_.now()); }

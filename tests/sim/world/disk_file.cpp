@@ -21,6 +21,8 @@ using std::chrono::microseconds;
 // Of an operation: the time of a fast disk, and of one that has more to do.
 constexpr std::int64_t kDelayMinUs = 50;
 constexpr std::int64_t kDelayMaxUs = 5000;
+// Of a throttled disk, in addition to the time in its queue.
+constexpr std::int64_t kLatencyMaxUs = 500;
 
 class SimWritableFile final : public WritableFile {
  public:
@@ -38,6 +40,7 @@ class SimWritableFile final : public WritableFile {
   void append(std::string bytes, DiskDone done) override {
     DiskOperation operation;
     operation.what = fmt::format("append {} {}", path_, bytes.size());
+    operation.bytes = bytes.size();
     operation.detail = XXH3_64bits(bytes.data(), bytes.size());
     const auto shared = std::make_shared<const std::string>(std::move(bytes));
     SimFiles& files = disk_.files();
@@ -54,6 +57,7 @@ class SimWritableFile final : public WritableFile {
   void write_synced(std::uint64_t offset, SharedBytes bytes, DiskDone done) override {
     DiskOperation operation;
     operation.what = fmt::format("write {} {} {}", path_, offset, bytes.view().size());
+    operation.bytes = bytes.view().size();
     operation.detail = XXH3_64bits(bytes.view().data(), bytes.view().size());
     const auto at = static_cast<std::size_t>(offset);
     SimFiles& files = disk_.files();
@@ -120,8 +124,8 @@ class SimWritableFile final : public WritableFile {
 
 class SimReadableFile final : public ReadableFile {
  public:
-  explicit SimReadableFile(std::shared_ptr<const SimFile> file)
-      : file_(std::move(file)), size_(file_->size()) {}
+  SimReadableFile(SimDisk& disk, std::string path, std::shared_ptr<const SimFile> file)
+      : disk_(disk), path_(std::move(path)), file_(std::move(file)), size_(file_->size()) {}
 
   std::uint64_t size() const override { return size_; }
   Result<std::string> read(std::size_t bytes_max) override {
@@ -129,10 +133,16 @@ class SimReadableFile final : public ReadableFile {
     const std::size_t length = at_ < end ? std::min(bytes_max, end - at_) : 0;
     std::string bytes = file_->read(at_, length);
     at_ += length;
+    if (auto& throttle = disk_.files().throttle) {
+      SimLoop& loop = disk_.loop();
+      loop.block(throttle->admit(loop.sim().now() + loop.blocked(), path_, length));
+    }
     return bytes;
   }
 
  private:
+  SimDisk& disk_;
+  std::string path_;
   std::shared_ptr<const SimFile> file_;
   std::size_t size_;
   std::size_t at_ = 0;
@@ -149,9 +159,11 @@ void SimDisk::start(DiskOperation operation, DiskDone done) {
 }
 
 void SimDisk::finish_later(const std::shared_ptr<DiskOperation>& shared, DiskDone done) {
-  const std::int64_t slowest = std::max(kDelayMaxUs, std::int64_t{files_.faults().slow.count()});
-  const auto delay = microseconds(loop_.chaos().between(kDelayMinUs, slowest));
+  const std::int64_t slowest =
+      std::max(files_.throttle ? kLatencyMaxUs : kDelayMaxUs, std::int64_t{files_.faults().slow.count()});
+  auto delay = microseconds(loop_.chaos().between(kDelayMinUs, slowest));
   SimWorld& world = loop_.sim();
+  if (files_.throttle) delay += files_.throttle->admit(world.now(), shared->what, shared->bytes);
   world.push(world.now() + delay, &loop_, [this, &world, shared, done = std::move(done)] {
     if (files_.faults().hangs) return finish_later(shared, done);
     files_.end(shared);
@@ -206,6 +218,8 @@ void SimDisk::read_range(const std::string& path, std::uint64_t offset, std::siz
   };
   operation.crash = [](SimRng&) {};  // it leaves nothing behind
   operation.reads = true;
+  if (const auto file = files_.find(path); file && offset < file->size())
+    operation.bytes = std::min<std::size_t>(bytes_max, file->size() - offset);
   start(std::move(operation), [read, done = std::move(done)](const Result<void>& outcome) {
     if (!outcome.ok()) return done(outcome.error());
     done(std::move(*read));
@@ -243,7 +257,7 @@ void SimDisk::remove_file(const std::string& path, DiskDone done) {
 Result<std::unique_ptr<ReadableFile>> SimDisk::open_file(const std::string& path) {
   auto file = files_.find(path);
   if (!file) return Error{path + " does not exist"};
-  return std::unique_ptr<ReadableFile>(std::make_unique<SimReadableFile>(std::move(file)));
+  return std::unique_ptr<ReadableFile>(std::make_unique<SimReadableFile>(*this, path, std::move(file)));
 }
 
 }  // namespace ringhold::sim

@@ -33,6 +33,7 @@ struct Weather {
   std::int64_t spike_us = 0;
   Splits splits = Splits::kWhole;
   std::size_t window_bytes = 64 * limits::kKiB;  // what both kernels of a connection hold for one direction
+  std::uint64_t bytes_per_second = 0;            // of one direction of a connection; 0: unlimited
 };
 
 // One open listener. Shared with the connections that came through it.

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "common/reactor/disk.h"
+#include "tests/sim/world/disk_throttle.h"
 #include "tests/sim/world/random.h"
 #include "tests/sim/world/sim_file.h"
 
@@ -55,6 +56,7 @@ struct DiskOperation {
   std::function<void(SimRng&)> crash;  // carries out as much of it as a crash may; empty: all or nothing
   std::function<void()> forget;        // nobody will be told of its end any more; may be empty
   bool reads = false;                  // it changes nothing
+  std::size_t bytes = 0;               // that it writes or reads
 };
 
 class SimFiles {
@@ -71,6 +73,9 @@ class SimFiles {
   std::unique_ptr<FileWatch> watch(SimLoop& loop, const std::string& path, std::function<void()> on_change);
   std::size_t watches() const;
   std::vector<std::string> names() const;
+
+  // Without one, an operation takes a random time, whatever its size, and a blocking read takes none.
+  std::optional<DiskThrottle> throttle;
 
   // Faults.
   DiskFaults& faults() { return faults_; }

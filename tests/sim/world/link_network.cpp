@@ -52,6 +52,10 @@ void Link::send(int to_side, PacketKind kind, std::string bytes, bool overtakes)
   if (w.spike_percent != 0 && rng_.percent(w.spike_percent)) delay += w.spike_us;
   MonoTime arrival = world_.now() + std::chrono::microseconds(delay);
   if (!overtakes) to.last_arrival = arrival = std::max(arrival, to.last_arrival);
+  if (w.bytes_per_second != 0 && kind == PacketKind::kData) {
+    arrival += std::chrono::microseconds(bytes.size() * 1'000'000 / w.bytes_per_second);
+    to.last_arrival = arrival;
+  }
   to.in_flight += bytes.size() * (kind == PacketKind::kData ? 1 : 0);
   auto packet = std::make_shared<const Packet>(Packet{kind, std::move(bytes)});
   world_.push(arrival, nullptr, [self = shared_from_this(), to_side, packet = std::move(packet)] {

@@ -115,9 +115,10 @@ void SimLoop::end_turn() {
       deferred_.clear();
     }
   }
+  auto cost = std::exchange(blocked_, {});
   if (process_.slowdown > 0) return end_working_turn();
   if (process_.is_computing()) return;
-  const auto cost = process_.cost_of_turn ? process_.cost_of_turn() : std::chrono::microseconds(0);
+  if (process_.cost_of_turn) cost += process_.cost_of_turn();
   if (cost.count() == 0) return send_output();
   process_.begin_computing();
   compute(sim_.now(), cost);

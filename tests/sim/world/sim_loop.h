@@ -54,6 +54,12 @@ class SimLoop final : public Clock, public Scheduler {
   // that turn, as for a loop that was stopped between reading its clock and its sockets; then it ends.
   void begin_turn_early();
   void end_early_turn() { turn_began_ = false; }
+  // This turn waits for so long in a system call.
+  void block(std::chrono::microseconds time) {
+    last_reading_ += time;
+    blocked_ += time;
+  }
+  std::chrono::microseconds blocked() const { return blocked_; }
   // The stream has something to send at the end of this turn.
   void flush_later(SimStream& stream);
   void signal_when_busy(SimStream& stream) { signalling_.push_back(&stream); }
@@ -103,6 +109,7 @@ class SimLoop final : public Clock, public Scheduler {
   mutable std::chrono::nanoseconds time_owed_{0};  // less than the clock's resolution
   bool is_wait_due_ = false;                       // wait_for_world() follows the events of this instant
   MonoTime last_post_{};
+  std::chrono::microseconds blocked_{0};  // in this turn
   std::vector<std::function<void()>> deferred_;
   std::vector<SimStream*> to_flush_;
   std::vector<SimStream*> signalling_;
