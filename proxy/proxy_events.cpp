@@ -35,7 +35,7 @@ void ProxyEvents::on_link_up(PeerLink& link) {
 
 void ProxyEvents::on_link_down(const PeerLink& link) {
   exchange_.remove(&link);
-  on_link_changed(link);
+  if (link.has_failed()) on_link_changed(link);
 }
 
 void ProxyEvents::on_link_changed(const PeerLink& link) {

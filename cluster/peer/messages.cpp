@@ -241,8 +241,14 @@ bool read_message(std::string_view body, RefusalMessage& message) {
   return in.ok();
 }
 
-void write_message(ByteBuffer& out, const GoodbyeMessage& /*message*/) {
+void write_message(ByteBuffer& out, const GoodbyeMessage& message) {
   const FrameWriter frame(out, type_of(PeerMessage::kGoodbye));
+  if (message.is_renewal) WireWriter(out).u8(1);
+}
+
+bool read_message(std::string_view body, GoodbyeMessage& message) {
+  message.is_renewal = !body.empty() && body.front() == 1;
+  return true;
 }
 
 void write_message(ByteBuffer& out, const BusyMessage& /*message*/) {

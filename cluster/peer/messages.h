@@ -167,7 +167,10 @@ struct RefusalMessage {
 };
 
 // The accepting side is stopping: it has not executed, and never will, what it has not answered before this.
-struct GoodbyeMessage {};
+// From kLevelOfLinkRenewal on, the connecting side may send it to ask for that.
+struct GoodbyeMessage {
+  bool is_renewal = false;  // only the connection ends, and the next one may follow at once
+};
 
 // "Alive, and busy": from a server that computes, or waits for replicas that do. The receiver keeps the
 // connection and postpones deadlines. To callers and replicas of kLevelOfBusy.
@@ -461,6 +464,7 @@ bool read_message(std::string_view body, DrainMessage& message);
 bool read_message(std::string_view body, ScriptMessage& message);
 bool read_message(std::string_view body, EndWaitMessage& message);
 bool read_message(std::string_view body, RefusalMessage& message);
+bool read_message(std::string_view body, GoodbyeMessage& message);
 bool read_message(std::string_view body, PingMessage& message);
 bool read_message(std::string_view body, PongMessage& message);
 bool read_message(std::string_view body, TopologyMessage& message);

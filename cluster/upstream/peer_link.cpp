@@ -186,6 +186,16 @@ void PeerLink::on_drained() {
   handler_.on_link_drained(*this);
 }
 
+// The server answers what it has received before it says Goodbye, so no outcome is left unknown. An older
+// release cannot be asked for that, and keeps the link.
+bool PeerLink::on_outdated() {
+  if (up() && peer_level() >= kLevelOfLinkRenewal) {
+    write_message(output(), GoodbyeMessage{.is_renewal = true});
+    flush();
+  }
+  return up();
+}
+
 Result<void> PeerLink::handle(const Frame& frame) {
   const auto type = static_cast<PeerMessage>(frame.type);
   if (type == PeerMessage::kRefusal) {
@@ -201,7 +211,9 @@ Result<void> PeerLink::handle(const Frame& frame) {
   if (type == PeerMessage::kRemembered) return handle_remembered(frame.body);
   if (type == PeerMessage::kGoodbye) {
     said_goodbye_ = true;
-    return Error{"it is stopping"};
+    GoodbyeMessage goodbye;
+    const bool is_renewal = read_message(frame.body, goodbye) && goodbye.is_renewal;
+    return Error{is_renewal ? std::string(kConnecting) : "it is stopping"};
   }
   bool understood = false;
   if (type == PeerMessage::kReply) {
@@ -378,7 +390,7 @@ void PeerLink::go_down(const std::string& reason) {
   const bool news = was_up || (reason != down_reason_ && !is_probing_);
   if (news) log::debug("link to {}: {}", options_.address.text(), reason);
   if (news) down_reason_ = reason;
-  timer_->start(reconnect_delay_);
+  timer_->start(reason == kConnecting ? std::chrono::milliseconds(0) : reconnect_delay_);
   reconnect_delay_ = std::min<std::chrono::milliseconds>(reconnect_delay_ * 2, limits::kReconnectDelayMax);
   if (was_up) {
     handler_.on_link_down(*this);

@@ -80,7 +80,8 @@ class PeerLink final : private StreamHandler {
   bool is_delayed() const { return state_ == State::kDelayed; }
   // Precondition: is_delayed()
   void connect_now();
-  // Whether at least one attempt to connect has ended, with or without success.
+  // Whether at least one attempt to connect has ended, with or without success. A link that is being
+  // renewed counts as a new one.
   bool has_failed() const { return down_reason_ != kConnecting; }
   // Since when it has not been up (from construction on).
   MonoTime down_since() const { return down_since_; }
@@ -146,6 +147,7 @@ class PeerLink final : private StreamHandler {
   void on_input() override;
   void take_frames();
   void on_drained() override;
+  bool on_outdated() override;
   void on_closed(const Error& why) override;
   void on_timer();
   // An error is the reason to drop the connection.

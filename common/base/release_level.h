@@ -97,6 +97,7 @@ inline constexpr ReleaseLevel kLevelOfOrderedStamps = 15;
 inline constexpr ReleaseLevel kLevelOfExactCopies = 15;
 inline constexpr ReleaseLevel kLevelOfGroups = 15;
 inline constexpr ReleaseLevel kLevelOfChunkWindow = 15;
+inline constexpr ReleaseLevel kLevelOfLinkRenewal = 15;
 inline constexpr ReleaseLevel kLevelOfPortableMath = 15;
 inline constexpr ReleaseLevel kLevelOfKeptDeletions = 15;
 inline constexpr ReleaseLevel kLevelOfJsonFilters = 15;

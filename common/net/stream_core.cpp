@@ -51,6 +51,17 @@ void StreamCore::close_if_untrusted(TrustCheck& trust) {
   abort(Error{"the peer's certificate is no longer trusted"});
 }
 
+bool StreamCore::is_outdated(std::uint64_t own_ca) const {
+  if (own_ca_ == own_ca || is_being_renewed_) return false;
+  return state_ == State::kConnecting || state_ == State::kHandshaking || (is_open() && is_link());
+}
+
+void StreamCore::renew() {
+  is_being_renewed_ = true;
+  if (handler_ == nullptr || !handler_->on_outdated())
+    abort(Error{"the link is renewed for a new certificate"});
+}
+
 // Starts closing in order. `why` is the reason for the user.
 void StreamCore::end(Error why) {
   end_busy_signal();

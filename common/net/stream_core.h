@@ -105,6 +105,11 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   bool close_if_chosen();
   // Also if it is not established yet, because its handshake goes by the CAs that were trusted before.
   void close_if_untrusted(TrustCheck& trust);
+  // Whether it is a link, or may become one, on which this process shows a certificate from another CA.
+  bool is_outdated(std::uint64_t own_ca) const;
+  bool is_open() const { return state_ == State::kOpen; }
+  // Asks the user of an open link to replace it.
+  void renew();
 
  private:
   enum class State { kConnecting, kHandshaking, kOpen, kClosing, kLingering, kClosed };
@@ -167,6 +172,7 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
 
   StreamHub& hub_;
   TlsContextPtr context_;  // until the TLS session exists
+  std::uint64_t own_ca_ = context_ != nullptr ? context_->own_ca() : 0;
   State state_ = State::kConnecting;
   PeerInfo peer_;
   UvStream* stream_ = nullptr;
@@ -196,6 +202,7 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   bool dirty_ = false;
   bool asks_for_certificate_ = true;
   bool must_be_link_ = false;
+  bool is_being_renewed_ = false;
   bool claims_link_ = false;  // by its ClientHello
   bool has_received_ = false;
   bool has_only_hello_ = false;  // so OpenSSL holds no more than for an open connection

@@ -34,6 +34,29 @@ void StreamHub::close_untrusted(const TlsContext& context) {
   }
 }
 
+void StreamHub::renew_links(const TlsContext& context) {
+  own_ca_ = context.own_ca();
+  renewal_timer_.reset();
+  // A link that works is not given up for a certificate that peers would refuse.
+  if (own_ca_ == 0) return;
+  const auto outdated = std::count_if(cores_.begin(), cores_.end(),
+                                      [this](const StreamCore* core) { return core->is_outdated(own_ca_); });
+  if (outdated == 0) return;
+  renewal_pause_ =
+      std::min<std::chrono::microseconds>(limits::kLinkRenewalPause, limits::kLinkRenewalTimeMax / outdated);
+  renewal_timer_ = loop_.make_timer([this] { renew_next_link(); });
+  renewal_timer_->start(renewal_pause_);
+}
+
+// A handshake is left to finish first: it may be a client's.
+void StreamHub::renew_next_link() {
+  for (StreamCore* core : cores_) {
+    if (!core->is_outdated(own_ca_)) continue;
+    renewal_timer_->start(renewal_pause_);
+    if (core->is_open()) return core->renew();
+  }
+}
+
 void StreamHub::flush_all() {
   ++turn_;
   handshakes_.end_turn();

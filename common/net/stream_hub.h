@@ -60,6 +60,9 @@ class StreamHub {
   void remove(StreamCore& core);
   // Closes the connections whose peers `context` does not trust.
   void close_untrusted(const TlsContext& context);
+  // Replaces, one by one, the links that show a certificate from another CA than that of `context`. So none
+  // is left to be cut when the old CA is no longer trusted.
+  void renew_links(const TlsContext& context);
   // Calls core.flush_now() at the end of this turn, or of the next one if this one is being flushed; of
   // streams to other servers first: they can work on it while clients get their replies.
   void schedule_flush(StreamCore& core, bool to_server) { (to_server ? urgent_ : dirty_).push_back(&core); }
@@ -74,6 +77,7 @@ class StreamHub {
  private:
   void flush_all();
   void close_chosen();
+  void renew_next_link();
 
   Loop& loop_;
   Resolver resolver_;
@@ -88,6 +92,9 @@ class StreamHub {
   LinkGathering gathering_;
   NetworkFigures figures_;
   std::unordered_set<StreamCore*> cores_;
+  std::uint64_t own_ca_ = 0;  // see TlsContext
+  std::unique_ptr<Timer> renewal_timer_;
+  std::chrono::microseconds renewal_pause_{0};
   // An entry becomes null when its stream is destroyed.
   std::vector<StreamCore*> urgent_;
   std::vector<StreamCore*> gathered_;

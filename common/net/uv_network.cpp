@@ -20,6 +20,7 @@ void UvNetwork::use(TlsContextPtr context) {
   const TlsContextPtr before = std::exchange(context_, std::move(context));
   tickets_ = std::make_shared<TicketCache>();
   if (before != nullptr && !context_->has_authorities_of(*before)) hub_.close_untrusted(*context_);
+  hub_.renew_links(*context_);
 }
 
 Result<std::unique_ptr<Listener>> UvNetwork::listen(const Address& address, const ListenOptions& options,

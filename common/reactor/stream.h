@@ -51,6 +51,9 @@ class StreamHandler {
   // true to keep the stream open until close(), or until nothing was sent for limits::kHalfClosedTimeout.
   // Also called while reading is paused; after false, it is then called again when reading resumes.
   virtual bool on_goodbye() { return false; }
+  // For links between servers, once: this process has a certificate from another CA now, so the link should
+  // be replaced. Return true to end it in order; after false it is aborted.
+  virtual bool on_outdated() { return false; }
   // `why` says which side closed the connection and why, for a log line or an error reply.
   virtual void on_closed(const Error& why) = 0;
 };

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "common/base/check.h"
+#include "common/base/checksum.h"
 #include "common/base/limits.h"
 #include "common/base/log.h"
 #include "common/disk/files.h"
@@ -255,6 +256,8 @@ void TlsContext::note_ends(const TlsOptions& options, const std::vector<X509Ptr>
   OwnChain own;
   if (!shown.empty()) {
     own = check_own_chain(client(), options.cert_file);
+    if (own.refusals.empty() && !own.path.empty())
+      own_ca_ = checksum(certificate_key_hash(own.path.back().get()));
     if (role_ == Role::kNode) {
       for (const std::string& refusal : own.refusals) log::warn("{}", refusal);
     }

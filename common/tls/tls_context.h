@@ -7,6 +7,7 @@
 // The minimum is TLS 1.2. Peers are always verified against the CA; a certificate's OU contains a role.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <vector>
@@ -56,6 +57,9 @@ class TlsContext {
   const TlsMaterial& material() const { return material_; }
   // Whether it trusts all CAs that `other` trusts.
   bool has_authorities_of(const TlsContext& other) const;
+  // Identifies the key of the trusted CA that this process's certificate depends on. 0 if there is no
+  // certificate, or if other servers would refuse it.
+  std::uint64_t own_ca() const { return own_ca_; }
   // The role in this process's certificate; kNone without one.
   Role role() const { return role_; }
   // The expiry of all certificates in the files.
@@ -70,6 +74,7 @@ class TlsContext {
   SslContextPtr server_;
   SslContextPtr client_;
   std::vector<X509Ptr> authorities_;
+  std::uint64_t own_ca_ = 0;
   Role role_ = Role::kNone;
   std::vector<CertificateEnd> ends_;
 };

@@ -159,6 +159,7 @@ void PeerSession::report_waiting() {
 
 bool PeerSession::handle(const Frame& frame) {
   const auto type = static_cast<PeerMessage>(frame.type);
+  if (peer_.has_greeted && type == PeerMessage::kGoodbye) return on_outdated();
   if (!peer_.has_greeted || type != PeerMessage::kEndWait) return parts_.control.handle(peer_, frame);
   EndWaitMessage message;
   if (!read_message(frame.body, message)) return false;
@@ -193,6 +194,15 @@ bool PeerSession::is_alive() const {
 
 // --- the end ---
 
+// Deferred, because a frame may be in the middle of being handled.
+bool PeerSession::on_outdated() {
+  if (is_finishing_ || std::exchange(is_renewal_, true)) return true;
+  world_.scheduler.defer(peer_.guard.wrap([this] {
+    if (peer_.is_open()) finish();
+  }));
+  return true;
+}
+
 void PeerSession::finish() {
   if (!is_finishing_) last_position_ = consumed_ + stream_.input().size();
   is_finishing_ = true;
@@ -204,7 +214,7 @@ void PeerSession::finish() {
 void PeerSession::close_if_done() {
   if (requests_.owes_replies() || parts_.blocked.release(*this) != 0 || !peer_.is_open()) return;
   peer_.is_closing = true;
-  if (peer_.has_greeted) write_message(stream_.output(), GoodbyeMessage{});
+  if (peer_.has_greeted) write_message(stream_.output(), GoodbyeMessage{is_renewal_});
   stream_.close();
 }
 

@@ -65,6 +65,7 @@ class PeerSession final : private StreamHandler,
   void on_drained() override { resume(); }
   void on_closed(const Error& why) override;
   void on_share() override;
+  bool on_outdated() override;
   LargeBytes take(std::string_view bytes) override;
   void handle_received();
   void read_commands();
@@ -160,6 +161,7 @@ class PeerSession final : private StreamHandler,
   bool is_queued_ = false;  // waiting for its share of a later turn (TurnShare)
   bool is_taken_ = false;   // the current frame's memory was handed on
   bool is_finishing_ = false;
+  bool is_renewal_ = false;  // see GoodbyeMessage
 };
 
 }  // namespace ringhold

@@ -57,6 +57,14 @@ def the_end_of_a_certificate_is_told(which):
         eventually(lambda: days() > 800, "the new certificate's end", 15)
 
 
+def hand_out(cluster, certs, files):
+    marks = {node: node.log_size() for node in (cluster.proxy, *cluster.servers.values())}
+    for name, text in files.items():
+        (certs.folder / name).write_text(text)
+    for node, mark in marks.items():
+        node.wait_log("certificates reloaded", mark)
+
+
 @case(timeout=90)
 def the_ca_is_replaced():
     """In the three steps of operations.md."""
@@ -65,25 +73,56 @@ def the_ca_is_replaced():
     new_ca = Path(new.ca).read_text()
     both = Path(old.ca).read_text() + new_ca
 
-    def hand_out(files):
-        marks = {node: node.log_size() for node in (cluster.proxy, *cluster.servers.values())}
-        for name, text in files.items():
-            (servers.folder / name).write_text(text)
-        for node, mark in marks.items():
-            node.wait_log("certificates reloaded", mark)
-
     with ReplicatedCluster(certs=servers) as cluster:
         for path in (old.ca, new.ca):
             Path(path).write_text(both)
-        hand_out({"ca.crt": both})
+        hand_out(cluster, servers, {"ca.crt": both})
         cluster.proxy.certs = new
         with Counting(cluster.proxy) as load, Connection(cluster.proxy.port, old.context()) as forgotten:
-            hand_out({name: (new.folder / name).read_text() for name in ("server.crt", "server.key")})
+            hand_out(cluster, servers, {name: (new.folder / name).read_text() for name in ("server.crt", "server.key")})
             assert forgotten.command("PING") == "PONG"
-            hand_out({"ca.crt": new_ca})
+            hand_out(cluster, servers, {"ca.crt": new_ca})
             assert forgotten.closed_within(5) and "no longer trusted" in cluster.proxy.log()
             load.flows()
         load.check(cluster.proxy)
+
+
+def links_to(servers):
+    """The local and remote addresses of the established connections to these servers."""
+    ports = {server.port for server in servers}
+    rows = [line.split() for line in Path("/proc/net/tcp").read_text().splitlines()[1:]]
+    return {(row[1], row[2]) for row in rows if row[3] == "01" and int(row[2].split(":")[1], 16) in ports}
+
+
+@case(timeout=90, variants={"durable": True, "cache": False})
+def links_are_renewed_before_the_old_ca_goes(is_durable):
+    """Even a cache, which cannot repeat a write, gives no error."""
+    servers, new = (certificates.make_certs(workspace.new_folder(name)) for name in ("servers", "new"))
+    new_ca = Path(new.ca).read_text()
+    both = Path(servers.ca).read_text() + new_ca
+    for path in (servers.ca, new.ca):
+        Path(path).write_text(both)
+    with ReplicatedCluster(certs=servers) if is_durable else Cluster(2, certs=servers) as cluster:
+        cluster.proxy.certs = new
+        with Counting(cluster.proxy) as load:
+            marks = {node: node.log_size() for node in (cluster.proxy, *cluster.servers.values())}
+            old_links = links_to(cluster.servers.values())
+            assert old_links
+            hand_out(cluster, servers, {name: (new.folder / name).read_text() for name in ("server.crt", "server.key")})
+            eventually(lambda: not old_links & links_to(cluster.servers.values()), "all links are new", 25, 0.2)
+
+            def has_settled():
+                """A link is renewed twice if one of its ends gets its certificate late."""
+                links = links_to(cluster.servers.values())
+                time.sleep(0.5)
+                return links == links_to(cluster.servers.values())
+
+            eventually(has_settled, "no more links are renewed", 25)
+            hand_out(cluster, servers, {"ca.crt": new_ca})
+            load.flows()
+        load.check(cluster.proxy)
+        for node, mark in marks.items():
+            assert "no longer trusted" not in node.log_since(mark) and "is down" not in node.log_since(mark)
 
 
 @case()
