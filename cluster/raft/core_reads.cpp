@@ -86,6 +86,7 @@ void Core::handle(const Message& message, const HeartbeatReply& reply) {
     peer->excused_until = now_ + std::min(reply.silence, options_.timing.silence_max);
   if (peer == nullptr || reply.round <= peer->acked_round || reply.round > leading()->round) return;
   peer->acked_round = reply.round;
+  peer->room = reply.room;
   if (const auto sent = leading()->find_round(reply.round)) peer->lease_from = sent;
   if (reply.at) peer->answered_at = reply.at;
   update_lease();

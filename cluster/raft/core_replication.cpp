@@ -119,6 +119,7 @@ Progress* Core::hear_peer(const Message& message) {
 void Core::handle(const Message& message, const AppendReply& reply) {
   Progress* peer = hear_peer(message);
   if (peer == nullptr) return;
+  peer->room = reply.room;
   if (!reply.accepted) return rejected(message.from, *peer, reply);
   // A match beyond the end of this log is impossible, and ignored.
   if (reply.match <= log_.last_index()) accepted(message.from, *peer, reply.match);

@@ -42,6 +42,7 @@ struct AppendReply {
   // If not accepted: the request's `previous`, and the last position at which the logs can agree.
   LogIndex previous;
   Position hint;
+  DiskRoom room = DiskRoom::kEnough;  // set by the shell
 };
 
 // What the leader has committed, including entries that the receiver does not have yet. It tells the receiver
@@ -68,6 +69,7 @@ struct HeartbeatReply {
   std::uint64_t round = 0;
   std::optional<MonoTime> at;            // by the sender's clock; comes back as CommitNews::heard
   std::chrono::microseconds silence{0};  // announced by releases before level 7
+  DiskRoom room = DiskRoom::kEnough;     // set by the shell
 };
 
 // Tells a follower to campaign at once (transfer of leadership, 3.10).

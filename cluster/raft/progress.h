@@ -53,6 +53,8 @@ struct Progress {
   std::size_t in_flight_bytes = 0;
   std::optional<SnapshotTransfer> transfer;
 
+  std::optional<DiskRoom> room;  // by its last reply; nullopt: it has not replied in this term
+
   bool leaving = false;               // its removal is in the log
   std::optional<MonoTime> forget_at;  // its removal is applied; until this time it still gets messages
 

@@ -76,4 +76,12 @@ struct Vote {
   bool operator==(const Vote&) const = default;
 };
 
+// How much a replica's disk can still take, from best to worst. The shell decides it; the core only passes it
+// on.
+enum class DiskRoom : std::uint8_t {
+  kEnough = 0,
+  kReserve = 1,  // the disk is full, and the log goes into its reserve
+  kNone = 2,     // what is left of the reserve is kept for elections and starts
+};
+
 }  // namespace ringhold::raft

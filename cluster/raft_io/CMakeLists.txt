@@ -11,6 +11,6 @@ ringhold_library(rh_raft_io
     batch.cpp block_packer.cpp check_messages.cpp clock_watch.cpp consistency_check.cpp driver.cpp driver_archive.cpp driver_checks.cpp
     driver_snapshots.cpp driver_start.cpp driver_waits.cpp file_chores.cpp incoming_link.cpp kept_history.cpp refill.cpp
     lag_watch.cpp log_reader.cpp log_store.cpp log_store_open.cpp outgoing_link.cpp peer_acceptor.cpp segment_writer.cpp
-    snapshot_files.cpp spare_segment.cpp transport.cpp
+    driver_room.cpp snapshot_files.cpp spare_segment.cpp transport.cpp
   LINKS rh_raft_formats rh_raft
   CODE cold)

@@ -122,6 +122,7 @@ void Driver::feed_task(Task task) {
   }
   busy_ = false;
   if (faulty_ || !core_) return;
+  judge_shard_room();
   arm_timer();
   note_changes();
   if (!life.expired()) note_lags();
@@ -161,7 +162,10 @@ void Driver::carry_out(raft::Output out, ProposalDone done) {
         out.clock_stood_still->count() / 1000,
         std::chrono::duration_cast<std::chrono::hours>(options_.timing.no_lease_after_pause).count());
   }
-  for (const raft::Message& message : out.send) transport_->send(message);
+  for (raft::Message& message : out.send) {
+    add_room(message);
+    transport_->send(message);
+  }
   renew_busy_signals();
   apply(out.apply);
   if (life.expired()) return;
@@ -306,6 +310,7 @@ void Driver::note_disk() {
 void Driver::on_persisted(std::uint64_t number) {
   persisted_ = number;
   if (asked_disk_at_) snapshots_.disk_share().record_log_write(*asked_disk_at_);
+  if (log_->bytes_written() - room_.measured_at_bytes >= limits::kDiskStepBytes) measure_room();
   asked_disk_at_.reset();
   if (persisted_ < asked_) asked_disk_at_ = world_.clock.listening_time();
   const Guard::Watch life = guard_.watch();

@@ -71,6 +71,8 @@ struct DriverOptions {
   std::uint64_t archive_log_bytes_max = limits::kArchiveLogBytesMax;
   // For how long the owner keeps points of the KeptHistory, whose list says so to its readers.
   std::chrono::milliseconds keep_time{0};
+  // The free space and size of the disk. Without them, a full disk shows only when the log stalls.
+  std::function<std::optional<DiskFacts>()> measure_disk;
   // For a new replica that creates its shard: the first members, including itself. Empty if it joins a shard.
   raft::Membership founders;
   ReleaseLevel level = kOwnLevel;    // what this replica supports, and tells others
@@ -175,8 +177,18 @@ class Driver final : public ArchiveAccess, private TransportHandler {
   // two snapshots, so the log grows to twice its size at most.
   void postpone_snapshot();
   void end_postponement();
-  // Whether the log cannot be written because the disk is full; or a snapshot could not, since the last call.
-  bool take_lack_of_room() { return std::exchange(snapshot_lacked_room_, false) || log_lacks_room_; }
+  // Whether the disk is full; or was too full for a snapshot, since the last call.
+  bool take_lack_of_room() {
+    return std::exchange(snapshot_lacked_room_, false) || log_lacks_room_ || is_disk_full();
+  }
+  // Call it several times a second: measures the disk, and tries to free one that is full.
+  void look_after_room();
+  // What the disks of a majority can still take. Leader only.
+  raft::DiskRoom shard_room() const { return room_.of_shard; }
+  // Whether few writes should be in progress, because a disk is full or nearly so.
+  bool is_disk_tight() const {
+    return shard_room() != raft::DiskRoom::kEnough || is_disk_full() || is_nearly_full(room_.disk);
+  }
   KeptHistory& kept() { return kept_; }
   const KeptHistory& kept() const { return kept_; }
   Consistency consistency() const;
@@ -227,6 +239,15 @@ class Driver final : public ArchiveAccess, private TransportHandler {
     bool leads_with_all = false;
     bool operator==(const Seen&) const = default;
   };
+  struct Room {
+    DiskFacts disk;
+    std::uint64_t measured_at_bytes = 0;  // written to the log
+    raft::DiskRoom own = raft::DiskRoom::kEnough;
+    raft::DiskRoom of_shard = raft::DiskRoom::kEnough;
+    std::vector<raft::DiskRoom> of_voters;  // scratch
+    MonoTime free_again_at;
+    bool has_lent = false;  // the spare segment is being halved for a snapshot
+  };
   using Started = std::function<void(Result<void>)>;
   // The state of this machine's wall clock. kInDoubt: it differs from the only other known clock, and either
   // may be wrong.
@@ -271,6 +292,14 @@ class Driver final : public ArchiveAccess, private TransportHandler {
   void serve_refill(raft::ReplicaId to, const RefillRequest& request);
   void begin_refill(std::vector<raft::ReplicaId> majority, raft::LogIndex last);
   void end_refill(bool is_refilled);
+
+  // driver_room.cpp
+  bool is_disk_full() const { return room_.own != raft::DiskRoom::kEnough; }
+  void measure_room();
+  void judge_shard_room();
+  void add_room(raft::Message& message) const;
+  void free_disk();
+  raft::LogIndex recent_log_from() const;
 
   // driver_archive.cpp
   std::optional<raft::LogIndex> kept_for_archives() const;
@@ -336,6 +365,7 @@ class Driver final : public ArchiveAccess, private TransportHandler {
   std::uint64_t persisted_ = 0;
   std::optional<MonoTime>
       asked_disk_at_;  // since when an answer of the disk has been awaited: listening_time
+  Room room_;
   bool log_stalled_ = false;
   bool log_lacks_room_ = false;
   bool snapshot_lacked_room_ = false;

@@ -38,7 +38,7 @@ void Driver::read_applied(raft::Position after, std::size_t bytes_max, std::func
 // The service comes first: an archiver that misses entries takes a new snapshot.
 std::optional<raft::LogIndex> Driver::kept_for_archives() const {
   const std::optional<raft::LogIndex> stored = machine_.archived_up_to();
-  if (!stored || log_stalled_ || (broken(Bug::kClaimLostInFailover) && !core_->is_leader()))
+  if (!stored || log_stalled_ || is_disk_full() || (broken(Bug::kClaimLostInFailover) && !core_->is_leader()))
     return std::nullopt;
   if (log_->bytes_from(stored->next()) <= options_.archive_log_bytes_max) return stored->next();
   log::warn("dropping log entries that a backup has not fetched: they are more than --archive-log-max");

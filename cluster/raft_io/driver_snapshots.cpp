@@ -148,7 +148,7 @@ void Driver::compact(const raft::SnapshotMeta& snapshot) {
 
 // What replicas that are a little behind may still ask for, and what those need that are given a snapshot.
 raft::LogIndex Driver::keep_log_from(const raft::SnapshotMeta& snapshot) const {
-  raft::LogIndex keep = std::min(snapshot.position.index.next(), core_->log().memory_first());
+  raft::LogIndex keep = std::min(snapshot.position.index.next(), recent_log_from());
   if (const auto pinned = snapshots_.oldest_pinned()) keep = std::min(keep, pinned->next());
   keep = std::min(keep, kept_for_archives().value_or(keep));
   keep = std::min(keep, kept_.needs_log_from().value_or(keep));

@@ -135,6 +135,7 @@ void Driver::begin(raft::Recovered recovered) {
   kept_.begin(*log_, *core_);
   fired_at_ = world_.clock.now();
   timer_ = world_.scheduler.make_timer([this] { on_timer(); });
+  measure_room();
   begin_checks();
   update_peers();
   note_changes();

@@ -130,6 +130,7 @@ Result<void> LogRecovery::read_last(const Part& part) {
     if (auto taken = take(part, *sector); !taken.ok()) return taken;
   }
   if (synced_ >= sectors_read_) settle();
+  found_.valid_bytes = std::uint64_t{sectors_read_} * kSectorBytes;
   return {};
 }
 

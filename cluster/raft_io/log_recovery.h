@@ -58,6 +58,7 @@ struct RecoveredLog {
   LogEnd end;
   std::string carried;  // the records after the durable end
   std::vector<EntryAt> carried_entries;
+  std::uint64_t valid_bytes = 0;  // of the last segment, including what is carried
 };
 
 class LogRecovery {

@@ -26,7 +26,8 @@ LogStore::LogStore(const World& world, std::string directory, Identity identity,
       callbacks_(std::move(callbacks)),
       identity_saver_(world.disk, directory_),
       vote_file_(world.disk, directory_),
-      writer_(world, directory_, identity_, {options.segment_bytes, options.retry_pause},
+      writer_(world, directory_, identity_,
+              {options.segment_bytes, options.retry_pause, options.segment_bytes_min},
               [this](const std::string& why) { trouble(why); }),
       reader_(world, directory_, index_, [this](const std::string& text) { callbacks_.on_damage(text); }),
       chores_(world, directory_, options.retry_pause),
@@ -77,9 +78,24 @@ LogFigures LogStore::figures() const {
   figures.segments = segments_.size();
   figures.syncs = writer_.syncs();
   figures.bytes_written = writer_.bytes_written();
-  figures.bytes_on_disk = kVoteFileBytes + kIdentityBytes + writer_.spare_bytes();
+  figures.bytes_on_disk = kVoteFileBytes + kIdentityBytes + writer_.spare().allocated_bytes();
   for (const Segment& segment : segments_) figures.bytes_on_disk += segment.bytes;
   return figures;
+}
+
+LogRoom LogStore::room() const {
+  const SpareSegment& spare = writer_.spare();
+  LogRoom left{.allocated_bytes = writer_.room() + spare.allocated_bytes(),
+               .lendable_bytes = spare.lendable_bytes(),
+               .lacks_spare = spare.lacks_room()};
+  for (std::size_t i = 0; i + 1 < segments_.size(); ++i) left.finished_bytes += segments_[i].bytes;
+  return left;
+}
+
+raft::LogIndex LogStore::after_finished_segments() const {
+  raft::LogIndex last;
+  for (std::size_t i = 0; i + 1 < segments_.size(); ++i) last = std::max(last, segments_[i].max_index);
+  return last.next();
 }
 
 // --- requests, one batch after the other ---
@@ -199,6 +215,7 @@ void LogStore::remove_before(std::uint32_t segment) {
 }
 
 void LogStore::trouble(const std::string& why) {
+  if (found_bytes_ && says_disk_is_full(why)) make_room_to_open();
   if (std::exchange(stalled_, true)) return;
   callbacks_.on_stalled(why);
 }

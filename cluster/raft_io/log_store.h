@@ -25,6 +25,7 @@
 
 #include "cluster/raft/core.h"
 #include "cluster/raft_io/batch.h"
+#include "cluster/raft_io/disk_room.h"
 #include "cluster/raft_io/file_chores.h"
 #include "cluster/raft_io/identity.h"
 #include "cluster/raft_io/log_reader.h"
@@ -42,6 +43,8 @@ struct LogOptions {
   // The most bytes of waiting requests that are written together.
   std::size_t write_bytes_max = limits::kLogWriteBytesMax;
   std::chrono::microseconds retry_pause = limits::kLogRetryPause;
+  // On a full disk, segments are halved down to this size, which still holds 512 writes.
+  std::uint64_t segment_bytes_min = 256 * limits::kKiB;
 };
 
 // Callbacks must not destroy the store.
@@ -101,6 +104,12 @@ class LogStore {
   // The first segment that a reader needs who begins with that entry; nullopt likewise.
   std::optional<std::uint32_t> first_segment_from(raft::LogIndex index) const;
   LogFigures figures() const;
+  std::uint64_t bytes_written() const { return writer_.bytes_written(); }
+  LogRoom room() const;
+  // Gives LogRoom::lendable_bytes back to the file system, in the background.
+  void lend_room() { writer_.halve_spare(); }
+  // The index from which compact() would keep only the current segment.
+  raft::LogIndex after_finished_segments() const;
 
  private:
   // log_store_open.cpp
@@ -110,6 +119,7 @@ class LogStore {
   Result<void> check_found() const;
   void write_first(const LogWrite& first, std::function<void(const Written&)> next);
   void note_log(std::function<void()> next);
+  void make_room_to_open();
 
   void begin_later();
   void begin();
@@ -148,7 +158,8 @@ class LogStore {
   bool begins_later_ = false;
   LogTail tail_;
   raft::Vote vote_;
-  std::uint32_t segment_in_vote_ = 0;  // the segment that the vote file names
+  std::uint32_t segment_in_vote_ = 0;         // the segment that the vote file names
+  std::optional<std::uint64_t> found_bytes_;  // while a log is opened: RecoveredLog::valid_bytes
   bool stalled_ = false;
   std::unique_ptr<Timer> retry_timer_;
   std::function<void()> retried_;

@@ -59,6 +59,7 @@ void LogStore::open_found(const raft::SnapshotMeta& newest, Apply apply, Opened 
     found->carried_entries.clear();
     index_.reset(last.index);
   }
+  found_bytes_ = found->valid_bytes;
   writer_.continue_behind(found->end);
   write_first(first, [this, found, done = std::move(done)](const Written& written) {
     note_entries(found->carried_entries, written);
@@ -97,10 +98,21 @@ void LogStore::open_new(const raft::SnapshotMeta& newest, Opened done) {
   write_first({{}, newest, last, last.index}, begun);
 }
 
+// A start writes a new vote file and a new segment. Their room comes from the unused end of the last segment,
+// or else from the spare one. All valid sectors stay: the last write is not in the new segment yet.
+void LogStore::make_room_to_open() {
+  Segment& last = segments_.back();
+  const std::uint64_t kept = (*found_bytes_ + kBlockBytes - 1) / kBlockBytes * kBlockBytes;
+  if (last.bytes < kept + options_.segment_bytes_min) return writer_.halve_spare();
+  chores_.cut(segment_path(directory_, last.number), kept);
+  last.bytes = kept;
+}
+
 // The vote, in both copies, and the segment in which the log goes on.
 void LogStore::write_first(const LogWrite& first, std::function<void(const Written&)> next) {
   save_vote([this, first, next = std::move(next)] {
     writer_.write(first, [this, next](const Written& written) {
+      found_bytes_.reset();
       note_segment(written);
       save_segment([this, next, written] {
         works();

@@ -79,6 +79,7 @@ void write_body(WireWriter& out, const raft::AppendReply& body) {
   out.varint(body.match.value);
   out.varint(body.previous.value);
   write_position(out, body.hint);
+  if (body.room != raft::DiskRoom::kEnough) out.u8(static_cast<std::uint8_t>(body.room));
 }
 
 void write_body(WireWriter& out, const raft::Heartbeat& body) {
@@ -95,7 +96,9 @@ void write_body(WireWriter& out, const raft::HeartbeatReply& body) {
   out.varint(body.round);
   if (!body.at) return;
   write_time(out, body.at);
-  if (body.silence.count() > 0) out.varint(static_cast<std::uint64_t>(body.silence.count()));
+  if (body.silence.count() > 0 || body.room != raft::DiskRoom::kEnough)
+    out.varint(static_cast<std::uint64_t>(body.silence.count()));
+  if (body.room != raft::DiskRoom::kEnough) out.u8(static_cast<std::uint8_t>(body.room));
 }
 
 void write_body(WireWriter& /*out*/, const raft::TimeoutNow& /*body*/) {}
@@ -214,6 +217,7 @@ void read_body(Reading& reading, raft::AppendReply& body) {
   body.match = reading.index();
   body.previous = reading.index();
   body.hint = reading.position();
+  if (reading.in.left() > 0) body.room = reading.enumerator(raft::DiskRoom::kNone);
 }
 
 void read_body(Reading& reading, raft::Heartbeat& body) {
@@ -231,6 +235,7 @@ void read_body(Reading& reading, raft::HeartbeatReply& body) {
   body.round = reading.in.varint();
   if (reading.in.left() > 0) body.at = reading.time();
   if (reading.in.left() > 0) body.silence = reading.micros();
+  if (reading.in.left() > 0) body.room = reading.enumerator(raft::DiskRoom::kNone);
 }
 
 void read_body(Reading& /*reading*/, raft::TimeoutNow& /*body*/) {}

@@ -31,8 +31,9 @@ SegmentWriter::SegmentWriter(const World& world, std::string directory, const Id
       identity_(identity),
       options_(options),
       on_trouble_(std::move(on_trouble)),
-      spare_(world, spare_path(directory_), {options.segment_bytes, options.retry_pause},
-             [this] { advance(); }) {}
+      spare_(world, spare_path(directory_),
+             {options.segment_bytes, options.retry_pause, options.segment_bytes_min}, [this] { advance(); }) {
+}
 
 void SegmentWriter::continue_behind(const LogEnd& end) {
   end_ = {end.segment, end.sectors, end.sectors, end.checksum};
@@ -60,7 +61,7 @@ void SegmentWriter::advance() {
   if (!write_ || busy_) return;
   if (current_ && !write_->anew && write_->records.size() <= room()) return write_on();
   if (spare_.ready()) return begin_segment();
-  if (!spare_.why_not().empty()) on_trouble_(spare_.why_not());
+  if (!spare_.why_not().empty() && !spare_.try_smaller()) on_trouble_(spare_.why_not());
 }
 
 void SegmentWriter::write_on() {

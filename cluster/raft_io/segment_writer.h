@@ -49,6 +49,7 @@ class SegmentWriter {
   struct Options {
     std::uint64_t segment_bytes = 0;
     std::chrono::microseconds retry_pause{0};
+    std::uint64_t segment_bytes_min = 0;
   };
   SegmentWriter(const World& world, std::string directory, const Identity& identity, Options options,
                 std::function<void(const std::string& why)> on_trouble);
@@ -61,7 +62,8 @@ class SegmentWriter {
   // How many bytes of records fit into the current segment, and into a fresh one.
   std::size_t room() const;
   std::size_t fresh_room() const;
-  std::uint64_t spare_bytes() const { return spare_.ready() ? spare_.bytes() : 0; }
+  const SpareSegment& spare() const { return spare_; }
+  void halve_spare() { spare_.halve(); }
   std::uint64_t syncs() const { return syncs_; }
   std::uint64_t bytes_written() const { return bytes_written_; }
 

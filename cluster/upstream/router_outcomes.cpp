@@ -27,6 +27,7 @@ const char* refusal_reason(ErrorKind error) {
       error == ErrorKind::kRequestTooLarge)
     return "the shard's memory is full";
   if (error == ErrorKind::kScriptRunning) return "the shard is busy with a script";
+  if (error == ErrorKind::kDiskFull) return "the shard's disk is full";
   return error == ErrorKind::kDirectoryLost ? "the shard has lost its data directory" : nullptr;
 }
 

@@ -25,9 +25,9 @@ constexpr std::string_view kMetricsType = "text/plain; version=0.0.4; charset=ut
 // The first word of an error reply says what kind it is.
 int status_of_error(std::string_view text) {
   constexpr std::pair<std::string_view, int> kStatuses[] = {
-      {"NOAUTH ", 401},    {"WRONGPASS ", 401},    {"NOPERM ", 403},
-      {"WRONGTYPE ", 409}, {"PRECONDITION ", 412}, {"CLUSTERDOWN ", 503},
-      {"NOTREADY ", 503},  {"UNCERTAIN ", 504},    {"OOM ", 507}};
+      {"NOAUTH ", 401},       {"WRONGPASS ", 401},       {"NOPERM ", 403},   {"WRONGTYPE ", 409},
+      {"PRECONDITION ", 412}, {"CLUSTERDOWN ", 503},     {"NOTREADY ", 503}, {"UNCERTAIN ", 504},
+      {"OOM ", 507},          {"MISCONF the disk ", 507}};
   for (const auto& [word, status] : kStatuses) {
     if (text.starts_with(word)) return status;
   }

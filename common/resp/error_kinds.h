@@ -31,6 +31,7 @@ enum class ErrorKind : std::uint8_t {
   kReplyTooLarge,
   kScriptRunning,
   kDirectoryLost,
+  kDiskFull,
   kShardUnavailable,
   kUnknownCommand,
   kUnknownSubcommand,
@@ -52,6 +53,11 @@ inline constexpr std::string_view kSyntaxErrorReply = "-ERR syntax error\r\n";
 // LoadJob::error after an eviction or a flush in a merge. Loading again helps.
 inline constexpr std::string_view kLoadValueLost = "a large value was removed while its parts were arriving";
 inline constexpr std::string_view kTargetIsFull = "is full (--max-memory)";
+// Redis has this code for a full disk, and released proxies and libraries know it as a refusal.
+inline constexpr std::string_view kDiskIsFull =
+    "MISCONF the disk of this shard is full, so it only reads and deletes; make room on the disk";
+inline constexpr std::string_view kDiskReserveIsUsedUp =
+    "MISCONF the disk of this shard is full, and its reserve is used up; make room on the disk";
 
 // The first match counts. Redis and released versions of Ringhold give many errors no code of their own, so
 // only the sentence identifies them. Give a new error a code instead.
@@ -63,6 +69,8 @@ inline ErrorKind kind_of_error(std::string_view error) {
       {"OOM", ErrorKind::kMemoryFull},
       {"EXECABORT", ErrorKind::kMemoryFull},
       {"BUSY ", ErrorKind::kScriptRunning},
+      {kDiskIsFull, ErrorKind::kDiskFull},
+      {kDiskReserveIsUsedUp, ErrorKind::kDiskFull},
       {"MISCONF ", ErrorKind::kDirectoryLost},
       {"CLUSTERDOWN", ErrorKind::kShardUnavailable},
       {"NOSHARD ", ErrorKind::kShardUnavailable},

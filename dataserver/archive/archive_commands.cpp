@@ -98,6 +98,8 @@ void ArchiveCommands::acknowledge(std::string_view encoded, const Done& done) {
   if (shard_.state().level() < kLevelOfArchives)
     return reply_error(done,
                        "TRYAGAIN not all replicas of this shard know backups yet: upgrade the others first");
+  if (shard_.disk_room() == raft::DiskRoom::kNone)
+    return reply_error(done, "TRYAGAIN the disk of this shard is full, and its reserve is used up");
   ack->time = std::max(ack->time, shard_.clock().fresh());
   const auto report = [&claims = shard_.state().claims(), ack = *ack, done](bool is_applied) {
     if (!is_applied) return reply_error(done, kNotLeading);

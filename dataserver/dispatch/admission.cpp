@@ -2,11 +2,26 @@
 
 #include <fmt/format.h>
 
+#include "cluster/raft_io/disk_room.h"
+#include "common/command/envelopes.h"
 #include "dataserver/commands/memory_bound.h"
 
 #include "dataserver/load/load_step.h"
 
 namespace ringhold {
+
+namespace {
+
+// What a script will write is unknown.
+bool may_add_to_disk(const Call& call) {
+  bool adds = call.encoded.size() > limits::kDiskStepBytes;
+  for_each_command(*call.row, call.args, [&adds](const CommandRow& row, Envelope::Args args) {
+    adds = adds || (is_script(row) ? !row.is_read_only() : effects_of(row, args).growth.adds);
+  });
+  return adds;
+}
+
+}  // namespace
 
 std::string why_not_logged(const Call& call, const AdmissionFacts& facts) {
   const CommandRow& row = *call.row;
@@ -20,6 +35,12 @@ std::string why_not_logged(const Call& call, const AdmissionFacts& facts) {
   }
   if (!facts.has_directory && !row.is_read_only()) return std::string(kNoDirectory);
   if (!facts.has_voters && !row.is_read_only()) return std::string(kNoVoters);
+  // A flush is the last way to make room, and takes one sector.
+  if (facts.disk != raft::DiskRoom::kEnough && row.id != CommandId::kFlushall &&
+      row.id != CommandId::kFlushdb) {
+    if (const std::string_view why = why_disk_refuses(facts.disk, may_add_to_disk(call)); !why.empty())
+      return std::string(why);
+  }
   if (has_too_many_words(call, facts.level)) return std::string(kTooManyWords);
   // The extra megabyte is for the key and the options of the largest value.
   const std::size_t bytes_max =

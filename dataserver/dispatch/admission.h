@@ -7,9 +7,11 @@
 #include <string_view>
 #include <utility>
 
+#include "cluster/raft/types.h"
 #include "common/base/limits.h"
 #include "common/base/release_level.h"
 #include "common/command/lookup_error.h"
+#include "common/resp/error_kinds.h"
 #include "dataserver/shard/call.h"
 
 namespace ringhold {
@@ -52,6 +54,7 @@ struct AdmissionFacts {
   bool has_room = true;  // in memory; or it needs none, because it was executed before
   bool has_directory = true;
   bool has_voters = true;
+  raft::DiskRoom disk = raft::DiskRoom::kEnough;
 };
 
 // Whether a replica of that level could not decode the command from the log.
@@ -59,6 +62,12 @@ inline bool has_too_many_words(const Call& call, ReleaseLevel level) {
   constexpr std::size_t kWordsOfWakeup = 2;  // in front of a command that has waited
   return level < kLevelOfBounds &&
          call.args.size() + (call.row->has(kBlocking) ? kWordsOfWakeup : 0) > limits::kArgumentsMax;
+}
+
+// The error for an entry that the disks have no room for; empty if they have.
+inline std::string_view why_disk_refuses(raft::DiskRoom room, bool may_add_data) {
+  if (room == raft::DiskRoom::kNone) return kDiskReserveIsUsedUp;
+  return room == raft::DiskRoom::kReserve && may_add_data ? kDiskIsFull : std::string_view();
 }
 
 // The error for a command that the log cannot take; empty if it can.

@@ -66,6 +66,8 @@ Verdict Dispatcher::admit_to_log(Call& call, AdmissionFacts facts) {
   facts.has_room = has_room(call) || is_repeated();
   facts.has_directory = !shard_.has_lost_directory() || is_repeated();
   facts.has_voters = !shard_.lacks_voters() || is_repeated();
+  if (const raft::DiskRoom disk = shard_.disk_room(); disk != raft::DiskRoom::kEnough && !is_repeated())
+    facts.disk = disk;
   Verdict verdict = ringhold::admit(call, facts);
   // The reply has come with its slot to a shard of an older level, whose log cannot take the command.
   if (verdict.action == Action::kRefuse && is_repeated())

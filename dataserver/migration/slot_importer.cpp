@@ -49,6 +49,8 @@ std::string SlotImporter::why_not_ready(const Arrival& arrival) {
                        own->replicas.size(), own->name);
   }
   if (arrival.step != Arrival::Step::kKeys) return {};
+  if (shard_.disk_room() != raft::DiskRoom::kEnough)
+    return fmt::format("the disk of the shard of {} is full", self);
   const bool is_full = !shard_.memory().has_room_for(shard_.state().moves().hidden_keys());
   return is_full ? fmt::format("the memory of {} {}", self, kTargetIsFull) : std::string();
 }

@@ -116,6 +116,7 @@ void Replica::forget(const ReplicaClient& client) {
 
 std::string_view Replica::why_loaded() {
   if (queue_.bytes() >= limits::kProposedBytesMax) return "too many writes are waiting for a majority";
+  if (queue_.bytes() >= limits::kDiskStepBytes && driver_.is_disk_tight()) return "the disk is nearly full";
   if (broken(Bug::kRepliesHoldWrites) && records_.bytes() >= limits::kReplyRecordsBytesMax)
     return "too many replies are kept";
   if (state_.is_behind()) return "the disk is too slow for the snapshot that is being written";
@@ -214,13 +215,15 @@ void Replica::begin_saves() {
 void Replica::tick() {
   rebuild_state();
   begin_saves();
+  driver_.look_after_room();
   // Also of one that follows: so it knows when the last entries came.
   const UnixMs now = owner_.next_log_time();
   if (core() != nullptr && !driver_.faulty()) flushes_.tick(now);
   if (leads()) {
     raise_log_level();
     // Log time advances only by entries.
-    if (!queue_.has_batch() && has_expired_anything(now)) queue_.add_empty_batch();
+    if (!queue_.has_batch() && disk_room() != raft::DiskRoom::kNone && has_expired_anything(now))
+      queue_.add_empty_batch();
   }
   queue_.end_overdue();
   queue_.pump();

@@ -147,6 +147,7 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
   bool is_loaded() { return !why_loaded().empty(); }
   // The same for a caller that has a write to submit: if true, it must wait for on_replica_room.
   bool must_wait();
+  raft::DiskRoom disk_room() const { return driver_.shard_room(); }
   // Empty unless is_loaded().
   std::string_view why_loaded();
 

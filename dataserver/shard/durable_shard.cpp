@@ -123,6 +123,11 @@ void DurableShard::open_replica(const std::string& directory, const raft_io::Ide
   ReplicaOptions options{
       driver_options(options_), options_.deadline, {&scripts_, &work_, [this] { return memory_.bound(); }}};
   options.disk = [&probe = *options_.probe] { return probe.disk(); };
+  options.driver.measure_disk = [disk = options.disk]() -> std::optional<raft_io::DiskFacts> {
+    const std::optional<DiskSpace> space = disk();
+    if (!space) return std::nullopt;
+    return raft_io::DiskFacts{.free_bytes = space->free_bytes, .size_bytes = space->size_bytes};
+  };
   options.driver.directory = directory;
   options.driver.address = placement_.self().text();
   options.driver.founders = founders;

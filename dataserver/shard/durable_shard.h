@@ -48,6 +48,9 @@ class DurableShard final : public LocalShard {
     if (!formation_.is_complete()) update_formation();
     return formation_.lacks_voters();
   }
+  raft::DiskRoom disk_room() const override {
+    return replica_ != nullptr ? replica_->disk_room() : raft::DiskRoom::kEnough;
+  }
   ReleaseLevel log_level() const override { return state_.level(); }
 
   std::unique_ptr<ReplySource> execute(const Call& call, ReplyWriter& reply, const Caller& caller) override;

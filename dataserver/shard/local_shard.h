@@ -94,6 +94,8 @@ class LocalShard {
   virtual const raft::Membership* members() const { return nullptr; }
   // Whether it is new, and too few of its replicas vote for it to take writes: see Formation.
   virtual bool lacks_voters() { return false; }
+  // What the disks of a majority of its replicas can still take. Leader only.
+  virtual raft::DiskRoom disk_room() const { return raft::DiskRoom::kEnough; }
   // The level that all replicas support, as reported to others.
   virtual ReleaseLevel log_level() const { return kFirstLevel; }
 

@@ -109,6 +109,8 @@ void Participant::return_if_waiting(Id128 attempt) {
 
 std::string_view Participant::why_refused(const LockStep& step) {
   if (shard_.state().level() < kLevelOfLocks) return kCrossSlotUntilUpgrade;
+  if (const std::string_view why = why_disk_refuses(shard_.disk_room(), !step.only_reads); !why.empty())
+    return why;
   if (step.only_reads) return {};
   if (shard_.has_lost_directory()) return kNoDirectory;
   if (shard_.is_shutting_down()) return kShuttingDown;

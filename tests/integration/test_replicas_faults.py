@@ -1,7 +1,6 @@
 """Disks that are full or fail, at one replica: the others carry on, and nobody is told of it."""
 
 import contextlib
-import os
 import re
 import shutil
 import subprocess
@@ -30,15 +29,6 @@ def with_small_disk(name):
         namespaces.unmount(disk)
 
 
-def fill_disk(disk):
-    """Another program's file takes what is left."""
-    with contextlib.suppress(OSError), open(disk / "other", "wb", buffering=0) as file:
-        while file.write(bytes(1 << 16)):
-            pass
-    free = os.statvfs(disk)
-    assert free.f_bavail * free.f_frsize < 1 << 16
-
-
 @case(timeout=120, variants={"of_the_leader": True, "of_a_follower": False})
 def disk_is_full(leads):
     with with_small_disk("a1") as (cluster, disk):
@@ -49,7 +39,7 @@ def disk_is_full(leads):
         value = "x" * 100_000
         with Counting(cluster.proxy) as load, cluster.proxy.redis() as client:
             mark = cluster["a1"].log_size()
-            fill_disk(disk)
+            namespaces.fill_disk(disk)
             for turn in range(60):  # more than its log has room for
                 client.mset({f"large:{number}": f"{turn}{value}" for number in range(10)})
             load.flows()

@@ -52,6 +52,15 @@ def small_disk(folder, megabytes):
     do("mount", "-t", "tmpfs", "-o", f"size={megabytes}m,mode=700", "ringhold-test", folder)
 
 
+def fill_disk(disk):
+    """Another program's file takes what is left."""
+    with contextlib.suppress(OSError), open(disk / "other", "wb", buffering=0) as file:
+        while file.write(bytes(1 << 16)):
+            pass
+    free = os.statvfs(disk)
+    assert free.f_bavail * free.f_frsize < 1 << 16
+
+
 def unmount(folder):
     do("umount", "--lazy", folder)
 

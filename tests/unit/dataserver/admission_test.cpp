@@ -47,6 +47,23 @@ TEST_CASE("admit: BUSY comes before OOM, and both before a wait") {
   CHECK(verdict_on(move, facts).error == kBusy);
 }
 
+TEST_CASE("admit: a full disk takes deletions while its reserve lasts, and then only flushes") {
+  AdmissionFacts facts = kByLog;
+  facts.disk = raft::DiskRoom::kReserve;
+  CHECK(verdict_on({"set", "k", "v"}, facts).error == kDiskIsFull);
+  CHECK(verdict_on({"call_script", "k", "eval", "return 1", "1", "k"}, facts).error == kDiskIsFull);
+  for (const Words& words : {Words{"get", "k"}, Words{"del", "k"}, Words{"hdel", "k", "f"},
+                             Words{"expire", "k", "1"}, Words{"xtrim", "k", "maxlen", "0"}})
+    CHECK(verdict_on(words, facts).action == Action::kLog);
+  const std::string large(2 * limits::kMiB, 'k');
+  CHECK(verdict_on({"del", large}, facts, {.encoded = large}).error == kDiskIsFull);
+  facts.disk = raft::DiskRoom::kNone;
+  CHECK(verdict_on({"del", "k"}, facts).error == kDiskReserveIsUsedUp);
+  CHECK(verdict_on({"flushall"}, facts).action == Action::kLog);
+  facts.needs_log = false;
+  CHECK(verdict_on({"get", "k"}, facts).action == Action::kRun);
+}
+
 TEST_CASE("admit: a cache refuses a stamped write, unless it is a numbered part") {
   Stamp stamp{.session = 1, .sequence = 1};
   CHECK(verdict_on({"set", "k", "v"}, kCache, {.stamp = &stamp}).error == kNoStamps);

@@ -159,6 +159,16 @@ TEST_CASE("raft messages: votes and answers arrive with their flags") {
   CHECK(hint.hint == raft::Position{{290}, {3}});
 }
 
+TEST_CASE("raft messages: replies carry the room on the sender's disk") {
+  for (const auto room : {raft::DiskRoom::kEnough, raft::DiskRoom::kReserve, raft::DiskRoom::kNone}) {
+    const auto append = decoded(encoded(message(raft::AppendReply{.accepted = true, .room = room})));
+    const auto beat = decoded(encoded(message(raft::HeartbeatReply{.round = 1, .at = kLater, .room = room})));
+    REQUIRE((append.ok() && beat.ok()));
+    CHECK(std::get<raft::AppendReply>(append->body).room == room);
+    CHECK(std::get<raft::HeartbeatReply>(beat->body).room == room);
+  }
+}
+
 TEST_CASE("raft messages: cut off anywhere they are refused; what a later release appends is not looked at") {
   for (const raft::Message& whole : all_kinds()) {
     CAPTURE(whole.body.index());

@@ -119,6 +119,45 @@ TEST_CASE("trouble: a start waits for a disk that is full, too") {
   CHECK(m.read(1) == Texts{"1:1:one"});
 }
 
+TEST_CASE(
+    "trouble: a start on a full disk takes its room from the last segment, and may crash at any point") {
+  for (std::uint64_t events = 1; events < 60; ++events) {
+    CAPTURE(events);
+    Machine m(events);
+    m.options.segment_bytes = 131072;
+    m.options.segment_bytes_min = 4096;
+    REQUIRE(m.open() == "");
+    const std::string payload(9000, 'x');  // the last write, which a start copies, has several blocks
+    m.persist({entry_of(1, 1, payload)}, 0, raft::Vote{{1}, {}});
+    REQUIRE(m.wait_persisted());
+    m.restart();
+    m.files().remove(m.path("spare.wal"));
+    m.files().set_room(0);
+    m.start();
+    std::uint64_t left = events;
+    m.sim.run_until([&] { return left == 0 || --left == 0; }, seconds(3));
+    m.crash_now();
+    REQUIRE(m.open() == "");
+    m.persist({entry_of(2, 1, "two")});
+    REQUIRE(m.wait_persisted());
+    CHECK(m.read(1) == Texts{"1:1:" + payload, "2:1:two"});
+  }
+}
+
+TEST_CASE("trouble: a disk is full at its margin or its quota, and a shard when no majority has room") {
+  using enum raft::DiskRoom;
+  using limits::kMiB;
+  CHECK(room_on({128 * kMiB, 100000 * kMiB, {}}) == kEnough);
+  CHECK(room_on({127 * kMiB, 100000 * kMiB, {}}) == kReserve);
+  CHECK(room_on({10 * kMiB, 160 * kMiB, {}}) == kEnough);
+  CHECK(room_on({0, 160 * kMiB, {.allocated_bytes = 4 * kMiB}}) == kReserve);
+  CHECK(room_on({100 * kMiB, 160 * kMiB, {.allocated_bytes = 3 * kMiB, .lacks_spare = true}}) == kNone);
+  const auto of_three = [](std::vector<raft::DiskRoom> answering) { return room_of_majority(answering, 2); };
+  CHECK(of_three({kNone, kEnough, kEnough}) == kEnough);
+  CHECK(of_three({kEnough, kNone, kReserve}) == kReserve);
+  CHECK(of_three({kReserve, kEnough}) == kReserve);
+}
+
 TEST_CASE("trouble: a store that goes in the middle of anything leaves nothing behind") {
   for (std::uint64_t events = 0; events < 60; ++events) {
     Machine m(6);

@@ -1,0 +1,108 @@
+"""A shard without room on a majority of its disks reads, deletes and restarts. It refuses writes, and says why."""
+
+import contextlib
+
+from harness import namespaces, workspace
+from harness.case import case
+from harness.cluster import standalone
+from harness.replicas import ReplicatedCluster
+from harness.resp import ReplyError
+from harness.wait import eventually
+
+LARGE = "x" * 500_000
+
+
+@contextlib.contextmanager
+def small_disks(*folders):
+    with contextlib.ExitStack() as stack:
+        for folder in folders:
+            namespaces.small_disk(folder, 80)
+            stack.callback(namespaces.unmount, folder)
+        yield folders
+
+
+@contextlib.contextmanager
+def lone_server():
+    with small_disks(workspace.new_folder("small") / "disk") as (disk,), standalone("--data-dir", disk / "data") as server:
+        yield server, disk
+
+
+def ask(node, *words):
+    with node.connect("admin") as connection:
+        return connection.command(*words)
+
+
+def is_refused(reply):
+    """Any other error fails the case."""
+    assert not isinstance(reply, ReplyError) or str(reply).startswith("MISCONF the disk of this shard is full"), reply
+    return isinstance(reply, ReplyError)
+
+
+def until_refused(node, command):
+    """Returns how many commands were executed."""
+    with node.connect() as connection:
+        for count in range(200):
+            if is_refused(connection.command(*command(count))):
+                return count
+    raise AssertionError("nothing was refused")
+
+
+def fill_with_keys(node):
+    return until_refused(node, lambda number: ("SET", number, LARGE))
+
+
+def expect_reads_and_deletions(node, keys):
+    """Deletes the last key. Those that were refused must not exist."""
+    assert ask(node, "DBSIZE") == keys
+    assert ask(node, "GET", keys - 1) == LARGE.encode()
+    assert ask(node, "DEL", keys - 1) == 1
+    assert ask(node, "GET", keys - 1) is None
+
+
+def expect_writes(node):
+    eventually(lambda: not is_refused(ask(node, "SET", "again", 1)), "writes are taken again", 20, 0.1)
+
+
+@case(timeout=90, variants={"deleting": False, "flushing": True})
+def a_lone_server_makes_room_by(flushes):
+    with lone_server() as (server, _):
+        keys = fill_with_keys(server)
+        assert is_refused(ask(server, "EVAL", "return redis.call('SET', KEYS[1], 1)", 1, "scripted"))
+        expect_reads_and_deletions(server, keys)
+        assert not is_refused(ask(server, "FLUSHALL") if flushes else ask(server, "DEL", *range(keys)))
+        expect_writes(server)
+
+
+@case(timeout=90)
+def reads_outlast_the_reserve_and_a_restart():
+    with lone_server() as (server, disk):
+        keys = fill_with_keys(server)
+        namespaces.fill_disk(disk)
+        assert until_refused(server, lambda _: ("DEL", LARGE)) > 10
+        assert ask(server, "GET", 0) == LARGE.encode()
+        server.kill()
+        server.start()
+        eventually(lambda: ask(server, "DBSIZE") == keys, "all keys can be read")
+        assert is_refused(ask(server, "SET", "more", 1))
+
+
+@case(timeout=120, variants={"all": ("a1", "a2", "a3"), "two": ("a2", "a3")})
+def another_program_fills_the_disks_of(names):
+    cluster = ReplicatedCluster()
+    with small_disks(*map(cluster.directory, names)) as disks, cluster:
+        for number in range(2):
+            assert ask(cluster.proxy, "SET", number, LARGE) == "OK"
+        for disk in disks:
+            namespaces.fill_disk(disk)
+        keys = max(2, fill_with_keys(cluster.proxy))
+        expect_reads_and_deletions(cluster.proxy, keys)
+        leader = cluster.leader()
+        leader.kill()
+        eventually(lambda: ask(cluster.proxy, "EXISTS", 0) == 1, "another replica leads", 20)
+        expect_reads_and_deletions(cluster.proxy, keys - 1)
+        assert is_refused(ask(cluster.proxy, "SET", "more", 1))
+        leader.start()
+        cluster.wait_whole()
+        for disk in disks:
+            (disk / "other").unlink()
+        expect_writes(cluster.proxy)
