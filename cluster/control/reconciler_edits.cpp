@@ -137,6 +137,10 @@ bool Reconciler::is_ahead_of_servers() {
         "databases 1 to 15");
   } else if (wanted_->file.revision && !(have_places && know_revisions(servers_, topology_.get()))) {
     wait_for("a file with \"revision\" takes effect once all servers run a release that supports it");
+  } else if (places_one_redis(wanted_->file.servers) &&
+             (topology_ == nullptr || !places_one_redis(topology_->shards)) &&
+             !support_level(servers_, topology_.get(), kLevelOfBalance)) {
+    wait_for("a file with \"one-redis\" takes effect once all servers run a release that supports it");
   } else {
     return false;
   }

@@ -109,11 +109,14 @@ bool know_databases(const Servers& servers) {
 }
 
 bool know_revisions(const Servers& servers, const Topology* running) {
-  if (running != nullptr && running->revision != 0) return true;
+  return (running != nullptr && running->revision != 0) || support_level(servers, running, kLevelOfRevisions);
+}
+
+bool support_level(const Servers& servers, const Topology* running, ReleaseLevel level) {
   std::set<Id128> upgraded;
   for (const auto& [address, server] : servers) {
-    if (server.is_up && server.level < kLevelOfRevisions) return false;
-    if (server.held && server.held->log_level >= kLevelOfRevisions) upgraded.insert(server.held->shard);
+    if (server.is_up && server.level < level) return false;
+    if (server.held && server.held->log_level >= level) upgraded.insert(server.held->shard);
   }
   return running == nullptr ||
          std::all_of(running->shards.begin(), running->shards.end(), [&upgraded](const Shard& shard) {

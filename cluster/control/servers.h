@@ -71,6 +71,8 @@ std::string who_cannot_move_keys(const Servers& servers, const Topology& running
 bool know_databases(const Servers& servers);
 // Whether all servers that are up support revisions, and all replicas of `running`, which may be null.
 bool know_revisions(const Servers& servers, const Topology* running);
+// The same for any level.
+bool support_level(const Servers& servers, const Topology* running, ReleaseLevel level);
 bool names_databases(const std::vector<ShardSpec>& specs);
 // The names of the caches in `running` that are up, or were until a moment ago.
 std::vector<std::string> caches_in(const Servers& servers, const Topology& running, MonoTime now);

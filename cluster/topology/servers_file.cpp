@@ -8,7 +8,7 @@
 
 #include "cluster/topology/located_json.h"
 #include "cluster/topology/server_address.h"
-#include "common/base/database.h"
+#include "common/base/database_name.h"
 #include "common/base/limits.h"
 #include "common/base/tenants.h"
 #include "common/base/text.h"
@@ -212,16 +212,19 @@ Result<void> FileReader::read_databases(const JsonValue& list, ShardSpec& shard)
       return error_at(value.line, "database 0 is spread over all shards; only those from 1 to {} are on one",
                       kLast);
     }
-    if (number == nullptr || *number > kLast) {
-      return error_at(value.line, "a database is a number from 1 to {}, not {}", kLast, value.description());
+    const bool is_one_redis = value.string() != nullptr && *value.string() == name_of(kOneRedis);
+    if (!is_one_redis && (number == nullptr || *number > kLast)) {
+      return error_at(value.line, R"(a database is "one-redis" or a number from 1 to {}, not {})", kLast,
+                      value.description());
     }
-    const auto [seen, fresh] = database_lines_.emplace(*number, value.line);
+    const Database database = is_one_redis ? kOneRedis : Database{static_cast<std::uint8_t>(*number)};
+    const auto [seen, fresh] = database_lines_.emplace(database.number, value.line);
     if (!fresh) {
       return error_at(value.line,
-                      "database {} is listed twice (first on line {}); it can be on one shard only", *number,
-                      seen->second);
+                      "database {} is listed twice (first on line {}); it can be on one shard only",
+                      name_of(database), seen->second);
     }
-    shard.databases.push_back(static_cast<std::uint8_t>(*number));
+    shard.databases.push_back(database.number);
   }
   std::sort(shard.databases.begin(), shard.databases.end());
   return {};
@@ -308,6 +311,15 @@ Result<ServersFile> parse_servers_file(std::string_view bytes) {
   return FileReader().read(*root);
 }
 
+std::string format_databases_member(const std::vector<std::uint8_t>& databases) {
+  std::string list;
+  for (const std::uint8_t number : databases) {
+    const std::string_view quote = number == kOneRedis.number ? "\"" : "";
+    list += fmt::format("{0}{1}{2}{1}", list.empty() ? "" : ", ", quote, name_of(Database{number}));
+  }
+  return fmt::format(R"("databases": [{}])", list);
+}
+
 // Names and hosts hold no character that JSON would want escaped.
 std::string format_servers_file(const ServersFile& file) {
   std::string text = "{\n";
@@ -320,9 +332,7 @@ std::string format_servers_file(const ServersFile& file) {
     for (const Address& address : shard.replicas) {
       replicas += fmt::format("{}\"{}\"", replicas.empty() ? "" : ", ", address.text());
     }
-    std::string databases = shard.databases.empty()
-                                ? ""
-                                : fmt::format(R"(, "databases": [{}])", fmt::join(shard.databases, ", "));
+    std::string databases = shard.databases.empty() ? "" : ", " + format_databases_member(shard.databases);
     if (!shard.tenants.empty())
       databases += fmt::format(R"(, "tenants": ["{}"])", fmt::join(shard.tenants, R"(", ")"));
     text += fmt::format(R"({}    {{"name": "{}", "weight": {}, "replicas": [{}]{}}})", separator, shard.name,

@@ -20,7 +20,7 @@ struct ShardSpec {
   std::string name;
   std::uint32_t weight = 1;
   std::vector<Address> replicas;
-  std::vector<std::uint8_t> databases = {};  // the databases (1 to 15) that belong on this shard, ascending
+  std::vector<std::uint8_t> databases = {};  // those that belong here (1 to 15, kOneRedis), ascending
   std::vector<std::string> tenants = {};     // likewise
   bool operator==(const ShardSpec&) const = default;
 };
@@ -43,6 +43,9 @@ Result<ServersFile> parse_servers_file(std::string_view bytes);
 // The long form, with one line per shard and a newline at the end. Parsing it gives the same servers,
 // epoch and revision.
 std::string format_servers_file(const ServersFile& file);
+
+// "databases": [1, "one-redis"]
+std::string format_databases_member(const std::vector<std::uint8_t>& databases);
 
 // 1..limits::kShardNameBytesMax of letters, digits and . : _ - [ ], so that an address is a name too.
 bool is_shard_name(std::string_view name);

@@ -161,7 +161,7 @@ Result<void> check_topology(const Topology& topology) {
       return Error{fmt::format("two replicas have the address {}", address.text())};
     }
     for (const std::uint8_t number : shards[i].databases) {
-      if (number == 0 || number >= kSelectableDatabases || !databases.insert(number).second)
+      if (number == 0 || number > kSharedDatabases || !databases.insert(number).second)
         return Error{fmt::format("database {} is wanted where it cannot be", number)};
     }
   }

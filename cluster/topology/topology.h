@@ -4,6 +4,7 @@
 // over peer connections, and shared within a process as shared_ptr<const Topology>.
 #pragma once
 
+#include <algorithm>
 #include <compare>
 #include <cstdint>
 #include <memory>
@@ -155,6 +156,14 @@ void set_users(Topology& next, std::string users);
 template <typename Shards>
 bool names_tenants(const Shards& shards) {
   return std::any_of(shards.begin(), shards.end(), [](const auto& shard) { return !shard.tenants.empty(); });
+}
+
+// Whether a shard in the list names that database, which releases before kLevelOfBalance cannot read.
+template <typename Shards>
+bool places_one_redis(const Shards& shards) {
+  return std::any_of(shards.begin(), shards.end(), [](const auto& shard) {
+    return std::count(shard.databases.begin(), shard.databases.end(), kOneRedis.number) > 0;
+  });
 }
 
 // Why the revision of `file`, which is in the long form, forbids applying it; empty if it has none, a higher

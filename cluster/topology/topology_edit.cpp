@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "cluster/topology/topology.h"
+#include "common/base/database_name.h"
 #include "common/base/tenants.h"
 #include "common/reactor/draw_id.h"
 
@@ -32,13 +33,22 @@ bool contains(const std::vector<Address>& list, const Address& address) {
   return std::find(list.begin(), list.end(), address) != list.end();
 }
 
+std::vector<std::string> placed_databases(const ShardSpec& spec) {
+  std::vector<std::string> names;
+  names.reserve(spec.databases.size());
+  for (const std::uint8_t number : spec.databases) names.push_back(name_of(Database{number}));
+  return names;
+}
+
 // "127.0.0.1:9501 127.0.0.1:9502 weight 1"
 std::string describe(const ShardSpec& spec) {
   std::string text;
   for (const Address& address : spec.replicas) text += address.text() + " ";
   text += fmt::format("weight {}", spec.weight);
   if (!spec.tenants.empty()) text += fmt::format(" tenants {}", fmt::join(spec.tenants, " "));
-  return spec.databases.empty() ? text : fmt::format("{} databases {}", text, fmt::join(spec.databases, " "));
+  return spec.databases.empty()
+             ? text
+             : fmt::format("{} databases {}", text, fmt::join(placed_databases(spec), " "));
 }
 
 // "weight 1 -> 2, + 127.0.0.1:9505"; empty if nothing has changed.
@@ -56,7 +66,7 @@ std::string describe_change(const ShardSpec& from, const ShardSpec& to) {
     return items.empty() ? "any" : fmt::format("{}", fmt::join(items, " "));
   };
   if (from.databases != to.databases)
-    add(fmt::format("databases {} -> {}", list(from.databases), list(to.databases)));
+    add(fmt::format("databases {} -> {}", list(placed_databases(from)), list(placed_databases(to))));
   if (from.tenants != to.tenants) add(fmt::format("tenants {} -> {}", list(from.tenants), list(to.tenants)));
   return text;
 }

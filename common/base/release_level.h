@@ -34,6 +34,7 @@
 //      and a part's share of the reply; geo results without libm; what a load or a dropped tenant deletes is
 //      kept; JSON filters on scalars, indexes before the first element, exact packed floats; XSETID, a
 //      group's lag and HEXPIRE's errors as in Redis 7.4; every Welcome has the advertised address
+//      topologies that place the database one-redis; pongs with the largest slots
 //      one OFFER for several keys of a shard; the steps of a JSON path follow the size of its document
 //      a follower queues the chunks of a snapshot
 //      groups of transactions: outcomes with several members, group parts; the status kQueued
@@ -98,6 +99,7 @@ inline constexpr ReleaseLevel kLevelOfExactCopies = 15;
 inline constexpr ReleaseLevel kLevelOfGroups = 15;
 inline constexpr ReleaseLevel kLevelOfChunkWindow = 15;
 inline constexpr ReleaseLevel kLevelOfLinkRenewal = 15;
+inline constexpr ReleaseLevel kLevelOfBalance = 15;
 inline constexpr ReleaseLevel kLevelOfPortableMath = 15;
 inline constexpr ReleaseLevel kLevelOfKeptDeletions = 15;
 inline constexpr ReleaseLevel kLevelOfJsonFilters = 15;

@@ -128,6 +128,11 @@ void Authority::decide_edit(Edit edit) {
     return edit.reply(EditStatus::kNotAuthority,
                       fmt::format("the release of {} does not support \"revision\": upgrade it", old));
   }
+  if (const std::string old = places_one_redis(next.shards) ? hooks_.older_caller(kLevelOfBalance) : "";
+      !old.empty()) {
+    return edit.reply(EditStatus::kNotAuthority,
+                      fmt::format("the release of {} cannot place \"one-redis\": upgrade it", old));
+  }
   if (first != nullptr) return bootstrap(next, edit.reply);
   const std::string old = next.wanted.empty() ? std::string() : hooks_.older_caller(kLevelOfMoves);
   if (!old.empty()) {

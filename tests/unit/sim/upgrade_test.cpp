@@ -41,6 +41,21 @@ TEST_CASE("upgrade: a shard's log says what is new when its last replica knows i
   CHECK(w.sim.violations().empty());
 }
 
+TEST_CASE("upgrade: one-redis is placed when the last replica can read that, and not before") {
+  ClusterWorld w(Plan{.servers = 1, .replicas = 3, .spares = 0, .first_level = kLevelOfBalance - 1});
+  REQUIRE(is_complete_within(w, seconds(5)));
+  upgrade(w, w.server(0));
+  upgrade(w, w.server(1));
+  w.cluster.crash(w.server(2), CrashMode::kReset);
+  w.listed[0].databases = {kOneRedis.number};
+  w.save();
+  CHECK_FALSE(w.agrees_within(seconds(5)));
+  w.server(2).level = kOwnLevel;
+  w.cluster.start(w.server(2));
+  CHECK(w.agrees_within(seconds(20)));
+  CHECK(w.sim.violations().empty());
+}
+
 TEST_CASE("upgrade: deadlines of fields move only to a shard that knows them") {
   ClusterWorld w(Plan{.servers = 2,
                       .replicas = 1,

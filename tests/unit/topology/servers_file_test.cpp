@@ -34,16 +34,18 @@ TEST_CASE("servers file: databases that are to be on one shard") {
       {{"name": "b", "replicas": ["127.0.0.1:9502"], "databases": [15]}}]}})",
                                           databases));
   };
-  const auto file = in("[3, 1, 2.0]");
+  const auto file = in(R"([3, "one-redis", 1, 2.0])");
   REQUIRE_MESSAGE(file.ok(), file.error().message);
-  CHECK(file->servers[0].databases == std::vector<std::uint8_t>{1, 2, 3});
+  CHECK(file->servers[0].databases == std::vector<std::uint8_t>{1, 2, 3, 16});
   CHECK(parse_servers_file(format_servers_file(*file))->servers == file->servers);
   CHECK(in("[]")->servers[0].databases.empty());
   for (const auto& [written, why] : {
            std::pair{"[0]",
                      "line 2: database 0 is spread over all shards; only those from 1 to 15 are on one"},
-           std::pair{"[16]", "line 2: a database is a number from 1 to 15, not the number 16"},
-           std::pair{"[\"1\"]", "line 2: a database is a number from 1 to 15, not the text '1'"},
+           std::pair{"[16]",
+                     "line 2: a database is \"one-redis\" or a number from 1 to 15, not the number 16"},
+           std::pair{"[\"1\"]",
+                     "line 2: a database is \"one-redis\" or a number from 1 to 15, not the text '1'"},
            std::pair{"2", "line 2: \"databases\" is the number 2; list numbers from 1 to 15, as in [1, 2]"},
            std::pair{"[15]",
                      "line 3: database 15 is listed twice (first on line 2); it can be on one shard only"},
