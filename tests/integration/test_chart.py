@@ -49,6 +49,19 @@ def every_option_at_once():
 
 
 @case(timeout=180)
+def settings_by_shard():
+    def data(values):
+        return rendered(values)["ConfigMap", "rh-ringhold-servers"]["data"]
+
+    settings = {"s0": {"weight": 23, "databases": [2, "one-redis"]}, "s1": {"weight": 1_000_000, "tenants": ["shop"]}}
+    plain, weighted = data({}), data({"shardSettings": settings})
+    servers = json.loads(plain["servers.json"])["servers"]
+    assert json.loads(weighted["servers.json"])["servers"] == [{**one, "weight": 1_000_000, **settings.get(one["name"], {})} for one in servers]
+    assert "weight" not in servers[0] and weighted["shape"] != plain["shape"]
+    assert helm("template", "rh", CHART, "--set", "shardSettings.a.weight=2").returncode != 0
+
+
+@case(timeout=180)
 def the_programs_know_the_flags():
     for values in (EVERYTHING, "cache=true"):
         objects = rendered(values)

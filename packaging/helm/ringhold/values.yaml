@@ -4,12 +4,16 @@
 shards: 3
 replicas: 3
 
+# The "weight", "databases" and "tenants" of servers.json by shard, such as {s0: {weight: 23, databases: [one-redis]}, s1: {weight: 100}}.
+# `ringhold cluster balance` computes the weights. A shard without one gets the largest that is given here.
+shardSettings: {}
+
 # Caches have one pod per shard, whatever `replicas` says. They evict keys when they are full, and lose the latest writes
 # when they are killed. This cannot be changed after the install.
 cache: false
 
 # The "revision" of servers.json; by default the time of the upgrade. For tools that compare rendered manifests, set a number,
-# and raise it with each change of `shards` or `replicas`.
+# and raise it with each change of `shards`, `replicas` or `shardSettings`.
 revision: null
 
 # Built from the repository's Dockerfile.

@@ -2,13 +2,26 @@
 {{- $name := include "ringhold.name" . }}
 {{- $replicas := int (include "ringhold.replicas" .) }}
 {{- $shape := dict "shards" (toString (int .Values.shards)) "replicas" (toString $replicas) "cache" (toString .Values.cache) "domain" (include "ringhold.dataDomain" .) }}
+{{- $settings := .Values.shardSettings | default dict }}
+{{- $weight := 0 }}
+{{- range $settings }}
+{{- $weight = max $weight (default dict .).weight }}
+{{- end }}
+{{- if $settings }}
+{{- $_ := set $shape "settings" (toJson $settings | sha256sum) }}
+{{- end }}
 {{- $servers := list }}
 {{- range $shard := until (int .Values.shards) }}
 {{- $addresses := list }}
 {{- range $replica := until $replicas }}
 {{- $addresses = append $addresses (printf "%s-s%d-%d.%s:9443" $name $shard $replica $shape.domain) }}
 {{- end }}
-{{- $servers = append $servers (dict "name" (printf "s%d" $shard) "replicas" $addresses) }}
+{{- $server := dict "name" (printf "s%d" $shard) "replicas" $addresses }}
+{{- $server = merge $server (get $settings $server.name | default dict) }}
+{{- if $weight }}
+{{- $_ := set $server "weight" ($server.weight | default $weight | int) }}
+{{- end }}
+{{- $servers = append $servers $server }}
 {{- end }}
 {{- /* Empty at the install, and for tools that only render. */}}
 {{- $before := (lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-servers" $name)).data | default dict }}
