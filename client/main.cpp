@@ -119,7 +119,7 @@ int run_subcommand(const Session& session, const ClientOptions& options) {
     case SubcommandKind::kEvents:
       return run_events(session, options.command, options.count);
     case SubcommandKind::kCluster:
-      return run_cluster(session, options.command, wait_of(options));
+      return run_cluster(session, options.command, wait_of(options), options.applies);
     case SubcommandKind::kTenant:
       return run_tenant(session, options);
     case SubcommandKind::kRevocation:

@@ -101,6 +101,7 @@ void ProxyAdminCommands::execute(const CommandRow& row, Args args) {
       return;
     case CommandId::kClusterAdd:
     case CommandId::kClusterApply:
+    case CommandId::kClusterBalance:
     case CommandId::kClusterDrain:
     case CommandId::kClusterForget:
     case CommandId::kClusterPause:
@@ -190,7 +191,8 @@ void ProxyAdminCommands::change(const Question& asked, const ClusterChange& chan
       const std::string& why = outcome.error().message;
       writer.error(code_of_error(why) == kTryAgain ? why : "ERR " + why);
     } else {
-      asked.row.id == CommandId::kClusterPlan || asked.row.id == CommandId::kClusterShow
+      asked.row.id == CommandId::kClusterPlan || asked.row.id == CommandId::kClusterShow ||
+              asked.row.id == CommandId::kClusterBalance
           ? writer.bulk(*outcome)
           : writer.simple(escape_controls(*outcome));
     }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "cluster/admin/balance.h"
 #include "cluster/topology/server_address.h"
 #include "common/base/limits.h"
 #include "common/base/text.h"
@@ -13,9 +14,11 @@ namespace ringhold {
 Result<ClusterChange> cluster_change_of(const CommandRow& row, std::span<const std::string_view> args) {
   ClusterChange change;
   change.command = row.id;
-  if (row.id == CommandId::kClusterPlan || row.id == CommandId::kClusterApply) {
-    if (args.size() > 3) return Error{"expected one argument: the content of servers.json"};
-    if (args.size() == 3) change.text = args[2];
+  if (row.id == CommandId::kClusterPlan || row.id == CommandId::kClusterApply ||
+      row.id == CommandId::kClusterBalance) {
+    if (row.id == CommandId::kClusterApply && args.size() == 4) change.epoch = parse_uint64(args[3]);
+    if (args.size() > 3 && !change.epoch) return Error{"expected one argument: the content of servers.json"};
+    if (args.size() >= 3) change.text = args[2];
     return change;
   }
   if (args.size() > 2) change.shard = args[2];
@@ -43,7 +46,7 @@ Result<Address> free_address(const std::vector<ShardSpec>& specs, const std::str
 
 Result<std::vector<ShardSpec>> with_shard(std::vector<ShardSpec> specs, const ClusterChange& change) {
   if (!is_shard_name(change.shard)) return Error{"invalid shard name: use letters, digits and . : _ - [ ]"};
-  ShardSpec added{change.shard, 1, {}};
+  ShardSpec added{change.shard, weight_of_added_shard(specs), {}};
   for (const std::string& text : change.addresses) {
     const Result<Address> address = free_address(specs, text);
     if (!address) return address.error();

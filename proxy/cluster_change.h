@@ -23,9 +23,11 @@ struct ClusterChange {
   CommandId command = CommandId::kMemberAdd;
   std::string shard;                   // for DRAIN and UNDRAIN: the host
   std::vector<std::string> addresses;  // HOST:PORT
-  std::string text;  // for PLAN and APPLY: the content of servers.json; empty: the proxy's present file
+  std::string text;  // for PLAN, BALANCE and APPLY: the content of servers.json; empty: the present one
   // For FORGET: the number of slots that the client confirms to lose.
   std::optional<std::uint32_t> slots = {};
+  // For APPLY: it fails if the cluster was edited after this epoch.
+  std::optional<std::uint64_t> epoch = {};
 };
 
 // Reads the command's arguments. Errors say what is wrong with them.

@@ -193,6 +193,7 @@ void Control::on_link_pong(PeerLink& link, const PongMessage& pong) {
   const std::optional<SiteFigures> before = std::exchange(server->site, pong.site);
   if (pong.ping != 0) {
     server->resident_bytes = pong.resident_bytes;
+    server->large_slots = pong.large_slots;
   } else if (before) {
     server->site->disk_free_bytes = before->disk_free_bytes;
     server->site->disk_size_bytes = before->disk_size_bytes;

@@ -23,6 +23,7 @@
 #include "common/process/server_commands.h"
 #include "common/reactor/wait_report.h"
 #include "common/reactor/world.h"
+#include "proxy/balancer.h"
 #include "proxy/cluster_change.h"
 #include "proxy/file_edits.h"
 #include "proxy/key_use.h"
@@ -81,8 +82,9 @@ class Control final : private PeerLinkHandler {
     // The pong from which the next rate is counted.
     std::uint64_t counted_ops = 0;
     MonoTime counted_at{};
-    std::uint64_t resident_bytes = 0;  // 0: not known
-    std::uint64_t awaited_ping = 0;    // the number of the last one that it has not answered; 0: none
+    std::uint64_t resident_bytes = 0;   // 0: not known
+    std::uint64_t awaited_ping = 0;     // the number of the last one that it has not answered; 0: none
+    std::vector<SlotSize> large_slots;  // from its last answer to a numbered ping
     bool holds_up_refresh = false;
     bool is_failure_logged = false;  // since it was up
   };
@@ -137,6 +139,7 @@ class Control final : private PeerLinkHandler {
   std::vector<ReplicaStatus> replica_statuses(const Shard& shard) const;
   void add_removed_without_leader(ClusterStatus& status) const;
   void add_figures(ShardStatus& status, const Shard& shard) const;
+  ShardMemory memory_of(const Shard& shard, const Server& leader) const;
 
   World world_;
   ControlOptions options_;
@@ -146,6 +149,7 @@ class Control final : private PeerLinkHandler {
   UserKeeper users_;
   control::Reconciler reconciler_;
   FileEdits edits_;
+  Balancer balancer_{world_.scheduler, reconciler_, topology_};
   std::map<Address, Server> servers_;
   control::LeaderPlan leader_plan_;
   KeyUse use_;

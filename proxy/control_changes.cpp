@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "cluster/admin/plan_json.h"
 #include "common/base/database_name.h"
 #include "common/base/log.h"
 #include "common/base/tenants.h"
@@ -34,7 +35,11 @@ void Control::change(const ClusterChange& change, ChangeDone done) {
   if (topology_.current() == nullptr) return done(Error{"no topology is known yet"});
   switch (change.command) {
     case CommandId::kClusterPlan:
-      return done(plan(change.text));
+      return refresh_figures([this, text = change.text, answer = std::move(done)] { answer(plan(text)); });
+    case CommandId::kClusterBalance:
+      return refresh_figures([this, text = change.text, answer = std::move(done)] {
+        balancer_.start(text, status().shards, answer);
+      });
     case CommandId::kClusterShow:
       return done(format_servers_file(reconciler_.running_file()));
     case CommandId::kClusterPause:
@@ -94,7 +99,7 @@ Result<std::string> Control::plan(const std::string& text) {
   if (!file) return file.error();
   const Result<Topology> next = reconciler_.preview(*file);
   if (!next) return next.error();
-  return move_plan_json(moves_of(*next, status().shards));
+  return move_plan_json(forecast_memory(*topology_.current(), status().shards, *next));
 }
 
 // The leader's figure is the last one to count. Nullopt: no server has told.

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "cluster/admin/memory_advice.h"
 #include "cluster/events/topology_events.h"
 #include "common/base/eviction_policy.h"
 #include "common/base/limits.h"
@@ -31,6 +32,13 @@ void add_site(ReplicaStatus& replica, const Address& address, const SiteFigures&
   replica.has_lost_directory = site.has_lost_directory;
   replica.disk_free_bytes = site.disk_free_bytes;
   replica.disk_size_bytes = site.disk_size_bytes;
+}
+
+void add_forecast(ClusterStatus& status, const Topology& topology) {
+  if (topology.wanted.empty() && std::ranges::none_of(status.shards, &ShardStatus::is_nearly_full)) return;
+  MemoryForecast forecast = forecast_memory(topology, status.shards, topology);
+  add_memory_advice(topology, forecast, status.shards);
+  status.moves = std::move(forecast.moves);
 }
 
 }  // namespace
@@ -86,6 +94,25 @@ std::vector<ReplicaStatus> Control::replica_statuses(const Shard& shard) const {
   return replicas;
 }
 
+// Precondition: `leader` has a pong.
+ShardMemory Control::memory_of(const Shard& shard, const Server& leader) const {
+  const PongMessage& pong = *leader.pong;
+  const EvictionPolicy policy = parse_eviction_policy(pong.eviction).value_or(EvictionPolicy::kNone);
+  ShardMemory memory{
+      .room = pong.max_memory,
+      .freeing_bytes = pong.freeing_bytes,
+      .evicts = evicts_some_key(policy, pong.expires) && !pong.refuses_data,
+      .is_current = leader.link->leads() && leader.awaited_ping == 0 && pong.version == topology_.version()};
+  if (leader.link->peer_level() >= kLevelOfBalance) memory.large_slots = leader.large_slots;
+  for (const Address& address : shard.replicas) {
+    const auto server = servers_.find(address);
+    const std::uint64_t limit =
+        server != servers_.end() && server->second.pong ? server->second.pong->max_memory : 0;
+    if (limit != 0 && (memory.room == 0 || limit < memory.room)) memory.room = limit;
+  }
+  return memory;
+}
+
 // Adds the figures that the shard's leader has reported.
 void Control::add_figures(ShardStatus& status, const Shard& shard) const {
   const auto found = servers_.find(leader_or_first(reconciler_.servers(), shard));
@@ -98,6 +125,7 @@ void Control::add_figures(ShardStatus& status, const Shard& shard) const {
   status.bytes = leader.bytes;
   if (!leader.eviction.empty()) status.max_bytes = leader.max_memory;
   status.databases = leader.databases;
+  status.memory = memory_of(shard, found->second);
   status.ops = found->second.ops;
   status.release_level = leader.log_level;
   const TransferFigures& transfers = leader.transfers;
@@ -181,7 +209,7 @@ ClusterStatus Control::status() const {
     if (!waits.empty() && std::find(status.waits.begin(), status.waits.end(), waits) == status.waits.end())
       status.waits.push_back(waits);
   }
-  status.moves = moves_of(*topology, status.shards);
+  add_forecast(status, *topology);
   add_removed_without_leader(status);
   if (events_ != nullptr && !status.moves.empty())
     status.slots_of_move = events::slots_of_last_move(events_->log().set());

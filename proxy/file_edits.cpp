@@ -75,6 +75,9 @@ void FileEdits::begin_command(Edit& edit) {
 }
 
 void FileEdits::begin_apply(Edit& edit) {
+  if (edit.change.epoch && *edit.change.epoch < running().edited_at().epoch.value)
+    return finish(
+        Error{fmt::format("the cluster was edited after epoch {}; nothing was changed", *edit.change.epoch)});
   if (edit.change.text.empty()) {
     file_.read(control::Origin::kConfirmed);
     return hand_over(edit);

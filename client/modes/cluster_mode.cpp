@@ -188,39 +188,67 @@ int drain(const Session& session, Connection& connection, const std::vector<std:
              : kExitFailed;
 }
 
-}  // namespace
-
-int run_cluster(const Session& session, std::vector<std::string> words, ClusterWait wait) {
-  const bool plans = equals_ignore_case(words[1], "plan");
-  Json file;
-  if ((plans || equals_ignore_case(words[1], "apply")) && words.size() == 3) {
-    Result<std::string> text = read_file(words[2]);
-    if (!text) return report(text.error());
-    words[2] = std::move(*text);
-    file = parse_document(words[2]);
-  }
-  auto connection = Connection::open(session.tls, session.connection);
-  if (!connection) return report(connection.error());
-  if (equals_ignore_case(words[1], "drain")) return drain(session, **connection, words);
-  const auto reply = (*connection)->call(words);
+// Sends a command that changes the cluster, and waits as asked. Prints nothing if it succeeds.
+int change_cluster(const Session& session, std::unique_ptr<Connection> connection,
+                   const std::vector<std::string>& words, ClusterWait wait) {
+  const auto reply = connection->call(words);
   if (!reply) return report(reply.error());
   if (reply->is_error()) return report(Error{reply->text});
-  const bool as_json = session.output.format == OutputFormat::kJson;
-  if (plans) {
-    const Json plan = parse_document(reply->text);
-    return print(as_json ? reply->text + "\n" : plan_text(plan)) ? kExitOk : kExitFailed;
-  }
-  if (equals_ignore_case(words[1], "show")) return print(reply->text) ? kExitOk : kExitFailed;
   if (wait != ClusterWait::kNone) {
-    if (const int code = wait_for_change(session, std::move(*connection), wait, file); code != kExitOk)
-      return code;
-  } else if (reply->text.starts_with(kPendingReply)) {
+    const bool has_file = equals_ignore_case(words[1], "apply") && words.size() > 2;
+    return wait_for_change(session, std::move(connection), wait,
+                           has_file ? parse_document(words[2]) : Json());
+  }
+  if (reply->text.starts_with(kPendingReply)) {
     return report(Error{fmt::format(
         "the edit is saved, but not in effect yet: {}. The proxy applies it when it can, unless another edit "
         "comes first; `ringhold status` shows it",
         printable(reply->text.substr(kPendingReply.size()), kSentenceBytesMax))});
   }
-  return print(as_json ? "\"OK\"\n" : "OK\n") ? kExitOk : kExitFailed;
+  return kExitOk;
+}
+
+// `reply` is that of CLUSTER BALANCE. The file goes to stdout, and the plan to stderr.
+int finish_balance(const Session& session, std::unique_ptr<Connection> connection, const std::string& reply,
+                   ClusterWait wait, bool applies) {
+  const Json balance = parse_document(reply);
+  if (!field(balance, "file").is_string()) return report(Error{"the server's reply has no servers.json"});
+  const auto file = field(balance, "file").get<std::string>();
+  const bool as_json = session.output.format == OutputFormat::kJson;
+  if (!as_json) std::fputs((plan_text(balance) + text_of(balance, "summary") + "\n").c_str(), stderr);
+  if (!print(as_json ? reply + "\n" : file)) return kExitFailed;
+  if (field(balance, "fits") != true)
+    return report(Error{"a shard would get more keys than fit; nothing was changed"});
+  if (!applies || field(balance, "changes") != true) return kExitOk;
+  return change_cluster(session, std::move(connection),
+                        {"CLUSTER", "APPLY", file, field(balance, "epoch").dump()}, wait);
+}
+
+}  // namespace
+
+int run_cluster(const Session& session, std::vector<std::string> words, ClusterWait wait, bool applies) {
+  const std::string verb = to_lower(words[1]);
+  const bool forecasts = verb == "plan" || verb == "balance";
+  if ((forecasts || verb == "apply") && words.size() >= 3) {
+    Result<std::string> text = read_file(words[2]);
+    if (!text) return report(text.error());
+    words[2] = std::move(*text);
+  }
+  auto connection = Connection::open(session.tls, session.connection);
+  if (!connection) return report(connection.error());
+  if (verb == "drain") return drain(session, **connection, words);
+  const bool as_json = session.output.format == OutputFormat::kJson;
+  if (!forecasts && verb != "show") {
+    if (const int code = change_cluster(session, std::move(*connection), words, wait); code != kExitOk)
+      return code;
+    return print(as_json ? "\"OK\"\n" : "OK\n") ? kExitOk : kExitFailed;
+  }
+  const auto reply = (*connection)->call(words);
+  if (!reply) return report(reply.error());
+  if (reply->is_error()) return report(Error{reply->text});
+  if (verb == "balance") return finish_balance(session, std::move(*connection), reply->text, wait, applies);
+  if (verb == "show") return print(reply->text) ? kExitOk : kExitFailed;
+  return print(as_json ? reply->text + "\n" : plan_text(parse_document(reply->text))) ? kExitOk : kExitFailed;
 }
 
 }  // namespace ringhold::client

@@ -1,5 +1,5 @@
-// `ringhold cluster plan|apply|add|remove|pause|resume|forget|show|drain|undrain`: what a servers.json would
-// do, and doing it.
+// `ringhold cluster plan|balance|apply|add|remove|pause|resume|forget|show|drain|undrain`: what a
+// servers.json would do, and doing it.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,7 @@ enum class ClusterWait : std::uint8_t {
   kAll,      // the cluster has become what was asked for, and nothing moves any more
 };
 
-// `words` begin with "cluster". Returns the exit code.
-int run_cluster(const Session& session, std::vector<std::string> words, ClusterWait wait);
+// `words` begin with "cluster". `applies` is --apply. Returns the exit code.
+int run_cluster(const Session& session, std::vector<std::string> words, ClusterWait wait, bool applies);
 
 }  // namespace ringhold::client

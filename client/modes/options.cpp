@@ -154,6 +154,7 @@ void declare(CommandLine& line, ClientOptions& options, Texts& texts) {
       {{"auto", ColourChoice::kAuto}, {"always", ColourChoice::kAlways}, {"never", ColourChoice::kNever}},
       "auto: on a terminal, unless NO_COLOR is set");
   line.text("watch", texts.watch, "With 'status': again every so many seconds, 1 if none is given");
+  line.flag("apply", options.applies, "With 'cluster balance': apply the weights");
   line.flag("wait", options.waits, "With 'cluster apply' and the like: wait until all slots have moved");
   line.flag("wait-removed", options.waits_for_removed,
             "With 'cluster apply' and the like: wait until the servers that were removed may be stopped");
@@ -378,6 +379,10 @@ std::string describe_misuse(const ClientOptions& options, const CommandWords& wo
   if (options.checks && (!status || options.watch)) return "--check belongs to 'status', without --watch";
   if ((options.waits || options.waits_for_removed) && !cluster)
     return "--wait belongs to 'cluster apply' and the like";
+  const bool balances = cluster && equals_ignore_case(words.command[1], "balance");
+  if (options.applies && !balances) return "--apply belongs to 'cluster balance'";
+  if (balances && !options.applies && (options.waits || options.waits_for_removed))
+    return "--wait needs --apply";
   if ((options.count > 0 || options.interval.count() > 0) && !command && modes.empty()) {
     return "--count and --interval need a COMMAND, --latency, --scan or --stat";
   }

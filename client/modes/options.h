@@ -67,6 +67,7 @@ struct ClientOptions {
   bool checks = false;                                // `status --check`
   bool waits = false;                                 // `cluster apply --wait`
   bool waits_for_removed = false;                     // ... --wait-removed
+  bool applies = false;                               // `cluster balance --apply`
   std::optional<TunnelOptions> tunnel;                // `tunnel` and `dashboard`
   std::vector<std::string> command;                   // empty: from stdin
 

@@ -17,10 +17,11 @@ namespace ringhold::client {
 
 namespace {
 
-// The server's CLUSTER PLAN and APPLY take the content of the file where the subcommand takes its name.
+// The server's CLUSTER PLAN, BALANCE and APPLY take a file's content where the subcommand takes its name.
 bool has_inline_topology(const std::vector<std::string>& words) {
   return words.size() == 3 &&
-         (equals_ignore_case(words[1], "plan") || equals_ignore_case(words[1], "apply")) &&
+         (equals_ignore_case(words[1], "plan") || equals_ignore_case(words[1], "apply") ||
+          equals_ignore_case(words[1], "balance")) &&
          (words[2] == "-" || words[2].find_first_of("{[") != std::string::npos);
 }
 

@@ -16,14 +16,45 @@ std::string ways_text(const Json& object) {
   TextTable table({{"from"}, {"to"}, {"slots", true}, {"about keys", true}, {"memory", true}});
   const std::vector<Json>& moves = list_of(object, "moves");
   if (moves.empty()) return "";
+  std::string databases;
   for (const Json& move : moves) {
+    for (const Json& name : list_of(move, "databases")) {
+      if (name.is_string())
+        databases += fmt::format("database {} goes from {} to {}\n", printable(name.get<std::string>()),
+                                 text_of(move, "from"), text_of(move, "to"));
+    }
     table.add({{dash_if_empty(text_of(move, "from"))},
                {dash_if_empty(text_of(move, "to"))},
                {count_text(number_of(move, "slots"))},
                {count_text(number_of(move, "keys"))},
                {bytes_text(number_of(move, "bytes"))}});
   }
-  return table.render(/*colours=*/false);
+  return table.render(/*colours=*/false) + databases;
+}
+
+// "49.0 MB (77%)"
+std::string shard_fill_text(const Json& shard, const char* name) {
+  const std::optional<double> bytes = number_of(shard, name);
+  const double room = number_of(shard, "room_bytes").value_or(0);
+  return bytes_text(bytes) + (bytes && room > 0 ? fmt::format(" ({:.0f}%)", 100 * *bytes / room) : "");
+}
+
+std::string forecast_text(const Json& plan) {
+  if (list_of(plan, "shards").empty()) return "";
+  TextTable table({{"shard"}, {"weight", true}, {"limit", true}, {"memory now", true}, {"afterwards", true}});
+  for (const Json& shard : list_of(plan, "shards")) {
+    table.add({{dash_if_empty(text_of(shard, "name"))},
+               {count_text(number_of(shard, "weight"))},
+               {bytes_text(number_of(shard, "room_bytes"))},
+               {shard_fill_text(shard, "bytes")},
+               {shard_fill_text(shard, "bytes_after")}});
+  }
+  std::string text = "\n" + table.render(/*colours=*/false);
+  for (const Json& warning : list_of(plan, "warnings")) {
+    if (warning.is_string())
+      text += "warning: " + printable(warning.get<std::string>(), kSentenceBytesMax) + "\n";
+  }
+  return text;
 }
 
 std::string replicas_text(const Json& shard) {
@@ -81,9 +112,10 @@ std::string left_text(const Json& left, const Json& given_up) {
 
 std::string plan_text(const Json& plan) {
   const double slots = number_of(plan, "slots").value_or(0);
-  if (slots == 0) return "no slot would move\n";
+  if (slots == 0) return "no slot would move\n" + forecast_text(plan);
   return fmt::format("{} slots would move, with their keys, in about {}\n{}", count_text(slots),
-                     duration_text(number_of(plan, "seconds").value_or(0)), ways_text(plan));
+                     duration_text(number_of(plan, "seconds").value_or(0)),
+                     ways_text(plan) + forecast_text(plan));
 }
 
 }  // namespace ringhold::client

@@ -25,11 +25,14 @@ constexpr Subcommand kSubcommands[] = {
          "ringhold [OPTIONS] events [OPTIONS]  lists what has happened, and who did it; see events --help\n"},
     {.name = "cluster",
      .kind = SubcommandKind::kCluster,
-     .words = "add apply drain forget pause plan remove resume show undrain",
+     .words = "add apply balance drain forget pause plan remove resume show undrain",
      .help =
          "ringhold [OPTIONS] cluster plan|apply FILE, add SHARD ADDRESS..., remove SHARD, pause, resume,\n"
          "                   forget SHARD     previews or changes the topology; --wait waits until it is "
          "done\n"
+         "ringhold [OPTIONS] cluster balance [FILE]\n"
+         "                                     prints weights that fill the shards evenly; --apply sets "
+         "them\n"
          "ringhold [OPTIONS] cluster show      prints the running topology as a servers.json\n"
          "ringhold [OPTIONS] cluster drain HOST, undrain HOST\n"
          "                                     moves leaders off a machine, and says when it may be "

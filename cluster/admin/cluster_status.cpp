@@ -1,13 +1,13 @@
 #include "cluster/admin/cluster_status.h"
 
 #include <algorithm>
-#include <map>
 #include <utility>
 
 #include <nlohmann/json.hpp>
 
 #include "cluster/admin/cluster_warnings.h"
 #include "cluster/admin/load_status.h"
+#include "cluster/admin/plan_json.h"
 #include "common/base/database_name.h"
 #include "common/base/ids.h"
 
@@ -125,18 +125,6 @@ Json total_json(const std::vector<ShardStatus>& shards) {
     if (!shard.keys) without.push_back(shard.name);
   }
   return {{"keys", keys}, {"bytes", bytes}, {"ops", ops}, {"without", std::move(without)}};
-}
-
-Json moves_json(const std::vector<MoveStatus>& moves) {
-  Json list = Json::array();
-  for (const MoveStatus& move : moves) {
-    list.push_back({{"from", move.from},
-                    {"to", move.to},
-                    {"slots", move.slots},
-                    {"keys", move.keys},
-                    {"bytes", move.bytes}});
-  }
-  return list;
 }
 
 Json migration_json(const ClusterStatus& status) {
@@ -284,48 +272,20 @@ ClusterStatus status_of_topology(const Topology* topology) {
   return status;
 }
 
-std::vector<MoveStatus> moves_of(const Topology& topology, const std::vector<ShardStatus>& shards) {
-  std::map<std::pair<std::uint16_t, std::uint16_t>, std::uint32_t> slots;
-  for (std::uint32_t unit = 0; unit < topology.wanted.size(); ++unit) {
-    const std::uint16_t owner = topology.owner_of_unit(unit);
-    if (topology.wanted[unit] != owner) ++slots[{owner, topology.wanted[unit]}];
-  }
-  std::vector<MoveStatus> moves;
-  for (const auto& [way, count] : slots) {
-    MoveStatus move{topology.shards[way.first].name, topology.shards[way.second].name, count};
-    const auto from = std::find_if(shards.begin(), shards.end(),
-                                   [&move](const ShardStatus& shard) { return shard.name == move.from; });
-    if (from != shards.end() && from->slots > 0) {
-      move.keys = from->keys.value_or(0) * count / from->slots;
-      move.bytes = from->bytes.value_or(0) * count / from->slots;
-    }
-    moves.push_back(std::move(move));
-  }
-  return moves;
-}
-
 std::uint32_t slots_in(const std::vector<MoveStatus>& moves) {
   std::uint32_t slots = 0;
   for (const MoveStatus& move : moves) slots += move.slots;
   return slots;
 }
 
-// An estimate: without load, a shard hands over about 40 MB/s; shards do so in parallel.
-std::string move_plan_json(const std::vector<MoveStatus>& moves) {
-  constexpr double kBytesPerSecond = 40e6;
-  constexpr double kSlotsPerSecond = 10'000;
-  std::map<std::string, double> seconds;
-  for (const MoveStatus& move : moves)
-    seconds[move.from] += static_cast<double>(move.bytes) / kBytesPerSecond + move.slots / kSlotsPerSecond;
-  double longest = 0;
-  for (const auto& item : seconds) longest = std::max(longest, item.second);
-  const Json plan = {{"slots", slots_in(moves)}, {"moves", moves_json(moves)}, {"seconds", longest}};
-  return plan.dump(-1, ' ', false, Json::error_handler_t::replace);
-}
-
 std::string cluster_status_json(const ClusterStatus& status) {
   Json shards = Json::array();
-  for (const ShardStatus& shard : status.shards) shards.push_back(shard_json(shard));
+  for (const ShardStatus& shard : status.shards) {
+    shards.push_back(shard_json(shard));
+    if (shard.bytes && shard.memory.room > 0)
+      shards.back().update(
+          {{"room_bytes", shard.memory.room}, {"fill", shard.fill()}, {"evicts", shard.memory.evicts}});
+  }
   const std::vector<JobStatus> jobs = jobs_of(status.shards);
   Json document = {{"cluster", status.cluster},
                    {"epoch", status.epoch},

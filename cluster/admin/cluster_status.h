@@ -2,6 +2,7 @@
 // status`.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -17,6 +18,7 @@
 #include "common/base/long_wait.h"
 #include "common/base/release_level.h"
 #include "common/base/server_usage.h"
+#include "common/base/slot_size.h"
 
 namespace ringhold {
 
@@ -64,6 +66,18 @@ struct ArchiveStatus {
 // `backup_at`: 0 if there has been no backup.
 ArchiveStatus archive_status(UnixMs backup_at, bool follows, UnixMs now);
 
+// The part of its room above which a shard that cannot evict gets a warning.
+inline constexpr double kNearlyFull = 0.9;
+
+struct ShardMemory {
+  std::uint64_t room = 0;           // the smallest --max-memory of its replicas; 0: none, or not known
+  std::uint64_t freeing_bytes = 0;  // the part of ShardStatus::bytes that waits to be freed
+  bool evicts = false;
+  bool is_current = false;  // its leader has the running topology, and has answered the last numbered ping
+  std::optional<std::vector<SlotSize>> large_slots = {};  // nullopt: its release does not report them
+  std::string advice = {};                                // what to do if it is nearly full; empty: not known
+};
+
 struct ShardStatus {
   std::string name;
   std::uint32_t weight = 1;
@@ -102,6 +116,16 @@ struct ShardStatus {
   // Members that were taken off its list, and have not left yet; nullopt: no leader has said.
   std::optional<std::uint64_t> unlisted_replicas = {};
   std::optional<CopyProgress> copy = {};
+  ShardMemory memory = {};
+
+  std::uint64_t live_bytes() const {
+    return std::max(bytes.value_or(0), memory.freeing_bytes) - memory.freeing_bytes;
+  }
+  // The part of its room that is in use; 0 without a limit.
+  double fill() const {
+    return memory.room == 0 ? 0 : static_cast<double>(live_bytes()) / static_cast<double>(memory.room);
+  }
+  bool is_nearly_full() const { return !memory.evicts && fill() > kNearlyFull; }
 };
 
 // Slots that still have to move from one shard to another, with their keys.
@@ -109,8 +133,9 @@ struct MoveStatus {
   std::string from;
   std::string to;
   std::uint32_t slots = 0;
-  std::uint64_t keys = 0;   // an estimate: the shard's average per slot
-  std::uint64_t bytes = 0;  // likewise
+  std::uint64_t keys = 0;                   // an estimate: see memory_forecast.h
+  std::uint64_t bytes = 0;                  // likewise
+  std::vector<std::string> databases = {};  // the whole ones among them that have keys
 };
 
 // A removed shard that has handed over all its slots.
@@ -172,12 +197,7 @@ void add_long_waits(ClusterStatus& status, const std::string& addr, const std::s
 // The cluster's backup is as old as that of the shard that is furthest behind. Shards without one do not
 // count: the keys of a shard that was added later are in the backup of the others.
 ArchiveStatus archive_of(const std::vector<ShardStatus>& shards);
-// The slots that still have to move according to `topology`, with estimates from the figures of `shards`.
-std::vector<MoveStatus> moves_of(const Topology& topology, const std::vector<ShardStatus>& shards);
 std::uint32_t slots_in(const std::vector<MoveStatus>& moves);
-// {"slots", "moves": [{"from", "to", "slots", "keys", "bytes"}], "seconds"}: what an edit would move, for
-// `ringhold cluster plan`.
-std::string move_plan_json(const std::vector<MoveStatus>& moves);
 
 // One line of JSON; docs/client.md describes it. Text that is not UTF-8 is shown with replacement characters.
 std::string cluster_status_json(const ClusterStatus& status);

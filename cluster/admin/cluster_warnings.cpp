@@ -61,7 +61,17 @@ void warn_of_replica(const ShardStatus& shard, const ReplicaStatus& replica, War
                              100 * replica.disk_free_bytes / replica.disk_size_bytes));
 }
 
+void warn_of_memory(const ShardStatus& shard, Warnings& out) {
+  if (!shard.is_nearly_full()) return;
+  out.push_back({"memory", fmt::format("{} uses {:.0f}% of its memory of {}, and cannot evict: {}",
+                                       shard.name.empty() ? "this server" : "shard " + shard.name,
+                                       100 * shard.fill(), format_bytes(shard.memory.room),
+                                       shard.memory.advice.empty() ? "delete keys, or raise --max-memory"
+                                                                   : shard.memory.advice)});
+}
+
 void warn_of_servers(const ShardStatus& shard, Warnings& out) {
+  warn_of_memory(shard, out);
   for (const ReplicaStatus& replica : shard.replicas) warn_of_replica(shard, replica, out);
   if (shard.time_ahead_ms > 0)
     out.push_back({"time", fmt::format("the expiry time of {} is ahead of the clock",

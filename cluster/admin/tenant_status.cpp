@@ -41,8 +41,7 @@ bool TenantStatus::is_full(const Keys& keys) const {
   const TenantSettings& settings = tenant.settings;
   if (tenant.is_removed || settings.memory == 0 || !keys.figures || keys.figures->bytes <= settings.memory)
     return false;
-  return settings.eviction == EvictionPolicy::kNone ||
-         (!evicts_any_key(settings.eviction) && keys.figures->expires == 0);
+  return !evicts_some_key(settings.eviction, keys.figures->expires);
 }
 
 std::vector<TenantStatus> tenant_statuses(const UserDirectory& users, const Topology* topology,

@@ -31,6 +31,7 @@
 #include "common/base/long_wait.h"
 #include "common/base/release_level.h"
 #include "common/base/server_usage.h"
+#include "common/base/slot_size.h"
 #include "common/base/stamp.h"
 #include "common/resp/reply_writer.h"
 #include "common/wire/codec.h"
@@ -278,6 +279,8 @@ struct PongMessage {
   std::uint64_t timed_hashes = 0;
   std::uint64_t libraries = 0;
   std::uint64_t functions = 0;
+  std::uint64_t freeing_bytes = 0;         // the part of `bytes` that waits to be freed
+  std::vector<SlotSize> large_slots = {};  // only in a leader's answer to a numbered ping
 };
 
 struct TopologyMessage {

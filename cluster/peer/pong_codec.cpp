@@ -125,6 +125,27 @@ void read_contents(WireReader& in, PongMessage& pong) {
   for (DatabaseFigures& one : pong.databases) one.timed_hashes = in.varint();
 }
 
+void write_memory_sizes(WireWriter& out, const PongMessage& pong) {
+  out.varint(pong.freeing_bytes);
+  out.varint(pong.large_slots.size());
+  for (const SlotSize& one : pong.large_slots) {
+    for (const std::uint64_t figure : {std::uint64_t{one.slot}, one.keys, one.bytes}) out.varint(figure);
+  }
+}
+
+bool read_memory_sizes(WireReader& in, PongMessage& pong) {
+  pong.freeing_bytes = in.varint();
+  const std::uint64_t count = in.varint();
+  if (count > kLargeSlotsMax) return false;
+  pong.large_slots.resize(count);
+  for (SlotSize& one : pong.large_slots) {
+    const std::uint64_t slot = in.varint();
+    if (slot >= kSlotCount) return false;
+    one = {static_cast<std::uint16_t>(slot), in.varint(), in.varint()};
+  }
+  return in.ok();
+}
+
 void write_site(WireWriter& out, const SiteFigures& site) {
   out.bytes(site.machine);
   out.bytes(site.zone);
@@ -238,6 +259,7 @@ void write_message(ByteBuffer& out, const PongMessage& message) {
   if (has_flushes) write_flushes(writer, message.flushes);
   if (message.usage) write_usage(writer, *message.usage, message.transfers);
   if (message.usage) write_contents(writer, message);
+  if (message.usage) write_memory_sizes(writer, message);
 }
 
 bool read_message(std::string_view body, PongMessage& message) {
@@ -296,6 +318,7 @@ bool read_message(std::string_view body, PongMessage& message) {
   message.usage.reset();
   if (in.left() > 0) message.usage = read_usage(in, message.transfers);
   if (in.left() > 0) read_contents(in, message);
+  if (in.left() > 0 && !read_memory_sizes(in, message)) return false;
   return in.ok();
 }
 

@@ -126,6 +126,10 @@ enum class Bug {
   kJobNotInSnapshot,          // a snapshot lacks the job of a load
   kExpiredWhileLoading,       // keys expire while an import follows their source
   kSelectLostOnResume,        // an import that goes on forgets the selected database
+  // The forecast of memory: cluster/admin
+  kDatabaseCountsAsSlot,  // a whole database is averaged over its shard's slots
+  kLargeSlotAveraged,     // a large slot counts like any other
+  kBalanceDuringMove,     // weights are computed while slots move
   // Several copies of servers.json: cluster/control
   kStaleFileApplied,        // an edit of a file that is behind undoes the edits that it lacks
   kUpdateHidesStaleEdit,    // after a proxy has updated its file, an edit of the earlier content passes

@@ -45,6 +45,11 @@ constexpr bool evicts_any_key(EvictionPolicy policy) {
   return policy >= EvictionPolicy::kAllKeysLfu;
 }
 
+// Whether it finds something to evict in a store where `expires` keys have a deadline.
+constexpr bool evicts_some_key(EvictionPolicy policy, std::uint64_t expires) {
+  return evicts_any_key(policy) || (policy != EvictionPolicy::kNone && expires > 0);
+}
+
 // Whether the policy needs to know how often keys are used.
 constexpr bool is_lfu(EvictionPolicy policy) {
   return policy == EvictionPolicy::kVolatileLfu || policy == EvictionPolicy::kAllKeysLfu;

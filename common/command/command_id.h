@@ -278,6 +278,7 @@ enum class CommandId : std::uint16_t {
   kCluster,
   kClusterAdd,
   kClusterApply,
+  kClusterBalance,
   kClusterCountkeysinslot,
   kClusterDrain,
   kClusterForget,

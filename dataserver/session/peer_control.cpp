@@ -16,6 +16,25 @@
 
 namespace ringhold {
 
+namespace {
+
+std::vector<SlotSize> largest_slots(const Store& store) {
+  std::vector<SlotSize> largest;  // descending
+  std::uint64_t least = kLargeSlotBytesMin;
+  for (std::uint16_t slot = 0; slot < kSlotCount; ++slot) {
+    const std::uint64_t bytes = store.slot_bytes(Slot{slot});
+    if (bytes < least) continue;
+    if (largest.size() == kLargeSlotsMax) largest.pop_back();
+    const auto is_smaller = [bytes](const SlotSize& other) { return other.bytes < bytes; };
+    largest.insert(std::ranges::find_if(largest, is_smaller),
+                   SlotSize{slot, store.slot_size(Slot{slot}), bytes});
+    if (largest.size() == kLargeSlotsMax) least = largest.back().bytes + 1;
+  }
+  return largest;
+}
+
+}  // namespace
+
 void PeerConnection::refuse(const std::string& reason) {
   log::warn("refused peer {} ({}): {}", client.address.text(), client.name, reason);
   is_closing = true;
@@ -103,6 +122,10 @@ void PeerControl::on_message(PeerConnection& peer, const HelloMessage& hello) {
   }
   if (topology_.newest() != nullptr && hello.level < acl::level_of_users(topology_.newest()->users))
     return peer.refuse("this cluster has users, which the caller's release would not check: upgrade it");
+  if (topology_.newest() != nullptr && hello.level < kLevelOfBalance &&
+      places_one_redis(topology_.newest()->shards))
+    return peer.refuse(
+        "servers.json places \"one-redis\", which the caller's release cannot read: upgrade it");
   peer.has_greeted = true;
   peer.link = hello.link;
   peer.link_generation = hello.link_generation;
@@ -328,6 +351,9 @@ void PeerControl::write_pong(PeerConnection& peer, std::uint64_t ping) {
   pong.timed_hashes = store.timed_hashes();
   pong.libraries = shard_.state().functions().all().size();
   if (shard_.leads()) pong.functions = shard_.scripts().count_functions(shard_.state().functions());
+  pong.freeing_bytes = store.freeing_bytes();
+  if (ping != 0 && shard_.leads() && peer.level >= kLevelOfBalance) pong.large_slots = largest_slots(store);
+  if (!pong.large_slots.empty() && !pong.usage) pong.usage.emplace();  // they are sent only with it
   pong.ping = ping;
   if (ping != 0) pong.resident_bytes = options_.probe->usage().resident_bytes;
   write_message(peer.stream->output(), pong);

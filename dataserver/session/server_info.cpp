@@ -202,6 +202,10 @@ ClusterStatus ServerInfo::cluster_status() const {
     shard.keys = shard_.store().size();
     shard.bytes = shard_.store().used_bytes();
     shard.max_bytes = shard_.memory().configured_bytes();
+    shard.memory = {.room = *shard.max_bytes,
+                    .freeing_bytes = shard_.store().freeing_bytes(),
+                    .evicts = evicts_some_key(shard_.memory().eviction(), shard_.store().deadlines()) &&
+                              !shard_.memory().is_full()};
     shard.databases = shard_.store().whole_figures();
     shard.ops = process_.stats.rates().client_commands;
     const StoreStats& stats = shard_.store().stats();

@@ -50,7 +50,7 @@ ringhold_library(rh_sim_transfer
   CODE cold)
 
 ringhold_library(rh_sim_clients
-  SOURCES clients/outages.cpp clients/tenancy.cpp clients/tracking.cpp clients/users.cpp
+  SOURCES clients/balancing.cpp clients/outages.cpp clients/tenancy.cpp clients/tracking.cpp clients/users.cpp
   LINKS rh_sim_transfer
   CODE cold)
 

@@ -54,6 +54,7 @@ constexpr std::array<Scenario, 23> kScenarios = {{{"store", run_store_seed},
                                                   {"throttled", run_throttled_seed},
                                                   {"crowds", run_crowds_seed},
                                                   {"transfer", run_transfer_seed},
+                                                  {"balance", run_balance_seed},
                                                   {"outages", run_outages_seed},
                                                   {"tenants", run_tenants_seed},
                                                   {"tracking", run_tracking_seed},
@@ -172,6 +173,7 @@ void declare(CommandLine& line, Options& options) {
       "throttled (large shards on disks and links with a bandwidth), "
       "transfer (backups, restores and "
       "imports), outages (refused writes whose replies are lost), "
+      "balance (a full shard gets a smaller weight), "
       "tenants (kept apart), tracking (clients that cache), users (rights that are withdrawn), "
       "store "
       "(one store and its backups), raft (the replicas of a shard by themselves), "

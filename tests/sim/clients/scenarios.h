@@ -10,6 +10,8 @@ RunResult run_outages_seed(const RunOptions& options);
 RunResult run_tenants_seed(const RunOptions& options);
 RunResult run_tracking_seed(const RunOptions& options);
 RunResult run_users_seed(const RunOptions& options);
+// A full shard that CLUSTER BALANCE relieves; it has faults of its own.
+RunResult run_balance_seed(const RunOptions& options);
 
 inline Plan make_clients_plan(std::uint64_t seed) {
   SimRng rng(seed, "clients");

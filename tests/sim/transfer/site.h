@@ -57,6 +57,8 @@ class Site {
   // What a proxy answers to this process is lost for a moment, and perhaps what it sends to a shard.
   void mislead(const SimProcess& process);
   void calm();
+  // A command has edited the cluster: settle() waits for this list.
+  void adopt(std::vector<ShardSpec> specs) { editor_.adopt(std::move(specs)); }
   // Waits until all processes agree on the topology, and all replicas on their logs.
   void settle();
 

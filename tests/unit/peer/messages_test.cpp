@@ -87,6 +87,23 @@ TEST_CASE("messages: the cluster's events come with a digest, or without") {
   }
 }
 
+TEST_CASE("messages: a pong has at most 16 large slots, all of database 0") {
+  const auto arrives = [](std::size_t count, std::uint16_t slot) {
+    PongMessage sent;
+    sent.usage.emplace();
+    sent.freeing_bytes = 9;
+    sent.large_slots.assign(count, {slot, 2, 300});
+    ByteBuffer out;
+    write_message(out, sent);
+    PongMessage read;
+    return read_message(body_of(out, PeerMessage::kPong), read) && read.large_slots == sent.large_slots &&
+           read.freeing_bytes == 9;
+  };
+  CHECK(arrives(16, 16383));
+  CHECK_FALSE(arrives(17, 16383));
+  CHECK_FALSE(arrives(1, 16384));
+}
+
 TEST_CASE("messages: a pong has the progress of transfers only together with the usage") {
   PongMessage sent;
   sent.transfers.jobs = {

@@ -1,0 +1,107 @@
+#include "cluster/admin/balance.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <limits>
+#include <numeric>
+#include <utility>
+
+#include "common/base/bug.h"
+
+namespace ringhold {
+
+namespace {
+
+// Of the shards that stay, in the order of the list.
+std::vector<double> spare_rooms(const MemoryForecast& forecast) {
+  std::vector<double> spares;
+  for (const ShardForecast& shard : forecast.shards) {
+    if (!shard.leaves) spares.push_back(shard.spare);
+  }
+  return spares;
+}
+
+// Rounds down, because a shard whose weight is 2 instead of 1.5 is full long before the others.
+std::vector<std::uint32_t> weights_for_spares(const std::vector<double>& spares) {
+  constexpr double kScale = kBalancedWeightMax + 0.5;
+  const double largest = std::max(std::ranges::max(spares), 1.0);
+  std::vector<std::uint32_t> weights(spares.size());
+  for (std::size_t i = 0; i < spares.size(); ++i)
+    weights[i] = static_cast<std::uint32_t>(std::max(spares[i] / largest * kScale, 1.0));
+  return weights;
+}
+
+}  // namespace
+
+std::uint32_t weight_of_added_shard(const std::vector<ShardSpec>& specs) {
+  std::uint32_t largest = 1;
+  for (const ShardSpec& spec : specs) largest = std::max(largest, spec.weight);
+  return largest == kBalancedWeightMax ? largest : 1;
+}
+
+Result<void> check_balanceable(const Topology& running, const std::vector<ShardStatus>& shards) {
+  if (running.slots_to_move() > 0 && !broken(Bug::kBalanceDuringMove))
+    return Error{"slots are moving: try again when `ringhold status` shows that they have arrived"};
+  for (std::size_t i = 0; i < shards.size(); ++i) {
+    const ShardStatus& shard = shards[i];
+    if (shard.leaves) continue;
+    if (!shard.keys || !shard.memory.is_current)
+      return Error{fmt::format("shard {} has not reported its memory: see `ringhold status`, and try again",
+                               shard.name)};
+    if (!shard.jobs.empty())
+      return Error{fmt::format("`{}` has not ended: finish it, or give it up", shard.jobs.front().title)};
+    if (shard.memory.room == 0)
+      return Error{fmt::format("shard {} has no memory limit: give its servers --max-memory", shard.name)};
+    if (running.shards[i].is_durable() != running.find_shard(running.authority)->is_durable())
+      return Error{"the cluster has both caches and durable shards, whose keys cannot move to caches"};
+  }
+  return {};
+}
+
+bool may_gain_by_weights(const MemoryForecast& forecast) {
+  const std::vector<double> spares = spare_rooms(forecast);
+  const std::vector<std::uint32_t> weights = weights_for_spares(spares);
+  double per_weight = std::numeric_limits<double>::max();
+  for (std::size_t i = 0; i < spares.size(); ++i) per_weight = std::min(per_weight, spares[i] / weights[i]);
+  const double ordinary = per_weight * std::accumulate(weights.begin(), weights.end(), 0.0);
+  return ordinary > 0 && forecast.large_slot_bytes + ordinary > forecast.capacity() * kBalanceGainMin;
+}
+
+WeightSearch::WeightSearch(ServersFile file, Forecaster forecaster)
+    : candidate_(std::move(file)), forecaster_(std::move(forecaster)) {}
+
+Result<void> WeightSearch::step() {
+  const Result<MemoryForecast> forecast = forecaster_(candidate_);
+  if (!forecast) return forecast.error();
+  judge(*forecast);
+  const std::vector<ShardSpec> tried = candidate_.servers;
+  correct_weights(*forecast);
+  is_done_ = candidate_.servers == tried || steps_ > kBalanceCorrectionsMax;
+  ++steps_;
+  return {};
+}
+
+void WeightSearch::judge(const MemoryForecast& forecast) {
+  const double capacity = forecast.capacity();
+  if (steps_ == 0) {
+    best_ = {candidate_, forecast, capacity, false};
+    capacity_to_beat_ = forecast.fits() ? capacity * kBalanceGainMin : 0;
+  } else if (forecast.fits() && capacity > capacity_to_beat_) {
+    best_ = {candidate_, forecast, best_.capacity_before, true};
+    capacity_to_beat_ = capacity;
+  }
+}
+
+// A large slot may change sides with each correction. So later corrections get smaller, and approach the
+// weights at which it does.
+void WeightSearch::correct_weights(const MemoryForecast& forecast) {
+  const std::vector<double> spares = spare_rooms(forecast);
+  spares_.resize(spares.size());
+  for (std::size_t i = 0; i < spares.size(); ++i)
+    spares_[i] += (spares[i] - spares_[i]) / std::max(steps_, 1);
+  const std::vector<std::uint32_t> weights = weights_for_spares(spares_);
+  for (std::size_t i = 0; i < weights.size(); ++i) candidate_.servers[i].weight = weights[i];
+}
+
+}  // namespace ringhold

@@ -1,0 +1,62 @@
+#include "proxy/balancer.h"
+
+#include <fmt/format.h>
+
+#include <utility>
+
+#include "cluster/admin/plan_json.h"
+
+namespace ringhold {
+
+Balancer::Balancer(Scheduler& scheduler, const control::Reconciler& reconciler,
+                   const TopologyHolder& topology)
+    : scheduler_(scheduler), reconciler_(reconciler), topology_(topology) {}
+
+void Balancer::start(const std::string& text, std::vector<ShardStatus> shards, FileEdits::Done done) {
+  if (search_) return done(Error{fmt::format("{} another balance is being computed", kTryAgain)});
+  basis_ = topology_.current();
+  Result<ServersFile> file = file_to_balance(text);
+  if (!file) return done(file.error());
+  if (const Result<void> good = check_balanceable(*basis_, shards); !good) return done(good.error());
+  shards_ = std::move(shards);
+  done_ = std::move(done);
+  search_.emplace(std::move(*file), [this](const ServersFile& candidate) { return forecast(candidate); });
+  step();
+}
+
+Result<ServersFile> Balancer::file_to_balance(const std::string& text) const {
+  if (text.empty()) {
+    // Applying the result would overwrite that edit.
+    if (reconciler_.pending())
+      return Error{
+          "servers.json has an edit that is not applied: finish it, or take it back; see `ringhold status`"};
+    ServersFile running = reconciler_.running_file();
+    if (!reconciler_.file_to_edit().revision) running.revision.reset();
+    return running;
+  }
+  Result<ServersFile> file = parse_servers_file(text);
+  if (file) file = resolve_short_form(*basis_, *file);
+  if (!file) return file;
+  if (std::string why = why_revision_refused(*basis_, *file); !why.empty()) return Error{std::move(why)};
+  return file;
+}
+
+Result<MemoryForecast> Balancer::forecast(const ServersFile& file) const {
+  if (topology_.version() != basis_->version)
+    return Error{fmt::format("{} the topology has changed meanwhile", kTryAgain)};
+  const Result<Topology> next = reconciler_.preview(file);
+  if (!next) return next.error();
+  return forecast_memory(*basis_, shards_, *next);
+}
+
+void Balancer::step() {
+  const Result<void> stepped = search_->step();
+  if (stepped && !search_->is_done()) return scheduler_.post(guard_.wrap([this] { step(); }));
+  const Result<std::string> outcome =
+      stepped ? Result<std::string>(balance_json(search_->best(), *basis_)) : stepped.error();
+  search_.reset();
+  shards_.clear();
+  std::exchange(done_, nullptr)(outcome);
+}
+
+}  // namespace ringhold
