@@ -17,7 +17,7 @@ def stream_with_group(client, key, read):
 
 @case(timeout=120)
 def why_a_queue_is_stuck():
-    flags = ("--max-memory", "8mb", "--eviction", "noeviction")
+    flags = ("--max-memory", "8mb", "--eviction", "noeviction", "--zone", "east")
     with Cluster(2, dataserver_flags=flags) as cluster, dashboard(cluster) as page, cluster.proxy.connect() as worker:
         client, other = cluster.proxy.redis(), cluster.proxy.redis(db=2)
         client.xclaim("orders", "workers", MARKUP, 0, stream_with_group(client, "orders", 12)[:1], idle=600_000)
@@ -45,7 +45,10 @@ def why_a_queue_is_stuck():
         for number in range(100):
             pipeline.set(number, "x" * 100_000)
         assert "maxmemory" in str(pipeline.execute(raise_on_error=False)[-1])
-        shows(page, "#alerts", "out of memory")
+        shows(page, "#alerts", "out of memory", "and cannot evict")
+        go(page, "overview")
+        shows(page, "tr[data-row=b] .meter.full", "% of 8")
+        shows(page, "#zones", "east", "2 of 2")
         cluster["b"].kill()
         shows(page, "#alerts", "Shard b is down")
         check_clean(page, url_of(cluster.proxy.port))

@@ -37,6 +37,7 @@ const WARNINGS = {
   'directory': ['A data directory was deleted', 'replication#a-replica-that-is-damaged-or-has-lost-its-disk'],
   'differs': ['A replica differs from the others', 'replication#a-replica-that-differs'],
   'replica-down': ['Not all replicas are up', 'replication#a-replica-that-is-damaged-or-has-lost-its-disk'],
+  'memory': ['A shard has little memory left', 'resizing#fill-the-shards-evenly'],
   'disk': ['A disk is nearly full', 'replication#on-disk'],
   'wait': ['Something has waited for over 2 s', 'waits#the-waits'],
   'quota': ['A tenant is at its quota', 'metrics#tenants'],
@@ -46,7 +47,8 @@ const WARNINGS = {
   'time': ['Keys expire too early', 'replication#clocks'],
   'learner': ['A replica is joining', 'replication#add-remove-and-replace-replicas'],
   'draining': ['A machine is drained', 'machines#stop-a-machine'],
-  'zone': ['One zone holds a majority', 'machines#machines-and-zones'],
+  'leader-zone': ['The leading zones need attention', 'machines#machines-and-zones'],
+  'zone': ['A shard depends on one zone', 'machines#machines-and-zones'],
   'replicas': ['A shard has fewer replicas than the others', 'replication#add-remove-and-replace-replicas'],
   'behind': ['servers.json is behind', 'servers-json#several-proxies'],
 };

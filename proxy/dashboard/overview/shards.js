@@ -2,7 +2,7 @@
 
 import {isUp, page, redraw, replicasOf, stateOf} from '../cluster/state.js';
 import {COARSE_MS, edge, shown, timeline} from '../cluster/timeline.js';
-import {$, draw, el, setAttr, setText, shape} from '../lib/dom.js';
+import {$, draw, el, meter, setAttr, setText, shape, update} from '../lib/dom.js';
 import {bytes, clamp, collator, count, isNumber, percent, rate, seconds} from '../lib/format.js';
 import {colour} from './colours.js';
 import {pick} from './ring.js';
@@ -41,10 +41,9 @@ function makeRow(name) {
     ...COLUMNS.slice(1).map(column => cells[column.key] = el('td', {role: 'cell', class: column.cls, 'data-label': column.label})));
   row.addEventListener('click', () => pick(page.picked === name ? null : name));
   const bar = () => { const inside = el('i'); return {inside, node: el('span', {class: 'bar', 'aria-hidden': 'true'}, inside)}; };
-  const made = {row, button, cells, replicas: '', share: el('span'), shareBar: bar(), memory: el('span'), ops: el('span'),
+  const made = {row, button, cells, replicas: '', share: el('span'), shareBar: bar(), ops: el('span'),
                 spark: draw('svg', {class: 'spark', 'aria-hidden': 'true', viewBox: '0 0 92 22'})};
   cells.share.append(el('span', {class: 'with-bar'}, made.shareBar.node, made.share));
-  cells.bytes.append(made.memory);
   cells.ops.append(el('span', {class: 'with-spark'}, made.spark, made.ops));
   rows.set(name, made);
   return made;
@@ -58,6 +57,10 @@ function replicaNode(replica, alone) {
     replica.zone && !replica.addr.includes(replica.zone) ? el('span', {class: 'quiet'}, 'zone ' + replica.zone) : null,
     isNumber(replica.disk_free_bytes) ? el('span', {class: 'quiet'}, bytes(replica.disk_free_bytes) + ' free on disk') : null,
     why ? el('span', {class: 'why'}, why) : null);
+}
+// A shard that evicts is meant to be full, so its bar keeps its colour.
+function memoryNode({bytes: used, fill, room_bytes: room, evicts}) {
+  return isNumber(fill) ? meter(fill, percent(fill, 0) + ' of ' + bytes(room), !evicts) : el('span', {}, bytes(used));
 }
 function failoverOf(shard) {
   const last = shard.last_failover;
@@ -92,7 +95,7 @@ function showRow(made, shard, now) {
   setText(made.share, count(shard.slots) + ' · ' + percent(shard.share));
   made.shareBar.inside.style.width = clamp(shard.share * 100, 0, 100) + '%';
   setText(cells.keys, count(shard.keys));
-  setText(made.memory, bytes(shard.bytes));
+  update(cells.bytes, memoryNode(shard));
   setText(made.ops, rate(shard.ops));
   sparkline(made.spark, shard.name);
   setText(cells.hit, percent(now?.hit)); setText(cells.p50, seconds(now?.p50)); setText(cells.p99, seconds(now?.p99));

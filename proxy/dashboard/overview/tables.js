@@ -1,12 +1,23 @@
-// The tables of tenants and of commands.
+// The tables of zones, tenants and commands.
 
 import {observed, quantile, total} from '../cluster/prometheus.js';
-import {page} from '../cluster/state.js';
+import {page, replicasOf, stateOf} from '../cluster/state.js';
 import {recent, scrapes, slope} from '../cluster/timeline.js';
 import {$, meter, setAttr} from '../lib/dom.js';
 import {NONE, bytes, collator, count, rate, seconds, within} from '../lib/format.js';
 import {fillTable} from '../lib/table.js';
 
+export function showZones() {
+  const {shards} = page.cluster, servers = shards.flatMap(replicasOf).filter(one => one.zone);
+  // A server without --zone has its machine as its zone.
+  setAttr($('zones-panel'), 'hidden', servers.every(one => one.zone === one.machine));
+  const zones = [...new Set(servers.map(one => one.zone))].sort(collator.compare);
+  fillTable($('zones'), ['Zone', 'Servers up', '<Leaders'], zones.map(zone => {
+    const there = servers.filter(one => one.zone === zone), up = there.filter(one => stateOf(one).word === 'up');
+    const leaders = up.filter(one => one.role === 'leader').length;
+    return [zone, within(count, up.length, there.length), meter(leaders / shards.length, within(count, leaders, shards.length), false)];
+  }));
+}
 export function showTenants() {
   const tenants = page.cluster.tenants ?? [];
   setAttr($('tenants-panel'), 'hidden', !tenants.length);

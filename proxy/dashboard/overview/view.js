@@ -10,7 +10,7 @@ import {assignColours} from './colours.js';
 import {showMoves} from './moves.js';
 import {showRing} from './ring.js';
 import {showShards} from './shards.js';
-import {showGroups, showTenants} from './tables.js';
+import {showGroups, showTenants, showZones} from './tables.js';
 import {showTenant} from './tenant.js';
 import {showTiles} from './tiles.js';
 
@@ -37,7 +37,7 @@ export const overviewView = {
     if (page.tenant) showTenant();
     if (!page.cluster) return;
     assignColours(page.cluster.shards);
-    showMoves(); showTiles(); showRing(); showCharts(); showShards(); showTenants(); showGroups(); showRecent();
+    showMoves(); showTiles(); showRing(); showCharts(); showShards(); showZones(); showTenants(); showGroups(); showRecent();
   },
 };
 new ResizeObserver(() => { if (page.cluster && $('charts').clientWidth) { showRing(); showCharts(); } }).observe($('charts'));
