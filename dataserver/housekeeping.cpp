@@ -1,5 +1,6 @@
 #include "dataserver/housekeeping.h"
 
+#include <algorithm>
 #include <chrono>
 
 #include "common/base/limits.h"
@@ -15,12 +16,13 @@ constexpr auto kGentleFreePause = std::chrono::milliseconds(8);
 
 }  // namespace
 
-Housekeeping::Housekeeping(const World& world, LocalShard& shard, const LoadGauge& load)
+Housekeeping::Housekeeping(const World& world, LocalShard& shard, const LoadGauge& load, bool reclaims_memory)
     : clock_(world.clock),
       shard_(shard),
       load_(load),
       expiry_timer_(world.scheduler.make_timer([this] { expire(); })),
-      free_timer_(world.scheduler.make_timer([this] { free_memory(); })) {}
+      free_timer_(world.scheduler.make_timer([this] { free_memory(); })),
+      compaction_timer_(reclaims_memory ? world.scheduler.make_timer([this] { compact(); }) : nullptr) {}
 
 void Housekeeping::tick() {
   shard_.memory().sample();
@@ -29,6 +31,27 @@ void Housekeeping::tick() {
                            limits::kAgeSliceKeys);
   if (!expiry_timer_->active()) expire();
   if (!free_timer_->active()) free_memory();
+  if (compaction_timer_ != nullptr) reclaim_memory();
+}
+
+void Housekeeping::reclaim_memory() {
+  reclaimer_.tick();
+  if (reclaimer_.is_compacting() && !compaction_timer_->active()) compact();
+}
+
+void Housekeeping::compact() {
+  const MonoTime started = clock_.now();
+  if (may_move_blocks())
+    reclaimer_.compact([&] { return clock_.now() - started < limits::kCompactionTimePerTurn; });
+  if (!reclaimer_.is_compacting()) return;
+  // A turn that took much longer has waited for the processor.
+  const auto took = std::clamp<std::chrono::microseconds>(
+      clock_.now() - started, limits::kCompactionTimePerTurn, 4 * limits::kCompactionTimePerTurn);
+  compaction_timer_->start(took * limits::kCompactionPauseFactor);
+}
+
+void Housekeeping::relocate_blocks(std::size_t steps) {
+  if (may_move_blocks()) forced_compactor_.slice(steps);
 }
 
 void Housekeeping::expire() {

@@ -1,5 +1,5 @@
-// Housekeeping: a data server's periodic work on its keys: expiring and evicting them, and freeing dropped
-// values. It is done in bounded slices, and all of it in the same loop turn where possible.
+// Housekeeping: a data server's periodic work on its keys: expiring and evicting them, freeing dropped
+// values, and compaction. It is done in bounded slices, and all of it in the same loop turn where possible.
 #pragma once
 
 #include <memory>
@@ -7,19 +7,26 @@
 #include "common/reactor/world.h"
 #include "dataserver/shard/load_gauge.h"
 #include "dataserver/shard/local_shard.h"
+#include "dataserver/store/memory_reclaimer.h"
 
 namespace ringhold {
 
 class Housekeeping {
  public:
-  Housekeeping(const World& world, LocalShard& shard, const LoadGauge& load);
+  Housekeeping(const World& world, LocalShard& shard, const LoadGauge& load, bool reclaims_memory);
   // Call it every limits::kHousekeepingInterval.
   void tick();
+  // See DataServer::relocate_blocks.
+  void relocate_blocks(std::size_t steps);
 
  private:
   void expire();
   bool frees_gently() const;
   void free_memory();
+  // A paused script is in the middle of a command, whose stack may point into the store.
+  bool may_move_blocks() { return !shard_.work().is_busy(); }
+  void reclaim_memory();
+  void compact();
 
   Clock& clock_;
   LocalShard& shard_;
@@ -27,6 +34,9 @@ class Housekeeping {
   // These run while there is more than one slice to do.
   std::unique_ptr<Timer> expiry_timer_;
   std::unique_ptr<Timer> free_timer_;
+  std::unique_ptr<Timer> compaction_timer_;  // null unless it reclaims memory
+  MemoryReclaimer reclaimer_{shard_.store()};
+  Compactor forced_compactor_{shard_.store(), {.moves_all = true, .trims = false}};
 };
 
 }  // namespace ringhold

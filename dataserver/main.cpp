@@ -123,6 +123,7 @@ DataServerOptions options_from(const Flags& flags, std::shared_ptr<const Authent
   options.first_client_id = draw_first_client_id(rng);
   options.acl_file = flags.acl_file;
   options.keeps_events = !flags.bootstrap && flags.force_new_group.empty();
+  options.reclaims_memory = true;
   options.authenticator = std::move(authenticator);
   options.probe = make_system_process_probe(std::move(certificates), data_folder(flags));
   return options;

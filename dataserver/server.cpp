@@ -128,6 +128,7 @@ class DataServer::Impl final : private AcceptHandler,
     return shard_.placement().ownership().count() > 0 &&
            (core == nullptr || core->membership().members().size() == 1);
   }
+  Housekeeping& housekeeping() { return housekeeping_; }
   const BackupJob* backup_job() const { return backups_ != nullptr ? backups_->job() : nullptr; }
   bool has_unsaved_changes() const { return backup_job() != nullptr && backups_->has_unsaved_changes(); }
 
@@ -387,7 +388,7 @@ class DataServer::Impl final : private AcceptHandler,
        .on_users = [this](const acl::UserSetPtr& users, bool are_first) { adopt_users(users, are_first); },
        .events = events_.get()}};
   LoadGauge load_{process_.stats, shard_.store()};
-  Housekeeping housekeeping_{world_, shard_, load_};
+  Housekeeping housekeeping_{world_, shard_, load_, options_.reclaims_memory};
   Forwarder forwarder_{world_, options_, shard_};
   Backpressure backpressure_{shard_, [this] { resume_sessions(); }};
   ArchiveCommands archive_{world_, shard_, durable_.get()};
@@ -469,6 +470,9 @@ void DataServer::force_new_group(const std::string& confirmation,
 }
 Id128 DataServer::shard_id() const {
   return impl_->shard_.identity().shard;
+}
+void DataServer::relocate_blocks(std::size_t steps) {
+  impl_->housekeeping().relocate_blocks(steps);
 }
 std::uint64_t DataServer::backup_bytes() const {
   return impl_->backup_job() != nullptr ? impl_->backup_job()->handled_bytes() : 0;

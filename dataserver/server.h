@@ -64,6 +64,8 @@ class DataServer {
     const SlotLocks* locks = nullptr;
   };
   ReplicaView replica() const;
+  // For the simulator: a slice of compaction that moves every block it meets. Call it between turns.
+  void relocate_blocks(std::size_t steps);
 
  private:
   class Impl;

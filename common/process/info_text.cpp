@@ -133,7 +133,7 @@ void memory_section(InfoWriter& out, const ProcessSnapshot& process) {
   out.field("mem_clients_normal", memory.clients_bytes);
   out.field("mem_aof_buffer", 0);
   out.field("mem_allocator", process.probe.names().allocator);
-  out.field("active_defrag_running", 0);
+  out.field("active_defrag_running", process.store.is_compacting ? 1 : 0);
   out.field("lazyfree_pending_objects", 0);
   out.field("lazyfreed_objects", 0);
 }
@@ -202,7 +202,7 @@ void stats_section(InfoWriter& out, const ProcessSnapshot& process) {
   out.field("total_forks", 0);
   out.field("migrate_cached_sockets", 0);
   out.field("slave_expires_tracked_keys", 0);
-  out.field("active_defrag_hits", 0);
+  out.field("active_defrag_hits", process.store.relocated);
   out.field("active_defrag_misses", 0);
   out.field("active_defrag_key_hits", 0);
   out.field("active_defrag_key_misses", 0);

@@ -74,8 +74,8 @@ std::string memory_doctor_text(const ProcessSnapshot& process) {
   }
   if (memory.fragmentation_ratio() > kFragmentationMax) {
     findings += fmt::format(
-        " * Fragmentation: {} of memory are resident for {} of data (ratio {:.2f}). A restart would free the "
-        "difference.\n",
+        " * Fragmentation: {} of memory are resident for {} of data (ratio {:.2f}). A data server compacts "
+        "its keys by itself.\n",
         human_bytes(memory.resident_bytes), human_bytes(memory.used_bytes), memory.fragmentation_ratio());
   }
   const std::size_t clients = process.workers.clients.size();

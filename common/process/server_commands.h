@@ -59,6 +59,8 @@ struct StoreFigures {
 
   std::uint64_t timed_hashes = 0;  // see DatabaseFigures
   std::uint64_t expired_fields = 0;
+  std::uint64_t relocated = 0;  // blocks, by compaction
+  bool is_compacting = false;
   std::uint64_t libraries = 0;
   std::uint64_t functions = 0;
 };

@@ -93,6 +93,8 @@ ServerInfo::Snapshot ServerInfo::snapshot() const {
   info.store.expired = store.stats().expired;
   info.store.evicted = store.stats().evicted;
   info.store.expired_fields = store.stats().expired_fields;
+  info.store.relocated = store.stats().relocated;
+  info.store.is_compacting = store.stats().is_compacting;
   info.store.timed_hashes = store.timed_hashes();
   info.store.libraries = shard_.state().functions().all().size();
   info.store.functions = shard_.scripts().count_functions(shard_.state().functions());

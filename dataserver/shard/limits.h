@@ -22,6 +22,11 @@ inline constexpr auto kClockBehindPatience = std::chrono::seconds(10);
 inline constexpr auto kEarlierDeadlinesTime = std::chrono::hours(24);
 inline constexpr std::size_t kEarlierDeadlinesMax = 200'000;
 
+// Compaction works for so long, and then pauses so many times as long. Together with jemalloc's thread, which
+// returns the pages, that is less than a tenth of a core.
+inline constexpr auto kCompactionTimePerTurn = std::chrono::milliseconds(1);
+inline constexpr int kCompactionPauseFactor = 16;
+
 // Of each Store::age_slice: a round over a billion keys takes two of the four days that it has.
 inline constexpr std::size_t kAgeSliceKeys = 512;
 

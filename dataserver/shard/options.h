@@ -43,6 +43,8 @@ struct DataServerOptions {
   std::uint64_t max_memory = 0;  // of the store, in bytes; 0: no bound
   // What the kernel lets the process have; 0: no limit is known. See MemoryLimit::sample.
   std::uint64_t process_memory = 0;
+  // See MemoryReclaimer. Off in the simulator, where one allocator serves all processes.
+  bool reclaims_memory = false;
   std::uint64_t script_memory = 0;  // Lua's; 0: limits::kScriptMemoryBytesMax
   EvictionPolicy eviction = EvictionPolicy::kAllKeysLru;
   std::string backup_file;                             // empty: there are no backups

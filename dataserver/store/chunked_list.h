@@ -81,6 +81,9 @@ class ChunkedList final : public Collection {
   std::size_t chunk_count() const;  // for tests
 
  private:
+  Collection* relocate(Relocator& relocator) override;
+  bool compact(Relocator& relocator) override;
+
   static constexpr std::size_t kBlockChunksMax = 256;
   struct Block {
     SlidingArray<ListChunk> chunks;

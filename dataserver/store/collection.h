@@ -40,7 +40,15 @@ class Collection {
 
  protected:
   Collection() = default;
+  Collection(Collection&&) = default;
   virtual ~Collection() = default;
+
+ private:
+  friend class Relocator;
+  // Returns the address of the object itself from now on.
+  virtual Collection* relocate(Relocator& relocator) = 0;
+  // Moves what it owns: see Relocator.
+  virtual bool compact(Relocator& relocator) = 0;
 };
 
 // Objects in the store's heap.

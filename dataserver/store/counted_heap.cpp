@@ -38,7 +38,7 @@ void* CountedHeap::allocate(std::size_t size) {
 
 void CountedHeap::release(void* memory, std::size_t size) {
   if (!is_small(size)) return release_apart(memory, size);
-  used_bytes_ -= size;
+  leave(size);
   count_element_of_work();
   small_->release(memory, size);
 }
@@ -52,7 +52,7 @@ void* CountedHeap::allocate_apart(std::size_t size) {
 }
 
 void CountedHeap::release_apart(void* memory, std::size_t size) {
-  used_bytes_ -= size;
+  leave(size);
   count_element_of_work();
   std::free(memory);
 }
@@ -70,7 +70,26 @@ void* CountedHeap::resize(void* memory, std::size_t old_size, std::size_t new_si
   void* moved = std::realloc(memory, new_size);
   if (moved == nullptr) allocation_failed();
   used_bytes_ += new_size;
-  used_bytes_ -= old_size;
+  leave(old_size);
+  return moved;
+}
+
+bool CountedHeap::is_small_block(std::size_t size) {
+  return is_small(size);
+}
+
+void* CountedHeap::relocate(void* memory, std::size_t size) {
+  if (!is_small(size)) return relocate_apart(memory, size);
+  void* moved = std::memcpy(small_->allocate(size), memory, size);
+  small_->release(memory, size);
+  return moved;
+}
+
+void* CountedHeap::relocate_apart(void* memory, std::size_t size) {
+  void* moved = std::malloc(size);
+  if (moved == nullptr) allocation_failed();
+  std::memcpy(moved, memory, size);
+  std::free(memory);
   return moved;
 }
 

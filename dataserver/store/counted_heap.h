@@ -17,6 +17,8 @@
 
 namespace ringhold {
 
+class Relocator;
+
 // What jemalloc gives for `bytes`: see CountedHeap::allocate_apart. The containers of the standard library
 // allocate by it, too.
 constexpr std::size_t malloc_class(std::size_t bytes) {
@@ -52,9 +54,25 @@ class CountedHeap {
   void* allocate_apart(std::size_t size);
   void release_apart(void* memory, std::size_t size);
 
+  // For Relocator: these move a block to a new one of the same size, and change no count.
+  void* relocate(void* memory, std::size_t size);
+  static void* relocate_apart(void* memory, std::size_t size);
+  // Whether allocate() takes this size from small_blocks().
+  static bool is_small_block(std::size_t size);
+  const SmallBlocks& small_blocks() const { return *small_; }
+
+  // Running sums, which tell MemoryReclaimer when to look: of the blocks that were freed, and of the bytes
+  // that became unused inside list chunks.
+  std::uint64_t released_bytes() const { return released_bytes_; }
+  std::uint64_t vacated_bytes() const { return vacated_bytes_; }
+  void count_vacated(std::size_t bytes) { vacated_bytes_ += bytes; }
+
   // Memory that was taken, or will be freed, elsewhere: only the count changes.
   void enter(std::size_t size) { used_bytes_ += size; }
-  void leave(std::size_t size) { used_bytes_ -= size; }
+  void leave(std::size_t size) {
+    used_bytes_ -= size;
+    released_bytes_ += size;
+  }
 
   std::uint64_t used_bytes() const { return used_bytes_; }
   // Memory may change hands between heaps for which this is true.
@@ -63,6 +81,8 @@ class CountedHeap {
  private:
   std::shared_ptr<SmallBlocks> small_;
   std::uint64_t used_bytes_ = 0;
+  std::uint64_t released_bytes_ = 0;
+  std::uint64_t vacated_bytes_ = 0;
 };
 
 // Adds to `bytes` what the heap grew, or shrank, by in its lifetime: how the store's parts keep their own

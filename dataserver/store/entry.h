@@ -239,6 +239,8 @@ class Entry {
   static Entry* splice_packed(CountedHeap& heap, Entry* entry, const Splice& splice);
   // `collection` takes the place of the packed payload.
   static Entry* set_collection(CountedHeap& heap, Entry* entry, Collection* collection);
+  // Moves the entry and its value: see Relocator.
+  static bool compact(Relocator& relocator, Entry*& entry);
 
  private:
   struct HeapRef {

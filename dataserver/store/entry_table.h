@@ -35,6 +35,7 @@ class EntryTable {
   Bucket* insert(CountedHeap& heap, HashOrder order, Entry* entry, std::uint64_t seed);
   // The table may move. The entry itself is the caller's to destroy.
   void erase(CountedHeap& heap, Bucket* bucket) { table_.erase(heap, bucket); }
+  void compact(Relocator& relocator) { table_.compact(relocator); }
   // Puts another entry with the same key into a bucket.
   static void replace(Bucket* bucket, Entry* entry) { TagTable::replace(bucket, entry); }
 

@@ -33,6 +33,7 @@ class ItemsById {
   bool free_some(CountedHeap& heap, std::size_t& steps) { return list_->free_some(heap, steps); }
   void release(CountedHeap& heap) { list_->dispose(heap); }
   void destroy(CountedHeap& heap);
+  bool compact(Relocator& relocator);
 
   std::size_t size() const { return list_->size(); }
   bool empty() const { return size() == 0; }

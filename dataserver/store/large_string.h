@@ -35,6 +35,10 @@ class LargeString final : public Collection {
   ReaderList& readers() override { return readers_; }
 
  private:
+  // Its pages leave no gaps.
+  Collection* relocate(Relocator& /*relocator*/) override { return this; }
+  bool compact(Relocator& /*relocator*/) override { return true; }
+
   LargeBytes bytes_;
   ReaderList readers_;
   mutable std::string tag_;  // empty: not known

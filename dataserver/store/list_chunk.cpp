@@ -125,6 +125,7 @@ void ListChunk::replace(CountedHeap& heap, std::size_t position, const StringVal
                         std::size_t bytes_max) {
   const std::size_t removed = items().next(position) - position;
   pack(splice(heap, position, removed, size, bytes_max), value);
+  if (size < removed) heap.count_vacated(removed - size);
   shrink(heap);
 }
 
@@ -146,6 +147,7 @@ std::size_t ListChunk::remove(CountedHeap& heap, const PackedItem& value, std::s
                               std::size_t count_max) {
   const std::size_t from = position(first);
   const RemovedItems removed = remove_items(data_ + begin_ + from, used_ - from, value, count_max);
+  heap.count_vacated(used_ - from - removed.size);
   used_ = narrow(from + removed.size);
   count_ -= narrow(removed.count);
   if (removed.count > 0) shrink(heap);

@@ -21,6 +21,8 @@ class ListChunk {
   static ListChunk copy(CountedHeap& heap, std::string_view items, std::size_t count);
   ListChunk clone(CountedHeap& heap) const { return copy(heap, bytes(), count_); }
   void release(CountedHeap& heap) { heap.release_apart(data_, capacity_); }
+  // Its buffer may move or shrink. Precondition: the list has no readers.
+  void compact(Relocator& relocator);
   // Its memory, for a caller that releases it some other way.
   char* buffer() const { return data_; }
   // When it was made, by the clock of its list (see ChunkedList::begin_reading).

@@ -47,6 +47,9 @@ class MemberCollection final : public Collection {
   ReaderList& readers() override { return members_.readers(); }
 
  private:
+  Collection* relocate(Relocator& relocator) override;
+  bool compact(Relocator& relocator) override;
+
   MemberTable members_;
   SortedSet* deadlines_ = nullptr;
 };

@@ -38,6 +38,7 @@ class MemberTable {
 
   // `seed` is that of the key's slot.
   explicit MemberTable(std::uint64_t seed) : seed_(seed) {}
+  MemberTable(MemberTable&&) = default;  // for Relocator: the source may only be destroyed
   MemberTable(const MemberTable&) = delete;
   MemberTable& operator=(const MemberTable&) = delete;
 
@@ -86,6 +87,11 @@ class MemberTable {
   void clone_to(CountedHeap& heap, MemberTable& to) const;
   // As Collection::free_some.
   bool free_some(CountedHeap& heap, std::size_t& steps);
+  // See Relocator. A table whose elements are in a ScoreTree leaves them to that, which moves them one by
+  // one.
+  bool compact_leaves(Relocator& relocator);
+  bool compact_elements(Relocator& relocator);
+  const Element* compact_element(Relocator& relocator, const Element* element);
 
   // The MemberReaders that are reading this table.
   ReaderList& readers() { return readers_; }

@@ -20,6 +20,8 @@
 
 namespace ringhold {
 
+class MemberTable;
+
 inline double score_of(const Element& element) {
   double score = 0;
   std::memcpy(&score, element.value().data(), sizeof(score));
@@ -47,6 +49,7 @@ enum class Direction : std::uint8_t { kForward, kBackward };
 class ScoreTree {
  public:
   ScoreTree() = default;
+  ScoreTree(ScoreTree&&) = default;  // for Relocator: the source may only be destroyed
   ScoreTree(const ScoreTree&) = delete;
   ScoreTree& operator=(const ScoreTree&) = delete;
 
@@ -78,6 +81,8 @@ class ScoreTree {
 
   // As Collection::free_some.
   bool free_some(CountedHeap& heap, std::size_t& steps);
+  // Moves the nodes, and the elements of `owner`: see Relocator.
+  bool compact(Relocator& relocator, MemberTable& owner);
 
  private:
   static constexpr std::size_t kFanOut = 63;           // so that the fullest nodes fill a size class
@@ -134,6 +139,7 @@ class ScoreTree {
   bool erase_from(CountedHeap& heap, Node*& node, const ScoreCut& cut);
   void merge_around(CountedHeap& heap, Node*& parent, std::size_t at);
   bool free_last(CountedHeap& heap, Node*& node, std::size_t& steps);
+  static void compact_node(Relocator& relocator, MemberTable& owner, Node*& node, std::uint64_t first);
 
   template <typename Visit>
   static void walk_node(const Node& node, Walk& left, Direction direction, Visit& visit);

@@ -61,6 +61,12 @@ class SlidingArray {
     erase(heap, first, count);
   }
 
+  // `move(buffer, bytes)` returns the buffer's address from now on.
+  template <typename Move>
+  void move_buffer(const Move& move) {
+    data_ = move(data_, bytes_);
+  }
+
   void release(CountedHeap& heap) {
     if (data_ != nullptr) heap.release(data_, bytes_);
     *this = {};

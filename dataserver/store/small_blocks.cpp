@@ -4,14 +4,7 @@
 #include <new>
 
 #include "common/base/check.h"
-
-// jemalloc(3); null where the process is linked without it.
-extern "C" {
-int mallctl(const char* name, void* old_value, std::size_t* old_length, void* new_value,
-            std::size_t new_length) __attribute__((weak));
-void* mallocx(std::size_t size, int flags) __attribute__((weak));
-void dallocx(void* memory, int flags) __attribute__((weak));
-}
+#include "dataserver/store/jemalloc_api.h"
 
 namespace ringhold {
 

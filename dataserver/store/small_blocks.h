@@ -21,6 +21,11 @@
 
 namespace ringhold {
 
+// Compaction empties or fills a slab that has more than a sixteenth of its blocks free.
+constexpr bool is_thin_slab(std::size_t used_blocks, std::size_t blocks) {
+  return used_blocks * 16 < blocks * 15;
+}
+
 class SmallBlocks {
  public:
   static constexpr std::size_t kFineStep = 8;
@@ -52,13 +57,14 @@ class SmallBlocks {
       block = reinterpret_cast<char*>(&slab) + slab.fresh;
       slab.fresh += static_cast<std::uint32_t>(size);
     }
+    used_bytes_ += size;
     if (++slab.used == slab.capacity) close(open);
     return block;
   }
   // `size` is what was asked for.
   void release(void* memory, std::size_t size) {
-    // NOLINTNEXTLINE(performance-no-int-to-ptr): the slab is found by its alignment
-    auto* slab = reinterpret_cast<Slab*>(reinterpret_cast<std::uintptr_t>(memory) & ~(kSlabAlignment - 1));
+    Slab* slab = slab_of(memory);
+    used_bytes_ -= size;
     std::memcpy(memory, &slab->free, sizeof(slab->free));
     slab->free = static_cast<char*>(memory);
     if (slab->used-- == slab->capacity) reopen(open_[index_of(size)], slab);
@@ -67,6 +73,12 @@ class SmallBlocks {
 
   // What it has from malloc.
   std::size_t slab_bytes() const { return slabs_ * kSlabBytes; }
+  std::size_t unused_bytes() const { return slab_bytes() - used_bytes_; }
+  // False for the slab that is being filled, too.
+  static bool is_in_thin_slab(const void* block) {
+    const Slab& slab = *slab_of(block);
+    return is_thin_slab(slab.used, slab.capacity) && slab.previous != nullptr;
+  }
 
  private:
   static constexpr std::size_t kSlabAlignment = std::size_t{32} * 1024;
@@ -84,6 +96,10 @@ class SmallBlocks {
                                  : kFineBytesMax / kFineStep + (size - kFineBytesMax) / kStep - 1;
   }
 
+  static Slab* slab_of(const void* memory) {
+    // NOLINTNEXTLINE(performance-no-int-to-ptr): the slab is found by its alignment
+    return reinterpret_cast<Slab*>(reinterpret_cast<std::uintptr_t>(memory) & ~(kSlabAlignment - 1));
+  }
   void add_slab(Slab*& open, std::size_t size);
   static void close(Slab*& open);
   static void reopen(Slab*& open, Slab* slab);
@@ -91,6 +107,7 @@ class SmallBlocks {
 
   std::array<Slab*, kSizes> open_{};  // by size: the first slab with free blocks
   std::size_t slabs_ = 0;
+  std::size_t used_bytes_ = 0;
 };
 
 }  // namespace ringhold

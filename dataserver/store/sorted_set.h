@@ -39,6 +39,9 @@ class SortedSet final : public Collection {
   ReaderList& readers() override { return members_.readers(); }
 
  private:
+  Collection* relocate(Relocator& relocator) override;
+  bool compact(Relocator& relocator) override;
+
   MemberTable members_;
   ScoreTree order_;
   std::uint64_t seed_;

@@ -99,6 +99,8 @@ struct StoreStats {
   std::uint64_t expired = 0;
   std::uint64_t evicted = 0;
   std::uint64_t expired_fields = 0;
+  std::uint64_t relocated = 0;  // blocks that a Compactor has moved
+  bool is_compacting = false;
 };
 
 struct ExpirySlice {
@@ -442,6 +444,7 @@ class Store {
   EncodingLimits& encoding() { return options_.encoding; }
 
  private:
+  friend class Compactor;
   static constexpr UnixMs kNever = std::numeric_limits<UnixMs>::max();
   struct SlotKeys {
     EntryTable table;

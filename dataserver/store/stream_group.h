@@ -51,10 +51,12 @@ class StreamGroup {
 
   explicit StreamGroup(CountedHeap& heap) : pending_(heap) {}
   StreamGroup(CountedHeap& heap, const StreamGroup& from);
+  StreamGroup(StreamGroup&&) = default;  // for Relocator: the source may only be destroyed
   StreamGroup(const StreamGroup&) = delete;
   StreamGroup& operator=(const StreamGroup&) = delete;
   // As Collection::free_some; then nothing is left but the object itself.
   bool free_some(CountedHeap& heap, std::size_t& steps);
+  bool compact(Relocator& relocator);
   std::size_t recount_bytes() const;
 
   StreamId last;                  // the last entry that was given out

@@ -61,6 +61,7 @@ class StreamProducers {
   bool remove(CountedHeap& heap, std::string_view producer, std::string_view name);
   // As Collection::free_some.
   bool free_some(CountedHeap& heap, std::size_t& steps);
+  bool compact(Relocator& relocator);
 
  private:
   using Names = std::pair<std::string_view, std::string_view>;

@@ -101,6 +101,9 @@ class StreamValue final : public Collection {
 
  private:
   friend class StreamRecorder;
+  Collection* relocate(Relocator& relocator) override;
+  bool compact(Relocator& relocator) override;
+  bool compact_groups(Relocator& relocator);
   static std::size_t bytes_of(std::string_view name);
   void free_removed(CountedHeap& heap);
   StreamProducers& made_producers(CountedHeap& heap);

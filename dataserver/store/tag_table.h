@@ -68,6 +68,8 @@ class TagTable {
   void clear(CountedHeap& heap);
   // The table may move. The item itself is the caller's to destroy.
   void erase(CountedHeap& heap, Bucket* bucket);
+  // The table may move or shrink; its items stay.
+  void compact(Relocator& relocator);
   // Puts another item of the same place in the order into a bucket.
   static void replace(Bucket* bucket, void* item) {
     *bucket = (*bucket & ~kAddressMask) | address_bits(item);

@@ -6,6 +6,7 @@
 #include <array>
 #include <utility>
 
+#include "common/base/work_count.h"
 #include "common/process/run_id.h"
 #include "dataserver/replica/replicated_store.h"
 #include "tests/sim/raft/state_hash.h"
@@ -15,6 +16,16 @@ namespace ringhold::sim {
 namespace {
 // How long SIGTERM may take: what is in flight has a deadline, and a peer that does not read is cut off.
 constexpr auto kStopBound = std::chrono::seconds(12);
+
+// Compaction takes no simulated time, so a run is the same without it unless somebody kept a pointer.
+void compact_sometimes(SimLoop& loop, DataServer& program, SimRng& rng) {
+  if (!rng.one_in(64)) return;
+  const std::uint64_t work_ns = counted_work_ns;
+  SimLoop* const outer = loop.sim().enter_loop(&loop);
+  program.relocate_blocks(1 + rng.below(rng.one_in(4) ? 512 : 16));
+  loop.sim().enter_loop(outer);
+  counted_work_ns = work_ns;
+}
 
 ProcessOptions node(const std::string& name, const std::string& host, SimRng& rng) {
   return {.name = name, .host = host, .role = Role::kNode, .wall_skew_ms = rng.between(-200, 200)};
@@ -90,8 +101,10 @@ void SimCluster::start(SimServer& server) {
   const bool named = plan_.proxies > 0;
   server.is_ready = false;
   ownership_.started(server.name, server.address, named);
-  server.process->after_turn = [this, &server] {
+  server.process->after_turn = [this, &server, &loop,
+                                rng = SimRng(world_.seed(), loop.name() + "/compaction")]() mutable {
     if (!server.program) return;
+    compact_sometimes(loop, *server.program, rng);
     ownership_.observe_server(server.name, server.program->topology());
     compare_state(server);
     check_first_keys(server);
