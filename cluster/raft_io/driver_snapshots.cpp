@@ -163,7 +163,7 @@ raft::LogIndex Driver::keep_log_from(const raft::SnapshotMeta& snapshot) const {
 // sent. For a follower that is away, the log is kept while it is cheaper to send than this snapshot.
 raft::LogIndex Driver::kept_for_followers(const raft::SnapshotMeta& snapshot) const {
   raft::LogIndex keep = snapshot.position.index.next();
-  if (log_stalled_) return keep;
+  if (log_stalled_ || is_disk_full()) return keep;
   for (const raft::Member& member : core_->membership().members()) {
     const raft::Progress* peer = core_->progress(member.id);
     if (peer == nullptr || peer->transfer) continue;
