@@ -16,6 +16,23 @@ from harness.processes import run
 from harness.resp import encode
 
 FOLDER = workspace.ROOT / "tests" / "compare"
+EVERY_CALL = """
+import sys
+sys.path.insert(0, sys.argv[1])
+import argparse, command_line, command_calls, command_costs, command_values
+from harness import workspace
+
+def send_all(bench):
+    with command_costs.servers(bench, "cache") as (ours, theirs):
+        calls, _ = command_calls.all_calls(ours.connection, theirs.connection)
+        for call in calls:
+            ours.prepare(call, command_values.SIZES["small"])
+            ours.cost_us(call, 2)
+    return len(calls)
+
+arguments = argparse.Namespace(cache=workspace.new_folder("compare"), suite="", no_download=True, rounds=1, quick=True)
+print(command_line.measured(arguments, [], send_all))
+"""
 
 
 @functools.cache
@@ -52,6 +69,12 @@ def sweep_counts_commits_and_shows_the_worst_first():
     reads, writes = cells["durable.deep.db0.read+read.other"], cells["durable.deep.db0.write+write.other"]
     assert reads["commits"] < 0.5 < writes["commits"] < 3, (reads, writes)
     assert all(sample["p50_ms"] >= 2 for samples in writes["rounds"] for sample in samples.values()), writes  # both wait for a slow sync
+
+
+@case(timeout=120, slow=True)
+def every_row_has_a_call_that_succeeds_or_a_reason():
+    result = run([sys.executable, "-B", "-c", EVERY_CALL, FOLDER], 100)
+    assert result.returncode == 0 and int(result.stdout) > 350, result.stdout + result.stderr
 
 
 @case(timeout=120, alone=True)
