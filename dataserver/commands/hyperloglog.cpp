@@ -95,9 +95,8 @@ void pfcount(CommandContext& context) {
     IntText scratch;
     const auto bytes = bytes_at(context, place, scratch);
     if (!bytes) return;
-    std::uint64_t count = 0;
-    if (hyperloglog::last_count(*bytes, count))
-      return context.reply.integer(static_cast<std::int64_t>(count));
+    const auto count = context.store.count_cache().count(context.args[1], *bytes);
+    return count ? context.reply.integer(static_cast<std::int64_t>(*count)) : context.reply.error(kCorrupt);
   }
   const auto registers = std::make_unique<Registers>();
   bool has_dense = false;
@@ -115,9 +114,7 @@ void pfmerge(CommandContext& context) {
   std::string bytes(place ? place.entry->text(scratch) : std::string_view());
   if (!place) bytes = hyperloglog::make_empty();
   if (has_dense) hyperloglog::make_dense(bytes);
-  for (std::size_t i = 0; i < registers->size(); ++i) {
-    if ((*registers)[i] > 0) hyperloglog::raise(bytes, {i, (*registers)[i]});
-  }
+  hyperloglog::raise_all(bytes, *registers);
   store(context, key, place, bytes);
   context.reply.ok();
 }

@@ -12,6 +12,7 @@
 #include "common/base/copy_bytes.h"
 #include "common/base/large_bytes.h"
 #include "common/base/limits.h"
+#include "dataserver/store/vector_loops.h"
 
 namespace ringhold::bitmaps {
 
@@ -38,37 +39,17 @@ constexpr unsigned char tail_mask(std::uint64_t last) {
   return static_cast<unsigned char>(0xFFU << (7U - (last & 7U)));
 }
 
-// Without the processor's own instruction, which not every x86-64 has: sums of bits side by side in each
-// byte, added up for as many words as a byte can count.
-std::uint64_t count_all_ones(std::string_view bytes) {
-  constexpr Word kPairs = 0x5555555555555555U;
-  constexpr Word kNibbles = 0x3333333333333333U;
-  constexpr Word kBytes = 0x0F0F0F0F0F0F0F0FU;
-  constexpr Word kEach = 0x0101010101010101U;
-  constexpr std::size_t kWordsAtOnce = 31;  // of at most 8 bits a byte
-  std::uint64_t count = 0;
-  std::size_t at = 0;
-  while (at + kWordBytes <= bytes.size()) {
-    const std::size_t words = std::min((bytes.size() - at) / kWordBytes, kWordsAtOnce);
-    Word sums = 0;
-    for (std::size_t i = 0; i < words; ++i, at += kWordBytes) {
-      Word word = load(bytes.data() + at);
-      word -= (word >> 1U) & kPairs;
-      word = (word & kNibbles) + ((word >> 2U) & kNibbles);
-      sums += (word + (word >> 4U)) & kBytes;
-    }
-    constexpr Word kEven = 0x00FF00FF00FF00FFU;
-    sums = (sums & kEven) + ((sums >> 8U) & kEven);
-    count += (sums * (kEach & kEven)) >> 48U;
-  }
-  for (; at < bytes.size(); ++at) count += static_cast<unsigned>(std::popcount(byte_at(bytes, at)));
-  return count;
-}
-
 // The first byte that is not `skipped` in all its bits, or the end.
 std::size_t first_other_byte(std::string_view bytes, unsigned char skipped) {
   const Word skipped_word = skipped == 0 ? 0 : ~Word{0};
+  constexpr std::size_t kBlockBytes = 16 * kWordBytes;
   std::size_t at = 0;
+  for (; at + kBlockBytes <= bytes.size(); at += kBlockBytes) {
+    Word others = 0;
+    for (std::size_t i = 0; i < kBlockBytes; i += kWordBytes)
+      others |= load(bytes.data() + at + i) ^ skipped_word;
+    if (others != 0) break;
+  }
   while (at + kWordBytes <= bytes.size() && load(bytes.data() + at) == skipped_word) at += kWordBytes;
   while (at < bytes.size() && byte_at(bytes, at) == skipped) ++at;
   return at;
@@ -159,7 +140,7 @@ std::uint64_t count_ones(std::string_view bytes, const BitRange& range) {
   const std::size_t last = range.last / 8;
   const auto outside_head = static_cast<unsigned char>(byte_at(bytes, first) & ~head_mask(range.first));
   const auto outside_tail = static_cast<unsigned char>(byte_at(bytes, last) & ~tail_mask(range.last));
-  return count_all_ones(bytes.substr(first, last - first + 1)) -
+  return fastest_loops().count_ones(bytes.substr(first, last - first + 1)) -
          static_cast<unsigned>(std::popcount(outside_head)) -
          static_cast<unsigned>(std::popcount(outside_tail));
 }

@@ -5,6 +5,10 @@
 #include <cmath>
 #include <cstring>
 #include <limits>
+#include <memory>
+
+#include "common/base/checksum.h"
+#include "dataserver/store/vector_loops.h"
 
 namespace ringhold::hyperloglog {
 
@@ -151,6 +155,22 @@ unsigned dense_value(std::string_view bytes, std::size_t index) {
   return ((byte_at(bytes, bits.at) | next << 8U) >> bits.shift) & 0x3fU;
 }
 
+// Overwrites all registers. Eight of them are squeezed into six bytes at a time.
+void pack_dense(const Registers& registers, std::string& bytes) {
+  static_assert(std::endian::native == std::endian::little);
+  char* out = bytes.data() + kHeadBytes;
+  for (std::size_t i = 0; i < kRegisters; i += 8, out += kRegisterBits) {
+    std::uint64_t word = 0;
+    std::memcpy(&word, &registers[i], sizeof word);
+    word = (word & 0x003F003F003F003FU) | (word & 0x3F003F003F003F00U) >> 2U;
+    word = (word & 0x00000FFF00000FFFU) | (word & 0x0FFF00000FFF0000U) >> 4U;
+    const auto low = static_cast<std::uint32_t>(word | word >> 32U << 24U);
+    const auto high = static_cast<std::uint16_t>(word >> 40U);
+    std::memcpy(out, &low, sizeof low);
+    std::memcpy(out + sizeof low, &high, sizeof high);
+  }
+}
+
 // --- the estimate: Otmar Ertl, "New cardinality estimation algorithms for HyperLogLog sketches" ---
 
 double sigma(double x) {
@@ -177,6 +197,11 @@ double tau(double x) {
     z -= (1 - x) * (1 - x) * y;
   }
   return z / 3;
+}
+
+std::optional<std::uint64_t> count_anew(std::string_view bytes) {
+  const auto registers = std::make_unique<Registers>();
+  return merge(bytes, *registers) ? std::optional(count(*registers)) : std::nullopt;
 }
 
 }  // namespace
@@ -209,6 +234,15 @@ Outcome raise(std::string& bytes, const Mark& mark) {
   return raise_dense(bytes.data(), mark) ? Outcome::kChanged : Outcome::kSame;
 }
 
+// The runs of a sparse one depend on the order of its changes, so they cannot be written in one pass.
+void raise_all(std::string& bytes, const Registers& registers) {
+  for (std::size_t i = 0; i < kRegisters; ++i) {
+    if (registers[i] == 0) continue;
+    if (is_dense(bytes)) return pack_dense(registers, bytes);
+    raise_sparse(bytes, {i, registers[i]});
+  }
+}
+
 bool would_raise(std::string_view bytes, const Mark& mark) {
   return dense_value(bytes, mark.index) < mark.value;
 }
@@ -236,24 +270,22 @@ bool make_dense(std::string& bytes) {
   bytes.resize(kHeadBytes);
   bytes.resize(kDenseBytes);
   bytes[kEncodingAt] = kDense;
-  for (std::size_t i = 0; i < kRegisters; ++i) {
-    if (registers[i] > 0) raise_dense(bytes.data(), {i, registers[i]});
-  }
+  pack_dense(registers, bytes);
   return true;
 }
 
 bool merge(std::string_view bytes, Registers& registers) {
   if (is_dense(bytes)) {
-    for (std::size_t i = 0; i < kRegisters; ++i)
-      registers[i] = std::max(registers[i], static_cast<std::uint8_t>(dense_value(bytes, i)));
+    fastest_loops().merge_registers(bytes.data() + kHeadBytes, registers);
     return true;
   }
   std::size_t next = 0;
   for (std::size_t at = kHeadBytes; at < bytes.size();) {
     const Run run = run_at(bytes, at);
     if (run.length == 0 || next + run.length > kRegisters) return false;
-    for (const std::size_t end = next + run.length; next < end; ++next)
-      registers[next] = std::max(registers[next], static_cast<std::uint8_t>(run.value));
+    for (std::size_t i = next; run.value > 0 && i < next + run.length; ++i)
+      registers[i] = std::max(registers[i], static_cast<std::uint8_t>(run.value));
+    next += run.length;
     at += run.bytes;
   }
   return next == kRegisters;
@@ -262,8 +294,7 @@ bool merge(std::string_view bytes, Registers& registers) {
 std::uint64_t count(const Registers& registers) {
   constexpr double kAlpha = 0.721347520444481703680;
   constexpr auto kAll = static_cast<double>(kRegisters);
-  std::array<unsigned, 64> with_value{};
-  for (const std::uint8_t value : registers) ++with_value[value];
+  const VectorLoops::Histogram with_value = fastest_loops().histogram(registers);
   double z = kAll * tau((kAll - with_value[kRankBits + 1]) / kAll);
   for (std::size_t value = kRankBits; value > 0; --value) z = (z + with_value[value]) * 0.5;
   z += kAll * sigma(with_value[0] / kAll);
@@ -274,6 +305,19 @@ bool last_count(std::string_view bytes, std::uint64_t& count) {
   if ((byte_at(bytes, kStaleAt) & 0x80U) != 0) return false;
   std::memcpy(&count, bytes.data() + kCountAt, sizeof count);
   return true;
+}
+
+std::optional<std::uint64_t> CountCache::count(std::string_view key, std::string_view bytes) {
+  if (std::uint64_t last = 0; last_count(bytes, last)) return last;
+  places_.resize(kPlaces);
+  Counted& place = places_[checksum(key) % kPlaces];
+  if (std::string_view(place.bytes.data(), place.bytes.size()) == bytes) return place.count;
+  const std::optional<std::uint64_t> counted = count_anew(bytes);
+  if (counted && bytes.size() <= kDenseBytes) {
+    place.bytes.assign(bytes.begin(), bytes.end());
+    place.count = *counted;
+  }
+  return counted;
 }
 
 }  // namespace ringhold::hyperloglog

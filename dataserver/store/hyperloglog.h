@@ -13,8 +13,10 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace ringhold::hyperloglog {
 
@@ -37,6 +39,8 @@ Mark mark_of(std::string_view element);
 
 // Precondition: is_one(bytes). A sparse one that gets too long becomes dense.
 Outcome raise(std::string& bytes, const Mark& mark);
+// Raises each register in turn. Precondition: merge() has accepted `bytes`, and `registers` include its own.
+void raise_all(std::string& bytes, const Registers& registers);
 // Whether the mark would change a dense HyperLogLog.
 bool would_raise(std::string_view bytes, const Mark& mark);
 // Raises a dense one in place. True if it has changed.
@@ -51,5 +55,21 @@ bool merge(std::string_view bytes, Registers& registers);
 std::uint64_t count(const Registers& registers);
 // Reads the count that is cached in the bytes; false if there is none.
 bool last_count(std::string_view bytes, std::uint64_t& count);
+
+// Recent counts, kept apart from the keys because a read must not change them. It compares all bytes, so it
+// needs no invalidation and never decides a result.
+class CountCache {
+ public:
+  // Nullopt if they are corrupt. `key` only chooses the place in the cache. Precondition: is_one(bytes).
+  std::optional<std::uint64_t> count(std::string_view key, std::string_view bytes);
+
+ private:
+  static constexpr std::size_t kPlaces = 64;  // of up to 12 KB each
+  struct Counted {
+    std::vector<char> bytes;
+    std::uint64_t count = 0;
+  };
+  std::vector<Counted> places_;  // empty until the first count
+};
 
 }  // namespace ringhold::hyperloglog

@@ -45,6 +45,7 @@
 #include "dataserver/store/flush_witness.h"
 #include "dataserver/store/free_queue.h"
 #include "dataserver/store/hashed_key.h"
+#include "dataserver/store/hyperloglog.h"
 #include "dataserver/store/key_observer.h"
 #include "dataserver/store/occupied_slots.h"
 #include "dataserver/store/random_sequence.h"
@@ -436,6 +437,7 @@ class Store {
   std::uint64_t lasting_keys() const { return size_ - deadlines() - all_deadlines_.only_fields; }
   std::int64_t average_ttl_ms(UnixMs now) const;
   const StoreStats& stats() const { return stats_; }
+  hyperloglog::CountCache& count_cache() { return count_cache_; }
   void reset_stats() { stats_ = {}; }
   // Keys that were deleted to make room, and not by evict_slice.
   void count_evicted(std::uint64_t keys) { stats_.evicted += keys; }
@@ -605,6 +607,7 @@ class Store {
   FreeQueue free_queue_;
   DroppedTables dropped_;  // until the running backup has seen their keys
   StoreStats stats_;
+  hyperloglog::CountCache count_cache_;
   ScanPosition sweep_;     // where expire_slice goes on
   bool sweeping_ = false;  // in the middle of a slot
   // The bound that the current range will have when it has been swept: of what is left, and what is new.

@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <cmath>
 #include <memory>
 #include <string>
@@ -50,6 +51,40 @@ TEST_CASE("HyperLogLog: bytes that are none are found") {
   const auto registers = std::make_unique<hyperloglog::Registers>();
   CHECK_FALSE(hyperloglog::merge(bytes, *registers));
   CHECK(hyperloglog::raise(bytes, {16383, 3}) == hyperloglog::Outcome::kCorrupt);
+}
+
+TEST_CASE("HyperLogLog: raising all registers at once stores the bytes of raising one after the other") {
+  for (const int own : {0, 300, 5000}) {
+    for (const int others : {0, 300, 5000}) {
+      std::string target = hyperloglog::make_empty();
+      std::string source = target;
+      add(target, 0, own);
+      add(source, 200, 200 + others);
+      hyperloglog::Registers registers{};
+      REQUIRE((hyperloglog::merge(target, registers) && hyperloglog::merge(source, registers)));
+      if (own == others) std::fill(registers.end() - 8, registers.end(), 63);
+      std::string expected = target;
+      for (std::size_t i = 0; i < registers.size(); ++i) {
+        if (registers[i] > 0) hyperloglog::raise(expected, {i, registers[i]});
+      }
+      hyperloglog::raise_all(target, registers);
+      CHECK((target == expected));
+    }
+  }
+}
+
+TEST_CASE("HyperLogLog: the cache of counts notices every change of a key") {
+  hyperloglog::CountCache cache;
+  std::string bytes = hyperloglog::make_empty();
+  hyperloglog::forget_count(bytes.data());
+  const std::string corrupt = bytes + 'x';
+  for (int first = 0; first < 4000; first += 500) {
+    add(bytes, first, first + 500);
+    for (int again = 0; again < 2; ++again) {
+      CHECK(cache.count("key", bytes) == count_of(bytes));
+      CHECK_FALSE(cache.count("key", corrupt));
+    }
+  }
 }
 
 }  // namespace
