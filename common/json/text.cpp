@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "common/base/work_count.h"
+#include "common/json/structure_scan.h"
 
 namespace ringhold::json {
 
@@ -32,6 +33,27 @@ void visit_unescaped(std::string_view rest, Take&& take) {
   take(rest);
 }
 
+// Returns the offset behind the container that begins at `start`. `take_commas` gets marks of its own commas.
+template <typename TakeCommas>
+std::size_t pass_container(std::string_view text, std::size_t start, TakeCommas&& take_commas) {
+  StructureScan scan;
+  std::int64_t depth = 0;
+  for (std::size_t at = start; at < text.size(); at += StructureScan::kBlockBytes) {
+    const StructureScan::Marks marks = scan.next(text.substr(at));
+    std::uint64_t own = depth == 1 ? ~std::uint64_t{0} : 0;  // the bytes at depth 1
+    for (std::uint64_t brackets = marks.opening | marks.closing; brackets != 0; brackets &= brackets - 1) {
+      const std::uint64_t bracket = brackets & -brackets;
+      depth += (bracket & marks.opening) != 0 ? 1 : -1;
+      own = depth == 1 ? own | -bracket : own & (bracket - 1);
+      if (depth != 0) continue;
+      take_commas(marks.commas & own);
+      return at + static_cast<std::size_t>(std::countr_zero(bracket)) + 1;
+    }
+    take_commas(marks.commas & own);
+  }
+  return text.size();
+}
+
 }  // namespace
 
 std::string_view type_name(std::string_view value) {
@@ -53,25 +75,18 @@ std::string_view type_name(std::string_view value) {
 }
 
 std::size_t container_end(std::string_view text, std::size_t at) {
-  const std::size_t start = at;
-  for (std::size_t depth = 0; at < text.size();) {
-    if (text[at] == '"') {
-      at = string_end(text, at);
-      continue;
-    }
-    // A bracket and its brace differ in this bit.
-    const char folded = static_cast<char>(text[at++] | 0x20);
-    if (folded == '{') ++depth;
-    if (folded == '}' && --depth == 0) break;
-  }
-  count_bytes_of_work(at - start);
-  return std::min(at, text.size());
+  const std::size_t end = pass_container(text, at, [](std::uint64_t /*commas*/) {});
+  count_bytes_of_work(end - at);
+  return end;
 }
 
 std::size_t count_children(std::string_view container) {
-  std::size_t count = 0;
-  for (Children children(container); children.next();) ++count;
-  return count;
+  std::size_t commas = 0;
+  const std::size_t end = pass_container(container, 0, [&commas](std::uint64_t marks) {
+    commas += static_cast<std::size_t>(std::popcount(marks));
+  });
+  count_bytes_of_work(end);
+  return end > 2 ? commas + 1 : 0;
 }
 
 std::uint32_t depth_of(std::string_view value) {
