@@ -140,13 +140,22 @@ struct PayloadSize final : rdb::ValueVisitor {
   std::string refusal = std::string(kBadData);  // if there is no value
 };
 
+struct CheckedValue {
+  dumps::Type type;
+  std::uint64_t lasting_members;  // 0 if some have deadlines
+};
+
 // The second pass: it puts the value into a key that is absent at first.
 class Builder final : public rdb::ValueVisitor {
  public:
-  Builder(CommandContext& context, dumps::Type type)
-      : store_(context.store), key_(context.args[1]), now_(context.now), type_(type) {
-    if (type == dumps::Type::kList) list_.emplace(store_, key_, now_, Use::kWrite);
-    if (type == dumps::Type::kZset) zset_.emplace(store_, key_, now_);
+  Builder(CommandContext& context, const CheckedValue& value)
+      : store_(context.store),
+        key_(context.args[1]),
+        now_(context.now),
+        type_(value.type),
+        reserved_(store_.level() >= kLevelOfRedis74Results ? value.lasting_members : 0) {
+    if (type_ == dumps::Type::kList) list_.emplace(store_, key_, now_, Use::kWrite);
+    if (type_ == dumps::Type::kZset) zset_.emplace(store_, key_, now_);
   }
 
   bool string_piece(std::string_view piece, bool /*is_last*/) override {
@@ -176,6 +185,7 @@ class Builder final : public rdb::ValueVisitor {
     if (has_passed(item.deadline, store_.expiry_time(store_.database(), now_))) return;
     hashes::HashEditor hash(store_, key_, now_);
     hash.replace(item.name, item.value);
+    hash.reserve(reserved_);
     if (item.deadline != kNoDeadline) hash.set_deadline(item.name, item.deadline);
   }
 
@@ -183,6 +193,7 @@ class Builder final : public rdb::ValueVisitor {
   std::string_view key_;
   UnixMs now_;
   dumps::Type type_;
+  std::uint64_t reserved_;  // includes repeated names, which decide no encoding in older logs
   std::optional<lists::List> list_;
   std::optional<zsets::Zset> zset_;
 };
@@ -192,9 +203,9 @@ bool has_all_dumps(const CommandContext& context) {
   return context.store.level() >= kLevelOfAllDumps;
 }
 
-// The type of a payload that can be restored as a whole; nullopt after replying with an error.
-std::optional<dumps::Type> checked_type(CommandContext& context, const dumps::Reader& payload,
-                                        CommandRoom& room) {
+// The type and size of a payload that can be restored as a whole; nullopt after replying with an error.
+std::optional<CheckedValue> checked_value(CommandContext& context, const dumps::Reader& payload,
+                                          CommandRoom& room) {
   constexpr std::uint64_t kBytesOfMember = 64;  // beside those that PayloadSize counts
   constexpr std::string_view kNotIntact = "ERR DUMP payload version or checksum are wrong";
   if (!payload.is_intact()) return refuse(context, kNotIntact);
@@ -213,7 +224,7 @@ std::optional<dumps::Type> checked_type(CommandContext& context, const dumps::Re
   if (size.has_deadlines && !can_hold(context.store.level(), kTimedHashNeeds))
     return refuse(context, "ERR the value cannot be restored: fields of the hash have deadlines");
   if (room.refuses_value(size.bytes + size.members * kBytesOfMember)) return std::nullopt;
-  return type;
+  return CheckedValue{*type, size.has_deadlines ? 0 : size.members};
 }
 
 struct RestoreOptions {
@@ -302,14 +313,14 @@ void restore(CommandContext& context) {
                                .scope = has_all_dumps(context) ? dumps::Scope::kAll : dumps::Scope::kRedis70,
                                .keeps_redis88 = takes_newest_options(context),
                                .has_exact_documents = context.store.level() >= kLevelOfJsonFilters});
-  const std::optional<dumps::Type> type = checked_type(context, payload, room);
-  if (!type) return;
+  const std::optional<CheckedValue> value = checked_value(context, payload, room);
+  if (!value) return;
 
   const bool is_over =
       *deadline != kNoDeadline && context.store.is_over(*deadline, context.store.database(), context.now);
   if (before) context.store.erase(key, before, is_over ? KeyEvent::kDel : KeyEvent::kNone);
   if (!is_over) {
-    Builder builder(context, *type);
+    Builder builder(context, *value);
     const Result<void> built = payload.read(builder);
     INVARIANT(built.ok());  // the first pass has read the same bytes
     Place place = context.store.find(key, context.now, Use::kWrite);

@@ -39,6 +39,11 @@ class HashEditor {
   std::size_t replace_all(std::span<const std::string_view> pairs);
   // Returns whether it was there. The hash is gone with its last field.
   bool remove(std::string_view field);
+  // Makes the hash, which exists, a table if `count` fields will need one. Packing them first takes quadratic
+  // time.
+  void reserve(std::size_t count) {
+    if (!is_table() && count > store_.options().encoding.hash_entries) unpack();
+  }
 
   // Precondition of these three: the field exists.
   UnixMs deadline(std::string_view field) const;
