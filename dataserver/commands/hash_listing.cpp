@@ -45,9 +45,12 @@ void pick_fields(CommandContext& context, const Fields& fields, const RandomArgu
     });
   }
   const PackedItems items = fields.items();
+  const auto visit_at = [&](std::size_t at) { visit(items.at(at), items.at(items.next(at))); };
+  if (pick_few_indexes(fields.size(), how, context.seed,
+                       [&](std::size_t index) { visit_at(items.nth(2 * index)); }))
+    return;
   const auto hashed = HashedItems::of(items, 2, context.store.member_seed(context.args[1]));
-  pick(hashed, how, context.seed.value(),
-       [&](const HashedItems::Item* item) { visit(item->name, items.at(items.next(item->position))); });
+  pick(hashed, how, context.seed.value(), [&](const HashedItems::Item* item) { visit_at(item->position); });
 }
 
 // With values, RESP3 has pairs and RESP2 a flat array.

@@ -1,6 +1,8 @@
 // The arguments that HRANDFIELD, SRANDMEMBER and ZRANDMEMBER share.
 #pragma once
 
+#include <algorithm>
+#include <array>
 #include <cstddef>
 #include <optional>
 #include <string_view>
@@ -31,6 +33,23 @@ void pick(const Source& source, const RandomArguments& how, std::uint64_t seed, 
   if (!how.repeated) return pick_distinct(source, how.count, random, visit);
   for (std::size_t i = 0; i < how.count && (how.reply == nullptr || !how.reply->is_beyond_end()); ++i)
     visit(pick_one(source, random));
+}
+
+// Visits a few picks as indexes below `size`, which saves hashing all members of a packed value. What an
+// index means depends on the value's form, so this is only for reads outside the log. False if it does not
+// apply.
+template <typename Visit>
+bool pick_few_indexes(std::size_t size, const RandomArguments& how, Seed& seed, Visit&& visit) {
+  std::array<std::size_t, 16> picked{};
+  if (!seed.is_free() || how.count > picked.size() || how.count >= size) return false;
+  RandomSequence random(seed.value());
+  for (std::size_t count = 0; count < how.count;) {
+    const std::size_t index = random.below(size);
+    if (!how.repeated && std::count(picked.data(), picked.data() + count, index) > 0) continue;
+    picked[count++] = index;
+    visit(index);
+  }
+  return true;
 }
 
 }  // namespace ringhold

@@ -19,6 +19,8 @@ class Seed {
   // `rng` must outlive the seed.
   explicit Seed(Rng& rng) : rng_(&rng) {}
 
+  // Whether it is yet to be drawn, so that no other server has to pick the same.
+  bool is_free() const { return rng_ != nullptr; }
   // Returns the same value each time.
   std::uint64_t value() {
     if (rng_ != nullptr) value_ = std::exchange(rng_, nullptr)->next();

@@ -152,9 +152,12 @@ void srandmember(CommandContext& context) {
   BoundedReply bound(context.reply);
   if (counted) context.reply.array(*picks);
   if (*picks == 0) return;
-  pick_members(*set, how, context.seed.value(), [&](const StringValue& member) {
+  const auto reply = [&](const StringValue& member) {
     if (!bound.is_over()) reply_item(context, member);
-  });
+  };
+  const auto reply_at = [&](std::size_t index) { reply(set->packed_at(index)); };
+  if (set->table() != nullptr || !pick_few_indexes(set->size(), how, context.seed, reply_at))
+    pick_members(*set, how, context.seed.value(), reply);
 }
 
 // The options of a key that is missing or of another type are not looked at, as in Redis.

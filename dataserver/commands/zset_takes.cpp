@@ -100,11 +100,15 @@ void pick_members(CommandContext& context, const ZsetView& view, const RandomArg
                 [&visit](const Element* element) { visit(element->name(), score_of(*element)); });
   }
   const PackedItems items = view.packed().items();
-  const auto hashed = HashedItems::of(items, 2, context.store.member_seed(context.args[1]));
-  pick(hashed, how, context.seed.value(), [&](const HashedItems::Item* item) {
+  const auto visit_at = [&](std::size_t at) {
     IntText scratch;
-    visit(item->name.text(scratch), item_score(items.at(items.next(item->position))));
-  });
+    visit(items.at(at).text(scratch), item_score(items.at(items.next(at))));
+  };
+  if (pick_few_indexes(view.size(), how, context.seed,
+                       [&](std::size_t index) { visit_at(items.nth(2 * index)); }))
+    return;
+  const auto hashed = HashedItems::of(items, 2, context.store.member_seed(context.args[1]));
+  pick(hashed, how, context.seed.value(), [&](const HashedItems::Item* item) { visit_at(item->position); });
 }
 
 // --- ZSCAN ---

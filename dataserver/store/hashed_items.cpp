@@ -26,9 +26,11 @@ std::uint64_t bin_of(std::uint64_t hash, unsigned bits) {
 
 HashedItems HashedItems::of(const PackedItems& items, std::size_t step, std::uint64_t seed) {
   HashedItems hashed(seed);
-  std::size_t index = 0;
-  for (std::size_t at = 0; at < items.size(); at = items.next(at)) {
-    if (index++ % step == 0) hashed.add(items.at(at), at);
+  constexpr std::size_t kUsualCount = 16;
+  hashed.reserve(std::min(items.size(), kUsualCount));
+  for (std::size_t at = 0; at < items.size();) {
+    hashed.add(items.at(at), at);
+    for (std::size_t i = 0; i < step && at < items.size(); ++i) at = items.next(at);
   }
   hashed.arrange();
   return hashed;

@@ -24,6 +24,7 @@ class HashedItems {
   // Hashes every `step`th packed item, beginning with the first; positions are those in `items`.
   static HashedItems of(const PackedItems& items, std::size_t step, std::uint64_t seed);
 
+  void reserve(std::size_t count) { items_.reserve(count); }
   void add(const StringValue& name, std::size_t position);
   // Once all are added; before that, the following do not work.
   void arrange();

@@ -100,18 +100,19 @@ std::vector<const Element*> MemberTable::without(const MemberTable& subset) cons
   return found;
 }
 
-// A bin is nearly always told from the leaf and the tag, without a look at the element.
-bool MemberTable::is_in_bin(const Place& place, unsigned bits, std::uint64_t bin) const {
-  const unsigned known = place.leaf->depth + TagTable::kTagBits;
-  if (bits > known) return hash_of(place) >> (64 - bits) == bin;
-  const std::uint64_t top =
-      std::uint64_t{place.leaf->prefix} << TagTable::kTagBits | TagTable::tag_of(*place.bucket);
-  return top >> (known - bits) == bin;
-}
-
 Element* MemberTable::in_bin(unsigned bits, std::uint64_t bin, std::size_t index) const {
-  Place place = first_from(bits == 0 ? 0 : bin << (64 - bits));
-  while (place && is_in_bin(place, bits, bin)) {
+  if (directory_ == nullptr) return nullptr;
+  const std::uint64_t lowest = bin << 1U << (63 - bits);
+  const Leaf& leaf = *directory_[slot_of(lowest)];
+  if (bits >= leaf.depth &&
+      bits <= leaf.depth + TagTable::kTagBits) {  // the bin is a range of this leaf's tags
+    count_element_of_work();
+    const std::uint64_t highest = lowest | ~std::uint64_t{0} >> bits;
+    return static_cast<Element*>(
+        leaf.table.nth_between(tag_of(lowest, leaf.depth), tag_of(highest, leaf.depth), index));
+  }
+  Place place = first_from(lowest);
+  while (place && hash_of(place) >> 1U >> (63 - bits) == bin) {
     if (index-- == 0) return place.element;
     place = next(place);
   }

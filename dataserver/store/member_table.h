@@ -116,7 +116,6 @@ class MemberTable {
     return {static_cast<Element*>(TagTable::item_of(*bucket)), bucket, leaf};
   }
   Place first_from_slot(std::size_t slot) const;
-  bool is_in_bin(const Place& place, unsigned bits, std::uint64_t bin) const;
 
   // Before an element changes or goes.
   void tell_readers(const Place& place) const {

@@ -6,6 +6,7 @@
 // The width is that of the integer that needs the most. It is pure: the owner of the bytes moves them.
 #pragma once
 
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <span>
@@ -25,7 +26,7 @@ class PackedIntegers {
   static void put(char* at, std::size_t width, std::int64_t value);
 
   std::size_t width() const { return static_cast<unsigned char>(payload_[0]); }
-  std::size_t count() const { return (payload_.size() - kHeaderBytes) / width(); }
+  std::size_t count() const { return (payload_.size() - kHeaderBytes) >> std::countr_zero(width()); }
   std::int64_t at(std::size_t index) const;
   // The number of integers below `value`.
   std::size_t lower_bound(std::int64_t value) const;

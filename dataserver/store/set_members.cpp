@@ -28,6 +28,7 @@ std::size_t SetMembers::size() const {
 }
 
 bool SetMembers::contains(const StringValue& member) const {
+  if (form_ == Form::kIntegers && member.is_integer()) return integers().contains(member.integer());
   IntText scratch;
   return contains(member.text(scratch));
 }
@@ -43,7 +44,9 @@ bool SetMembers::contains(std::string_view member) const {
 HashedItems SetMembers::hashed() const {
   if (form_ == Form::kStrings) return HashedItems::of(strings().items(), 1, seed_);
   HashedItems hashed(seed_);
-  for (std::size_t i = 0; i < size(); ++i) hashed.add(StringValue::number(integers().at(i)), i);
+  const std::size_t count = size();
+  hashed.reserve(count);
+  for (std::size_t i = 0; i < count; ++i) hashed.add(StringValue::number(integers().at(i)), i);
   hashed.arrange();
   return hashed;
 }

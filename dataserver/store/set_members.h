@@ -54,6 +54,11 @@ class SetMembers {
   PackedIntegers integers() const { return PackedIntegers(packed_); }
   Packed strings() const { return Packed(packed_.substr(kFormBytes)); }
   MemberTable* table() const { return table_; }
+  // A member of a packed form, in the order of storage.
+  StringValue packed_at(std::size_t index) const {
+    return form_ == Form::kIntegers ? StringValue::number(integers().at(index))
+                                    : strings().items().at(strings().position(index));
+  }
   // The members of the packed forms in hash order.
   HashedItems hashed() const;
 

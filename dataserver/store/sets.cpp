@@ -1,6 +1,7 @@
 #include "dataserver/store/sets.h"
 
 #include <algorithm>
+#include <numeric>
 #include <string>
 #include <vector>
 
@@ -36,11 +37,18 @@ std::string pack_strings(std::span<const StringValue> members) {
   return payload;
 }
 
+// Members often come in hash order, in which they would all crowd into the first buckets of a growing table.
+// A stride near the golden section spreads them evenly, and meets each once if it is coprime to their number.
 MemberCollection* make_table(CountedHeap& heap, std::uint64_t seed, std::span<const StringValue> members) {
   auto* collection = make_counted<MemberCollection>(heap, seed);
-  for (const StringValue& member : members) {
+  const std::size_t count = members.size();
+  std::size_t stride = count * 618'034 / 1'000'000;
+  while (std::gcd(stride, count) != 1) ++stride;
+  for (std::size_t done = 0, at = 0; done < count; ++done) {
     IntText scratch;
-    collection->members().insert(heap, member.text(scratch), 0);
+    collection->members().insert(heap, members[at].text(scratch), 0);
+    at += stride;
+    if (at >= count) at -= count;
   }
   return collection;
 }

@@ -31,6 +31,22 @@ TagTable::Bucket* TagTable::first_from(std::uint64_t tag) const {
   return bucket;
 }
 
+void* TagTable::nth_between(std::uint64_t low, std::uint64_t high, std::size_t index) const {
+  const Bucket least = low << kAddressBits;
+  const Bucket greatest = high << kAddressBits | (kAddressMask - 1);
+  const std::size_t last_home = home(high);
+  // No empty bucket lies between an item and its home.
+  const auto is_beyond = [&](std::size_t at) {
+    return at >= size_ || (at >= last_home && buckets_[at] > greatest);
+  };
+  // Most random indexes are too high, which one bucket shows.
+  if (is_beyond(home(low) + index)) return nullptr;
+  for (std::size_t at = home(low); !is_beyond(at); ++at) {
+    if (buckets_[at] >= least && buckets_[at] <= greatest && index-- == 0) return item_of(buckets_[at]);
+  }
+  return nullptr;
+}
+
 // Puts a bucket where it belongs, those behind it moving up; null if they run over the end, then the table
 // has grown and the place is another.
 TagTable::Bucket* TagTable::put(CountedHeap& heap, std::uint32_t at, Bucket bucket) {

@@ -97,6 +97,8 @@ class TagTable {
   }
   // The first with this tag or a greater one.
   Bucket* first_from(std::uint64_t tag) const;
+  // Among the items with tags from `low` to `high`, the one that has `index` others before it, or null.
+  void* nth_between(std::uint64_t low, std::uint64_t high, std::size_t index) const;
   Bucket* next(const Bucket* bucket) const {
     return occupied_from(static_cast<std::uint32_t>(bucket - buckets_) + 1);
   }

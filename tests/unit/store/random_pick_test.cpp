@@ -66,7 +66,7 @@ std::vector<std::string> distinct(const Source& source, std::size_t count, std::
 }
 
 TEST_CASE("random picks: the same from a table and from packed members") {
-  for (const std::size_t size : {1U, 2U, 3U, 10U, 64U, 65U, 500U}) {
+  for (const std::size_t size : {1U, 2U, 3U, 10U, 64U, 65U, 500U, 9000U}) {
     const PickTest test(size);
     RandomSequence from_table(size);
     RandomSequence from_items(size);
