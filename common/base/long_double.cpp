@@ -2,6 +2,7 @@
 
 #include <cctype>
 #include <cerrno>
+#include <charconv>
 #include <cmath>
 #include <cstdio>
 #include <cstdlib>
@@ -10,6 +11,21 @@
 #include "common/base/limits.h"
 
 namespace ringhold {
+
+namespace {
+
+// Both ways round exactly, so they give the same digits. The first is several times faster.
+std::string_view with_17_decimals(long double value, std::span<char> buffer) {
+  if (std::fabs(value) < 1e18L && static_cast<double>(value) == value) {
+    const auto written = std::to_chars(buffer.data(), buffer.data() + buffer.size(),
+                                       static_cast<double>(value), std::chars_format::fixed, 17);
+    return {buffer.data(), written.ptr};
+  }
+  return {buffer.data(),
+          static_cast<std::size_t>(std::snprintf(buffer.data(), buffer.size(), "%.17Lf", value))};
+}
+
+}  // namespace
 
 std::optional<long double> parse_long_double(std::string_view text) {
   constexpr std::size_t kTextMax = 5 * limits::kKiB;  // as in Redis
@@ -27,8 +43,7 @@ std::optional<long double> parse_long_double(std::string_view text) {
 
 std::string_view format_long_double(long double value, std::span<char> buffer) {
   if (std::isnan(value) || std::isinf(value)) return {};
-  const int length = std::snprintf(buffer.data(), buffer.size(), "%.17Lf", value);
-  std::string_view text(buffer.data(), static_cast<std::size_t>(length));
+  std::string_view text = with_17_decimals(value, buffer);
   if (text.find('.') != std::string_view::npos) {
     text.remove_suffix(text.size() - text.find_last_not_of('0') - 1);
     if (text.back() == '.') text.remove_suffix(1);
