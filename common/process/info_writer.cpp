@@ -16,9 +16,15 @@ std::string human_bytes(std::uint64_t bytes) {
   return fmt::format("{:.2f}{}", value, kUnits[unit]);
 }
 
+void InfoWriter::line(std::string_view name, std::string_view value) {
+  text_.append(name).push_back(':');
+  text_.append(value).append("\r\n");
+}
+
 void InfoWriter::bytes(std::string_view name, std::uint64_t value) {
   field(name, value);
-  text_ += fmt::format("{}_human:{}\r\n", name, human_bytes(value));
+  text_ += name;
+  line("_human", human_bytes(value));
 }
 
 }  // namespace ringhold

@@ -18,7 +18,7 @@ class InfoWriter {
   }
   template <typename Value>
   void field(std::string_view name, const Value& value) {
-    text_ += fmt::format("{}:{}\r\n", name, value);
+    line(name, fmt::to_string(value));
   }
   // `decimals`: digits after the point.
   void decimal(std::string_view name, double value, int decimals) {
@@ -30,6 +30,8 @@ class InfoWriter {
   std::string take() { return std::move(text_); }
 
  private:
+  void line(std::string_view name, std::string_view value);
+
   std::string text_;
 };
 

@@ -11,11 +11,13 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <cstddef>
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
 #include <iterator>
+#include <mutex>
 #include <system_error>
 #include <utility>
 
@@ -54,6 +56,20 @@ std::string executable() {
   return length > 0 ? std::string(path.data(), static_cast<std::size_t>(length)) : std::string();
 }
 
+ProcessNames read_process_names() {
+  ProcessNames names{.process_id = getpid(),
+                     .executable = executable(),
+                     .allocator = allocator_name(),
+                     .compiler = __VERSION__};
+  utsname system{};
+  if (uname(&system) == 0) {
+    names.os =
+        fmt::format("{} {} {}", static_cast<const char*>(system.sysname),
+                    static_cast<const char*>(system.release), static_cast<const char*>(system.machine));
+  }
+  return names;
+}
+
 class SystemProcessProbe final : public ProcessProbe {
  public:
   SystemProcessProbe(std::shared_ptr<const CertificateEnds> certificates, std::string data_folder)
@@ -84,7 +100,16 @@ class SystemProcessProbe final : public ProcessProbe {
     return usage;
   }
 
-  std::uint64_t allocated_bytes() const override { return allocated_heap_bytes(); }
+  // The allocator takes longer to add this up than all the rest of INFO, so it is asked as often as in Redis.
+  std::uint64_t allocated_bytes() const override {
+    constexpr std::chrono::milliseconds kAgeMax{100};
+    const std::lock_guard lock(allocated_mutex_);
+    if (const auto now = std::chrono::steady_clock::now(); now >= allocated_until_) {
+      allocated_bytes_ = allocated_heap_bytes();
+      allocated_until_ = now + kAgeMax;
+    }
+    return allocated_bytes_;
+  }
 
   OpenFiles open_files() const override {
     OpenFiles files{.open = open_file_count(fds_)};
@@ -93,19 +118,7 @@ class SystemProcessProbe final : public ProcessProbe {
     return files;
   }
 
-  ProcessNames names() const override {
-    ProcessNames names{.process_id = getpid(),
-                       .executable = executable(),
-                       .allocator = allocator_name(),
-                       .compiler = __VERSION__};
-    utsname system{};
-    if (uname(&system) == 0) {
-      names.os =
-          fmt::format("{} {} {}", static_cast<const char*>(system.sysname),
-                      static_cast<const char*>(system.release), static_cast<const char*>(system.machine));
-    }
-    return names;
-  }
+  ProcessNames names() const override { return names_; }
 
   std::vector<CertificateFile> certificates(std::int64_t now_s) const override {
     std::vector<CertificateFile> files;
@@ -121,6 +134,10 @@ class SystemProcessProbe final : public ProcessProbe {
  private:
   std::shared_ptr<const CertificateEnds> certificates_;
   std::string data_folder_;
+  ProcessNames names_ = read_process_names();
+  mutable std::mutex allocated_mutex_;  // a proxy's threads share the probe
+  mutable std::uint64_t allocated_bytes_ = 0;
+  mutable std::chrono::steady_clock::time_point allocated_until_;
   // Kept open: looking them up and listing them was a quarter of what a scrape of the metrics cost.
   Descriptor statm_{open("/proc/self/statm", O_RDONLY | O_CLOEXEC)};
   Descriptor fds_{open("/proc/self/fd", O_RDONLY | O_DIRECTORY | O_CLOEXEC)};

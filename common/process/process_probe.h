@@ -52,8 +52,7 @@ class ProcessProbe {
  public:
   virtual ~ProcessProbe() = default;
   virtual ProcessUsage usage() const = 0;
-  // The allocator's figure; 0 if unknown. Slower than all other functions, because the allocator visits all
-  // of its memory.
+  // The allocator's figure; 0 if unknown. It may be 100 ms old.
   virtual std::uint64_t allocated_bytes() const = 0;
   virtual OpenFiles open_files() const = 0;
   virtual ProcessNames names() const = 0;

@@ -278,9 +278,9 @@ struct Entry {
 };
 
 constexpr Entry kEntries[] = {
-    {CommandId::kInfo, {.stats = true, .clients = true}, info},
+    {CommandId::kInfo, {.stats = true, .clients = true, .shard = true}, info},
     {CommandId::kBusykeys, {.keys = true}, busykeys},
-    {CommandId::kRole, {}, role},
+    {CommandId::kRole, {.shard = true}, role},
     {CommandId::kTime, {}, time},
     {CommandId::kConfigGet, {}, config_get},
     {CommandId::kConfigSet, {}, config_set},
@@ -289,8 +289,8 @@ constexpr Entry kEntries[] = {
     {CommandId::kSlowlogLen, {.slowlog = true}, slowlog_len},
     {CommandId::kSlowlogReset, {}, slowlog_reset},
     {CommandId::kLatencyHistogram, {.stats = true}, latency_histogram},
-    {CommandId::kMemoryStats, {.stats = true, .clients = true}, memory_stats},
-    {CommandId::kMemoryDoctor, {.stats = true, .clients = true}, memory_doctor},
+    {CommandId::kMemoryStats, {.clients = true, .shard = true}, memory_stats},
+    {CommandId::kMemoryDoctor, {.clients = true, .shard = true}, memory_doctor},
     {CommandId::kDebugError, {}, debug_error},
     {CommandId::kDebugProtocol, {}, debug_protocol},
     {CommandId::kClientList, {.clients = true}, client_list},
@@ -306,8 +306,10 @@ const Entry* find_entry(CommandId id) {
 
 }  // namespace
 
-ServerNeeds server_command_needs(const CommandRow& row) {
-  const Entry* entry = find_entry(row.id);
+ServerNeeds server_command_needs(const CommandRow& row, std::span<const std::string_view> args) {
+  const bool is_memory =
+      row.id == CommandId::kInfo && args.size() == 2 && equals_ignore_case(args[1], "memory");
+  const Entry* entry = find_entry(is_memory ? CommandId::kMemoryStats : row.id);
   return entry == nullptr ? ServerNeeds{} : entry->needs;
 }
 
@@ -330,7 +332,7 @@ void execute_server_command(ServerCommandContext& context) {
 
 WorkerSnapshot take_snapshot(ServerNeeds needs, const ServerStats& stats, const Slowlog& slowlog,
                              const KeySample& keys) {
-  WorkerSnapshot snapshot{.stats = needs.stats ? stats : ServerStats()};
+  WorkerSnapshot snapshot{.stats = needs.stats ? stats : stats.peak_only()};
   if (needs.slowlog) snapshot.slowlog.assign(slowlog.entries().begin(), slowlog.entries().end());
   if (needs.keys) snapshot.key_uses = keys.uses();
   snapshot.slowlog_length_max = slowlog.length_max();

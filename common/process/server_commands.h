@@ -86,14 +86,15 @@ struct WorkerSnapshot {
 
 // Which parts of a WorkerSnapshot a command reads.
 struct ServerNeeds {
-  bool stats = false;
+  bool stats = false;  // more than the peak of memory
   bool clients = false;
   bool slowlog = false;
   bool keys = false;
+  bool shard = false;  // not of a worker: the figures of store, cluster, backup and replication
 
   bool none() const { return !stats && !clients && !slowlog && !keys; }
 };
-ServerNeeds server_command_needs(const CommandRow& row);
+ServerNeeds server_command_needs(const CommandRow& row, std::span<const std::string_view> args = {});
 
 // Copies what is needed; the caller adds the clients.
 WorkerSnapshot take_snapshot(ServerNeeds needs, const ServerStats& stats, const Slowlog& slowlog,

@@ -159,7 +159,8 @@ void ServerStats::reset() {
 }
 
 void ServerStats::add(const ServerStats& other) {
-  for (std::size_t i = 0; i < commands_.size(); ++i) {
+  if (commands_.empty()) commands_.resize(other.commands_.size());
+  for (std::size_t i = 0; i < other.commands_.size(); ++i) {
     const CommandFigures& figures = other.commands_[i];
     if (figures.as_redis().any()) commands_[i].add(figures);
   }

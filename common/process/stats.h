@@ -74,6 +74,8 @@ using ErrorCounts = std::map<std::string, std::uint64_t, std::less<>>;
 
 class ServerStats {
  public:
+  ServerStats() = default;
+
   // --- hot path ---
   // A command was executed. `reply` is the bytes of its reply (or at least the first line): what starts with
   // '-' counts as failed and by its error word. Precondition: id < kCount.
@@ -125,11 +127,16 @@ class ServerStats {
     stats.merged_rates_.commands = per_second;
     return stats;
   }
+  // A cheap copy that has only the peak of memory. Nothing may be recorded in it.
+  ServerStats peak_only() const { return ServerStats(used_bytes_peak_); }
   // Merges the figures of another loop of the same process: totals and rates add up.
   void add(const ServerStats& other);
 
   // --- what INFO reads ---
-  const CommandFigures& command(CommandId id) const { return commands_[static_cast<std::size_t>(id)]; }
+  const CommandFigures& command(CommandId id) const {
+    static const CommandFigures kNone{};
+    return commands_.empty() ? kNone : commands_[static_cast<std::size_t>(id)];
+  }
   const TrafficTotals& traffic() const { return traffic_; }
   // The sum of the calls, as Redis counts them.
   std::uint64_t commands_processed() const;
@@ -148,6 +155,7 @@ class ServerStats {
     MonoTime at{};
     TrafficTotals totals;
   };
+  explicit ServerStats(std::uint64_t peak) : commands_(), used_bytes_peak_(peak) {}
   TrafficRates own_rates() const;
   void record_failure(CommandId id, std::string_view error);
 

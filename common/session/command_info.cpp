@@ -148,16 +148,19 @@ void write_names(ReplyWriter& reply, const Filter& takes) {
 
 }  // namespace
 
-std::vector<const CommandRow*> listed_commands() {
-  std::vector<const CommandRow*> listed;
-  for (const CommandRow& row : command_rows()) {
-    if (!row.is_subcommand() && is_listed(row)) listed.push_back(&row);
-  }
-  return listed;
+const std::vector<const CommandRow*>& listed_commands() {
+  static const std::vector<const CommandRow*> kListed = [] {
+    std::vector<const CommandRow*> listed;
+    for (const CommandRow& row : command_rows()) {
+      if (!row.is_subcommand() && is_listed(row)) listed.push_back(&row);
+    }
+    return listed;
+  }();
+  return kListed;
 }
 
 void handle_command(ConnectionContext& context) {
-  const std::vector<const CommandRow*> listed = listed_commands();
+  const std::vector<const CommandRow*>& listed = listed_commands();
   context.reply.array(listed.size());
   for (const CommandRow* row : listed) write_command_info(context.reply, *row);
 }

@@ -30,7 +30,7 @@ Result<void> check_client_attribute(std::string_view what, std::string_view text
 
 // command_info.cpp
 // The rows that clients see as commands, without subcommands, in the table's order.
-std::vector<const CommandRow*> listed_commands();
+const std::vector<const CommandRow*>& listed_commands();
 void handle_command(ConnectionContext& context);
 void handle_command_info(ConnectionContext& context);
 void handle_command_list(ConnectionContext& context);

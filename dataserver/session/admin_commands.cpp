@@ -39,9 +39,10 @@ void AdminCommands::execute(const Request& request) {
 void AdminCommands::execute_about_process(const Request& request) {
   const CommandRow& row = request.row;
   const bool is_metrics = row.id == CommandId::kMetrics;
-  const WorkerSnapshot workers =
-      host_.snapshot(is_metrics ? ServerNeeds{.stats = true} : server_command_needs(row));
-  const ServerInfo::Snapshot info = info_.snapshot();
+  const ServerNeeds needs =
+      is_metrics ? ServerNeeds{.stats = true, .shard = true} : server_command_needs(row, request.args);
+  const WorkerSnapshot workers = host_.snapshot(needs);
+  const ServerInfo::Snapshot info = needs.shard ? info_.snapshot() : ServerInfo::Snapshot();
   const ProcessSnapshot process{
       process_.facts,     workers,         info.store,
       info.cluster,       *options_.probe, row.id == CommandId::kTime ? shard_.log_time() : clock_.wall_ms(),

@@ -261,6 +261,9 @@ TEST_CASE_FIXTURE(ProcessFixture, "a command that is not about the process is re
 
 TEST_CASE("the needs of a command name what it reads") {
   CHECK(server_command_needs(command_row(CommandId::kInfo)).stats);
+  const std::string_view sections[] = {"INFO", "Memory", "stats"};
+  CHECK(server_command_needs(command_row(CommandId::kInfo), sections).stats);
+  CHECK_FALSE(server_command_needs(command_row(CommandId::kInfo), {sections, 2}).stats);
   CHECK(server_command_needs(command_row(CommandId::kClientKill)).clients);
   CHECK(server_command_needs(command_row(CommandId::kSlowlogGet)).slowlog);
   CHECK_FALSE(server_command_needs(command_row(CommandId::kTime)).stats);
