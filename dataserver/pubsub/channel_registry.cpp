@@ -86,20 +86,30 @@ std::size_t ChannelRegistry::deliver(const Subscribers& subscribers, std::string
   return count;
 }
 
-std::size_t ChannelRegistry::send(const ChannelName& name, std::string_view text) {
+template <typename Visit>
+void ChannelRegistry::for_each_match(const ChannelName& name, Visit&& visit) const {
   const auto& [kind, home, channel] = name;
-  std::size_t count = 0;
-  if (const auto found = names_.find(name); found != names_.end())
-    count = deliver(found->second, channel, text);
-  if (kind == ChannelKind::kShard) return count;
+  if (const auto found = names_.find(name); found != names_.end()) visit(found->second);
+  if (kind == ChannelKind::kShard) return;
   for (auto next = names_.lower_bound({ChannelKind::kPattern, home, {}});
        next != names_.end() && next->first.kind == ChannelKind::kPattern &&
        (next->first.home == home || broken(Bug::kChannelShared));
        ++next) {
     const Subscribers& subscribers = next->second;
-    if (subscribers.pattern != nullptr && subscribers.pattern->matches(channel))
-      count += deliver(subscribers, channel, text);
+    if (subscribers.pattern != nullptr && subscribers.pattern->matches(channel)) visit(subscribers);
   }
+}
+
+bool ChannelRegistry::has_no_receiver(const ChannelName& name) const {
+  bool has_none = !checks_soon_ && world_.clock.turn_time() >= settled_at_;
+  for_each_match(name, [&has_none](const Subscribers& /*subscribers*/) { has_none = false; });
+  return has_none;
+}
+
+std::size_t ChannelRegistry::send(const ChannelName& name, std::string_view text) {
+  std::size_t count = 0;
+  for_each_match(name,
+                 [&](const Subscribers& subscribers) { count += deliver(subscribers, name.text, text); });
   return count;
 }
 

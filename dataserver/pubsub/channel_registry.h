@@ -39,6 +39,9 @@ class ChannelRegistry final : public HeldRequests, public ShardObserver {
   BufferMemory& memory() const { return world_.network.memory(); }
   // After a change of leader or slots, subscriptions may be arriving until then, so messages should wait.
   MonoTime settled_at() const { return settled_at_; }
+  // Whether no subscription matches the channel, and none is about to return after a change of leader or
+  // slots.
+  bool has_no_receiver(const ChannelName& name) const;
   // Returns the number of clients that receive it.
   std::size_t send(const ChannelName& name, std::string_view text);
 
@@ -81,6 +84,8 @@ class ChannelRegistry final : public HeldRequests, public ShardObserver {
   };
   using Request = std::pair<HeldRequestHandler*, std::uint64_t>;
 
+  template <typename Visit>
+  void for_each_match(const ChannelName& name, Visit&& visit) const;
   std::size_t deliver(const Subscribers& subscribers, std::string_view channel, std::string_view text) const;
   void remove(std::map<Request, ChannelName>::iterator request);
   bool is_served_here(const ChannelName& name, const Subscribers& subscribers) const;

@@ -114,12 +114,30 @@ void DataSession::execute(const CommandRow& row, Args args) {
       return channels_.answer_share(row, args, writer);
     }
     forwarder_.reach_itself();
+    if (row.id == CommandId::kSendMessage && answer_unheard_message(row, args)) return;
     // Each further message would wait for another commit. In the pipeline, later writes pass them.
     if (std::exchange(has_held_command_, false)) own_in_pipeline_ = true;
     return forwarder_.can_forward() ? forward(row, args) : cluster_.answer_no_leader();
   }
   if (row.routing == Routing::kKeys || row.routing == Routing::kSplit) return execute_on_keys(row, args);
   row.routing == Routing::kScatter ? execute_on_keyspace(row, args) : execute_about_server(row, args);
+}
+
+// Messages go through a link to this server itself, which keeps them in order with those of scripts and slows
+// their sender down. A message without a receiver needs neither. False if it has to take the link.
+bool DataSession::answer_unheard_message(const CommandRow& row, Args args) {
+  const bool is_next = !has_held_command_ && submitted_ == 0 && cluster_.idle() && nothing_to_overtake();
+  if (!is_next || !shard_.leads() || shard_.follows() || cluster_.awaits_topology() ||
+      shard_.locks().is_active() || shard_.work().is_busy() || client().stamp.session != 0)
+    return false;
+  Call call = make_call(row, args, client().database_of(row));
+  if (!dispatcher_.find_keys(call) || !placement_.owns(call) ||
+      !channels_.has_no_receiver(
+          {static_cast<ChannelKind>(args[2].front()), call.database, std::string(args[1])}))
+    return false;
+  const Verdict verdict = dispatcher_.admit(call, {client().tenant_id, 0, client().id, 0, client().address});
+  verdict.action == Action::kRefuse ? replies().error(verdict.error) : replies().write().integer(0);
+  return true;
 }
 
 void DataSession::execute_about_server(const CommandRow& row, Args args) {

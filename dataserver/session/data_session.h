@@ -58,6 +58,7 @@ class DataSession final : public RespSession, private BytesOwner, private Replic
 
   void execute_on_keys(const CommandRow& row, Args args);
   void execute_on_keyspace(const CommandRow& row, Args args);
+  bool answer_unheard_message(const CommandRow& row, Args args);
   void execute_about_server(const CommandRow& row, Args args);
   Call make_call(const CommandRow& row, Args args, Database database) const {
     return {&row,
