@@ -11,6 +11,7 @@
 #include "cluster/raft_io/file_names.h"
 #include "cluster/raft_io/identity.h"
 #include "cluster/topology/servers_file.h"
+#include "common/base/leader_zones.h"
 #include "common/base/limits.h"
 #include "common/base/log.h"
 #include "common/base/standard_streams.h"
@@ -55,6 +56,7 @@ struct Flags : ServerFlags {
   std::chrono::milliseconds tenant_script_time = limits::kTenantScriptTime;
   std::string machine;
   std::string zone;
+  std::string leader_zones;
   std::uint64_t archive_log_bytes_max = limits::kArchiveLogBytesMax;
   std::chrono::milliseconds keep_flushed = limits::kKeepFlushedTime;
   std::optional<EvictionPolicy> eviction;
@@ -104,6 +106,7 @@ DataServerOptions options_from(const Flags& flags, std::shared_ptr<const Authent
   options.health_addr = flags.health_addr;
   options.machine = flags.machine;
   options.zone = flags.zone;
+  options.leader_zones = LeaderZones::parse(flags.leader_zones).value();
   options.archive_log_bytes_max = flags.archive_log_bytes_max;
   options.keep_flushed = flags.keep_flushed;
   // A durable server must not lose keys, so it evicts none by default.
@@ -261,6 +264,8 @@ int run(int argc, char** argv) {
             "The machine that it runs on (default: the host of its advertised address)");
   line.text("zone", flags.zone,
             "What fails together with its machine, such as a rack or a data centre (default: the machine)");
+  line.text("leader-zones", flags.leader_zones,
+            "The zones that should lead, the best first, such as east,west; the same at all servers");
   line.size("archive-log-max", flags.archive_log_bytes_max,
             "With --data-dir: the most log that is kept for a backup that has fallen behind");
   line.each(
@@ -327,11 +332,12 @@ int run(int argc, char** argv) {
   }
   if (flags.script_memory && *flags.script_memory < limits::kMiB)
     return line.usage_error("--script-memory must be at least 1mb");
-  for (const std::string* name : {&flags.machine, &flags.zone}) {
-    if (name->size() > limits::kZoneNameBytesMax || printable(*name, limits::kZoneNameBytesMax) != *name)
-      return line.usage_error(
-          fmt::format("--machine and --zone take up to {} printable characters", limits::kZoneNameBytesMax));
+  if (!is_zone_name(flags.machine) || !is_zone_name(flags.zone)) {
+    return line.usage_error(
+        fmt::format("--machine and --zone take up to {} printable characters", limits::kZoneNameBytesMax));
   }
+  if (const Result<LeaderZones> zones = LeaderZones::parse(flags.leader_zones); !zones)
+    return line.usage_error("--leader-zones: " + zones.error().message);
   if (!flags.check_backup.empty()) return check(line, flags.check_backup);
   if (!flags.data_dir.empty() && !flags.backup.empty()) {
     return line.usage_error(

@@ -57,6 +57,9 @@ class DataServer::Impl final : private AcceptHandler,
     facts.started_at = world.clock.turn_time();
     facts.started_wall_ms = world.clock.wall_ms();
     facts.clients_max = options_.connections_max;
+    facts.zone = options_.zone;
+    identity_.zone = options_.zone;
+    process_.leader_zones = options_.leader_zones;
     if (!options_.name.empty()) identity_.mode = "cluster";
     add_parameters(process_, options_, shard_, notifications_);
     process_.config.add(tracked_keys_parameter(forwarder_.router().tracked_keys()));

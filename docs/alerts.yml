@@ -46,9 +46,18 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: Most replicas of shard {{ $labels.shard }} are in one zone. Without that zone, the shard is down and may lose writes.
+          summary: At least half the replicas of shard {{ $labels.shard }} are in one zone. Without that zone, the shard is down and may lose writes.
           description: "`ringhold status` names the zone. Replace a replica there by one in another zone."
           runbook_url: https://{{ with query "ringhold_build_info{kind='proxy'}" }}{{ . | first | label "instance" }}{{ end }}/docs/machines#machines-and-zones
+
+      - alert: RingholdLeaderZone
+        expr: max by (job) (ringhold_leader_zone_warnings) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: A leader stays outside the best zone, or the servers' --leader-zones are wrong.
+          description: "`ringhold status --check` says why."
+          runbook_url: https://{{ with query "ringhold_build_info{kind='proxy'}" }}{{ . | first | label "instance" }}{{ end }}/docs/machines#survive-the-loss-of-a-site
 
       - alert: RingholdFewerReplicas
         expr: max by (job, shard) (ringhold_shard_replicas) < on (job) group_left max by (job) (ringhold_shard_replicas)

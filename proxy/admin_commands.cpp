@@ -341,7 +341,30 @@ void ProxyAdminCommands::answer_about_process(const Question& asked, const Worke
       worker->post([&worker = *worker, effects] { worker.apply(*effects); });
     }
   }
+  if (configure_leader_zones(asked, context.effects.config_changes)) return;
   if (!configure_shards(asked, context.effects.config_changes)) answer(asked, out.view());
+}
+
+// Sends leader-zones to all replicas, and then the other changes to the leaders. False if it is not among
+// them.
+bool ProxyAdminCommands::configure_leader_zones(const Question& asked,
+                                                const std::vector<ConfigPair>& changes) {
+  const auto zones = std::ranges::find_if(changes, [](const ConfigPair& change) {
+    return equals_ignore_case(change.first, LeaderZones::kParameter);
+  });
+  if (zones == changes.end()) return false;
+  replies_.hold();
+  const auto go_on = [this, asked, changes](const Result<std::string>& outcome) {
+    if (!outcome || !configure_shards(asked, changes)) {
+      ByteBuffer out;
+      ReplyWriter writer(out, client_.version);
+      outcome ? writer.ok() : writer.error("ERR " + outcome.error().message);
+      answer(asked, out.view());
+    }
+    replies_.release();
+  };
+  worker_.host().post_change(worker_, {CommandId::kConfigSet, {}, {}, zones->second}, guard_.wrap(go_on));
+  return true;
 }
 
 // Sends the changes of CONFIG SET that concern data servers, which then answer. False if there are none.

@@ -47,6 +47,7 @@ class ProxyAdminCommands {
   // Collects the workers' reports, then answers.
   void gather_and_answer(const Question& asked);
   void answer_about_process(const Question& asked, const WorkerReport& workers);
+  bool configure_leader_zones(const Question& asked, const std::vector<ConfigPair>& changes);
   bool configure_shards(const Question& asked, const std::vector<ConfigPair>& changes);
 
   Worker& worker_;

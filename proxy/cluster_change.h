@@ -23,7 +23,9 @@ struct ClusterChange {
   CommandId command = CommandId::kMemberAdd;
   std::string shard;                   // for DRAIN and UNDRAIN: the host
   std::vector<std::string> addresses;  // HOST:PORT
-  std::string text;  // for PLAN, BALANCE and APPLY: the content of servers.json; empty: the present one
+  // For PLAN, BALANCE and APPLY: the content of servers.json; empty: the present one. For CONFIG SET: the
+  // leader zones.
+  std::string text;
   // For FORGET: the number of slots that the client confirms to lose.
   std::optional<std::uint32_t> slots = {};
   // For APPLY: it fails if the cluster was edited after this epoch.

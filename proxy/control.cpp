@@ -156,6 +156,7 @@ void Control::on_link_up(PeerLink& link) {
 }
 
 void Control::on_link_down(PeerLink& link) {
+  if (link.has_failed()) leader_plan_.on_link_down(link.address());
   if (link.has_failed()) log::warn("{} is down: {}", link.address().text(), link.down_reason());
   if (Server* server = server_of(link); server != nullptr) {
     if (events_ != nullptr) events_->on_link_down(link);

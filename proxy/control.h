@@ -89,6 +89,12 @@ class Control final : private PeerLinkHandler {
     bool is_failure_logged = false;  // since it was up
   };
 
+  // A shard that has no leader in the best of its leader zones.
+  struct AwayLeader {
+    MonoTime since;
+    bool is_occupied = false;
+  };
+
   void on_file(const Result<ServersFile>& file, control::Origin origin);
   void on_file_status();
   void update_file();
@@ -127,6 +133,9 @@ class Control final : private PeerLinkHandler {
   void spread_leaders();
   control::ShardCandidates candidates_of(const Shard& shard) const;
   void drain(const ClusterChange& change, ChangeDone done);
+  void set_leader_zones(const std::string& text, ChangeDone done);
+  // `shards` are those of the current topology.
+  void record_away_leaders(const std::vector<control::ShardCandidates>& shards);
 
   void count_use(const PeerLink& link, const KeyFigures& figures);
   void report_figures();
@@ -152,6 +161,7 @@ class Control final : private PeerLinkHandler {
   Balancer balancer_{world_.scheduler, reconciler_, topology_};
   std::map<Address, Server> servers_;
   control::LeaderPlan leader_plan_;
+  std::map<std::string, AwayLeader> away_leaders_;  // by shard
   KeyUse use_;
   std::unique_ptr<Timer> spread_timer_;
   std::unique_ptr<Timer> update_timer_;  // of the file

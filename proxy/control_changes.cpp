@@ -51,6 +51,8 @@ void Control::change(const ClusterChange& change, ChangeDone done) {
     case CommandId::kClusterDrain:
     case CommandId::kClusterUndrain:
       return drain(change, std::move(done));
+    case CommandId::kConfigSet:
+      return set_leader_zones(change.text, std::move(done));
     default:
       return edits_.add(change, std::move(done));
   }

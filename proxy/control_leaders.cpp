@@ -1,4 +1,4 @@
-// Moves leaders: to spread them (cluster/control/leaders.h), and for CLUSTER DRAIN.
+// Moves leaders: to their zones and to spread them (cluster/control/leaders.h), and for CLUSTER DRAIN.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -22,7 +22,8 @@ control::ShardCandidates Control::candidates_of(const Shard& shard) const {
     const bool is_up = replica.state == "up" && server.pong &&
                        world_.clock.turn_time() - server.link->heard_at() < limits::kDeadAfter;
     candidates.replicas.push_back({shard.replicas[k], replica.machine, replica.zone, is_up,
-                                   is_up && replica.is_fit_to_lead(), replica.is_draining});
+                                   is_up && replica.is_fit_to_lead() && !replica.cannot_lead,
+                                   replica.is_draining, replica.leader_zones.rank_of(replica.zone)});
     if (!is_up || shard.replicas[k] != leader || replica.role != "leader") continue;
     candidates.leader = k;
     candidates.term = replica.term;
@@ -36,7 +37,8 @@ control::ShardCandidates Control::candidates_of(const Shard& shard) const {
 void Control::spread_leaders() {
   const Topology& topology = *topology_.current();
   const auto is_replicated = [](const Shard& shard) { return shard.replicas.size() > 1; };
-  if (std::none_of(topology.shards.begin(), topology.shards.end(), is_replicated)) return;
+  if (std::none_of(topology.shards.begin(), topology.shards.end(), is_replicated))
+    return away_leaders_.clear();
   spread_timer_->start(limits::kSpreadInterval);
   const std::vector<bool> is_in_move = shards_in_moves(topology);
   std::vector<control::ShardCandidates> shards;
@@ -45,6 +47,7 @@ void Control::spread_leaders() {
     shards.push_back(candidates_of(shard));
     shards.back().is_occupied = shards.back().is_occupied || moves_slots;
   }
+  record_away_leaders(shards);
   for (const control::LeaderTransfer& transfer :
        leader_plan_.step(world_.clock.turn_time(), std::move(shards))) {
     PeerLink& link = *servers_.at(transfer.from).link;
@@ -53,6 +56,43 @@ void Control::spread_leaders() {
     write_message(link.output(), TransferMessage{transfer.term, transfer.to.text()});
     link.flush();
   }
+}
+
+void Control::record_away_leaders(const std::vector<control::ShardCandidates>& shards) {
+  const auto has_list = [this](const control::Candidate& replica) {
+    const std::optional<SiteFigures>& site = servers_.at(replica.address).site;
+    return site && !site->leader_zones.empty();
+  };
+  const auto before = std::exchange(away_leaders_, {});
+  for (std::size_t index = 0; index < shards.size(); ++index) {
+    const control::ShardCandidates& shard = shards[index];
+    if (shard.replicas.size() < 2 || std::ranges::none_of(shard.replicas, has_list)) continue;
+    if (shard.leader && shard.replicas[*shard.leader].rank == 0) continue;
+    const std::string& name = topology_.current()->shards[index].name;
+    const auto known = before.find(name);
+    away_leaders_[name] = {known == before.end() ? world_.clock.turn_time() : known->second.since,
+                           shard.is_occupied};
+  }
+}
+
+// A server that is down keeps its list, so that the zones can be changed while one of them is lost. The
+// status warns of the difference when it is back.
+void Control::set_leader_zones(const std::string& text, ChangeDone done) {
+  const Result<LeaderZones> zones = LeaderZones::parse(text);
+  if (!zones) return done(zones.error());
+  std::vector<PeerLink*> links;
+  for (const auto& [address, server] : servers_) {
+    if (!server.link->up()) continue;
+    if (server.link->peer_level() < kLevelOfLeaderZones)
+      return done(Error{fmt::format("the release of {} has no leader-zones: upgrade it", address.text())});
+    links.push_back(server.link.get());
+  }
+  if (links.empty()) return done(Error{"no data server can be reached"});
+  for (PeerLink* link : links) {
+    write_message(link->output(), LeaderZonesMessage{*zones});
+    link->flush();
+  }
+  refresh_figures([done = std::move(done)] { done(std::string("OK")); });
 }
 
 // The verdict goes by reports that are newer than the marks. So of two drains that together would take a

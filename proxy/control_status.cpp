@@ -27,8 +27,10 @@ FollowerLag lag_of(const PongMessage& leader, const Id128& replica) {
 void add_site(ReplicaStatus& replica, const Address& address, const SiteFigures& site) {
   replica.machine = site.machine.empty() ? address.host : site.machine;
   replica.zone = site.zone.empty() ? replica.machine : site.zone;
+  replica.leader_zones = site.leader_zones;
   if (replica.state != "up") return;
   replica.is_draining = site.is_draining;
+  replica.cannot_lead = site.cannot_lead;
   replica.has_lost_directory = site.has_lost_directory;
   replica.disk_free_bytes = site.disk_free_bytes;
   replica.disk_size_bytes = site.disk_size_bytes;
@@ -202,6 +204,11 @@ ClusterStatus Control::status() const {
     const Shard& shard = topology->shards[i];
     status.shards[i].replicas = replica_statuses(shard);
     add_figures(status.shards[i], shard);
+    if (const auto away = away_leaders_.find(shard.name); away != away_leaders_.end()) {
+      status.shards[i].leader_away_ms =
+          (world_.clock.turn_time() - away->second.since) / std::chrono::milliseconds(1);
+      status.shards[i].is_occupied = away->second.is_occupied;
+    }
     const auto leader = servers_.find(leader_or_first(reconciler_.servers(), shard));
     // Several shards may wait for the same.
     const std::string waits =
@@ -290,6 +297,7 @@ StoreFigures Control::figures() const {
     sum.max_memory += server.pong->max_memory;
     is_bounded = is_bounded && server.pong->max_memory > 0;
     sum.eviction = more_lossy(sum.eviction, server.pong->eviction);
+    if (sum.leader_zones.empty()) sum.leader_zones = server.pong->site.leader_zones.text();
     sum.timed_hashes += server.pong->timed_hashes;
     // Each shard has all of these.
     sum.libraries = std::max(sum.libraries, server.pong->libraries);

@@ -110,6 +110,9 @@ void Worker::add_parameters() {
   config_.add(tracked_keys_parameter(router_.tracked_keys()));
   config_.add(config_fixed("maxclients", [this] { return std::to_string(options_.connections_max); }));
   add_memory_parameters();
+  // Only the data servers keep it: see ProxyAdminCommands::configure_leader_zones.
+  config_.add(config_leader_zones([this] { return host_.cluster_figures().leader_zones; },
+                                  [](const LeaderZones& /*zones*/) {}));
   config_.add(config_memory(
       "proto-max-bulk-len", [this] { return bulk_bytes_max_; },
       [this](std::uint64_t bytes) { bulk_bytes_max_ = bytes; },

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cluster/admin/cluster_warnings.h"
+#include "cluster/admin/leader_zone_warnings.h"
 #include "cluster/admin/load_status.h"
 #include "common/base/text.h"
 
@@ -72,10 +73,12 @@ void write_cluster_metrics(MetricsWriter& out, const ClusterStatus& status) {
                "Replicas that the topology lists for the shard.",
                [](const ShardStatus& shard) { return std::optional<double>(shard.replicas.size()); });
   write_shards(out, status, "ringhold_shard_zone_majority", Kind::kGauge,
-               "Whether the shard has several replicas, and most of them in one zone.",
+               "Whether the shard has several replicas, and half or more in one zone.",
                [](const ShardStatus& shard) {
                  return std::optional<double>(zone_of_majority(shard).empty() ? 0 : 1);
                });
+  out.family("ringhold_leader_zone_warnings", Kind::kGauge, "Warnings of the status about --leader-zones.")
+      .sample(static_cast<double>(leader_zone_warnings(status.shards).size()));
   write_copied_keys(out, status);
   out.family("ringhold_slots_to_move", Kind::kGauge, "Slots that are still to be moved to another shard.")
       .sample(slots_in(status.moves));

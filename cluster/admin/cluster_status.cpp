@@ -49,6 +49,7 @@ Json replica_json(const ReplicaStatus& replica) {
       {"draining", replica.is_draining},
       {"disk_free_bytes", replica.disk_size_bytes == 0 ? Json(nullptr) : Json(replica.disk_free_bytes)},
       {"disk_size_bytes", replica.disk_size_bytes == 0 ? Json(nullptr) : Json(replica.disk_size_bytes)}};
+  if (!replica.leader_zones.empty()) json["leader_zones"] = replica.leader_zones.names();
   if (replica.usage) json["usage"] = usage_json(*replica.usage);
   return json;
 }

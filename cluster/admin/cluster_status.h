@@ -14,6 +14,7 @@
 #include "common/base/flush_figures.h"
 #include "common/base/ids.h"
 #include "common/base/job_status.h"
+#include "common/base/leader_zones.h"
 #include "common/base/limits.h"
 #include "common/base/long_wait.h"
 #include "common/base/release_level.h"
@@ -39,6 +40,8 @@ struct ReplicaStatus {
   // As it has last said; empty if it has never been heard.
   std::string machine = {};
   std::string zone = {};
+  LeaderZones leader_zones = {};
+  bool cannot_lead = false;  // see SiteFigures
   bool is_draining = false;
   bool has_lost_directory = false;
   // The space on the disk that holds its data. Both are 0 if it stores nothing, or has not reported.
@@ -112,7 +115,9 @@ struct ShardStatus {
   ArchiveStatus archive = {};
   std::vector<JobStatus> jobs = {};
   LeftOutUsers left_out_users = LeftOutUsers::kNone;
-  bool leaves = false;  // servers.json no longer lists it
+  std::int64_t leader_away_ms = 0;  // for how long it has had no leader in the best of its leader zones
+  bool is_occupied = false;         // with work that holds back a transfer of its leadership
+  bool leaves = false;              // servers.json no longer lists it
   // Members that were taken off its list, and have not left yet; nullopt: no leader has said.
   std::optional<std::uint64_t> unlisted_replicas = {};
   std::optional<CopyProgress> copy = {};

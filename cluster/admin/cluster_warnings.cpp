@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <map>
 
+#include "cluster/admin/leader_zone_warnings.h"
 #include "cluster/admin/load_status.h"
 #include "common/base/text.h"
 
@@ -78,16 +79,24 @@ void warn_of_servers(const ShardStatus& shard, Warnings& out) {
                                        shard.name.empty() ? "this server" : "shard " + shard.name)});
 }
 
+std::size_t replicas_in_zone(const ShardStatus& shard, const std::string& zone) {
+  return static_cast<std::size_t>(std::ranges::count(shard.replicas, zone, &ReplicaStatus::zone));
+}
+
 void warn_of_placement(const std::vector<ShardStatus>& shards, Warnings& out) {
-  std::map<std::string, std::vector<std::string>> by_zone;
+  std::map<std::string, std::vector<std::string>> by_share;
   std::size_t most = 0;
   for (const ShardStatus& shard : shards) {
-    if (const std::string zone = zone_of_majority(shard); !zone.empty()) by_zone[zone].push_back(shard.name);
+    if (const std::string zone = zone_of_majority(shard); !zone.empty()) {
+      const bool is_half = 2 * replicas_in_zone(shard, zone) == shard.replicas.size();
+      by_share[fmt::format("zone {} has {} replicas", zone, is_half ? "half the" : "most")].push_back(
+          shard.name);
+    }
     most = std::max(most, shard.replicas.size());
   }
-  for (const auto& [zone, names] : by_zone) {
-    out.push_back({"zone", fmt::format("zone {} has most replicas of {}, which cannot survive its loss", zone,
-                                       name_shards(names))});
+  for (const auto& [share, names] : by_share) {
+    out.push_back(
+        {"zone", fmt::format("{} of {}, which cannot survive its loss", share, name_shards(names))});
   }
   std::vector<std::string> few;
   for (const ShardStatus& shard : shards) {
@@ -164,10 +173,8 @@ void warn_of_waits(const std::vector<WaitStatus>& waits, Warnings& out) {
 std::string zone_of_majority(const ShardStatus& shard) {
   const std::vector<ReplicaStatus>& replicas = shard.replicas;
   for (const ReplicaStatus& one : replicas) {
-    const auto there = static_cast<std::size_t>(
-        std::count_if(replicas.begin(), replicas.end(),
-                      [&one](const ReplicaStatus& other) { return other.zone == one.zone; }));
-    if (there > 1 && 2 * there > replicas.size()) return one.zone;
+    if (replicas.size() > 1 && !one.zone.empty() && 2 * replicas_in_zone(shard, one.zone) >= replicas.size())
+      return one.zone;
   }
   return {};
 }
@@ -184,6 +191,8 @@ std::vector<ClusterWarning> warnings_of(const ClusterStatus& status) {
   for (const TenantStatus& tenant : status.tenants) warn_of_quota(tenant, warnings);
   warn_of_waits(status.long_waits, warnings);
   warn_of_placement(status.shards, warnings);
+  for (const std::string& text : leader_zone_warnings(status.shards))
+    warnings.push_back({"leader-zone", text});
   if (warnings.size() <= limits::kWarningsMax) return warnings;
   const std::size_t more = warnings.size() - limits::kWarningsMax;
   warnings.resize(limits::kWarningsMax);

@@ -18,8 +18,7 @@ struct ClusterWarning {
 // The gravest first; at most limits::kWarningsMax, and one that counts the rest.
 std::vector<ClusterWarning> warnings_of(const ClusterStatus& status);
 
-// The zone without which a shard of several replicas has no majority left, because most are there; else
-// empty.
+// The zone without which a shard of several replicas has no majority left; else empty.
 std::string zone_of_majority(const ShardStatus& shard);
 
 }  // namespace ringhold

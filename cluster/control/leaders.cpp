@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "common/base/bug.h"
 #include "common/base/limits.h"
 
 namespace ringhold::control {
@@ -28,14 +29,25 @@ class Assignment {
     bool has_moved = false;
     for (std::size_t shard = 0; shard < shards_.size(); ++shard) {
       if (leaders_[shard] == nullptr || !leaders_[shard]->is_draining) continue;
-      const Candidate* best = nullptr;
-      for (const Candidate& one : shards_[shard].replicas) {
-        if (one.may_lead && (best == nullptr || load_of(one) < load_of(*best))) best = &one;
-      }
-      if (best != nullptr) assign(shard, *best);
-      has_moved = has_moved || best != nullptr;
+      const Candidate* best = best_successor(shard);
+      if (best == nullptr) continue;
+      if (broken(Bug::kRankOutranksDrain) && best->rank > leaders_[shard]->rank) continue;
+      assign(shard, *best);
+      has_moved = true;
     }
     return has_moved;
+  }
+
+  // Moves up to `moves_max` leaders to better zones, and returns how many.
+  std::size_t promote(std::size_t moves_max) {
+    std::size_t moves = 0;
+    for (std::size_t shard = 0; shard < shards_.size() && moves < moves_max; ++shard) {
+      const Candidate* best = leaders_[shard] == nullptr ? nullptr : best_successor(shard);
+      if (best == nullptr || best->rank >= leaders_[shard]->rank) continue;
+      assign(shard, *best);
+      ++moves;
+    }
+    return moves;
   }
 
   // Takes one leader from a machine that has too many. False if there is no better assignment.
@@ -62,6 +74,16 @@ class Assignment {
   std::pair<std::size_t, std::size_t> load_of(const Candidate& replica) {
     const auto found = by_machine_.find(machine_of(replica));
     return {by_zone_[replica.zone], found == by_machine_.end() ? 0 : found->second.size()};
+  }
+
+  // The least loaded replica of the best rank that may lead; null if none may.
+  const Candidate* best_successor(std::size_t shard) {
+    const auto order = [this](const Candidate& replica) { return std::pair(replica.rank, load_of(replica)); };
+    const Candidate* best = nullptr;
+    for (const Candidate& one : shards_[shard].replicas) {
+      if (one.may_lead && (best == nullptr || order(one) < order(*best))) best = &one;
+    }
+    return best;
   }
 
   void assign(std::size_t shard, const Candidate& to) {
@@ -91,6 +113,7 @@ class Assignment {
       const Candidate* best = nullptr;
       for (const std::size_t shard : led->second) {
         for (const Candidate& one : shards_[shard].replicas) {
+          if (one.rank != leaders_[shard]->rank && !broken(Bug::kSpreadUndoesRank)) continue;
           if (!one.may_lead || !reached.try_emplace(machine_of(one), Hop{shard, &one}).second) continue;
           next.push_back(machine_of(one));
           if (is_gain(source, one) && (best == nullptr || load_of(one) < load_of(*best))) best = &one;
@@ -113,6 +136,11 @@ class Assignment {
   std::map<Machine, std::set<std::size_t>> by_machine_;
 };
 
+// A proxy in a zone that is cut off still sees the replicas there, though they are of no use to their shards.
+bool is_majority_up(const ShardCandidates& shard) {
+  return 2 * std::ranges::count(shard.replicas, true, &Candidate::is_up) > std::ssize(shard.replicas);
+}
+
 }  // namespace
 
 void LeaderPlan::observe(MonoTime now, const std::vector<ShardCandidates>& shards) {
@@ -125,12 +153,28 @@ void LeaderPlan::observe(MonoTime now, const std::vector<ShardCandidates>& shard
       const auto [known, is_new] = before.try_emplace(replica.address);
       if (is_new) calm_since_ = now;
       Record& record = records_[replica.address] = known->second;
+      record.up_since = is_majority_up(shard) ? std::optional(record.up_since.value_or(now)) : std::nullopt;
       const bool leads = shard.leader && &replica == &shard.replicas[*shard.leader];
       record.leads_since = leads ? std::optional(record.leads_since.value_or(now)) : std::nullopt;
       if (leads && now - *record.leads_since >= limits::kLeaderProvenAfter) record.pause = {};
     }
   }
   if (std::exchange(terms_, terms) != terms) calm_since_ = now;
+}
+
+void LeaderPlan::on_link_down(const Address& address) {
+  if (const auto found = records_.find(address); found != records_.end()) found->second.up_since.reset();
+}
+
+bool LeaderPlan::is_calm(MonoTime now, const ShardCandidates& shard) const {
+  const auto is_recent = [now](std::optional<MonoTime> at) {
+    return at && now - *at < limits::kSpreadCalmTime;
+  };
+  return std::ranges::none_of(shard.replicas, [&](const Candidate& replica) {
+    const auto found = records_.find(replica.address);
+    return found != records_.end() &&
+           (is_recent(found->second.leads_since) || is_recent(found->second.asked_at));
+  });
 }
 
 void LeaderPlan::pass_over(MonoTime now, ShardCandidates& shard) const {
@@ -145,6 +189,10 @@ void LeaderPlan::pass_over(MonoTime now, ShardCandidates& shard) const {
     // An operator waits for a drain.
     const MonoTime::duration pause = is_drained ? MonoTime::duration(limits::kSpreadCalmTime) : record.pause;
     if (record.asked_at && now - *record.asked_at < pause) replica.may_lead = false;
+    if (!shard.leader || is_drained || replica.rank >= shard.replicas[*shard.leader].rank) continue;
+    const bool is_steady = (record.up_since && now - *record.up_since >= limits::kReplicaSteadyAfter) ||
+                           broken(Bug::kFlappingReplicaLeads);
+    if (!is_steady || !is_calm(now, shard)) replica.may_lead = false;
   }
 }
 
@@ -152,8 +200,10 @@ std::vector<LeaderTransfer> LeaderPlan::step(MonoTime now, std::vector<ShardCand
   observe(now, shards);
   for (ShardCandidates& shard : shards) pass_over(now, shard);
   Assignment assignment(shards);
-  if (!assignment.drain() && now - calm_since_ >= limits::kSpreadCalmTime) {
-    for (std::size_t steps = 0; steps < limits::kTransfersAtOnce && assignment.improve();) ++steps;
+  const bool has_drained = assignment.drain();
+  std::size_t steps = assignment.promote(limits::kTransfersAtOnce);
+  if (!has_drained && now - calm_since_ >= limits::kSpreadCalmTime) {
+    while (steps < limits::kTransfersAtOnce && assignment.improve()) ++steps;
   }
   std::vector<LeaderTransfer> transfers;
   for (std::size_t index = 0; index < shards.size(); ++index) {

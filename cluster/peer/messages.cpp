@@ -170,6 +170,19 @@ bool read_message(std::string_view body, TransferMessage& message) {
   return in.ok();
 }
 
+void write_message(ByteBuffer& out, const LeaderZonesMessage& message) {
+  const FrameWriter frame(out, type_of(PeerMessage::kLeaderZones));
+  WireWriter(out).bytes(message.zones.text());
+}
+
+bool read_message(std::string_view body, LeaderZonesMessage& message) {
+  WireReader in(body);
+  const Result<LeaderZones> zones = LeaderZones::parse(in.bytes());
+  if (!zones) return false;
+  message.zones = *zones;
+  return in.ok();
+}
+
 void write_message(ByteBuffer& out, const DrainMessage& message) {
   const FrameWriter frame(out, type_of(PeerMessage::kDrain));
   WireWriter(out).u8(message.is_draining ? 1 : 0);

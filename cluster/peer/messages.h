@@ -28,6 +28,7 @@
 #include "common/base/flush_figures.h"
 #include "common/base/ids.h"
 #include "common/base/job_status.h"
+#include "common/base/leader_zones.h"
 #include "common/base/long_wait.h"
 #include "common/base/release_level.h"
 #include "common/base/server_usage.h"
@@ -81,6 +82,7 @@ enum class PeerMessage : std::uint8_t {
   kRun = 37,
   kReplies = 38,
   kEvents = 39,
+  kLeaderZones = 40,
 };
 
 // Opens a link. A link keeps its random id when it reconnects, with a higher generation each time. The
@@ -148,6 +150,11 @@ struct TransferMessage {
 // the mark, and proxies move the leaders. From kLevelOfTransfers on.
 struct DrainMessage {
   bool is_draining = true;
+};
+
+// CONFIG SET leader-zones at a proxy, which must reach followers too. From kLevelOfLeaderZones on.
+struct LeaderZonesMessage {
+  LeaderZones zones;
 };
 
 // Gives a script to a data server, so that later commands can refer to it by its SHA-1. From kLevelOfScripts
@@ -230,6 +237,9 @@ struct SiteFigures {
   std::uint64_t disk_size_bytes = 0;
   std::uint64_t unlisted_members = 0;  // of a leader: the members that its topology no longer lists
   std::vector<Sighting> sightings;
+  LeaderZones leader_zones = {};  // only to callers of kLevelOfLeaderZones
+  // Its clock is wrong, it rebuilds its state, or it hears no leader. Sent only with `leader_zones`.
+  bool cannot_lead = false;
   bool operator==(const SiteFigures&) const = default;
 };
 
@@ -430,6 +440,7 @@ void write_message(ByteBuffer& out, const JoinMessage& message);
 void write_message(ByteBuffer& out, const InviteMessage& message);
 void write_message(ByteBuffer& out, const TransferMessage& message);
 void write_message(ByteBuffer& out, const DrainMessage& message);
+void write_message(ByteBuffer& out, const LeaderZonesMessage& message);
 void write_message(ByteBuffer& out, const ScriptMessage& message);
 void write_message(ByteBuffer& out, const EndWaitMessage& message);
 void write_message(ByteBuffer& out, const RefusalMessage& message);
@@ -464,6 +475,7 @@ bool read_message(std::string_view body, JoinMessage& message);
 bool read_message(std::string_view body, InviteMessage& message);
 bool read_message(std::string_view body, TransferMessage& message);
 bool read_message(std::string_view body, DrainMessage& message);
+bool read_message(std::string_view body, LeaderZonesMessage& message);
 bool read_message(std::string_view body, ScriptMessage& message);
 bool read_message(std::string_view body, EndWaitMessage& message);
 bool read_message(std::string_view body, RefusalMessage& message);

@@ -15,6 +15,8 @@ constexpr std::uint8_t kRefusesKeys = 1;
 constexpr std::uint8_t kRefusesData = 2;
 constexpr std::uint8_t kIsDraining = 1;
 constexpr std::uint8_t kHasLostDirectory = 2;
+constexpr std::uint8_t kHasLeaderZones = 4;
+constexpr std::uint8_t kCannotLead = 8;
 
 void write_job_texts(WireWriter& out, const JobStatus& job) {
   out.bytes(job.phase);
@@ -149,8 +151,10 @@ bool read_memory_sizes(WireReader& in, PongMessage& pong) {
 void write_site(WireWriter& out, const SiteFigures& site) {
   out.bytes(site.machine);
   out.bytes(site.zone);
-  out.u8(static_cast<std::uint8_t>((site.is_draining ? kIsDraining : 0) |
-                                   (site.has_lost_directory ? kHasLostDirectory : 0)));
+  out.u8(static_cast<std::uint8_t>(
+      (site.is_draining ? kIsDraining : 0) | (site.has_lost_directory ? kHasLostDirectory : 0) |
+      (site.leader_zones.empty() ? 0 : kHasLeaderZones) | (site.cannot_lead ? kCannotLead : 0)));
+  if (!site.leader_zones.empty()) out.bytes(site.leader_zones.text());
   for (const std::uint64_t figure : {site.disk_free_bytes, site.disk_size_bytes, site.unlisted_members})
     out.varint(figure);
   out.varint(site.sightings.size());
@@ -166,6 +170,12 @@ bool read_site(WireReader& in, SiteFigures& site) {
   const std::uint8_t flags = in.u8();
   site.is_draining = (flags & kIsDraining) != 0;
   site.has_lost_directory = (flags & kHasLostDirectory) != 0;
+  site.cannot_lead = (flags & kCannotLead) != 0;
+  if ((flags & kHasLeaderZones) != 0) {
+    const Result<LeaderZones> zones = LeaderZones::parse(in.bytes());
+    if (!zones) return false;
+    site.leader_zones = *zones;
+  }
   for (std::uint64_t* figure : {&site.disk_free_bytes, &site.disk_size_bytes, &site.unlisted_members})
     *figure = in.varint();
   const std::uint64_t sightings = in.varint();

@@ -135,6 +135,7 @@ class Core {
   // --- what it knows ---
   RoleName role() const;
   bool is_leader() const { return role() == RoleName::kLeader; }
+  bool may_lead() const { return may_lead_; }  // see MayLead
   ReplicaId self() const { return options_.self; }
   Term term() const { return vote_.term; }
   const Vote& vote() const { return vote_; }

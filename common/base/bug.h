@@ -210,6 +210,10 @@ enum class Bug {
   kCopyBehindPart,                // a member of a group runs on a copy that lacks an earlier member's write
   kWatchBehindWrite,              // a member's WATCH overlooks an earlier member's write
   kMovesShareElement,             // two moves in one group push the same element
+  // Leader zones
+  kSpreadUndoesRank,      // leaders are spread into worse zones
+  kFlappingReplicaLeads,  // a replica in a better zone leads as soon as it is back
+  kRankOutranksDrain,     // a drained leader stays if all successors are in worse zones
   // JSON documents
   kJsonHalfApplied,  // a command changes only the first of its matches
   kSpliceNotSent,    // a change of a document that moves does not follow it

@@ -363,6 +363,11 @@ inline constexpr std::uint64_t kTransferLagBytesMax = 4 * kMiB;
 inline constexpr auto kTransferPauseMin = std::chrono::seconds(10);
 inline constexpr auto kTransferPauseMax = std::chrono::minutes(10);
 inline constexpr auto kLeaderProvenAfter = std::chrono::seconds(15);
+// A replica in a better zone gets the leadership once it has been up for this long. One that keeps failing
+// would otherwise interrupt its shard each time.
+inline constexpr auto kReplicaSteadyAfter = std::chrono::seconds(30);
+// The status warns of a leader that has been outside the best zone for longer than a restart takes.
+inline constexpr auto kLeaderAwayWarningAfter = std::chrono::minutes(5);
 // The warnings in a status; it says how many more there are.
 inline constexpr std::size_t kWarningsMax = 100;
 

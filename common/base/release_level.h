@@ -100,6 +100,7 @@ inline constexpr ReleaseLevel kLevelOfGroups = 15;
 inline constexpr ReleaseLevel kLevelOfChunkWindow = 15;
 inline constexpr ReleaseLevel kLevelOfLinkRenewal = 15;
 inline constexpr ReleaseLevel kLevelOfBalance = 15;
+inline constexpr ReleaseLevel kLevelOfLeaderZones = 15;
 inline constexpr ReleaseLevel kLevelOfPortableMath = 15;
 inline constexpr ReleaseLevel kLevelOfKeptDeletions = 15;
 inline constexpr ReleaseLevel kLevelOfJsonFilters = 15;

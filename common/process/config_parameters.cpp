@@ -117,6 +117,18 @@ ConfigParameter config_key_events(std::function<std::string()> get, std::functio
           }};
 }
 
+ConfigParameter config_leader_zones(std::function<std::string()> get,
+                                    std::function<void(const LeaderZones&)> set) {
+  return {.name = LeaderZones::kParameter,
+          .get = std::move(get),
+          .set = [set = std::move(set)](std::string_view text) -> Result<void> {
+            const Result<LeaderZones> zones = LeaderZones::parse(text);
+            if (!zones) return zones.error();
+            set(*zones);
+            return {};
+          }};
+}
+
 void add_shard_parameters(ConfigTable& table) {
   const auto [get_events, set_events] = remembered(std::string("AKE"));
   ConfigParameter events = config_key_events(get_events, set_events);

@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/leader_zones.h"
 #include "common/base/result.h"
 
 namespace ringhold {
@@ -79,6 +80,8 @@ ConfigParameter config_choice(std::string name, std::vector<std::string> choices
 
 // notify-keyspace-events, in the form in which Redis shows it.
 ConfigParameter config_key_events(std::function<std::string()> get, std::function<void(std::string)> set);
+ConfigParameter config_leader_zones(std::function<std::string()> get,
+                                    std::function<void(const LeaderZones&)> set);
 
 class Slowlog;
 // Adds the parameters that every process has: slowlog-log-slower-than and slowlog-max-len, which use

@@ -68,6 +68,7 @@ void server_section(InfoWriter& out, const ProcessSnapshot& process) {
   out.field("executable", names.executable);
   out.field("config_file", "");
   out.field("io_threads_active", facts.threads > 1 ? 1 : 0);
+  if (!facts.zone.empty()) out.field("availability_zone", facts.zone);
 }
 
 void clients_section(InfoWriter& out, const ProcessSnapshot& process) {

@@ -63,6 +63,7 @@ struct StoreFigures {
   bool is_compacting = false;
   std::uint64_t libraries = 0;
   std::uint64_t functions = 0;
+  std::string leader_zones = {};  // at a proxy only: the list that a leader reports
 };
 
 // The whole databases that have keys, and in front of them database 0, which has the rest.
@@ -113,6 +114,7 @@ struct ProcessFacts {
   UnixMs started_wall_ms = 0;
   std::uint32_t threads = 1;  // loops that serve clients
   std::uint32_t clients_max = 0;
+  std::string zone = {};  // --zone
 };
 
 // The cluster's figures for INFO.

@@ -19,6 +19,7 @@ struct ServerIdentity {
   std::string_view mode = "standalone";  // or "cluster"
   std::string_view kind = "dataserver";  // or "proxy"
   std::string_view role = "master";      // or "replica"
+  std::string_view zone = {};            // --zone
 };
 
 struct ConnectionContext {

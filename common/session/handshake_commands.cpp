@@ -65,7 +65,8 @@ Result<HelloOptions> parse_hello(std::span<const std::string_view> args) {
 void write_hello(const ConnectionContext& context) {
   // In the version that was asked for, which is not the one that `context.reply` was made with.
   ReplyWriter reply(context.reply.out(), context.client.version);
-  reply.map(7);
+  const std::string_view zone = context.identity.zone;
+  reply.map(zone.empty() ? 7 : 8);
   reply.bulk("server");
   reply.bulk("redis");
   reply.bulk("version");
@@ -80,6 +81,9 @@ void write_hello(const ConnectionContext& context) {
   reply.bulk(context.client.tenant != nullptr ? "master" : context.identity.role);
   reply.bulk("modules");
   reply.array(0);
+  if (zone.empty()) return;
+  reply.bulk("availability_zone");
+  reply.bulk(zone);
 }
 
 }  // namespace

@@ -100,6 +100,8 @@ void add_parameters(ProcessState& process, const DataServerOptions& options, Loc
   add_encoding_parameter(config, store, "zset-max-listpack-value", &EncodingLimits::zset_value_bytes);
   add_list_node_size(config, store);
   add_stream_node_size(config, store, options.is_durable());
+  config.add(config_leader_zones([&process] { return process.leader_zones.text(); },
+                                 [&process](const LeaderZones& zones) { process.leader_zones = zones; }));
   config.add(config_key_events(
       [&notifications] { return notifications.classes(); },
       [&notifications](std::string classes) { notifications.set_classes(std::move(classes)); }));

@@ -103,6 +103,8 @@ bool PeerControl::handle(PeerConnection& peer, const Frame& frame) {
       return read<TransferMessage>(peer, frame);
     case PeerMessage::kDrain:
       return read<DrainMessage>(peer, frame);
+    case PeerMessage::kLeaderZones:
+      return read<LeaderZonesMessage>(peer, frame);
     case PeerMessage::kEvents: {
       EventsMessage events;
       return read_message(frame.body, events) &&
@@ -195,7 +197,14 @@ void PeerControl::on_message(PeerConnection& /*peer*/, const ScriptMessage& scri
   shard_.scripts().of(script.tenant).learn(script.text, script.is_loaded);
 }
 
-void PeerControl::on_message(PeerConnection& /*peer*/, const TransferMessage& transfer) {
+void PeerControl::on_message(PeerConnection& /*peer*/, const LeaderZonesMessage& message) {
+  if (std::exchange(process_.leader_zones, message.zones) != message.zones)
+    log::info("leader-zones is '{}' until this server restarts", message.zones.text());
+}
+
+void PeerControl::on_message(PeerConnection& peer, const TransferMessage& transfer) {
+  // An older proxy would spread the leaders over all zones again.
+  if (peer.level < kLevelOfLeaderZones && !process_.leader_zones.empty() && !is_draining_) return;
   if (joiner_ != nullptr) joiner_->members().on_transfer(transfer);
 }
 
@@ -294,13 +303,16 @@ std::string PeerControl::older_peer(ReleaseLevel level) const {
   return {};
 }
 
-SiteFigures PeerControl::site(bool with_disk) const {
+SiteFigures PeerControl::site(ReleaseLevel peer_level, bool with_disk) const {
   SiteFigures site{options_.machine, options_.zone, is_draining_, shard_.has_lost_directory()};
   if (const std::optional<DiskSpace> disk = with_disk ? options_.probe->disk() : std::nullopt) {
     site.disk_free_bytes = disk->free_bytes;
     site.disk_size_bytes = disk->size_bytes;
   }
+  if (peer_level >= kLevelOfLeaderZones) site.leader_zones = process_.leader_zones;
   if (replica() == nullptr) return site;
+  if (const raft::Core* core = replica()->core(); core != nullptr && !site.leader_zones.empty())
+    site.cannot_lead = !core->may_lead() || !core->leader();
   site.unlisted_members = joiner_->members().unlisted_members();
   site.sightings = replica()->sightings();
   return site;
@@ -345,7 +357,7 @@ void PeerControl::write_pong(PeerConnection& peer, std::uint64_t ping) {
     pong.flushes = replica()->flush_figures();
   }
   pong.transfers = info_.transfers();
-  if (peer.level >= kLevelOfTransfers) pong.site = site(/*with_disk=*/ping != 0);
+  if (peer.level >= kLevelOfTransfers) pong.site = site(peer.level, /*with_disk=*/ping != 0);
   pong.long_waits = process_.waits.waits();
   if (peer.level >= kLevelOfEvents) pong.usage = process_.usage.usage();
   pong.timed_hashes = store.timed_hashes();

@@ -86,8 +86,9 @@ class PeerControl final : public ShardObserver {
   void on_message(PeerConnection& peer, const ScriptMessage& script);
   void on_message(PeerConnection& peer, const TransferMessage& transfer);
   void on_message(PeerConnection& peer, const DrainMessage& drain);
+  void on_message(PeerConnection& peer, const LeaderZonesMessage& message);
   void update_reply_bound();
-  SiteFigures site(bool with_disk) const;
+  SiteFigures site(ReleaseLevel peer_level, bool with_disk) const;
   // Calls `write` for each peer that has greeted and is open, and sends what it wrote.
   template <typename Write>
   void send_to_all(Write write);

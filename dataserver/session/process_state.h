@@ -2,6 +2,7 @@
 #pragma once
 
 #include "cluster/admin/cluster_reply_cache.h"
+#include "common/base/leader_zones.h"
 #include "common/process/audit_log.h"
 #include "common/process/config_table.h"
 #include "common/process/key_sample.h"
@@ -32,6 +33,7 @@ struct ProcessState {
   WaitWatch waits;
   KeySample key_sample;
   ConfigTable config;
+  LeaderZones leader_zones;
   ClusterReplyCache cluster_replies;
   ProcessFacts facts;
   LinkMemory links;

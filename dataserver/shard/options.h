@@ -9,6 +9,7 @@
 
 #include "cluster/topology/topology.h"
 #include "common/base/eviction_policy.h"
+#include "common/base/leader_zones.h"
 #include "common/base/limits.h"
 #include "common/base/release_level.h"
 #include "common/process/authenticator.h"
@@ -29,6 +30,7 @@ struct DataServerOptions {
   std::optional<Address> health_addr;
   std::string machine;  // as in SiteFigures
   std::string zone;
+  LeaderZones leader_zones;
   std::string name;  // the shard's name; empty: stand-alone until a topology lists the address
   std::uint64_t value_bytes_max = limits::kValueBytesMax;
   std::string data_dir;    // for the log; empty: a cache

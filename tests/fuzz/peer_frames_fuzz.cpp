@@ -64,6 +64,9 @@ void handle(const Frame& frame) {
     case PeerMessage::kTransfer:
       round_trip<TransferMessage>(frame.body);
       break;
+    case PeerMessage::kLeaderZones:
+      round_trip<LeaderZonesMessage>(frame.body);
+      break;
     case PeerMessage::kDrain:
       round_trip<DrainMessage>(frame.body);
       break;

@@ -11,7 +11,7 @@ add_executable(golden-raft golden_raft.cpp raft_disk.cpp raft_disk_lines.cpp raf
 target_link_libraries(golden-raft PRIVATE golden_main rh_raft)
 add_test(NAME golden-raft COMMAND golden-raft WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 
-add_executable(golden-control golden_control.cpp control_members.cpp control_script.cpp control_world.cpp raft_text.cpp)
+add_executable(golden-control golden_control.cpp control_leaders.cpp control_members.cpp control_script.cpp control_world.cpp raft_text.cpp)
 target_link_libraries(golden-control PRIVATE golden_main rh_control rh_raft)
 add_test(NAME golden-control COMMAND golden-control WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "cluster/control/leaders.h"
 #include "cluster/control/members.h"
 #include "tests/golden/control_world.h"
 #include "tests/golden/golden_main.h"
@@ -50,12 +51,20 @@ class ControlScript final : public CaseRunner {
   bool gone(const Words& words);
   bool join(const Words& words);
   bool plan(const Words& words);
+  // The leaders of all shards
+  bool replicas(const Words& words);
+  bool prefer(const Words& words);
+  bool zone(const Words& words);
+  bool elect(const Words& words);
+  bool spread(const Words& words);
 
   ControlWorld world_;
   std::vector<std::string> lines_;
   control::MemberPlan plan_;
   control::LedShard shard_;
   Topology topology_;
+  control::LeaderPlan leader_plan_;
+  std::vector<control::ShardCandidates> candidates_;
   MonoTime now_{std::chrono::hours(1)};
 };
 

@@ -93,6 +93,7 @@ CASES = {
     "RingholdServersFileRefused": ({f"ringhold_servers_file_error{PROXY}": "1x40"}, {f"ringhold_servers_file_error{PROXY}": "0x40"}),
     "RingholdServersFileBehind": ({f"ringhold_servers_file_behind{PROXY}": "1x40"}, {f"ringhold_servers_file_behind{PROXY}": "0x35 1x5"}),
     "RingholdZoneMajority": ({f"ringhold_shard_zone_majority{SHARD}": "1x40"}, {f"ringhold_shard_zone_majority{SHARD}": "0x40"}),
+    "RingholdLeaderZone": ({f"ringhold_leader_zone_warnings{PROXY}": "1x40"}, {f"ringhold_leader_zone_warnings{PROXY}": "0x37 1x2"}),
     "RingholdFewerReplicas": (
         {f"ringhold_shard_replicas{SHARD}": "1x40", 'ringhold_shard_replicas{job="ringhold", instance="p:1", shard="b"}': "3x40"},
         {f"ringhold_shard_replicas{SHARD}": "3x40", 'ringhold_shard_replicas{job="ringhold", instance="p:1", shard="b"}': "3x35 4x5"},

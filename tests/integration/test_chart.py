@@ -21,7 +21,7 @@ from harness.wait import eventually
 
 EVERYTHING = (
     "tls.source=cert-manager,tls.extraHosts={redis.example.org,192.0.2.7},passwordSecret=users,usersSecret=acl,"
-    "proxy.sentinelName=shop,monitoring.podMonitor=true,monitoring.alerts=true,"
+    "proxy.sentinelName=shop,monitoring.podMonitor=true,monitoring.alerts=true,leaderZones={east,west},"
     "monitoring.job=shop,monitoring.labels.release=prometheus,s3.secret=bucket,backup.to=s3://b/new,restore.from=s3://b/old,"
     "networkPolicy.clients[0].podSelector.matchLabels.app=shop,dataServer.nodeSelector.disk=ssd,proxy.extraArgs={--conns,4}"
 )
@@ -68,6 +68,7 @@ def the_programs_know_the_flags():
         for key in (("StatefulSet", "rh-ringhold-s0"), ("Deployment", "rh-ringhold-proxy")):
             (container,) = objects[key]["spec"]["template"]["spec"]["containers"]
             words = [word.replace("$(POD)", "pod").replace("$(ZONE)", "") for word in container["args"]]
+            assert ("--leader-zones=east,west" in words) == (values == EVERYTHING and key[0] == "StatefulSet"), words
             done = run([workspace.BIN / container["command"][0], *words])
             assert done.returncode == 1 and "certs/server.crt does not exist" in done.stderr, done
 

@@ -14,7 +14,7 @@ from harness.cluster import keys_of, proxy
 from harness.keyspace import ask, contents, expect_same, fill, pipelined, select
 from harness.releases import RELEASES, git, own_level, require_commit
 from harness.replicas import Counting, ReplicatedCluster
-from harness.wait import eventually
+from harness.wait import eventually, holds_for
 
 # Commits that are no releases, but lack what a case is about. Their levels are 1, 11 and 13.
 BEFORE_MOVES = "e14b83a519b4e1c4401b03279286f3fc06a2c2de"
@@ -95,6 +95,24 @@ def from_the_release(release):
         cluster.wait_whole()
         all_is_there()
         note(f"{load.writes} writes; slowest three requests of a client: {load.slowest:.2f} s")
+
+
+@case(timeout=2400, full_only=True)
+def an_older_proxy_does_not_spread_leaders_out_of_their_zone():
+    made = ReplicatedCluster(3, 2, flags=["--leader-zones", "z1"])
+    for name, server in made.servers.items():
+        server.command += ["--zone", f"z{name[1:]}"]
+    with with_programs(made, previous_programs(BEFORE_JSON), [made.proxy]) as cluster:
+        def leaders():
+            return {cluster.leader(shard).name for shard in "ab"}
+
+        for name in leaders() - {"a1", "b1"}:
+            with cluster[name].connect("admin") as admin:
+                assert admin.command("MEMBER", "TRANSFER", cluster.address(f"{name[0]}1")) == "OK"
+        eventually(lambda: leaders() == {"a1", "b1"}, "the first zone leads")
+        cluster.proxy.wait_log("to hand its leadership", cluster.proxy.log_size(), 60)
+        holds_for(lambda: leaders() == {"a1", "b1"}, "the leaders stay", 2, 0.2)
+        assert cluster.proxy.ringhold("cluster", "drain", "z1", who="admin").returncode == 0 and not leaders() & {"a1", "b1"}
 
 
 @case(timeout=2400, full_only=True)

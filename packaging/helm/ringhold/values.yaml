@@ -98,6 +98,9 @@ spread:
   nodes: required
   zones: preferred
 
+# The zones that should lead, the best first, such as [eu-west-1a, eu-west-1b]. Empty: leaders spread over all zones.
+leaderZones: []
+
 tls:
   # chart: a Job makes a CA and the certificates. cert-manager: it issues them. secrets: they exist already.
   source: chart

@@ -86,6 +86,7 @@ PROXY = {
     "ringhold_shard_slots": ("gauge", {"shard"}),
     "ringhold_shard_replicas": ("gauge", {"shard"}),
     "ringhold_shard_zone_majority": ("gauge", {"shard"}),
+    "ringhold_leader_zone_warnings": ("gauge", set()),
     "ringhold_slots_to_move": ("gauge", set()),
     "ringhold_shard_keys": ("gauge", {"shard"}),
     "ringhold_shard_store_bytes": ("gauge", {"shard"}),

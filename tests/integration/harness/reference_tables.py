@@ -157,6 +157,6 @@ def parameters_of(connection):
 
 
 def value_cells(connection, name, value):
-    refusal = connection.command("CONFIG", "SET", name, "?")  # which none takes
+    refusal = connection.command("CONFIG", "SET", name, "?,")  # which none takes
     fixed = isinstance(refusal, ReplyError) and "immutable" in str(refusal)
     return f"`{value or '(empty)'}`", "no" if fixed else "yes"

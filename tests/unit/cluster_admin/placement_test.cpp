@@ -39,6 +39,11 @@ TEST_CASE("warnings: each trouble has one") {
     CHECK(warned(status) ==
           "zone: zone rack-1 has most replicas of shard b, which cannot survive its loss\n");
   }
+  SUBCASE("two and two") {
+    replicas = {replicas[0], replicas[1], replicas[1], replicas[2]};
+    replicas[3].zone = "rack-1";
+    CHECK(warned(status).starts_with("zone: zone rack-1 has half the replicas of shard b,"));
+  }
   SUBCASE("fewer replicas") {
     replicas.resize(1);
     CHECK(warned(status) == "replicas: shard b has fewer replicas than the 3 of others\n");
@@ -61,6 +66,43 @@ TEST_CASE("warnings: each trouble has one") {
     CHECK(warnings_of(status).size() == limits::kWarningsMax + 1);
     CHECK(warned(status).ends_with("more: and 899 more\n"));
   }
+}
+
+TEST_CASE("warnings: a leader that stays outside the best zone, and why") {
+  ClusterStatus status = three_machines();
+  ShardStatus& shard = status.shards[1];
+  for (ReplicaStatus& replica : shard.replicas)
+    replica.leader_zones = LeaderZones::parse("rack-2,rack-1").value();
+  shard.leader_away_ms = 299'999;
+  CHECK(warned(status).empty());
+  ++shard.leader_away_ms;
+  CHECK(warned(status).starts_with(
+      "leader-zone: the leader of shard b has been outside zone rack-2 for 5 minutes: "));
+  const auto says = [&status](const char* text) { return warned(status).find(text) != std::string::npos; };
+  CHECK(says("10.0.0.2:2 was down lately"));
+  shard.is_occupied = true;
+  CHECK(says("it is moving slots"));
+  shard.replicas[1].lag_bytes = limits::kTransferLagBytesMax + 1;
+  CHECK(says("10.0.0.2:2 has not caught up"));
+  shard.replicas[1].cannot_lead = true;
+  CHECK(says("10.0.0.2:2 has a wrong clock"));
+  shard.replicas[1].zone = "rack-4";
+  CHECK(says("no replica is known there"));
+  CHECK_FALSE(says("no server reports"));
+  status.shards[0].replicas[1].zone = "rack-4";
+  CHECK(says("names rack-2, but no server reports"));
+  shard.replicas[2].leader_zones = {};
+  CHECK(says("10.0.0.1:2 has 'rack-2,rack-1', 10.0.0.3:2 has ''"));
+}
+
+TEST_CASE("leader zones: a list has each name once") {
+  const LeaderZones zones = LeaderZones::parse(" east, west ").value();
+  CHECK(zones.text() == "east,west");
+  CHECK(zones.rank_of("west") == 1);
+  CHECK(zones.rank_of("south") == LeaderZones().rank_of("east"));
+  for (const char* text : {",", "a,", "a,,b", "a,a", "a\nb", "a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p,q"})
+    CHECK_FALSE(LeaderZones::parse(text).ok());
+  CHECK_FALSE(LeaderZones::parse(std::string(256, 'z')).ok());
 }
 
 TEST_CASE("drain: a machine, a zone, a host or an address") {

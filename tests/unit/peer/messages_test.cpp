@@ -249,7 +249,8 @@ TEST_CASE("messages: what a later release appends is not looked at") {
   pong.keys = 5;
   pong.log_level = kOwnLevel;
   pong.transfers.backup_at = 9;  // what appends a field writes all before it
-  const SiteFigures site{"m", "z", true, true, 1, 2, 3, {{"db-2:9443", "10.0.0.2"}}};
+  const SiteFigures site{
+      "m", "z", true, true, 1, 2, 3, {{"db-2:9443", "10.0.0.2"}}, LeaderZones::parse("y,z").value(), true};
   pong.site = site;
   pong.long_waits = {{"script", std::chrono::seconds(2), "a script is running"}};
   pong.transfers.left_out_users = LeftOutUsers::kUsers;
@@ -264,6 +265,9 @@ TEST_CASE("messages: what a later release appends is not looked at") {
   DrainMessage drain;
   REQUIRE(read_message(extended(DrainMessage{false}, PeerMessage::kDrain), drain));
   CHECK_FALSE(drain.is_draining);
+  LeaderZonesMessage list;
+  REQUIRE(read_message(extended(LeaderZonesMessage{site.leader_zones}, PeerMessage::kLeaderZones), list));
+  CHECK(list.zones == site.leader_zones);
   JoinMessage join;
   CHECK(read_message(extended(JoinMessage{{}, {}, "10.0.0.1:9443"}, PeerMessage::kJoin), join));
   EditMessage edit;

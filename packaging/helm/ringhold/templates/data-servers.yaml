@@ -60,6 +60,9 @@ spec:
             - --machine=$(NODE)
             - --zone
             - $(ZONE)
+            {{- with $.Values.leaderZones }}
+            - {{ printf "--leader-zones=%s" (join "," .) | quote }}
+            {{- end }}
             - {{ ternary "--backup=/ringhold/data/backup.rh" "--data-dir=/ringhold/data/replica" $.Values.cache }}
             {{- include "ringhold.args" $values.extraArgs | indent 12 }}
           env:
