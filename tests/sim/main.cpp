@@ -36,7 +36,7 @@ struct Scenario {
 };
 
 // In the order in which "all" runs them.
-constexpr std::array<Scenario, 23> kScenarios = {{{"store", run_store_seed},
+constexpr std::array<Scenario, 25> kScenarios = {{{"store", run_store_seed},
                                                   {"cluster", run_cluster_seed},
                                                   {"replicas", run_replicas_seed},
                                                   {"direct", run_direct_seed},
@@ -49,6 +49,7 @@ constexpr std::array<Scenario, 23> kScenarios = {{{"store", run_store_seed},
                                                   {"applications", run_applications_seed},
                                                   {"everything", run_everything_seed},
                                                   {"across", run_across_seed},
+                                                  {"zones", run_zones_seed},
                                                   {"cuts", run_cuts_seed},
                                                   {"traffic", run_traffic_seed},
                                                   {"throttled", run_throttled_seed},
@@ -171,6 +172,7 @@ void declare(CommandLine& line, Options& options) {
       "(all commands, faults and edits at once, with shrunk limits), traffic (pipelines, queues and pools, "
       "whose progress is judged), crowds (hundreds of clients at once, and work that takes time), "
       "throttled (large shards on disks and links with a bandwidth), "
+      "zones (everything in three zones, of which one should lead), "
       "transfer (backups, restores and "
       "imports), outages (refused writes whose replies are lost), "
       "balance (a full shard gets a smaller weight), "

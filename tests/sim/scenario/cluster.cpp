@@ -128,6 +128,8 @@ void SimCluster::start(SimServer& server) {
         options.snapshot_log_bytes = plan_.snapshot_log_bytes;
         options.archive_log_bytes_max = plan_.archive_log_bytes_max;
         options.level = server.level;
+        options.zone = server.zone;
+        options.leader_zones = server.leader_zones;
         if (plan_.shares_machines()) options.machine = server.machine;
       } else if (!plan_.moves_slots) {
         // Caches of earlier releases lose the keys of slots that move, which these histories allow for.

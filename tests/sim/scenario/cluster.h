@@ -31,6 +31,8 @@ struct SimServer {
   std::string shard;
   Address address;
   std::string machine;  // see Plan::shares_machines
+  std::string zone;
+  LeaderZones leader_zones;
   SimProcess* process = nullptr;
   std::string join;                // --join: of one without a proxy
   bool bootstrap = false;          // --bootstrap

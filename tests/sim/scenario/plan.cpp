@@ -367,6 +367,23 @@ Plan make_everything_plan(std::uint64_t seed) {
   return plan;
 }
 
+Plan make_zones_plan(std::uint64_t seed) {
+  Plan plan = make_everything_plan(seed);
+  SimRng rng(seed, "plan of zones");
+  plan.zone_round_trip = std::chrono::milliseconds(seed % 2 == 1 ? 30 : rng.between(1, 150));
+  plan.servers = plan.proxies = 2;
+  plan.replicas = rng.one_in(4) ? 5 : 3;
+  plan.spares = plan.replica_spares = 0;
+  plan.first_level = kOwnLevel;
+  plan.large_bytes = plan.max_memory = 0;
+  plan.eviction = EvictionPolicy::kNone;
+  plan.duration_ms = rng.between(4000, 8000);
+  plan.edit_interval_ms = rng.between(500, 3000);
+  plan.weather = {};
+  plan.faults = {.cut = 2, .pause = 1, .crash = 1, .restart = 1, .interval_ms = rng.between(500, 5000)};
+  return plan;
+}
+
 Plan make_across_plan(std::uint64_t seed) {
   Plan plan = make_everything_plan(seed);
   plan.is_untagged = true;

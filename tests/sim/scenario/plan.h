@@ -101,21 +101,24 @@ struct Plan {
   // The scenario `traffic`: its clients, with large_bytes, and edits of all kinds.
   bool has_traffic = false;
   std::uint32_t ballast_keys = 0;
-  bool has_long_moves = false;                 // of many keys, beside few clients
-  std::chrono::microseconds disk_time_max{0};  // of all data servers; zero: the usual
-  bool checks_pace = true;                     // that a pipeline takes only a few commits
-  bool checks_drain = true;                    // that nothing is left when clients have gone
-  std::uint64_t entries_per_comparison = 8;    // how often the states of replicas are compared
+  bool has_long_moves = false;                   // of many keys, beside few clients
+  std::chrono::microseconds disk_time_max{0};    // of all data servers; zero: the usual
+  bool checks_pace = true;                       // that a pipeline takes only a few commits
+  bool checks_drain = true;                      // that nothing is left when clients have gone
+  std::uint64_t entries_per_comparison = 8;      // how often the states of replicas are compared
+  std::chrono::milliseconds zone_round_trip{0};  // the longest between two zones; zero: there are none
   Weather weather;
   FaultMix faults;
   ClientOptions client;  // what all clients have in common
 
   std::uint32_t servers_per_shard() const { return (replicas > 0 ? replicas : 1) + replica_spares; }
+  bool has_zones() const { return zone_round_trip.count() > 0; }
   bool has_faults() const { return faults.total() > 0 || faults.at_edits || faults.at_scripts; }
   // The nth servers of all shards run on one machine, so proxies move leaders. Not where nothing else
   // happens: there, no leader may change.
   bool shares_machines() const {
-    return replicas > 1 && proxies > 0 && seed % 2 == 0 && (faults.total() > 0 || edit_interval_ms > 0);
+    return replicas > 1 && proxies > 0 && !has_zones() && seed % 2 == 0 &&
+           (faults.total() > 0 || edit_interval_ms > 0);
   }
 };
 
@@ -141,6 +144,8 @@ Plan make_applications_plan(std::uint64_t seed);
 // All commands, faults and edits at once.
 Plan make_everything_plan(std::uint64_t seed);
 Plan make_across_plan(std::uint64_t seed);
+// The same in three zones that are far apart.
+Plan make_zones_plan(std::uint64_t seed);
 // Clients as programs have them, in calm, in failovers, or under all faults.
 Plan make_traffic_plan(std::uint64_t seed);
 std::string describe(const Plan& plan);

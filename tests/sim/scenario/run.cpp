@@ -31,6 +31,8 @@
 #include "tests/sim/scenario/store_life.h"
 #include "tests/sim/scenario/team.h"
 #include "tests/sim/scenario/traffic.h"
+#include "tests/sim/scenario/zone_drill.h"
+#include "tests/sim/scenario/zones.h"
 
 namespace ringhold::sim {
 
@@ -70,12 +72,14 @@ class Run {
     plan_.checks_drain = options.checks_drain;
     world_.trace().print_to(options.trace);
     if (plan_.mixed_clients > 0) everything_.emplace(world_, cluster_, editor_, plan_);
+    if (plan_.has_zones()) zones_.emplace(world_, cluster_, editor_, plan_);
     if (plan_.team != TeamWork::kNone) team_.emplace(world_, cluster_, plan_, editor_.wanted());
   }
 
   RunResult run() {
     world_.fabric().set_weather(plan_.weather);
     boot();
+    if (going() && zones_) run_zone_drill(world_, *zones_, plan_);
     if (going()) work();
     if (going()) settle();
     if (going() && plan_.upgrades) upgrade_the_rest();
@@ -134,6 +138,10 @@ class Run {
 
   // With spare replicas, shards may be on different machines, and an even spread may be impossible.
   void wait_for_spread_leaders() {
+    if (going() && zones_) {
+      zones_->expect_leaders_in(Zones::kEast, seconds(120), "after the last fault");
+      wait_for_replicas();
+    }
     if (!going() || !plan_.shares_machines() || plan_.replica_spares > 0 || plan_.first_level != kOwnLevel)
       return;
     const auto are_spread = [this] { return cluster_.leaders_apart(editor_.wanted()) <= 1; };
@@ -164,7 +172,8 @@ class Run {
       if (plan_.proxies > 0) open_bank();
       if (plan_.proxies > 0) open_workshop();
     }
-    world_.run_for(milliseconds(plan_.duration_ms));
+    const milliseconds duration(plan_.duration_ms);
+    zones_ ? zones_->disturb_for(duration) : world_.run_for(duration);
     if (!team_) editor_.end();  // first: a proxy starts only with a good file
     chaos.end();
     long_commands.end();
@@ -497,6 +506,7 @@ class Run {
     r.ok = going();
     r.plan = describe(plan_);
     if (everything_) r.plan += "; " + everything_->describe();
+    if (zones_) r.plan += fmt::format("; zones are up to {} ms apart", plan_.zone_round_trip.count());
     if (traffic_) r.plan += "; " + traffic_->describe();
     for (const std::string& text : world_.violations()) r.failure += text + "\n";
     if (!r.ok) r.failure += cluster_.describe_replicas() + describe_troubles();
@@ -536,6 +546,7 @@ class Run {
   std::optional<Everything> everything_;
   std::optional<Traffic> traffic_;
   std::optional<Team> team_;
+  std::optional<Zones> zones_;
   std::size_t undecided_ = 0;
 };
 
@@ -618,6 +629,10 @@ RunResult run_across_seed(const RunOptions& options) {
   const Plan plan = make_across_plan(options.seed);
   // A trader does not split a transaction that is too large.
   return plan.races ? Run(options, plan).run() : run_with_shrunk_knobs(options, plan);
+}
+
+RunResult run_zones_seed(const RunOptions& options) {
+  return Run(options, make_zones_plan(options.seed)).run();
 }
 
 RunResult run_traffic_seed(const RunOptions& options) {

@@ -58,6 +58,8 @@ RunResult run_applications_seed(const RunOptions& options);
 // All commands in all forms, under all faults and edits, with shrunk limits.
 RunResult run_everything_seed(const RunOptions& options);
 RunResult run_across_seed(const RunOptions& options);
+// The same in three zones, of which one should lead.
+RunResult run_zones_seed(const RunOptions& options);
 // Clients as programs have them, whose progress is judged.
 RunResult run_traffic_seed(const RunOptions& options);
 

@@ -52,7 +52,19 @@ const Weather& Fabric::weather(const SimProcess& from, const SimProcess& to) con
     const auto it = weather_of_.find(process->number());
     if (it != weather_of_.end()) return it->second;
   }
-  return weather_;
+  const auto here = zone_of_.find(from.number());
+  const auto there = zone_of_.find(to.number());
+  if (here == zone_of_.end() || there == zone_of_.end()) return weather_;
+  const auto between = weather_between_.find({here->second, there->second});
+  return between == weather_between_.end() ? weather_ : between->second;
+}
+
+void Fabric::set_zone(const SimProcess& process, std::size_t zone) {
+  zone_of_[process.number()] = zone;
+}
+
+void Fabric::set_weather_between(std::size_t zone, std::size_t other, const Weather& weather) {
+  weather_between_[{zone, other}] = weather_between_[{other, zone}] = weather;
 }
 
 void Fabric::stall(const SimProcess& from, const SimProcess& to) {

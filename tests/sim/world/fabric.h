@@ -56,6 +56,10 @@ class Fabric {
   // What the scenario does to it.
   void set_weather(const Weather& weather) { weather_ = weather; }
   void set_weather_of(const SimProcess& process, const std::optional<Weather>& weather);
+  void set_zone(const SimProcess& process, std::size_t zone);
+  // For both directions. A process's own weather comes first.
+  void set_weather_between(std::size_t zone, std::size_t other, const Weather& weather);
+  void clear_zones() { zone_of_.clear(); }
   // What `from` sends does not reach `to`, but is not lost either: it arrives after the end of the stall.
   void stall(const SimProcess& from, const SimProcess& to);
   void unstall(const SimProcess& from, const SimProcess& to);
@@ -92,7 +96,9 @@ class Fabric {
 
   SimWorld& world_;
   Weather weather_;
-  std::map<std::uint32_t, Weather> weather_of_;  // by the process's number
+  std::map<std::uint32_t, Weather> weather_of_;   // by the process's number
+  std::map<std::uint32_t, std::size_t> zone_of_;  // likewise
+  std::map<std::pair<std::size_t, std::size_t>, Weather> weather_between_;
   std::set<std::pair<std::uint32_t, std::uint32_t>> stalls_;
   std::set<std::uint32_t> refusing_;
   std::map<std::string, std::string> names_;
