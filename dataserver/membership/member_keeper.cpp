@@ -32,8 +32,10 @@ void MemberKeeper::on_transfer(const TransferMessage& transfer) {
   const raft::Core& core = *shard_.replica()->core();
   const raft::Member* successor = core.membership().find_at(transfer.address);
   const raft::Progress* progress = successor == nullptr ? nullptr : core.progress(successor->id);
-  // Writes wait while a transfer is tried.
-  if (progress == nullptr || world_.clock.turn_time() - progress->heard_at > limits::kPeerHeardOfLate) return;
+  // Writes wait while a transfer is tried. A new leader counts all replicas as heard, even the one whose
+  // silence caused its election, so the successor must also have answered a heartbeat of this term.
+  if (progress == nullptr || !progress->lease_from) return;
+  if (world_.clock.turn_time() - progress->heard_at > limits::kPeerHeardOfLate) return;
   if (shard_.replica()->transfer(successor->id).empty())
     log::info("shard '{}': transferring leadership to {}, as a proxy asks", identity_.shard_name,
               transfer.address);

@@ -64,6 +64,23 @@ def leaders_spread_and_leave_a_drained_machine():
     load.check_replies()
 
 
+@case(slow=True)
+def a_drained_leader_does_not_hand_over_to_its_silent_predecessor():
+    with OnThreeMachines() as cluster, cluster.proxy.connect("admin") as admin:
+        leader, followers = cluster.leader(), cluster.followers()
+        for follower in followers:
+            admin.command("CLUSTER", "DRAIN", cluster.address(follower.name))
+        leader.pause()
+        marks = [(follower, follower.log_size()) for follower in followers]
+
+        def logged():
+            return "".join(follower.log_since(mark) for follower, mark in marks)
+
+        eventually(lambda: "this server leads" in logged(), "a drained replica is elected", 20)
+        holds_for(lambda: "as a proxy asks" not in logged(), "no transfer holds up its writes", 1)
+        leader.resume()
+
+
 @case()
 def a_majority_in_one_zone():
     with ReplicatedCluster(3, 1, flags=["--zone", "rack-1"]) as cluster:
