@@ -8,7 +8,7 @@ from harness.case import case
 from harness.cluster import standalone
 from harness.keyspace import ballast, send
 from harness.mock_aws import IDENTITY, MockAws
-from harness.transfer import Transfer, done, expect_words, refused
+from harness.transfer import Transfer, done, expect_words, printed, refused
 
 ARCHIVE = "s3://b/prod+test"
 
@@ -63,6 +63,7 @@ def a_profile_gives_the_region_and_a_role():
         del aws.keys[own]
         expect_words(refused(server, "backup", ARCHIVE, env=env)["error"], "from the role arn:backup", "InvalidAccessKeyId")
         assert aws.refusals == 0, "the profile's own keys never go to the bucket"
+        expect_words(printed(server, "backup", "list", ARCHIVE, env={**aws.env_with_keys(), "AWS_PROFILE": "mien"})[1], "no file has a section [mien]")
 
 
 @case(timeout=90)

@@ -45,9 +45,11 @@ class CredentialSearch {
 
   Result<CredentialSource> run(bool is_file_given) const {
     const AwsSection& profile = settings_.profile();
-    if (is_file_given || profile.get("credential_source") == "Environment") return of_profile(profile, 0);
+    const bool has_role = !profile.get("role_arn").empty();
+    if (is_file_given || (has_role && profile.get("credential_source") == "Environment"))
+      return of_profile(profile, 0);
     if (auto found = of_variables()) {
-      if (!profile.get("role_arn").empty())
+      if (has_role)
         log::warn("the role_arn of the AWS profile [{}] is not used: the AWS_* variables give credentials",
                   profile.name);
       return std::move(*found);

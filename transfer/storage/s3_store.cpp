@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/base/log.h"
+#include "common/base/text.h"
 #include "common/tls/pem_text.h"
 #include "transfer/storage/credential_keeper.h"
 #include "transfer/storage/read_ahead.h"
@@ -236,6 +237,8 @@ Result<std::unique_ptr<ObjectStore>> make_s3_store(Tasks& tasks, std::string_vie
   if (!credentials) return credentials.error();
   if (const auto& why = settings->unreadable())
     log::warn("a file of AWS profiles is not used: {}", why->message);
+  if (!settings->variable("AWS_PROFILE").empty() && settings->profile().path.empty())
+    log::warn("AWS_PROFILE is not used: no file has a section [{}]", printable(settings->profile().name));
   return std::unique_ptr<ObjectStore>(
       std::make_unique<S3Store>(tasks, std::move(*place), std::move(*credentials), std::move(find), timing));
 }

@@ -63,7 +63,7 @@ class S3:
     def env(self, user="writer"):
         """The variables for a program under test. The user "reader" may not write."""
         own = {"AWS_ACCESS_KEY_ID": f"{user}-key", "AWS_SECRET_ACCESS_KEY": self.secret, "AWS_REGION": self.region}
-        return {**dict.fromkeys(FOREIGN, ""), **own, "AWS_ENDPOINT_URL": self.endpoint, "no_proxy": self.host}
+        return {**dict.fromkeys(FOREIGN, ""), **own, "HOME": str(self.folder), "AWS_ENDPOINT_URL": self.endpoint, "no_proxy": self.host}
 
     def start(self):
         """Returns when objects can be stored. After kill(), it has the same ports and objects."""

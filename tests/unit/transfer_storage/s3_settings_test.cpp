@@ -159,6 +159,8 @@ TEST_CASE_FIXTURE(S3Settings, "S3 credentials: a profile's role is assumed, or r
   set["AWS_ACCESS_KEY_ID"] = set["AWS_SECRET_ACCESS_KEY"] = "v";
   CHECK(with("credential_source = Environment") == "v/v/ > A");
   CHECK(with("source_profile = default") == "v/v/");
+  configure("[default]\ncredential_source = Environment");
+  CHECK(credentials() == "v/v/");
 }
 
 TEST_CASE_FIXTURE(S3Settings, "S3 credentials: files as people save them") {
