@@ -107,7 +107,7 @@ def the_cache_of_node_redis_follows_a_failover_and_a_resize():
 @case(timeout=240)
 def ioredis_with_sentinel_follows_a_failover_and_a_resize():
     modules()
-    port = workspace.free_port(31)
+    port = workspace.free_port(4, step=10)
     flags = ("--sentinel", f"127.0.0.1:{port}", "--sentinel-name", "shop", "--deadline", "20s")
     pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True, "bufsize": 1}
     with (

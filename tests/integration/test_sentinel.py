@@ -18,7 +18,7 @@ WHERE = ("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster")
 
 @contextlib.contextmanager
 def with_sentinel(*flags, make=lambda *flags: Cluster(1, *flags)):
-    port = workspace.free_port(31)
+    port = workspace.free_port(4, step=10)
     with cluster_with_second_door(lambda *more: make("--sentinel", f"127.0.0.1:{port}", *flags, *more)) as (cluster, door):
         yield cluster, door, port
 

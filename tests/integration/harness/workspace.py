@@ -46,11 +46,11 @@ def remove():
         shutil.rmtree(_folder, ignore_errors=True)
 
 
-def free_port(count=1):
-    """The first of `count` consecutive free ports."""
+def free_port(count=1, step=1):
+    """The first of `count` free ports that are `step` apart."""
     for _ in range(1000):
-        first = _random.randrange(_FIRST_PORT, _FIRST_PORT + _PORTS_OF_LANE - count)
-        ports = range(first, first + count)
+        first = _random.randrange(_FIRST_PORT, _FIRST_PORT + _PORTS_OF_LANE - count * step)
+        ports = range(first, first + count * step, step)
         if not _given.intersection(ports) and all(map(_is_free, ports)):
             _given.update(ports)
             return first
