@@ -47,7 +47,7 @@ const WARNINGS = {
   'time': ['Keys expire too early', 'replication#clocks'],
   'learner': ['A replica is joining', 'replication#add-remove-and-replace-replicas'],
   'draining': ['A machine is drained', 'machines#stop-a-machine'],
-  'leader-zone': ['The leading zones need attention', 'machines#machines-and-zones'],
+  'leader-zone': ['The leading zones need attention', 'machines#survive-the-loss-of-a-site'],
   'zone': ['A shard depends on one zone', 'machines#machines-and-zones'],
   'replicas': ['A shard has fewer replicas than the others', 'replication#add-remove-and-replace-replicas'],
   'behind': ['servers.json is behind', 'servers-json#several-proxies'],
