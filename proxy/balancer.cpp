@@ -38,6 +38,9 @@ Result<ServersFile> Balancer::file_to_balance(const std::string& text) const {
   if (file) file = resolve_short_form(*basis_, *file);
   if (!file) return file;
   if (std::string why = why_revision_refused(*basis_, *file); !why.empty()) return Error{std::move(why)};
+  // A file that equals the running list lacks no edit, whatever its epoch.
+  if (file->epoch && describe_difference(basis_->specs(), file->servers).empty())
+    file->epoch = basis_->version.epoch.value;
   return file;
 }
 

@@ -232,6 +232,8 @@ int run_cluster(const Session& session, std::vector<std::string> words, ClusterW
   if ((forecasts || verb == "apply") && words.size() >= 3) {
     Result<std::string> text = read_file(words[2]);
     if (!text) return report(text.error());
+    // The proxy would balance the running list instead.
+    if (verb == "balance" && text->empty()) return report(Error{fmt::format("'{}' is empty", words[2])});
     words[2] = std::move(*text);
   }
   auto connection = Connection::open(session.tls, session.connection);

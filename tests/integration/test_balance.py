@@ -61,6 +61,10 @@ def a_full_shard_is_named_and_relieved():
         command(cluster, "cluster", "balance", "--apply", who="client", code=1)
         assert command(cluster, "cluster", "show").stdout == before
 
+        assert "is empty" in command(cluster, "cluster", "balance", "-", "--apply", input="", code=1).stderr
+        older = json.dumps({**json.loads(before), "epoch": 1})
+        assert command(cluster, "cluster", "balance", "-", input=older).stdout == preview.stdout
+
         command(cluster, "cluster", "balance", "--apply", "--wait")
         assert client.dbsize() == keys
         assert "memory" not in [warning["kind"] for warning in cluster.status()["warnings"]]
