@@ -49,6 +49,8 @@ class Collection {
   virtual Collection* relocate(Relocator& relocator) = 0;
   // Moves what it owns: see Relocator.
   virtual bool compact(Relocator& relocator) = 0;
+  // False if its readers point only to the object itself, so that what it owns may move meanwhile.
+  virtual bool is_pinned_by_readers() const { return true; }
 };
 
 // Objects in the store's heap.

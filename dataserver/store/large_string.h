@@ -38,6 +38,7 @@ class LargeString final : public Collection {
   // Its pages leave no gaps.
   Collection* relocate(Relocator& /*relocator*/) override { return this; }
   bool compact(Relocator& /*relocator*/) override { return true; }
+  bool is_pinned_by_readers() const override { return false; }
 
   LargeBytes bytes_;
   ReaderList readers_;

@@ -49,6 +49,7 @@ class MemberCollection final : public Collection {
  private:
   Collection* relocate(Relocator& relocator) override;
   bool compact(Relocator& relocator) override;
+  bool is_pinned_by_readers() const override { return false; }
 
   MemberTable members_;
   SortedSet* deadlines_ = nullptr;

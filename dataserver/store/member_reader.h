@@ -1,4 +1,6 @@
 // MemberReader: reads all members of a large hash, set or sorted set, in hash order.
+//
+// Between calls it holds a position, and no address of an element: compaction may move those.
 #pragma once
 
 #include <cstddef>

@@ -71,11 +71,12 @@ class Relocator {
     return moved;
   }
 
-  // The only way into a collection. Slow readers point into theirs, so it stays where it is.
+  // The only way into a collection. Slow readers point to theirs, so it stays where it is.
   template <typename T>
   bool compact(T*& owned) {
     Collection* collection = owned;
     if (collection->is_being_read()) {
+      if (!collection->is_pinned_by_readers()) return collection->compact(*this);
       skipped_bytes_ += collection->bytes();
       return true;
     }

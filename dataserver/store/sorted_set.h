@@ -41,6 +41,7 @@ class SortedSet final : public Collection {
  private:
   Collection* relocate(Relocator& relocator) override;
   bool compact(Relocator& relocator) override;
+  bool is_pinned_by_readers() const override { return false; }
 
   MemberTable members_;
   ScoreTree order_;

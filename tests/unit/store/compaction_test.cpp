@@ -9,6 +9,7 @@
 #include "dataserver/store/hash_editor.h"
 #include "dataserver/store/list_reader.h"
 #include "dataserver/store/lists.h"
+#include "dataserver/store/member_reader.h"
 #include "dataserver/store/memory_reclaimer.h"
 #include "dataserver/store/sets.h"
 #include "dataserver/store/streams.h"
@@ -200,6 +201,23 @@ TEST_CASE("compaction: a half-empty list is trimmed, once its reader has ended")
   CHECK(reclaim_for_a_while(reclaimer) == 1);
   CHECK(store.used_bytes() < 8000 * kept.size() * 5 / 4);
   CHECK(hash_of_contents(store) == contents);
+}
+
+TEST_CASE("compaction: members move while they are being read") {
+  Store store({});
+  constexpr std::uint64_t kItems = 1000;
+  for (std::uint64_t i = 0; i < kItems; ++i) hashes::HashEditor(store, "h", kNow).put(std::to_string(i), "v");
+  MemberTable& table = static_cast<MemberCollection*>(store.peek(store.hash("h"))->collection())->members();
+  std::string expected;
+  spell_members(expected, table);
+  Compactor compactor(store, {.moves_all = true});
+  std::size_t held = 0;
+  MemberReader reader(table, held);
+  std::string read;
+  while (reader.read(100, [&read](auto name, auto value) { read.append(name).append(value); }))
+    compactor.slice(kItems);
+  CHECK(store.stats().relocated > kItems);
+  CHECK(read == expected);
 }
 
 }  // namespace
