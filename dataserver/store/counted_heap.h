@@ -7,6 +7,7 @@
 // is the sum of malloc_usable_size; with another allocator, the bytes requested.
 #pragma once
 
+#include <algorithm>
 #include <bit>
 #include <cstddef>
 #include <cstdint>
@@ -61,11 +62,14 @@ class CountedHeap {
   static bool is_small_block(std::size_t size);
   const SmallBlocks& small_blocks() const { return *small_; }
 
-  // Running sums, which tell MemoryReclaimer when to look: of the blocks that were freed, and of the bytes
-  // that became unused inside list chunks.
+  // Running sums, which tell MemoryReclaimer when to look: of the blocks that were freed, and of the spare
+  // room in list chunks and grown strings. The second is an estimate, and compaction does not lower it.
   std::uint64_t released_bytes() const { return released_bytes_; }
   std::uint64_t vacated_bytes() const { return vacated_bytes_; }
   void count_vacated(std::size_t bytes) { vacated_bytes_ += bytes; }
+  void uncount_vacated(std::size_t bytes) {
+    vacated_bytes_ -= std::min<std::uint64_t>(bytes, vacated_bytes_);
+  }
 
   // Memory that was taken, or will be freed, elsewhere: only the count changes.
   void enter(std::size_t size) { used_bytes_ += size; }

@@ -306,6 +306,7 @@ Entry::HeapRef Entry::grown_buffer(CountedHeap& heap, const Entry& entry, std::s
       size_class(std::max<std::size_t>(size, std::size_t{ref.capacity} + ref.capacity / 2));
   ref.data = static_cast<char*>(heap.resize(ref.data, ref.capacity, capacity));
   ref.capacity = to_u32(capacity);
+  heap.count_vacated(capacity - size_class(size));
   return ref;
 }
 

@@ -32,6 +32,7 @@ ListChunk ListChunk::copy(CountedHeap& heap, std::string_view items, std::size_t
   chunk.used_ = narrow(items.size());
   chunk.count_ = narrow(count);
   chunk.birth_ = 0;
+  chunk.vacated_ = 0;
   copy_bytes(chunk.data_, items);
   return chunk;
 }
@@ -45,6 +46,7 @@ ListChunk ListChunk::with(CountedHeap& heap, const StringValue& value, std::size
   chunk.used_ = narrow(size);
   chunk.count_ = 1;
   chunk.birth_ = 0;
+  chunk.vacated_ = 0;
   pack(chunk.data_ + chunk.begin_, value);
   return chunk;
 }
@@ -95,6 +97,13 @@ void ListChunk::relocate(CountedHeap& heap, std::size_t at, std::size_t removed,
   capacity_ = narrow(capacity);
 }
 
+void ListChunk::after_removal(CountedHeap& heap) {
+  shrink(heap);
+  heap.uncount_vacated(vacated_);
+  vacated_ = capacity_ - used_;
+  heap.count_vacated(vacated_);
+}
+
 void ListChunk::shrink(CountedHeap& heap) {
   if (capacity_ <= kShrinkBytesMin || used_ >= capacity_ / 4 || used_ == 0) return;
   const std::size_t capacity = malloc_class(std::max<std::size_t>(2 * std::size_t{used_}, kShrinkBytesMin));
@@ -125,14 +134,13 @@ void ListChunk::replace(CountedHeap& heap, std::size_t position, const StringVal
                         std::size_t bytes_max) {
   const std::size_t removed = items().next(position) - position;
   pack(splice(heap, position, removed, size, bytes_max), value);
-  if (size < removed) heap.count_vacated(removed - size);
-  shrink(heap);
+  after_removal(heap);
 }
 
 void ListChunk::erase(CountedHeap& heap, std::size_t position, std::size_t end, std::size_t count) {
   splice(heap, position, end - position, 0, 0);
   count_ -= narrow(count);
-  shrink(heap);
+  after_removal(heap);
 }
 
 bool ListChunk::has(const PackedItem& value, std::size_t first) const {
@@ -147,10 +155,9 @@ std::size_t ListChunk::remove(CountedHeap& heap, const PackedItem& value, std::s
                               std::size_t count_max) {
   const std::size_t from = position(first);
   const RemovedItems removed = remove_items(data_ + begin_ + from, used_ - from, value, count_max);
-  heap.count_vacated(used_ - from - removed.size);
   used_ = narrow(from + removed.size);
   count_ -= narrow(removed.count);
-  if (removed.count > 0) shrink(heap);
+  if (removed.count > 0) after_removal(heap);
   return removed.count;
 }
 

@@ -20,7 +20,10 @@ class ListChunk {
   static ListChunk with(CountedHeap& heap, const StringValue& value, std::size_t size, std::size_t bytes_max);
   static ListChunk copy(CountedHeap& heap, std::string_view items, std::size_t count);
   ListChunk clone(CountedHeap& heap) const { return copy(heap, bytes(), count_); }
-  void release(CountedHeap& heap) { heap.release_apart(data_, capacity_); }
+  void release(CountedHeap& heap) {
+    heap.uncount_vacated(vacated_);
+    heap.release_apart(data_, capacity_);
+  }
   // Its buffer may move or shrink. Precondition: the list has no readers.
   void compact(Relocator& relocator);
   // Its memory, for a caller that releases it some other way.
@@ -34,6 +37,8 @@ class ListChunk {
   // Bytes of the items, and of the buffer.
   std::size_t used() const { return used_; }
   std::size_t capacity() const { return capacity_; }
+  // Its part of CountedHeap::vacated_bytes(): the spare room after the last removal.
+  std::size_t vacated() const { return vacated_; }
   PackedItems items() const { return PackedItems(bytes()); }
   // Where item number `index` is, or the end: a position in items(). Looked for from the nearer end.
   std::size_t position(std::size_t index) const;
@@ -62,6 +67,7 @@ class ListChunk {
   bool slide(std::size_t at, std::size_t removed, std::size_t added);
   void relocate(CountedHeap& heap, std::size_t at, std::size_t removed, std::size_t added,
                 std::size_t bytes_max);
+  void after_removal(CountedHeap& heap);
   void shrink(CountedHeap& heap);
 
   char* data_;
@@ -70,6 +76,7 @@ class ListChunk {
   std::uint32_t used_;
   std::uint32_t count_;
   std::uint32_t birth_;
+  std::uint32_t vacated_;
 };
 
 static_assert(sizeof(ListChunk) == 32);

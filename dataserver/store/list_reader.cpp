@@ -63,6 +63,7 @@ std::size_t ChunkedList::chunks_with(std::size_t first, std::size_t count,
 
 void ChunkedList::keep_chunk(CountedHeap& heap, const ListChunk& chunk) {
   heap.leave(chunk.capacity());
+  heap.uncount_vacated(chunk.vacated());
   kept_.push_back({chunk.buffer(), clock_});
   readers_.for_each<ListReader>([&](ListReader& reader) {
     if (chunk.birth() < reader.began()) reader.on_chunk_kept(chunk.capacity());

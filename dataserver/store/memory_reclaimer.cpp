@@ -40,7 +40,7 @@ void MemoryReclaimer::tick() {
     if (--ticks_of_fast_decay_ == 0) jemalloc::limit_decay_time(std::nullopt);
   }
   if (ticks_to_measurement_ > 0 && --ticks_to_measurement_ > 0) return;
-  if (is_compacting_ || has_pass_ended_ || churn() - churn_at_measurement_ >= kMeasuredChurnMin) measure();
+  if (is_compacting_ || has_pass_ended_ || churn() >= churn_at_measurement_ + kMeasuredChurnMin) measure();
 }
 
 void MemoryReclaimer::measure() {
@@ -62,10 +62,11 @@ bool MemoryReclaimer::needs_pass(std::uint64_t gap_bytes) {
   const CountedHeap& heap = compactor_.heap();
   const std::uint64_t allowed = kGapBytesMin + heap.used_bytes() / kGapPart;
   if (std::exchange(has_pass_ended_, false)) {
-    lasting_gap_bytes_ = gap_bytes - std::min(gap_bytes, churn() - churn_at_pass_);
+    lasting_gap_bytes_ = gap_bytes - std::min(gap_bytes, churn() - std::min(churn(), churn_at_pass_));
     if (compactor_.skipped_bytes() - skipped_at_pass_ < allowed) trimmed_bytes_ = vacated_at_pass_;
   }
   lasting_gap_bytes_ = std::min(lasting_gap_bytes_, gap_bytes);
+  trimmed_bytes_ = std::min(trimmed_bytes_, heap.vacated_bytes());
   const std::uint64_t wasted = gap_bytes + (heap.vacated_bytes() - trimmed_bytes_);
   return wasted > std::max(allowed, lasting_gap_bytes_ + allowed / 2);
 }

@@ -21,8 +21,8 @@ bool Relocator::selects_apart(const void* block, std::size_t size) {
   return count(can_move && (options_.moves_all || jemalloc::is_in_thin_slab(block)), size);
 }
 
-bool Relocator::trims(std::size_t size, std::size_t needed) {
-  return count(options_.trims && size <= kBlockBytesMax && malloc_class(needed) < size, size);
+bool Relocator::trims(std::size_t size, std::size_t needed, std::size_t size_max) {
+  return count(options_.trims && size <= size_max && malloc_class(needed) < size, size);
 }
 
 }  // namespace ringhold

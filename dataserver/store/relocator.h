@@ -19,7 +19,7 @@ namespace ringhold {
 
 struct CompactionOptions {
   bool moves_all = false;  // for tests: also the blocks of full slabs
-  bool trims = true;       // shrinks sparse tables and list chunks, which lowers the count of bytes
+  bool trims = true;       // shrinks sparse tables, list chunks and strings, and so the count of bytes
 };
 
 // A position within a value. It holds no address, so it is safe whatever happens to the value meanwhile.
@@ -51,7 +51,7 @@ class Relocator {
   // The same for a block from CountedHeap::allocate_apart, or a small object from `new`.
   bool selects_apart(const void* block, std::size_t size);
   // Whether to replace a block by one of `needed` bytes.
-  bool trims(std::size_t size, std::size_t needed);
+  bool trims(std::size_t size, std::size_t needed, std::size_t size_max = kBlockBytesMax);
 
   // These return the block's address from now on. It holds plain bytes, or is null.
   template <typename T>

@@ -12,7 +12,14 @@ bool Entry::compact(Relocator& relocator, Entry*& entry) {
   entry = relocator.move(entry, entry->own_bytes());
   if (entry->payload() == Payload::kHeap) {
     HeapRef ref = entry->heap_ref();
-    ref.data = relocator.move(ref.data, ref.capacity);
+    // Large blocks shrink in place. Size classes grow geometrically, so appending stays amortised O(1).
+    if (relocator.trims(ref.capacity, ref.size, SIZE_MAX)) {
+      const auto capacity = static_cast<std::uint32_t>(size_class(ref.size));
+      ref.data = static_cast<char*>(relocator.heap().resize(ref.data, ref.capacity, capacity));
+      ref.capacity = capacity;
+    } else {
+      ref.data = relocator.move(ref.data, ref.capacity);
+    }
     entry->put_heap_ref(ref);
   }
   if (entry->payload() != Payload::kTable) return true;
@@ -120,6 +127,7 @@ bool SortedSet::compact(Relocator& relocator) {
 // --- lists ---
 
 void ListChunk::compact(Relocator& relocator) {
+  vacated_ = 0;
   if (relocator.trims(capacity_, used_)) {
     const ListChunk trimmed = clone(relocator.heap());
     release(relocator.heap());

@@ -82,7 +82,11 @@ void spell_collection(std::string& out, const Collection& value, ValueType type)
     zset.order().walk(0, zset.size(), Direction::kForward, [&out](const Element& one) { out += one.name(); });
   } else if (type == ValueType::kStream) {
     const auto& stream = static_cast<const StreamValue&>(value);
-    spell_list(out, stream.entries().list());
+    ByteBuffer scratch;
+    stream.entries().walk(0, ListEnd::kBack, [&](const ItemById& entry) {
+      out.append(entry.id.text()).append(stream.schemas().plain(entry.rest, scratch));
+      return true;
+    });
     stream.producers()->for_each(
         [&out](const ProducedEntry& one) { out.append(one.producer).append(one.name); });
     for (const auto& [name, group] : stream.groups()) {
@@ -218,6 +222,38 @@ TEST_CASE("compaction: members move while they are being read") {
     compactor.slice(kItems);
   CHECK(store.stats().relocated > kItems);
   CHECK(read == expected);
+}
+
+TEST_CASE("compaction: appended strings give up their spare room") {
+  Store store({});
+  constexpr std::size_t kKeys = 2000;
+  const std::string start(20 * limits::kKiB, 's');
+  for (std::size_t i = 0; i < kKeys; ++i) {
+    strings::append(store, std::to_string(i), start, kNow);
+    strings::append(store, std::to_string(i), "more", kNow);
+  }
+  const std::uint64_t contents = hash_of_contents(store);
+  MemoryReclaimer reclaimer(store);
+  CHECK(reclaim_for_a_while(reclaimer) > 0);
+  CHECK(store.used_bytes() < kKeys * start.size() * 5 / 4);
+  CHECK(hash_of_contents(store) == contents);
+}
+
+TEST_CASE("compaction: a queue causes no pass, but many shortened lists do") {
+  Store store({});
+  const std::string item(1000, 'i');
+  const auto push_and_pop = [&](const std::string& key, int pushes, int pops) {
+    lists::List list(store, key, kNow, Use::kWrite);
+    for (int i = 0; i < pushes; ++i) list.push(ListEnd::kBack, std::array<std::string_view, 1>{item});
+    for (int i = 0; i < pops; ++i) list.drop(ListEnd::kFront, 1);
+  };
+  push_and_pop("queue", 30, 0);
+  for (int i = 0; i < 1000; ++i) push_and_pop("queue", 10, 10);
+  CHECK(Compactor(store).heap().vacated_bytes() < 16 * limits::kKiB);
+  for (int i = 0; i < 2000; ++i) push_and_pop(std::to_string(i), 9, 5);
+  MemoryReclaimer reclaimer(store);
+  CHECK(reclaim_for_a_while(reclaimer) > 0);
+  CHECK(store.used_bytes() < item.size() * 2000 * 5);
 }
 
 }  // namespace
