@@ -22,6 +22,8 @@ inline constexpr std::chrono::milliseconds kHotSlotTime{1000};
 inline constexpr std::size_t kHotSlotKeysMax = 64;
 // After a chain has broken, the next one has only a read and a write. Each that holds doubles the length.
 inline constexpr std::size_t kChainCommandsMin = 2;
+// A chain's reads enter the log. After a shard has reported a full disk, it gets no chains for this time.
+inline constexpr std::chrono::seconds kChainPauseForFullDisk{10};
 // A client whose pipeline has needed a chain is expected to need one again, for this many waves.
 inline constexpr int kGatheredWaves = 4;
 // The smallest SendWindow. With ten links, commands of 20 ms each still meet the default deadline.

@@ -199,6 +199,12 @@ void Router::on_request_replied(UpstreamRequest& request, ReplyStatus status, co
 }
 
 void Router::on_answer(UpstreamRequest& request, const TypedReply& reply) {
+  // Outside of a chain, a read needs no room. The rest of its chain is not executed either.
+  if (reply.error == ErrorKind::kDiskFull && request.row->is_read_only() && request.is_stamped() &&
+      is_in_chain(request.attempt.chain) && !request.delivery.may_have_run) {
+    handle(request, DeliveryEvent::kChainBroken);
+    return;
+  }
   if (const char* reason = refusal_reason(reply.error)) {
     const auto event =
         reply.error == ErrorKind::kBuffersFull ? DeliveryEvent::kNoBuffer : DeliveryEvent::kRefused;

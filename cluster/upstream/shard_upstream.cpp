@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/upstream/limits.h"
 #include "cluster/upstream/router.h"
 #include "cluster/upstream/script_texts.h"
 #include "common/base/bug.h"
@@ -589,6 +590,8 @@ void ShardUpstream::on_link_reply(PeerLink& link, const ReplyMessage& message) {
   detach(*request);
   const TypedReply reply = classify_reply(message.reply, request->row->name);
   if (reply.error == ErrorKind::kScriptMissing) lane.scripts.clear();
+  if (reply.error == ErrorKind::kDiskFull)
+    no_chains_until_ = world_.clock.turn_time() + limits::kChainPauseForFullDisk;
   latency_.record(static_cast<std::uint64_t>((world_.clock.turn_time() - request->attempt.sent_at).count()));
   if (message.status == ReplyStatus::kTooLate && is_busy()) {
     // Its deadline may have passed too recently to be extended. Other kinds also come back from a stuck lock.

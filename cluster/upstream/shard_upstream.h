@@ -93,8 +93,10 @@ class ShardUpstream final : private PeerLinkHandler {
   std::string why_parked(const UpstreamRequest& request) const;
   // Whether the shard is durable, so that its writes have stamps and can be sent again.
   bool is_durable() const { return term_ > 0; }
-  // Whether all its replicas understand chains.
-  bool keeps_reads() const { return is_durable() && log_level_ >= kLevelOfKeptReads; }
+  // Whether all its replicas understand chains, and have room for them.
+  bool keeps_reads() const {
+    return is_durable() && log_level_ >= kLevelOfKeptReads && world_.clock.turn_time() >= no_chains_until_;
+  }
   // False while there is no link to it.
   bool leader_has_level(ReleaseLevel level) const {
     return is_open(lanes_.front()) && lanes_.front().link->peer_level() >= level;
@@ -233,6 +235,7 @@ class ShardUpstream final : private PeerLinkHandler {
   std::optional<Address> via_;  // relayed by this replica, if set
   std::uint64_t term_ = 0;      // the latest term with a known leader; 0: a cache, or nothing reported yet
   ReleaseLevel log_level_ = kFirstLevel;  // the highest that a replica has reported
+  MonoTime no_chains_until_{};
   std::vector<Lane> lanes_;
   std::vector<std::unique_ptr<PeerLink>> watchers_;  // by replica; none for a shard of one
   std::size_t pending_ = 0;
