@@ -17,7 +17,7 @@ namespace ringhold::limits {
 inline constexpr std::uint64_t kDiskMarginShare = 16;
 inline constexpr std::uint64_t kDiskMarginBytesMax = 128 * kMiB;
 // The end of the reserve, which is kept for writes in progress, elections and starts.
-inline constexpr std::uint64_t kLastReserveBytes = 4 * kMiB;
+inline constinit Knob kLastReserveBytes = 4 * kMiB;
 // The free space is measured again after this much log. On a disk that is nearly full, this is also the limit
 // of the writes in progress, and on a full one that of a command, so that the reserve outlasts them.
 inline constexpr std::size_t kDiskStepBytes = kMiB;

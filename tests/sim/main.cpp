@@ -57,6 +57,7 @@ constexpr std::array<Scenario, 25> kScenarios = {{{"store", run_store_seed},
                                                   {"transfer", run_transfer_seed},
                                                   {"balance", run_balance_seed},
                                                   {"outages", run_outages_seed},
+                                                  {"disks", run_disks_seed},
                                                   {"tenants", run_tenants_seed},
                                                   {"tracking", run_tracking_seed},
                                                   {"users", run_users_seed},
@@ -174,7 +175,7 @@ void declare(CommandLine& line, Options& options) {
       "throttled (large shards on disks and links with a bandwidth), "
       "zones (everything in three zones, of which one should lead), "
       "transfer (backups, restores and "
-      "imports), outages (refused writes whose replies are lost), "
+      "imports), outages (refused writes whose replies are lost), disks (the same on full disks), "
       "balance (a full shard gets a smaller weight), "
       "tenants (kept apart), tracking (clients that cache), users (rights that are withdrawn), "
       "store "

@@ -1,5 +1,6 @@
-// Shards refuse writes for a long time: a lock outlasts the deadline, memory is full, or no proxy reaches
-// them. Just as that ends, replies are lost, so that refused and executed writes are sent again together.
+// Shards refuse writes for a long time: a lock outlasts the deadline, memory or disks are full, or no proxy
+// reaches them. Just as that ends, replies are lost, so that refused and executed writes are retried
+// together.
 //
 // Clients append rising numbers to lists of their own, without waiting for replies. At the end each list must
 // ascend, and agree with what every reply has claimed.
@@ -10,6 +11,7 @@
 #include <list>
 #include <set>
 
+#include "cluster/raft_io/disk_room.h"
 #include "common/base/slot.h"
 #include "common/base/text.h"
 #include "tests/sim/clients/scenarios.h"
@@ -59,6 +61,7 @@ class Appender {
     UnixMs deadline = 0;
     std::size_t replies_end = 0;  // on the present connection
     bool was_repeated = false;
+    bool is_taken_back = false;  // it stands between a read and a deletion of its number
     Claim claim = Claim::kUnknown;
     std::string reply = "no reply";
   };
@@ -74,6 +77,9 @@ class Appender {
     if (style_ == Style::kAcrossShards && !rng.one_in(4)) {
       next.keys.push_back(key_at((tag + 1 + rng.below(kOutageTags - 1)) % kOutageTags));
       next.commands = {{"MULTI"}, {"RPUSH", key, number}, {"RPUSH", next.keys.back(), number}, {"EXEC"}};
+    } else if (site_.plan().measures_disks && style_ == Style::kPlain && rng.one_in(3)) {
+      next.commands = {{"LPOS", key, number}, {"RPUSH", key, number}, {"LREM", key, "0", number}};
+      next.is_taken_back = true;
     } else if (rng.one_in(10)) {
       next.commands = {{"MULTI"}, {"RPUSH", key, number}, {"EXEC"}};
     } else if (rng.one_in(20)) {
@@ -98,13 +104,25 @@ class Appender {
     for (; !is_answered() && appends_[answered_].replies_end <= client_->replies.size(); ++answered_) {
       Append& one = appends_[answered_];
       one.reply = client_->replies[one.replies_end - 1];
-      one.claim = claim_of(one.reply);
+      one.claim = one.is_taken_back ? claim_after_deletion(one) : claim_of(one.reply);
       // Exempt by docs/replication.md: "An error says nothing about earlier attempts".
       if (one.was_repeated && one.claim == Claim::kNotExecuted) one.claim = Claim::kUnknown;
       // Exempt by docs/guarantees.md: "it may still take effect after later commands of its connection".
       if (one.claim == Claim::kUnknown && one.keys.size() > 1 && site_.plan().replicas == 0)
         unordered_.insert(answered_);
     }
+  }
+
+  // A full disk refuses the append, and takes the deletion. A retry must not change their order.
+  Claim claim_after_deletion(const Append& one) {
+    if (client_->replies[one.replies_end - 3].starts_with(':'))
+      site_.fail("a read has seen the append after it");
+    const Claim appended = claim_of(client_->replies[one.replies_end - 2]);
+    const Claim deleted = claim_of(one.reply);
+    if (deleted != Claim::kExecuted) return deleted == Claim::kUnknown ? deleted : appended;
+    if (appended != Claim::kUnknown && one.reply.starts_with(":1") != (appended == Claim::kExecuted))
+      site_.fail("a deletion disagrees with the reply to the append before it");
+    return Claim::kNotExecuted;
   }
 
   void connect() {
@@ -177,7 +195,11 @@ class OutageDrill {
     for (int outage = 0; outage < 2 && site_.going(); ++outage) {
       append_for_ms(site_.rng().between(50, 300), /*pause_ms=*/10);
       const std::string key = ballast_at(site_.rng().below(kOutageTags));
-      site_.rng().one_in(3) ? fill_memory(key) : cut_off_owner(key);
+      if (site_.plan().measures_disks) {
+        fill_disks(key);
+      } else {
+        site_.rng().one_in(3) ? fill_memory(key) : cut_off_owner(key);
+      }
     }
     site_.calm();
     for (const UnixMs end = site_.now() + 60'000;
@@ -264,6 +286,48 @@ class OutageDrill {
     lose_replies_around([&] { askers.add({server}, free); });
   }
 
+  void fill_disks(const std::string& key) {
+    const std::string shard = site_.holder_of(slot_of(key));
+    const auto set_room = [&](std::optional<std::uint64_t> bytes) {
+      site_.note(fmt::format("the disks of shard {} {}", shard, bytes ? "are full" : "have room"));
+      for (SimServer& server : site_.cluster().servers()) {
+        if (shard.empty() || server.shard == shard) server.process->files().set_room(bytes);
+      }
+    };
+    lose_replies_around([&] { set_room(site_.rng().one_in(2) ? 0 : 50 * limits::kMiB); });
+    if (site_.rng().one_in(2)) site_.strike();
+    expect_reads(key, /*has_reserve=*/true);
+    const auto usual = limits::kLastReserveBytes;
+    if (site_.rng().one_in(2)) {
+      site_.note("the reserve is used up");
+      lose_replies_around([] { limits::kLastReserveBytes = 1000 * limits::kMiB; });
+      expect_reads(key, /*has_reserve=*/false);
+    }
+    lose_replies_around([&] { set_room(std::nullopt); });
+    limits::kLastReserveBytes = usual;
+  }
+
+  // Also between writes of their key, where reads usually enter the log.
+  void expect_reads(const std::string& key, bool has_reserve) {
+    if (site_.plan().has_faults() || site_.plan().edit_interval_ms > 0) return;
+    site_.run_for_ms(5000, 15'000);
+    const Words read{"GET", key};
+    const Words write{"SET", key, "x"};
+    const std::vector<Words> commands{read, write, read, write, read, {"DEL", key}, read};
+    Talker::Replies got;
+    Visitors visitors(site_);
+    visitors.add([&](Visitors::Visitor& visitor) {
+      visitor.ask(commands, [&got](const Talker::Replies& replies) { got = replies; });
+    });
+    if (!site_.world().run_until([&got] { return !got.empty(); }, std::chrono::seconds(10)))
+      return site_.fail("a shard with full disks does not answer");
+    for (std::size_t i = 0; i < got.size(); ++i) {
+      const bool is_refused = commands[i] == write || (commands[i] != read && !has_reserve);
+      if (is_refused ? !got[i].text.starts_with("MISCONF the disk") : got[i].is_error())
+        site_.fail(fmt::format("on full disks, {} got '{}'", commands[i].front(), got[i].text));
+    }
+  }
+
   // The proxy asks again while slow disks are still storing the wake-up that has taken its client's job.
   void break_links_during_wakeup() {
     Question pop{{"BLPOP", "jobs", "5"}};
@@ -289,10 +353,7 @@ class OutageDrill {
   Processes servers_;
 };
 
-}  // namespace
-
-RunResult run_outages_seed(const RunOptions& options) {
-  Plan plan = make_clients_plan(options.seed);
+RunResult run_outage_drill(const RunOptions& options, Plan plan) {
   plan.servers = std::max(plan.servers, 2U);
   plan.snapshot_log_bytes *= 8;
   plan.max_memory = 2 * limits::kMiB;
@@ -303,6 +364,22 @@ RunResult run_outages_seed(const RunOptions& options) {
   Site site(options, std::move(plan), /*skew_ms=*/0);
   OutageDrill(site).run();
   return site.result();
+}
+
+}  // namespace
+
+RunResult run_outages_seed(const RunOptions& options) {
+  return run_outage_drill(options, make_clients_plan(options.seed));
+}
+
+RunResult run_disks_seed(const RunOptions& options) {
+  Plan plan = make_clients_plan(options.seed);
+  plan.measures_disks = true;
+  if (plan.replicas == 0) {
+    plan.replicas = 3;
+    plan.shard_spares = std::exchange(plan.spares, 0);
+  }
+  return run_outage_drill(options, std::move(plan));
 }
 
 }  // namespace ringhold::sim

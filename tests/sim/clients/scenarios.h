@@ -7,6 +7,8 @@
 namespace ringhold::sim {
 
 RunResult run_outages_seed(const RunOptions& options);
+// The clients of `outages` on full disks.
+RunResult run_disks_seed(const RunOptions& options);
 RunResult run_tenants_seed(const RunOptions& options);
 RunResult run_tracking_seed(const RunOptions& options);
 RunResult run_users_seed(const RunOptions& options);

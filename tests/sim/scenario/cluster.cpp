@@ -27,6 +27,22 @@ void compact_sometimes(SimLoop& loop, DataServer& program, SimRng& rng) {
   counted_work_ns = work_ns;
 }
 
+class SimDiskProbe final : public ProcessProbe {
+ public:
+  explicit SimDiskProbe(const SimFiles& files) : files_(files) {}
+  ProcessUsage usage() const override { return {}; }
+  std::uint64_t allocated_bytes() const override { return 0; }
+  OpenFiles open_files() const override { return {}; }
+  ProcessNames names() const override { return {}; }
+  std::optional<DiskSpace> disk() const override {
+    constexpr std::size_t kSizeBytes = 100'000 * limits::kMiB;
+    return DiskSpace{files_.fitting(kSizeBytes), kSizeBytes};
+  }
+
+ private:
+  const SimFiles& files_;
+};
+
 ProcessOptions node(const std::string& name, const std::string& host, SimRng& rng) {
   return {.name = name, .host = host, .role = Role::kNode, .wall_skew_ms = rng.between(-200, 200)};
 }
@@ -123,6 +139,7 @@ void SimCluster::start(SimServer& server) {
       if (plan_.backups) options.backup_file = kBackupFile;
       if (plan_.replicas > 0) {
         options.data_dir = "data";
+        if (plan_.measures_disks) options.probe = std::make_shared<SimDiskProbe>(server.process->files());
         options.join = server.join;
         options.bootstrap = server.bootstrap;
         options.snapshot_log_bytes = plan_.snapshot_log_bytes;

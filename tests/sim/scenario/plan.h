@@ -107,6 +107,7 @@ struct Plan {
   bool checks_drain = true;                      // that nothing is left when clients have gone
   std::uint64_t entries_per_comparison = 8;      // how often the states of replicas are compared
   std::chrono::milliseconds zone_round_trip{0};  // the longest between two zones; zero: there are none
+  bool measures_disks = false;                   // data servers know their free space, and refuse writes
   Weather weather;
   FaultMix faults;
   ClientOptions client;  // what all clients have in common

@@ -81,6 +81,8 @@ class SimFiles {
   DiskFaults& faults() { return faults_; }
   // The disk is full after so many more bytes; nullopt: never. What is removed or emptied makes room.
   void set_room(std::optional<std::uint64_t> bytes);
+  // How many of `wanted` more bytes the disk has room for.
+  std::size_t fitting(std::size_t wanted) const;
   // One bit of what is at rest changes, of the bytes from `first` up to, but without, `last`. False: there
   // are none.
   bool flip_bit(const std::string& path, std::size_t first, std::size_t last);
@@ -143,8 +145,6 @@ class SimFiles {
   void make_parents(const std::string& path);
   void tell(const std::string& path);
   std::uint64_t used() const;
-  // How many of `wanted` bytes still fit.
-  std::size_t fitting(std::size_t wanted) const;
   // How many of `length` bytes at `offset` can be written without more room than there is.
   std::size_t writable(const SimFile& file, std::size_t offset, std::size_t length) const;
   bool write_fails();
