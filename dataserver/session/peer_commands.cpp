@@ -93,6 +93,7 @@ void PeerSession::handle_command(const PeerCommand& command, const CommandRow* r
 
 bool PeerSession::meets_transactions(const CommandMessage& message, Call& call) {
   if (call.row->id == CommandId::kTransactStep) {
+    carries_steps_ = true;
     parts_.coordinator.take_step(call, reply_later(message, call));
     return true;
   }

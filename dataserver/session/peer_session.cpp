@@ -200,6 +200,13 @@ bool PeerSession::on_outdated() {
   world_.scheduler.defer(peer_.guard.wrap([this] {
     if (peer_.is_open()) finish();
   }));
+  // A LOCK that is owed a reply may wait for an UNLOCK that is no longer read. Lost steps are sent again.
+  renewal_timer_ = world_.scheduler.make_timer([this] {
+    if (!carries_steps_ || !peer_.is_open()) return;
+    peer_.is_closing = true;
+    stream_.close();
+  });
+  renewal_timer_->start(limits::kHousekeepingInterval);
   return true;
 }
 

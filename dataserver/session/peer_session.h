@@ -156,11 +156,13 @@ class PeerSession final : private StreamHandler,
   RefusedWrites refused_{shard_};
   ReadGate reads_{world_.scheduler, [this] { resume(); }};
   CommandTimer timer_{world_.clock, process_.stats, process_.slowlog};
+  std::unique_ptr<Timer> renewal_timer_;
   std::unique_ptr<Timer> busy_timer_;  // null: it has never waited for a script
   MonoTime received_at_{};
   bool is_queued_ = false;  // waiting for its share of a later turn (TurnShare)
   bool is_taken_ = false;   // the current frame's memory was handed on
   bool is_finishing_ = false;
+  bool carries_steps_ = false;  // of transactions across shards
   bool is_renewal_ = false;  // see GoodbyeMessage
 };
 
