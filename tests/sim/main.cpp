@@ -36,7 +36,7 @@ struct Scenario {
 };
 
 // In the order in which "all" runs them.
-constexpr std::array<Scenario, 25> kScenarios = {{{"store", run_store_seed},
+constexpr std::array<Scenario, 26> kScenarios = {{{"store", run_store_seed},
                                                   {"cluster", run_cluster_seed},
                                                   {"replicas", run_replicas_seed},
                                                   {"direct", run_direct_seed},
