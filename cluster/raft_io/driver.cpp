@@ -9,6 +9,7 @@
 #include "common/base/check.h"
 #include "common/base/limits.h"
 #include "common/base/log.h"
+#include "common/reactor/disk_share.h"
 #include "common/reactor/draw_id.h"
 #include "common/reactor/drop_stream.h"
 

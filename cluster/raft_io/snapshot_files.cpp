@@ -10,6 +10,7 @@
 #include "common/base/check.h"
 #include "common/base/checksum.h"
 #include "common/base/log.h"
+#include "common/reactor/disk_share.h"
 #include "common/wire/codec.h"
 
 namespace ringhold::raft_io {
@@ -53,7 +54,13 @@ std::optional<SnapshotMeta> decode_meta(std::string_view bytes) {
 
 SnapshotFiles::SnapshotFiles(const World& world, std::string directory, StateMachine& machine,
                              std::size_t chunk_bytes)
-    : world_(world), directory_(std::move(directory)), machine_(machine), chunk_bytes_(chunk_bytes) {}
+    : world_(world),
+      directory_(std::move(directory)),
+      machine_(machine),
+      chunk_bytes_(chunk_bytes),
+      disk_share_(std::make_unique<DiskShare>(world)) {}
+
+SnapshotFiles::~SnapshotFiles() = default;
 
 std::string snapshot_name(const SnapshotMeta& snapshot) {
   return fmt::format("{}{:020}-{}.rh", kPrefix, snapshot.position.index.value, snapshot.id.hex());
@@ -256,7 +263,7 @@ void SnapshotFiles::read_chunk(const SnapshotMeta& snapshot, std::uint64_t offse
     done(bytes.ok() ? raft::make_payload(std::move(*bytes)) : nullptr);
   });
   if (snapshot.bytes >= limits::kSlicedSnapshotBytesMin)
-    return disk_share_.read(path_of(snapshot), offset, bytes_max, on_read);
+    return disk_share_->read(path_of(snapshot), offset, bytes_max, on_read);
   world_.disk.read_range(path_of(snapshot), offset, bytes_max, on_read);
 }
 

@@ -26,7 +26,6 @@
 #include "cluster/raft/core.h"
 #include "cluster/raft_io/state_machine.h"
 #include "common/base/guard.h"
-#include "common/reactor/disk_share.h"
 #include "common/reactor/world.h"
 
 namespace ringhold::raft_io {
@@ -40,6 +39,9 @@ std::string snapshot_name(const raft::SnapshotMeta& snapshot);
 class SnapshotFiles {
  public:
   SnapshotFiles(const World& world, std::string directory, StateMachine& machine, std::size_t chunk_bytes);
+  ~SnapshotFiles();
+  SnapshotFiles(const SnapshotFiles&) = delete;
+  SnapshotFiles& operator=(const SnapshotFiles&) = delete;
 
   // Is called before a file becomes the newest snapshot, which waits until it calls `go_on`.
   std::function<void(std::function<void()> go_on)> before_newest = [](const auto& go_on) { go_on(); };
@@ -48,7 +50,7 @@ class SnapshotFiles {
   // Is called between the steps of install(), with how far the file has been read.
   std::function<void(std::uint64_t offset)> on_install_progress = [](std::uint64_t /*offset*/) {};
 
-  DiskShare& disk_share() { return disk_share_; }
+  DiskShare& disk_share() { return *disk_share_; }
 
   struct Found {
     std::optional<raft::SnapshotMeta> newest;
@@ -138,7 +140,7 @@ class SnapshotFiles {
   bool storing_ = false;                     // a chunk of it is being written, or read to check it
   std::unique_ptr<WritableFile> meta_file_;  // of the one that comes in, while it is being written
   StateMachine::Load load_;                  // of a received snapshot, while it runs
-  DiskShare disk_share_{world_};
+  std::unique_ptr<DiskShare> disk_share_;
   Guard guard_;
 };
 

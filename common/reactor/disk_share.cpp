@@ -5,6 +5,28 @@
 
 namespace ringhold {
 
+namespace {
+
+// Smaller slices would use up a disk's operations.
+constexpr std::size_t kDiskSliceBytesMin = 32 * limits::kKiB;
+// A shard lacks a replica while a snapshot is sent, so that gets most of the disk.
+constexpr std::size_t kSentSliceBytesMin = 256 * limits::kKiB;
+// Clients do not notice a shorter delay, and timers cannot make a shorter pause.
+constexpr std::chrono::microseconds kDiskSliceTimeMin{1000};
+// A slice has stalled if it takes this many times as long as it should.
+constexpr int kDiskStallFactor = 16;
+// A save pauses for this multiple of a slice's time. A stall doubles it, and a second of slices takes 1 off.
+constexpr double kDiskPauseFactorMin = 0.5;
+constexpr double kDiskPauseFactorMax = 8;
+constexpr std::chrono::microseconds kDiskPauseMax{100'000};
+// After this time without a write of the log, snapshots have the whole disk.
+constexpr auto kLogIdleTime = std::chrono::seconds(1);
+// So has a save that handles fewer bytes than this for each byte of the log. It writes and reads its file, so
+// the log grows by at most half of that.
+constexpr std::uint64_t kSavedBytesPerLogByte = 4;
+
+}  // namespace
+
 struct DiskShare::Reading {
   std::string path;
   std::uint64_t offset = 0;
@@ -13,10 +35,13 @@ struct DiskShare::Reading {
   std::string bytes;
 };
 
+DiskShare::DiskShare(const World& world)
+    : world_(world), slice_bytes_(kDiskSliceBytesMin), pause_factor_(kDiskPauseFactorMin) {}
+
 // A write that has waited for a slice ends after it. It must not count, or slices would make each other grow.
 void DiskShare::record_log_write(MonoTime began) {
   constexpr int kAveragedWrites = 16;
-  log_idle_at_ = now() + limits::kLogIdleTime;
+  log_idle_at_ = now() + kLogIdleTime;
   if (slice_ended_ > began) return;
   // One write that has stalled says little about the next.
   const auto took = std::min(now() - began, 2 * slice_time());
@@ -24,7 +49,7 @@ void DiskShare::record_log_write(MonoTime began) {
 }
 
 std::chrono::microseconds DiskShare::slice_time() const {
-  return std::max(limits::kDiskSliceTimeMin, log_write_time_ * 3 / 2);
+  return std::max(kDiskSliceTimeMin, log_write_time_ * 3 / 2);
 }
 
 void DiskShare::record_slice(std::size_t bytes, MonoTime began) {
@@ -34,18 +59,18 @@ void DiskShare::record_slice(std::size_t bytes, MonoTime began) {
   } else if (bytes >= slice_bytes_) {
     slice_bytes_ += slice_bytes_ / 8;
   }
-  slice_bytes_ = std::clamp(slice_bytes_, limits::kDiskSliceBytesMin, limits::kDiskSliceBytesMax);
+  slice_bytes_ = std::clamp(slice_bytes_, kDiskSliceBytesMin, limits::kDiskSliceBytesMax);
 }
 
 void DiskShare::begin_save() {
   log_bytes_ = saved_bytes_ = 0;
-  slice_bytes_ = limits::kDiskSliceBytesMin;
-  pause_factor_ = limits::kDiskPauseFactorMin;
+  slice_bytes_ = kDiskSliceBytesMin;
+  pause_factor_ = kDiskPauseFactorMin;
 }
 
 bool DiskShare::save_gives_way() const {
   return is_log_in_use() &&
-         log_bytes_ * limits::kSavedBytesPerLogByte <= saved_bytes_ + limits::kSlicedSnapshotBytesMin;
+         log_bytes_ * kSavedBytesPerLogByte <= saved_bytes_ + limits::kSlicedSnapshotBytesMin;
 }
 
 std::size_t DiskShare::begin_slice() {
@@ -59,13 +84,13 @@ void DiskShare::end_slice(std::size_t bytes, std::function<void()> go_on) {
   record_slice(bytes, slice_began_);
   if (!was_limited) return go_on();
   const std::chrono::duration<double> took = now() - slice_began_;
-  const bool has_stalled = took > limits::kDiskStallFactor * slice_time();
+  const bool has_stalled = took > kDiskStallFactor * slice_time();
   pause_factor_ = std::clamp(has_stalled ? 2 * pause_factor_ : pause_factor_ - took.count(),
-                             limits::kDiskPauseFactorMin, limits::kDiskPauseFactorMax);
+                             kDiskPauseFactorMin, kDiskPauseFactorMax);
   pause_owed_ += std::chrono::duration_cast<std::chrono::microseconds>(took * pause_factor_);
-  if (pause_owed_ < limits::kDiskSliceTimeMin) return go_on();
+  if (pause_owed_ < kDiskSliceTimeMin) return go_on();
   pause_ = world_.scheduler.make_timer(std::move(go_on));
-  pause_->start(std::min(std::exchange(pause_owed_, {}), limits::kDiskPauseMax));
+  pause_->start(std::min(std::exchange(pause_owed_, {}), kDiskPauseMax));
 }
 
 void DiskShare::read(const std::string& path, std::uint64_t offset, std::size_t bytes_max, ReadDone done) {
@@ -74,7 +99,7 @@ void DiskShare::read(const std::string& path, std::uint64_t offset, std::size_t 
 
 void DiskShare::read_slice(const std::shared_ptr<Reading>& reading) {
   std::size_t wanted = reading->bytes_max - reading->bytes.size();
-  if (is_log_in_use()) wanted = std::min(wanted, std::max(slice_bytes_, limits::kSentSliceBytesMin));
+  if (is_log_in_use()) wanted = std::min(wanted, std::max(slice_bytes_, kSentSliceBytesMin));
   const auto on_read = [this, reading, wanted, began = now()](const Result<std::string>& slice) {
     if (!slice) return reading->done(slice.error());
     record_slice(slice->size(), began);

@@ -22,24 +22,8 @@ namespace ringhold::limits {
 
 // A smaller snapshot is over before slices would help.
 inline constexpr std::uint64_t kSlicedSnapshotBytesMin = 8 * kMiB;
-// Smaller slices would use up a disk's operations; larger ones, memory.
-inline constexpr std::size_t kDiskSliceBytesMin = 32 * kKiB;
+// A slice is held in memory.
 inline constexpr std::size_t kDiskSliceBytesMax = 32 * kMiB;
-// A shard lacks a replica while a snapshot is sent, so that gets most of the disk.
-inline constexpr std::size_t kSentSliceBytesMin = 256 * kKiB;
-// Clients do not notice a shorter delay, and timers cannot make a shorter pause.
-inline constexpr std::chrono::microseconds kDiskSliceTimeMin{1000};
-// A slice has stalled if it takes this many times as long as it should.
-inline constexpr int kDiskStallFactor = 16;
-// A save pauses for this multiple of a slice's time. A stall doubles it, and a second of slices takes 1 off.
-inline constexpr double kDiskPauseFactorMin = 0.5;
-inline constexpr double kDiskPauseFactorMax = 8;
-inline constexpr std::chrono::microseconds kDiskPauseMax{100'000};
-// After this time without a write of the log, snapshots have the whole disk.
-inline constexpr auto kLogIdleTime = std::chrono::seconds(1);
-// So has a save that handles fewer bytes than this for each byte of the log. It writes and reads its file, so
-// the log grows by at most half of that.
-inline constexpr std::uint64_t kSavedBytesPerLogByte = 4;
 
 }  // namespace ringhold::limits
 
@@ -47,7 +31,7 @@ namespace ringhold {
 
 class DiskShare {
  public:
-  explicit DiskShare(const World& world) : world_(world) {}
+  explicit DiskShare(const World& world);
 
   void record_log_bytes(std::uint64_t bytes) { log_bytes_ += bytes; }
   // A write of the log has ended. `began` is by Clock::listening_time.
@@ -77,12 +61,12 @@ class DiskShare {
   World world_;
   std::chrono::microseconds log_write_time_{0};  // the moving average of those that met no slice
   MonoTime log_idle_at_;
-  std::size_t slice_bytes_ = limits::kDiskSliceBytesMin;
+  std::size_t slice_bytes_;
   MonoTime slice_began_;           // the last one of a save
   MonoTime slice_ended_;           // the last one of any kind
   std::uint64_t log_bytes_ = 0;    // since the save began
   std::uint64_t saved_bytes_ = 0;  // written and read back
-  double pause_factor_ = limits::kDiskPauseFactorMin;
+  double pause_factor_;
   std::chrono::microseconds pause_owed_{0};
   std::unique_ptr<Timer> pause_;
   Guard guard_;
