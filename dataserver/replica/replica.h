@@ -167,6 +167,7 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
   // Whether writes to the slot are not applied yet.
   bool writes_to(Slot slot) const { return outcomes_.writes().has(slot); }
   UnixMs log_time() const { return state_.log_time(); }
+  UnixMs reclaim_time() const { return state_.reclaim_time(); }
   // See raft_io::Driver.
   raft_io::WallTime wall_time() const { return driver_.wall_time(); }
   std::chrono::milliseconds clock_ahead() const { return driver_.clock_ahead(); }

@@ -163,6 +163,8 @@ class ReplicatedStore final : public raft_io::StateMachine {
 
   // The time of the last entry; never goes back.
   UnixMs log_time() const { return log_time_; }
+  // Keys and fields that are due at this time may be removed. None may while a value can be half loaded.
+  UnixMs reclaim_time() const { return is_loading_ ? 0 : log_time_; }
   // The time by which archives are cut: the highest that any entry so far has brought (time_brought_by).
   UnixMs archive_time() const { return std::max(log_time_, brought_time_); }
   const PayloadJoiner& joiner() const { return joiner_; }
@@ -251,6 +253,7 @@ class ReplicatedStore final : public raft_io::StateMachine {
   FlushWatch flushes_{
       state_, [this](std::uint32_t number, const SlotSet& units) { taker_.before_flush(number, units); }};
   bool is_lost_ = false;
+  bool is_loading_ = false;
   bool is_evicting_ = false;
   UnixMs log_time_ = 0;
   std::uint64_t reclaimed_to_ =

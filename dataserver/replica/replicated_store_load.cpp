@@ -92,8 +92,9 @@ ReplicatedStore::Load ReplicatedStore::begin_keys(std::unique_ptr<ReadableFile> 
     restorer->emplace(store_, log_time_);
     const Result<void> good = reading->next();
     restorer->reset();
+    is_loading_ = !reading->is_finished();
     if (!good) return good.error();
-    if (!reading->is_finished()) return std::optional<std::uint64_t>(reading->chunks().offset());
+    if (is_loading_) return std::optional<std::uint64_t>(reading->chunks().offset());
     state_.changed_keys().go_on();
     if (!topology_.empty()) taker_.on_topology(topology_);
     return std::optional<std::uint64_t>();

@@ -43,7 +43,7 @@ void ShardClock::on_step(const TimeStep& step) {
 UnixMs ShardClock::reclaim_time() {
   // No key expires while a script runs.
   if (work_.is_busy()) return 0;
-  return replica_ == nullptr || broken(Bug::kReclaimedByClock) ? turn_time() : replica_->log_time();
+  return replica_ == nullptr || broken(Bug::kReclaimedByClock) ? turn_time() : replica_->reclaim_time();
 }
 
 std::chrono::milliseconds ShardClock::ahead() const {
