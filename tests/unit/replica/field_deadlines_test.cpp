@@ -90,6 +90,27 @@ TEST_CASE("fields: an expiry after WATCH is a change, and one before it is none"
   CHECK(shard.agree());
 }
 
+TEST_CASE("fields: the sweep leaves a half-loaded hash alone") {
+  TwoReplicas shard;
+  shard.run_ahead({script("for i = 1, 5000 do redis.call('hsetex', 'k', 'px', 10, 'fields', 1, i, i) end")});
+  ReplicaState& follower = *shard.follower;
+  follower.store.set_active_expiry(false);
+  shard.apply_one({"HSET", "k", "lasting", "1"});
+  shard.now += 50;
+  shard.apply_one({"SET", "other", "1"});
+  REQUIRE(shard.restart_follower().ok());
+  follower.store.set_active_expiry(true);
+  const auto sweep = [&] {
+    follower.store.expire_slice(follower.state.reclaim_time(), SIZE_MAX);
+    return follower.store.stats().expired_fields;
+  };
+  shard.run([&] {
+    const auto step = follower.state.begin_load("snapshot");
+    for (auto offset = step(); offset.ok() && offset->has_value(); offset = step()) CHECK(sweep() == 0);
+  });
+  CHECK(sweep() == 5000);
+}
+
 TEST_CASE("fields: the sweep takes a large hash in slices, and a read of due fields needs the log") {
   TwoReplicas shard;
   shard.run_ahead({script("for i = 1, 1000 do redis.call('hsetex', 'k', 'px', i, 'fields', 1, i, i) end")});

@@ -110,6 +110,7 @@ class TwoReplicas {
     });
     return std::exchange(leader->replies, {});
   }
+  void run(const std::function<void()>& code) { sim_.run_on(loop_, code); }
   bool agree() { return leader->summary() == follower->summary(); }
   // The follower writes a snapshot, and is restored from it.
   Result<void> restart_follower() {
@@ -132,7 +133,6 @@ class TwoReplicas {
   std::size_t last_entry_bytes = 0;
 
  private:
-  void run(const std::function<void()>& code) { sim_.run_on(loop_, code); }
   std::string batch_of(const std::vector<Words>& commands) {
     BatchWriter writer;
     writer.begin({.wall_ms = now,
