@@ -61,6 +61,8 @@ void BackupJob::cancel(const Error& why) {
 void BackupJob::grant(std::chrono::microseconds time) {
   // Clients wait for a step.
   constexpr std::chrono::microseconds kGrantMax = std::chrono::milliseconds(500);
+  // Short turns leave a paced job enough slices. Their grants would add up while it waits for the disk.
+  if (options_.disk_share != nullptr && time < limits::kBusyAfter) return;
   if (running()) granted_ = std::min(granted_ + time, kGrantMax);
 }
 
@@ -317,6 +319,7 @@ void BackupJob::walk_some() {
 }
 
 void BackupJob::append_pending() {
+  const bool is_granted = is_piled_by_grant_;
   std::string bytes;
   if (piled_.empty()) {
     bytes.swap(pending_);
@@ -332,7 +335,7 @@ void BackupJob::append_pending() {
   writing_bytes_ = bytes.size();
   // Old values pile up faster than slices take them away, and writes would soon have to wait.
   const bool is_urgent = full_ || piled_bytes_ + held_ > set_aside_bytes_max() / 4;
-  if (options_.disk_share == nullptr || is_urgent)
+  if (options_.disk_share == nullptr || is_urgent || is_granted)
     return file_->append(std::move(bytes), guarded(&BackupJob::on_appended));
   sliced_ = std::move(bytes);
   sliced_at_ = 0;
@@ -345,7 +348,8 @@ void BackupJob::append_slice() {
     return on_appended({});
   }
   const std::size_t allowed = options_.disk_share->begin_slice();
-  std::string slice = sliced_.substr(sliced_at_, full_ ? limits::kDiskSliceBytesMax : allowed);
+  const bool takes_rest = full_ || granted_.count() > 0;
+  std::string slice = sliced_.substr(sliced_at_, takes_rest ? limits::kDiskSliceBytesMax : allowed);
   slice_bytes_ = slice.size();
   sliced_at_ += slice_bytes_;
   file_->append_unbuffered(std::move(slice), guarded(&BackupJob::on_slice_appended));
@@ -419,8 +423,8 @@ void BackupJob::read_back_some() {
     if (read_back_->wants_bytes()) {
       is_reading_ = true;
       std::size_t bytes = limits::kBackupReadBytes;
-      if (granted_.count() > 0) bytes = granted_bytes_max();
       if (options_.disk_share != nullptr) bytes = std::min(bytes, options_.disk_share->begin_slice());
+      if (granted_.count() > 0) bytes = granted_bytes_max();
       spend_time(began);
       return world_.disk.read_range(replacement_.aside(), read_back_->offset(), bytes,
                                     guarded(&BackupJob::on_read));
