@@ -24,8 +24,8 @@ MeasuredKey measure_entry(const Entry* entry) {
   if (entry == nullptr) return {};
   const bool has_elements = entry->payload() == Payload::kTable && entry->type() != ValueType::kString &&
                             entry->type() != ValueType::kJson;
-  return {entry->bytes(),
-          entry->bytes() / std::max<std::size_t>(has_elements ? entry->collection()->size() : 1, 1)};
+  const std::size_t bytes = expanded_bytes(*entry);
+  return {bytes, bytes / std::max<std::size_t>(has_elements ? entry->collection()->size() : 1, 1)};
 }
 
 }  // namespace
