@@ -517,7 +517,7 @@ inline constexpr std::int64_t kPackedItemsMax = 16383;
 inline constexpr std::int64_t kFieldDeadlineMax = (std::int64_t{1} << 46U) - 1;
 // A command on single fields removes all due fields of its hash if there are at most this many (about 1 ms).
 inline constexpr std::size_t kDueFieldsAtOnce = 1000;
-// Entries of a stream share their field names once it has this many; fewer would save little.
+// Entries of a stream share their field names once it has had this many; fewer would save little.
 inline constexpr std::size_t kStreamPlainEntries = 16;
 // A stream has at most this many lists of names, of this size: XADD searches them, and a reader copies them.
 // Other entries keep their own names, as do those that are too large to be packed on the stack.

@@ -41,7 +41,7 @@ bool StreamFields::check(std::string_view encoded) {
 
 std::string_view StreamSchemas::pack(CountedHeap& heap, const ItemById& entry, const ItemsById& entries,
                                      Buffer& buffer) {
-  if (entries.size() < limits::kStreamPlainEntries || entry.rest.size() > sizeof(Buffer)) return entry.rest;
+  if (entry.rest.size() > sizeof(Buffer)) return entry.rest;
   Buffer names;
   char* names_end = names;
   char* end = buffer + 1;
@@ -74,7 +74,7 @@ StreamSchemas::Schema* StreamSchemas::find_or_add(CountedHeap& heap, std::string
   for (Schema& schema : schemas_) {
     if (schema.names == names) return &schema;
   }
-  const StreamId first = entries.at(0).id;
+  const StreamId first = entries.empty() ? StreamId{UINT64_MAX, UINT64_MAX} : entries.at(0).id;
   const auto unused = std::find_if(schemas_.begin(), schemas_.end(),
                                    [&first](const Schema& schema) { return schema.last_use < first; });
   if (unused == schemas_.end() && schemas_.size() >= limits::kStreamSchemasMax / 2) {

@@ -1,5 +1,6 @@
 #include "dataserver/store/stream_value.h"
 
+#include <algorithm>
 #include <limits>
 
 #include "dataserver/store/stream_recorder.h"
@@ -71,7 +72,9 @@ void StreamValue::add(CountedHeap& heap, const ItemById& entry) {
   if (recorder_ != nullptr)
     recorder_->add({ValueEdit::kAddEntry, {entry.id.ms, entry.id.number}, {}, entry.rest});
   StreamSchemas::Buffer buffer;
-  entries_.put(heap, {entry.id, schemas_.pack(heap, entry, entries_, buffer)});
+  // Trimmed entries count, or a capped stream would need more memory after a restart than before it.
+  const bool is_new = std::max<std::uint64_t>(marks.added, size()) < limits::kStreamPlainEntries;
+  entries_.put(heap, {entry.id, is_new ? entry.rest : schemas_.pack(heap, entry, entries_, buffer)});
   // Behind XSETID an ID can come again, and what is claimed must not depend on the layout.
   if (entry.id > last_unindexed_) return;
   for (const auto& [name, group] : groups_) group->drop_idle_index(heap);
