@@ -91,7 +91,10 @@ struct ServerNeeds {
   bool clients = false;
   bool slowlog = false;
   bool keys = false;
-  bool shard = false;  // not of a worker: the figures of store, cluster, backup and replication
+  // The other parts of a data server's ProcessSnapshot.
+  bool store = false;
+  bool replication = false;
+  bool shard = false;  // all of them
 
   bool none() const { return !stats && !clients && !slowlog && !keys; }
 };

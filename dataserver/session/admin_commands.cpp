@@ -42,7 +42,7 @@ void AdminCommands::execute_about_process(const Request& request) {
   const ServerNeeds needs =
       is_metrics ? ServerNeeds{.stats = true, .shard = true} : server_command_needs(row, request.args);
   const WorkerSnapshot workers = host_.snapshot(needs);
-  const ServerInfo::Snapshot info = needs.shard ? info_.snapshot() : ServerInfo::Snapshot();
+  const ServerInfo::Snapshot info = info_.snapshot(needs);
   const ProcessSnapshot process{
       process_.facts,     workers,         info.store,
       info.cluster,       *options_.probe, row.id == CommandId::kTime ? shard_.log_time() : clock_.wall_ms(),

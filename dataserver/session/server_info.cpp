@@ -80,31 +80,39 @@ ReplicationFigures ServerInfo::replication_info() const {
   return info;
 }
 
-ServerInfo::Snapshot ServerInfo::snapshot() const {
-  Snapshot info;
+StoreFigures ServerInfo::store_figures() const {
+  StoreFigures figures;
   const Store& store = shard_.store();
-  info.store.keys = store.size();
-  info.store.expires = store.deadlines();
-  info.store.avg_ttl_ms =
+  figures.keys = store.size();
+  figures.expires = store.deadlines();
+  figures.avg_ttl_ms =
       static_cast<std::uint64_t>(std::max<std::int64_t>(0, store.average_ttl_ms(shard_.log_time())));
-  info.store.used_bytes = store.used_bytes();
-  info.store.hits = store.stats().hits;
-  info.store.misses = store.stats().misses;
-  info.store.expired = store.stats().expired;
-  info.store.evicted = store.stats().evicted;
-  info.store.expired_fields = store.stats().expired_fields;
-  info.store.relocated = store.stats().relocated;
-  info.store.is_compacting = store.stats().is_compacting;
-  info.store.timed_hashes = store.timed_hashes();
-  info.store.libraries = shard_.state().functions().all().size();
-  info.store.functions = shard_.scripts().count_functions(shard_.state().functions());
-  info.store.databases = store.whole_figures();
-  info.store.scripts = shard_.scripts().scripts();
-  info.store.script_bytes = shard_.scripts().script_bytes();
-  info.store.lua_bytes = shard_.scripts().memory_bytes();
-  info.store.max_memory = shard_.memory().configured_bytes();
-  info.store.eviction = name_of(shard_.memory().eviction());
-  info.store.is_durable = durable_ != nullptr;
+  figures.used_bytes = store.used_bytes();
+  figures.hits = store.stats().hits;
+  figures.misses = store.stats().misses;
+  figures.expired = store.stats().expired;
+  figures.evicted = store.stats().evicted;
+  figures.expired_fields = store.stats().expired_fields;
+  figures.relocated = store.stats().relocated;
+  figures.is_compacting = store.stats().is_compacting;
+  figures.timed_hashes = store.timed_hashes();
+  figures.libraries = shard_.state().functions().all().size();
+  figures.functions = shard_.scripts().count_functions(shard_.state().functions());
+  figures.databases = store.whole_figures();
+  figures.scripts = shard_.scripts().scripts();
+  figures.script_bytes = shard_.scripts().script_bytes();
+  figures.lua_bytes = shard_.scripts().memory_bytes();
+  figures.max_memory = shard_.memory().configured_bytes();
+  figures.eviction = name_of(shard_.memory().eviction());
+  figures.is_durable = durable_ != nullptr;
+  return figures;
+}
+
+ServerInfo::Snapshot ServerInfo::snapshot(ServerNeeds needs) const {
+  Snapshot info;
+  if (needs.store || needs.shard) info.store = store_figures();
+  if (needs.replication || needs.shard) info.replication = replication_info();
+  if (!needs.shard) return info;
   if (const TopologyPtr& topology = shard_.placement().topology().current(); topology != nullptr) {
     info.cluster.enabled = true;
     info.cluster.cluster_id = topology->cluster.hex();
@@ -120,7 +128,7 @@ ServerInfo::Snapshot ServerInfo::snapshot() const {
                 {"release_level", std::to_string(shard_.log_level())},
                 {"forwarded_commands", std::to_string(forwarder_.forwarded())},
                 {"log_time_ahead_ms", std::to_string(shard_.clock().ahead().count())},
-                {"freeing_bytes", std::to_string(store.freeing_bytes())}};
+                {"freeing_bytes", std::to_string(shard_.store().freeing_bytes())}};
   if (replica() != nullptr) {
     const raft_io::Consistency consistency = replica()->consistency();
     info.extra.emplace_back("replica_differs", consistency.differs ? "1" : "0");
@@ -130,7 +138,6 @@ ServerInfo::Snapshot ServerInfo::snapshot() const {
   add_archive_info(info.extra, archive(), /*has_open_job=*/!transfers().jobs.empty());
   process_.waits.add_info(info.extra);
   info.backup = backup_state();
-  info.replication = replication_info();
   return info;
 }
 

@@ -29,7 +29,8 @@ class ServerInfo {
              ProcessState& process)
       : clock_(clock), shard_(shard), durable_(durable), forwarder_(forwarder), process_(process) {}
 
-  Snapshot snapshot() const;
+  // The parts that are not needed stay empty.
+  Snapshot snapshot(ServerNeeds needs) const;
   // The leader and the dead replicas of a shard, as far as this server knows.
   ShardHealth shard_health(const Shard& shard) const;
   // The cluster as this server sees it, with the stats of its own shard only.
@@ -46,6 +47,7 @@ class ServerInfo {
  private:
   const Replica* replica() const { return durable_ != nullptr ? durable_->replica() : nullptr; }
   bool is_alive(const raft::Progress& follower) const;
+  StoreFigures store_figures() const;
   BackupState backup_state() const;
   ArchiveStatus archive() const;
   ReplicationFigures replication_info() const;
