@@ -36,7 +36,7 @@ void pick(const Source& source, const RandomArguments& how, std::uint64_t seed, 
 }
 
 // Visits a few picks as indexes below `size`, which saves hashing all members of a packed value. What an
-// index means depends on the value's form, so this is only for reads outside the log. False if it does not
+// index means depends on the value's form, so this is only for commands outside the log. False if it does not
 // apply.
 template <typename Visit>
 bool pick_few_indexes(std::size_t size, const RandomArguments& how, Seed& seed, Visit&& visit) {

@@ -29,9 +29,11 @@ void with_source(const SetMembers& set, Use&& use) {
 }
 
 template <typename Visit>
-void pick_members(const SetMembers& set, const RandomArguments& how, std::uint64_t seed, Visit&& visit) {
+void pick_members(const SetMembers& set, const RandomArguments& how, Seed& seed, Visit&& visit) {
+  const auto visit_at = [&](std::size_t index) { visit(set.packed_at(index)); };
+  if (set.table() == nullptr && pick_few_indexes(set.size(), how, seed, visit_at)) return;
   with_source(set, [&](const auto& source, auto&& name) {
-    pick(source, how, seed, [&](const auto* item) { visit(name(item)); });
+    pick(source, how, seed.value(), [&](const auto* item) { visit(name(item)); });
   });
 }
 
@@ -48,7 +50,7 @@ std::optional<SetMembers> members_to_pop(CommandContext& context) {
 
 void pop_few(CommandContext& context, BoundedReply& bound, const SetMembers& set, std::size_t count) {
   std::vector<std::string> popped;
-  pick_members(set, {.count = count}, context.seed.value(), [&](const StringValue& member) {
+  pick_members(set, {.count = count}, context.seed, [&](const StringValue& member) {
     if (bound.is_over()) return;
     IntText scratch;
     popped.emplace_back(member.text(scratch));
@@ -152,12 +154,9 @@ void srandmember(CommandContext& context) {
   BoundedReply bound(context.reply);
   if (counted) context.reply.array(*picks);
   if (*picks == 0) return;
-  const auto reply = [&](const StringValue& member) {
+  pick_members(*set, how, context.seed, [&](const StringValue& member) {
     if (!bound.is_over()) reply_item(context, member);
-  };
-  const auto reply_at = [&](std::size_t index) { reply(set->packed_at(index)); };
-  if (set->table() != nullptr || !pick_few_indexes(set->size(), how, context.seed, reply_at))
-    pick_members(*set, how, context.seed.value(), reply);
+  });
 }
 
 // The options of a key that is missing or of another type are not looked at, as in Redis.
