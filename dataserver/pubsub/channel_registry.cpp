@@ -101,7 +101,8 @@ void ChannelRegistry::for_each_match(const ChannelName& name, Visit&& visit) con
 }
 
 bool ChannelRegistry::has_no_receiver(const ChannelName& name) const {
-  bool has_none = !checks_soon_ && world_.clock.turn_time() >= settled_at_;
+  if (checks_soon_ || world_.clock.turn_time() < settled_at_ || names_.contains(name)) return false;
+  bool has_none = true;
   for_each_match(name, [&has_none](const Subscribers& /*subscribers*/) { has_none = false; });
   return has_none;
 }
