@@ -19,7 +19,7 @@ def groups():
     # The number is how many requests are under way while the peak is measured.
     kinds = (
         ("plain", "SET", plain, 64 * CLIENTS),
-        ("costly", "SETs, each with a BITCOUNT of 1 MB", costly, CLIENTS),
+        ("costly", "SETs, each with a BITCOUNT of 2 MB", costly, CLIENTS),
         ("scripts", "scripts that compute for about 1 ms, and write", scripts, CLIENTS),
         ("hot", "transactions on the same two slots", hot, CLIENTS),
         ("cold", "transactions on random keys of two shards", cold, CLIENTS),
@@ -48,7 +48,7 @@ def plain(system):
 
 def costly(system):
     with client_of(system) as client:
-        client.set("bitmap", b"x" * (1 << 20))
+        client.set("bitmap", b"x" * (2 << 20))
     return crowd_at(system, ([("BITCOUNT", "bitmap"), *write] for write in sets()), CLIENTS)
 
 
