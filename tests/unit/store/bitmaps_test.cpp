@@ -54,6 +54,18 @@ TEST_CASE("bitmaps: counting and finding in any range") {
   }
 }
 
+TEST_CASE("bitmaps: a lone bit is found at every place of a long string") {
+  constexpr std::uint64_t kBits = 3200;
+  for (const bool bit : {false, true}) {
+    for (std::uint64_t at = 1; at < kBits; ++at) {
+      std::string bytes(kBits / 8, bit ? '\0' : '\xff');
+      bytes[at / 8] = static_cast<char>(bytes[at / 8] ^ (0x80 >> at % 8));
+      REQUIRE(find_bit(bytes, bit, {0, kBits - 1}) == at);
+      REQUIRE_FALSE(find_bit(bytes, bit, {0, at - 1}));
+    }
+  }
+}
+
 TEST_CASE("bitmaps: counting a full string does not run over") {
   for (const std::size_t size : {1U, 8U, 247U, 248U, 249U, 256U, 5000U}) {
     const std::string bytes(size, '\xff');

@@ -4,6 +4,8 @@
 #include <doctest/doctest.h>
 
 #include <algorithm>
+#include <cmath>
+#include <cstdio>
 #include <random>
 #include <string>
 #include <vector>
@@ -103,6 +105,21 @@ TEST_CASE("strings: hits and misses are counted by reads alone") {
   strings::increment(store, "n", 1, kNow);
   CHECK(store.stats().hits == 1);
   CHECK(store.stats().misses == 1);
+}
+
+TEST_CASE("long doubles: coordinates and other doubles get the digits of printf, also at a tie") {
+  std::mt19937_64 random(1);
+  char buffer[5 * 1024];
+  for (int i = 0; i < 5000; ++i) {
+    const auto odd = static_cast<long double>(random() >> 11U | 1U);
+    // An odd number divided by 2^18 has 18 decimals, and the last is 5.
+    const long double value = std::ldexp(i % 3 == 0 ? -odd : odd, i % 2 == 0 ? -18 : 10 - i % 101);
+    const int length = std::snprintf(buffer, sizeof buffer, "%.17Lf", value);
+    std::string expected(buffer, static_cast<std::size_t>(length));
+    expected.erase(expected.find_last_not_of('0') + 1);
+    if (expected.back() == '.') expected.pop_back();
+    REQUIRE(format_long_double(value, buffer) == expected);
+  }
 }
 
 TEST_CASE("long doubles: as Redis writes them") {
