@@ -73,7 +73,7 @@ void write_cluster_metrics(MetricsWriter& out, const ClusterStatus& status) {
                "Replicas that the topology lists for the shard.",
                [](const ShardStatus& shard) { return std::optional<double>(shard.replicas.size()); });
   write_shards(out, status, "ringhold_shard_zone_majority", Kind::kGauge,
-               "Whether the shard has several replicas, and half or more in one zone.",
+               "Whether the shard has several replicas, and depends on one zone.",
                [](const ShardStatus& shard) {
                  return std::optional<double>(zone_of_majority(shard).empty() ? 0 : 1);
                });

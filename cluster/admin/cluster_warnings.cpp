@@ -173,8 +173,10 @@ void warn_of_waits(const std::vector<WaitStatus>& waits, Warnings& out) {
 std::string zone_of_majority(const ShardStatus& shard) {
   const std::vector<ReplicaStatus>& replicas = shard.replicas;
   for (const ReplicaStatus& one : replicas) {
-    if (replicas.size() > 1 && !one.zone.empty() && 2 * replicas_in_zone(shard, one.zone) >= replicas.size())
-      return one.zone;
+    if (replicas.size() < 2 || one.zone.empty()) continue;
+    const std::size_t there = replicas_in_zone(shard, one.zone);
+    const bool is_named = one.zone != one.machine;
+    if (2 * there > replicas.size() || (is_named && 2 * there == replicas.size())) return one.zone;
   }
   return {};
 }

@@ -18,7 +18,8 @@ struct ClusterWarning {
 // The gravest first; at most limits::kWarningsMax, and one that counts the rest.
 std::vector<ClusterWarning> warnings_of(const ClusterStatus& status);
 
-// The zone without which a shard of several replicas has no majority left; else empty.
+// The zone without which a shard of several replicas has no majority left; else empty. Exactly half
+// of the replicas count only in a zone that --zone names.
 std::string zone_of_majority(const ShardStatus& shard);
 
 }  // namespace ringhold

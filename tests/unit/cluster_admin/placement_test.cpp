@@ -44,6 +44,13 @@ TEST_CASE("warnings: each trouble has one") {
     replicas[3].zone = "rack-1";
     CHECK(warned(status).starts_with("zone: zone rack-1 has half the replicas of shard b,"));
   }
+  SUBCASE("two machines without --zone") {
+    for (ShardStatus& shard : status.shards) {
+      shard.replicas.resize(2);
+      for (ReplicaStatus& replica : shard.replicas) replica.zone = replica.machine;
+    }
+    CHECK(warned(status).empty());
+  }
   SUBCASE("fewer replicas") {
     replicas.resize(1);
     CHECK(warned(status) == "replicas: shard b has fewer replicas than the 3 of others\n");
