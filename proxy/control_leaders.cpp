@@ -11,10 +11,26 @@
 
 namespace ringhold {
 
+namespace {
+
+// A drain must end even if all disks are full, since that is how they get replaced.
+bool is_drain_without_successor(const std::vector<ReplicaStatus>& replicas) {
+  const auto is_drained_leader = [](const ReplicaStatus& one) {
+    return one.role == "leader" && one.is_draining;
+  };
+  const auto is_successor = [](const ReplicaStatus& one) {
+    return one.is_fit_to_lead() && !one.is_draining && !one.cannot_lead;
+  };
+  return std::ranges::any_of(replicas, is_drained_leader) && std::ranges::none_of(replicas, is_successor);
+}
+
+}  // namespace
+
 control::ShardCandidates Control::candidates_of(const Shard& shard) const {
   control::ShardCandidates candidates;
   const Address& leader = leader_or_first(reconciler_.servers(), shard);
   const std::vector<ReplicaStatus> replicas = replica_statuses(shard);
+  const bool takes_any = is_drain_without_successor(replicas);
   for (std::size_t k = 0; k < replicas.size(); ++k) {
     const ReplicaStatus& replica = replicas[k];
     const Server& server = servers_.at(shard.replicas[k]);
@@ -22,7 +38,7 @@ control::ShardCandidates Control::candidates_of(const Shard& shard) const {
     const bool is_up = replica.state == "up" && server.pong &&
                        world_.clock.turn_time() - server.link->heard_at() < limits::kDeadAfter;
     candidates.replicas.push_back({shard.replicas[k], replica.machine, replica.zone, is_up,
-                                   is_up && replica.is_fit_to_lead() && !replica.cannot_lead,
+                                   is_up && replica.is_fit_to_lead() && (takes_any || !replica.cannot_lead),
                                    replica.is_draining, replica.leader_zones.rank_of(replica.zone)});
     if (!is_up || shard.replicas[k] != leader || replica.role != "leader") continue;
     candidates.leader = k;

@@ -31,7 +31,7 @@ std::string_view why_unfit(const ReplicaStatus& replica) {
   if (replica.state != "up") return "is not up";
   if (replica.is_draining) return "is drained";
   if (replica.cannot_lead || replica.differs)
-    return "has a wrong clock, hears no leader, or is being repaired: see its log";
+    return "has a wrong clock or a full disk, hears no leader, or is being repaired: see its log";
   return replica.is_fit_to_lead() ? "" : "has not caught up";
 }
 

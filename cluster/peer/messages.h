@@ -238,7 +238,8 @@ struct SiteFigures {
   std::uint64_t unlisted_members = 0;  // of a leader: the members that its topology no longer lists
   std::vector<Sighting> sightings;
   LeaderZones leader_zones = {};  // only to callers of kLevelOfLeaderZones
-  // Its clock is wrong, it rebuilds its state, or it hears no leader. Sent only with `leader_zones`.
+  // It has a wrong clock or a full disk, rebuilds its state, or hears no leader. Sent only with
+  // `leader_zones`.
   bool cannot_lead = false;
   bool operator==(const SiteFigures&) const = default;
 };

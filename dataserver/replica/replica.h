@@ -103,6 +103,7 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
   }
   std::string transfer(std::optional<raft::ReplicaId> to) { return driver_.transfer(to); }
   // The other replicas that have lately connected from a new IP address.
+  bool is_disk_tight() const { return driver_.is_disk_tight(); }
   std::vector<Sighting> sightings() const { return driver_.sightings(); }
   std::uint64_t missing(raft::LogIndex match) const { return driver_.missing(match); }
   void take_snapshot() {

@@ -312,7 +312,7 @@ SiteFigures PeerControl::site(ReleaseLevel peer_level, bool with_disk) const {
   if (peer_level >= kLevelOfLeaderZones) site.leader_zones = process_.leader_zones;
   if (replica() == nullptr) return site;
   if (const raft::Core* core = replica()->core(); core != nullptr && !site.leader_zones.empty())
-    site.cannot_lead = !core->may_lead() || !core->leader();
+    site.cannot_lead = !core->may_lead() || !core->leader() || replica()->is_disk_tight();
   site.unlisted_members = joiner_->members().unlisted_members();
   site.sightings = replica()->sightings();
   return site;

@@ -6,7 +6,7 @@ import statistics
 import threading
 import time
 
-from harness import workspace
+from harness import namespaces, workspace
 from harness.case import case, expect_limit, note
 from harness.cluster import standalone
 from harness.processes import run
@@ -112,6 +112,38 @@ def a_proxy_sets_the_list_at_all_replicas():
         with cluster["a2"].connect("admin") as one:
             assert one.command("CONFIG", "SET", "leader-zones", "west") == "OK"
         eventually(lambda: "differ in --leader-zones" in "".join(warnings()), "the status names the difference")
+
+
+@case(slow=True)
+def a_full_disk_leads_only_if_no_other_can():
+    """Drains apply the ranks at once, without the 30 s for which a replica must be up."""
+    cluster = InThreeZones(flags=["--leader-zones", "east,west"])
+    disks = {name: cluster.directory(name) for name in ("a1", "a2")}
+
+    def fill(name):
+        namespaces.fill_disk(disks[name])
+        cluster[name].wait_log("is full", 0, 20)
+        eventually(lambda: cluster.replicas()[name]["disk_free_bytes"] < 1 << 20, "the proxy knows it")
+
+    def successor_of_the_south():
+        if (leader := cluster.leader()).name != "a3":
+            with leader.connect("admin") as admin:
+                assert admin.command("MEMBER", "TRANSFER", cluster.address("a3")) == "OK"
+        wait_led_from(cluster, "south")
+        for verb in ("drain", "undrain"):
+            done = cluster.proxy.ringhold("cluster", verb, "south", who="admin")
+            assert done.returncode == 0, done
+        return cluster.leader().name
+
+    with contextlib.ExitStack() as stack:
+        for disk in disks.values():
+            namespaces.small_disk(disk, 128)
+            stack.callback(namespaces.unmount, disk)
+        stack.enter_context(cluster)
+        fill("a1")
+        assert successor_of_the_south() == "a2"
+        fill("a2")
+        assert successor_of_the_south() == "a1"
 
 
 def measure_requests(cluster):
