@@ -34,7 +34,7 @@ void MemberKeeper::on_transfer(const TransferMessage& transfer) {
   const raft::Progress* progress = successor == nullptr ? nullptr : core.progress(successor->id);
   // Writes wait while a transfer is tried. A new leader counts all replicas as heard, even the one whose
   // silence caused its election, so the successor must also have answered a heartbeat of this term.
-  if (progress == nullptr || !progress->lease_from) return;
+  if (progress == nullptr || progress->acked_round == 0) return;
   if (world_.clock.turn_time() - progress->heard_at > limits::kPeerHeardOfLate) return;
   if (shard_.replica()->transfer(successor->id).empty())
     log::info("shard '{}': transferring leadership to {}, as a proxy asks", identity_.shard_name,
