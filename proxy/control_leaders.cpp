@@ -98,6 +98,8 @@ void Control::set_leader_zones(const std::string& text, ChangeDone done) {
   if (!zones) return done(zones.error());
   std::vector<PeerLink*> links;
   for (const auto& [address, server] : servers_) {
+    if (!server.link->up() && !server.link->has_failed())
+      return done(Error{fmt::format("the proxy is connecting to {}: try again", address.text())});
     if (!server.link->up()) continue;
     if (server.link->peer_level() < kLevelOfLeaderZones)
       return done(Error{fmt::format("the release of {} has no leader-zones: upgrade it", address.text())});
