@@ -8,13 +8,13 @@
 #include <array>
 #include <cstdlib>
 #include <filesystem>
+#include <functional>
 #include <string_view>
 #include <system_error>
 #include <utility>
 #include <vector>
 
 #include "common/base/check.h"
-#include "common/base/checksum.h"
 #include "common/base/limits.h"
 #include "common/base/log.h"
 #include "common/disk/files.h"
@@ -257,7 +257,7 @@ void TlsContext::note_ends(const TlsOptions& options, const std::vector<X509Ptr>
   if (!shown.empty()) {
     own = check_own_chain(client(), options.cert_file);
     if (own.refusals.empty() && !own.path.empty())
-      own_ca_ = checksum(certificate_key_hash(own.path.back().get()));
+      own_ca_ = std::hash<std::string>()(certificate_key_hash(own.path.back().get()));
     if (role_ == Role::kNode) {
       for (const std::string& refusal : own.refusals) log::warn("{}", refusal);
     }
