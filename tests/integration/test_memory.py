@@ -3,6 +3,7 @@
 import resource
 import time
 
+from harness import workspace
 from harness.case import FULL, SANITIZED, Skip, case, expect_limit, note
 from harness.cluster import Cluster, dataserver, standalone
 from harness.replicas import ReplicatedCluster
@@ -180,18 +181,33 @@ def bound_at_run_time():
         assert "noeviction, volatile-ttl" in output, output
 
 
-@case(timeout=120, slow=True)
-def lowering_the_bound_holds_no_writer():
+@case(timeout=120, variants={"cache": False, "durable": True})
+def lowering_the_bound_holds_no_writer(is_durable):
     """A write right after CONFIG SET maxmemory is answered before the keys above the new bound are evicted."""
-    with standalone() as server, server.redis("admin") as client:
-        for first in range(0, 2_000_000 if FULL else 200_000, 50_000):
-            client.eval("for i = ARGV[1], ARGV[1] + 49999 do redis.call('set', 'key:' .. i, i) end", 0, first)
+    flags = ("--data-dir", workspace.new_folder("data"), "--eviction", "allkeys-lru") if is_durable else ()
+    with standalone(*flags) as server, server.redis("admin") as client:
+        for first in range(0, 1_000_000 if FULL else 200_000, 10_000):
+            client.eval("for i = ARGV[1], ARGV[1] + 9999 do redis.call('set', 'key:' .. i, i) end", 0, first)
         bound = client.info("memory")["used_memory"] // 4
         _, written, memory = client.pipeline(transaction=False).config_set("maxmemory", bound).set("new", 1).info("memory").execute()
         assert written and memory["used_memory"] > 2 * bound, (memory["used_memory"], bound)
         eventually(lambda: client.info("memory")["used_memory"] <= bound, "eviction reaches the new bound", 60)
         write(client, "more", 2)
-        assert client.info("memory")["used_memory"] < bound * 1.01
+        # A durable shard evicts through its log, after the write.
+        eventually(lambda: client.info("memory")["used_memory"] < bound * 1.01, "the new bound holds", 15 if is_durable else 0)
+
+
+@case()
+def a_capped_stream_does_not_grow_when_it_is_loaded():
+    with standalone("--data-dir", workspace.new_folder("data")) as server:
+        with server.redis("admin") as client:
+            client.eval("for i = 1, 2000 do redis.call('xadd', KEYS[1], 'maxlen', 20, '*', ARGV[1], i) end", 1, "s", "n" * 500)
+            client.save()
+        server.stop()
+        server.start()
+        with server.redis() as client:
+            assert client.xlen("s") == 20
+            assert client.memory_usage("s") < 4 * 500, "the entries share their field's name"
 
 
 @case(timeout=60)
