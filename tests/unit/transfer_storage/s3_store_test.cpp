@@ -39,13 +39,14 @@ struct OnMockS3 : TasksOnLoop {
   void open(const std::string& endpoint, const std::string& ca_file = {}) {
     const transfer::S3Options options{endpoint, "eu-west-1", dir.path("credentials"), ca_file};
     store = std::move(*transfer::make_s3_store(tasks, "b/p ä+", options, [](const char*) { return ""; },
-                                               {1s, 1ms, 200ms, 1s}));
+                                               {1s, 1ms, 200ms, stall_timeout}));
   }
   doctest::String request(std::size_t number) {
     const auto all = mock.requests();
     return number < all.size() ? all[number].c_str() : "none";
   }
 
+  std::chrono::seconds stall_timeout = 1s;
   MockS3 mock;
   std::unique_ptr<transfer::ObjectStore> store;
 };
@@ -187,6 +188,7 @@ TEST_CASE_FIXTURE(OnMockS3, "S3 store: expected objects are fetched many at a ti
 }
 
 TEST_CASE_FIXTURE(OnMockS3, "S3 store: the server's certificate is verified") {
+  stall_timeout = 20s;  // loading the system's CAs counts as connecting
   MockS3 secure(make_server_tls(authority.issue({})));
   secure.will_reply({http_reply(200, "x")});
   dir.write("ca.pem", authority.pem());
