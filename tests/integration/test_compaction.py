@@ -64,7 +64,7 @@ def memory_comes_back(kind):
         note(f"{before // MB} MiB resident after the drift; the bound is {bound // MB:.0f}")
         eventually(lambda: server.rss() <= bound, "resident memory is within the bound", timeout=40)
         cpu, elapsed = server.cpu_seconds() - cpu, time.monotonic() - started
-        # The kernel counts processor time in steps of 10 ms.
+        # The allowance is for very short waits, in which one slice is a large part.
         expect_limit(cpu <= elapsed / 10 + 0.03, f"{cpu:.2f} s of CPU in {elapsed:.1f} s")
         eventually(lambda: client.info("memory")["active_defrag_running"] == 0, "compaction ends", timeout=40)
         assert client.info("stats")["active_defrag_hits"] > 0
