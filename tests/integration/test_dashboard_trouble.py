@@ -49,6 +49,7 @@ def why_a_queue_is_stuck():
         go(page, "overview")
         shows(page, "tr[data-row=b] .meter.full", "% of 8")
         shows(page, "#zones", "east", "2 of 2")
+        check_looks(page)
         cluster["b"].kill()
         shows(page, "#alerts", "Shard b is down")
         check_clean(page, url_of(cluster.proxy.port))
