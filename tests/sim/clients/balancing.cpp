@@ -80,6 +80,7 @@ class BalanceDrill {
   }
 
   void apply() {
+    site_.run_for_ms(1000, 1500);  // the proxy learns the level of a new shard's log from its pongs
     expect_ok({"CLUSTER", "PAUSE"});
     site_.settle();
     const std::string reply = ask({"CLUSTER", "BALANCE"}).text;
