@@ -103,9 +103,10 @@ std::vector<std::string> plan_warnings(const MemoryForecast& forecast) {
   std::vector<std::string> out;
   for (const ShardForecast& shard : forecast.shards) {
     if (ends_nearly_full(shard))
-      out.push_back(fmt::format("shard {} would be {:.0f}% full: {}", shard.name,
+      out.push_back(fmt::format("shard {} would be {:.0f}% full: {}{}", shard.name,
                                 100 * shard.bytes / static_cast<double>(shard.room),
-                                advice_for_shard(forecast, shard, weights_help)));
+                                advice_for_shard(forecast, shard, weights_help),
+                                weights_help ? " with this file" : ""));
     if (shard.room > 0 && shard.quotas > shard.room)
       out.push_back(fmt::format("the tenants of shard {} have quotas of {}, but it has only {}", shard.name,
                                 format_bytes(shard.quotas), format_bytes(shard.room)));
