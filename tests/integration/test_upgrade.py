@@ -327,3 +327,24 @@ def documents_stay_away_from_a_shard_that_lacks_them():
         assert eventually(lambda: client.command("GET", b) == b"kept", "the log has been replayed")
         eventually(lambda: client.command("RENAME", a, b) == "OK", "the shard takes documents")
         assert client.command("JSON.GET", b) == b"[1]"
+
+
+@case(timeout=2400, full_only=True)
+def one_redis_is_placed_once_all_proxies_can_read_that():
+    previous = previous_programs(next(release.commit for release in RELEASES if release.version == "0.2.0"))
+    with ReplicatedCluster(1, 2) as cluster:
+        folder = workspace.new_folder("old-proxy")
+        old = proxy(Path(shutil.copy(cluster.servers_file, folder)), folder=folder, certs=cluster.certs)
+        with_programs(cluster, previous, [old])
+        old.start()
+        eventually(lambda: ask(old, "SET", "key", "value") == "OK", "the old proxy serves")
+        servers = cluster.entries("a1", "b1")
+        servers[1]["databases"] = ["one-redis"]
+        cluster.write(servers)
+        eventually(lambda: "cannot place" in str(cluster.status()["pending"]), "the edit waits for the old proxy", 30, 0.1)
+        assert ask(old, "GET", "key") == b"value"
+        old.stop()
+        eventually(lambda: b"one-redis" in ask(cluster.proxy, "CLUSTER", "SHOW"), "the edit is applied", 30, 0.1)
+        old.start(wait=False)
+        old.wait_log("release cannot read: upgrade it")
+        old.kill()
