@@ -1,6 +1,7 @@
 """A shard without room on a majority of its disks reads, deletes and restarts. It refuses writes, and says why."""
 
 import contextlib
+from concurrent.futures import ThreadPoolExecutor
 
 from harness import namespaces, workspace
 from harness.case import case
@@ -105,4 +106,26 @@ def another_program_fills_the_disks_of(names):
         cluster.wait_whole()
         for disk in disks:
             (disk / "other").unlink()
+        expect_writes(cluster.proxy)
+
+
+@case(timeout=120)
+def a_crowd_fills_the_disks():
+    """The writes in progress must not use up the reserve, and each reply must still be true after a restart of all."""
+    def write(writer):
+        with cluster.proxy.connect() as connection:
+            for number in range(100):
+                connection.send_command("SET", f"{writer}:{number}", LARGE[:100_000])
+            return [f"{writer}:{number}" for number in range(100) if not is_refused(connection.reply())]
+
+    cluster = ReplicatedCluster()
+    with small_disks(*map(cluster.directory, cluster.servers)), cluster, ThreadPoolExecutor(8) as pool:
+        keys = sum(pool.map(write, range(8)), [])
+        assert 200 < len(keys) < 800
+        for server in cluster.servers.values():
+            server.kill()
+        for server in cluster.servers.values():
+            server.start()
+        eventually(lambda: ask(cluster.proxy, "DBSIZE") == len(keys), "exactly the acknowledged keys are there", 30, 0.1)
+        assert ask(cluster.proxy, "DEL", *keys) == len(keys)
         expect_writes(cluster.proxy)
