@@ -44,7 +44,15 @@ void StreamHub::renew_links(const TlsContext& context) {
   if (outdated == 0) return;
   renewal_pause_ =
       std::min<std::chrono::microseconds>(limits::kLinkRenewalPause, limits::kLinkRenewalTimeMax / outdated);
-  renewal_timer_ = loop_.make_timer([this] { renew_next_link(); });
+  // On a busy machine, the link before may not be back yet. Each waits for that, up to its share of the time.
+  const auto pauses_max = limits::kLinkRenewalTimeMax / outdated / limits::kLinkRenewalPause;
+  renewal_timer_ = loop_.make_timer([this, pauses_max, pauses = 0]() mutable {
+    const auto is_open = [](const StreamCore* core) { return core->is_open(); };
+    if (++pauses < pauses_max && !std::all_of(cores_.begin(), cores_.end(), is_open))
+      return renewal_timer_->start(renewal_pause_);
+    pauses = 0;
+    renew_next_link();
+  });
   renewal_timer_->start(renewal_pause_);
 }
 
