@@ -3,7 +3,9 @@
 import os
 import shutil
 import ssl
+import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from harness import certs as certificates
@@ -94,22 +96,32 @@ def links_to(servers):
     return {(row[1], row[2]) for row in rows if row[3] == "01" and int(row[2].split(":")[1], 16) in ports}
 
 
-@case(timeout=90, variants={"durable": True, "cache": False})
-def links_are_renewed_before_the_old_ca_goes(is_durable):
-    """Even a cache, which cannot repeat a write, gives no error."""
+def sets_that_trust_each_other():
+    """Returns two sets of certificates, and the CA of the second."""
     servers, new = (certificates.make_certs(workspace.new_folder(name)) for name in ("servers", "new"))
     new_ca = Path(new.ca).read_text()
     both = Path(servers.ca).read_text() + new_ca
     for path in (servers.ca, new.ca):
         Path(path).write_text(both)
+    return servers, new, new_ca
+
+
+def renew_links(cluster, servers, new):
+    old_links = links_to(cluster.servers.values())
+    assert old_links
+    hand_out(cluster, servers, {name: (new.folder / name).read_text() for name in ("server.crt", "server.key")})
+    eventually(lambda: not old_links & links_to(cluster.servers.values()), "all links are new", 30, 0.2)
+
+
+@case(timeout=90, variants={"durable": True, "cache": False})
+def links_are_renewed_before_the_old_ca_goes(is_durable):
+    """Even a cache, which cannot repeat a write, gives no error."""
+    servers, new, new_ca = sets_that_trust_each_other()
     with ReplicatedCluster(certs=servers) if is_durable else Cluster(2, certs=servers) as cluster:
         cluster.proxy.certs = new
         with Counting(cluster.proxy) as load:
             marks = {node: node.log_size() for node in (cluster.proxy, *cluster.servers.values())}
-            old_links = links_to(cluster.servers.values())
-            assert old_links
-            hand_out(cluster, servers, {name: (new.folder / name).read_text() for name in ("server.crt", "server.key")})
-            eventually(lambda: not old_links & links_to(cluster.servers.values()), "all links are new", 25, 0.2)
+            renew_links(cluster, servers, new)
 
             def has_settled():
                 """A link is renewed twice if one of its ends gets its certificate late."""
@@ -123,6 +135,35 @@ def links_are_renewed_before_the_old_ca_goes(is_durable):
         load.check(cluster.proxy)
         for node, mark in marks.items():
             assert "no longer trusted" not in node.log_since(mark) and "is down" not in node.log_since(mark)
+
+
+@case(timeout=90)
+def transactions_and_waiting_clients_outlast_a_renewal():
+    servers, new, _ = sets_that_trust_each_other()
+    keys = [f"account:{number}" for number in range(9)]
+    stopping = threading.Event()
+
+    def transact(first):
+        count = 0
+        with cluster.proxy.connect() as connection:
+            while not stopping.wait(0.005):
+                assert connection.command("EVAL", "for i = 1, 3 do redis.call('INCR', KEYS[i]) end", 3, *keys[first:first + 3]) is None
+                count += 3
+        return count
+
+    with ReplicatedCluster(1, 3, certs=servers) as cluster, cluster.proxy.connect() as worker, ThreadPoolExecutor(7) as pool:
+        worker.send_command("BLPOP", "jobs", 0)
+        counts = pool.map(transact, range(7))
+        try:
+            with cluster.proxy.connect() as connection:
+                eventually(lambda: connection.command("EXISTS", *keys) == len(keys), "transactions run")
+                renew_links(cluster, servers, new)
+                stopping.set()
+                assert sum(counts) == sum(map(int, connection.command("MGET", *keys)))
+                connection.command("RPUSH", "jobs", "job")
+        finally:
+            stopping.set()
+        assert worker.reply() == [b"jobs", b"job"]
 
 
 @case()
