@@ -56,3 +56,14 @@ def values_go_to_and_fro(place):
         carry(redis, here, same_encodings)
         redis.flushall()
         carry(here, redis, same_encodings)
+
+
+@case()
+def a_restored_hash_is_a_table_only_beyond_the_limit():
+    with standalone() as server, server.redis(decode_responses=False) as client:
+        (limit,) = map(int, client.config_get("hash-max-listpack-entries").values())
+        for count, encoding in ((limit, b"listpack"), (limit + 1, b"hashtable")):
+            fields = {b"f%d" % number: b"%d" % number for number in range(count)}
+            client.hset("hash", mapping=fields)
+            client.restore("copy", 600_000, client.dump("hash"), replace=True)
+            assert client.hgetall("copy") == fields and client.object("encoding", "copy") == encoding and client.ttl("copy") > 0

@@ -10,6 +10,7 @@ import redis
 from harness.case import case, note
 from harness.cluster import Cluster, keys_of, proxy, standalone
 from harness.replicas import SLOWER, ReplicatedCluster
+from harness.resp import encode
 from harness.terminal import Terminal
 from harness.wait import eventually
 
@@ -66,6 +67,31 @@ def heard_everywhere():
             heard = [next_message(listener) for _ in expected]
             assert by_channel(heard) == by_channel(expected), heard
             listener.close()
+
+
+@case(timeout=60, variants={"cache": lambda: Cluster(1), "durable": lambda: ReplicatedCluster(1, 1)})
+def only_a_message_without_receivers_skips_the_link(make):
+    with make() as cluster:
+        (server,) = cluster.servers.values()
+        with server.redis() as client, server.connect() as speaker, cluster.proxy.connect() as listener:
+
+            def skips(command, channel):
+                before = client.info("everything")["forwarded_commands"]
+                return speaker.command(command, channel, "") == 0 and client.info("everything")["forwarded_commands"] == before
+
+            for prefix, name, command in (("", "news", "PUBLISH"), ("P", "n*", "PUBLISH"), ("S", "news", "SPUBLISH")):
+                eventually(lambda: skips(command, "news"), "an unheard message is answered in place")
+                listener.command(prefix + "SUBSCRIBE", name)
+                assert skips(command, "other")
+                script = ("EVAL", f"redis.call('INCR', KEYS[1]) return redis.call('{command}', 'news', 2)", 1, "news")
+                unheard = (command, "other", "")
+                pipeline = [unheard, (command, "news", 1), unheard, script, unheard, (command, "news", 3)]
+                speaker.send(b"".join(encode(*words) for words in pipeline))
+                replies = [speaker.reply() for _ in pipeline]
+                assert replies[:3] + replies[4:] == [0, 1, 0, 0, 1], replies
+                heard = [listener.reply()[-1] for _ in range(3)]
+                assert heard in ([b"1", b"2", b"3"], [b"1", b"3", b"2"]), heard  # a script's message follows its commit
+                listener.command(prefix + "UNSUBSCRIBE")
 
 
 class Listener(threading.Thread):
