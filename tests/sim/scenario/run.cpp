@@ -559,6 +559,7 @@ void RunResult::add(const RunResult& other) {
   };
   ok = ok && other.ok;
   failure += other.failure;
+  table += other.table;
   join(plan, other.plan);
   join(errors, other.errors);
   trace_hash ^= other.trace_hash;
