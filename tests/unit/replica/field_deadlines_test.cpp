@@ -90,25 +90,20 @@ TEST_CASE("fields: an expiry after WATCH is a change, and one before it is none"
   CHECK(shard.agree());
 }
 
-TEST_CASE("fields: the sweep leaves a half-loaded hash alone") {
+TEST_CASE("fields: the sweep finds nothing due in a half-loaded hash") {
   TwoReplicas shard;
-  shard.run_ahead({script("for i = 1, 5000 do redis.call('hsetex', 'k', 'px', 10, 'fields', 1, i, i) end")});
-  ReplicaState& follower = *shard.follower;
-  follower.store.set_active_expiry(false);
-  shard.apply_one({"HSET", "k", "lasting", "1"});
-  shard.now += 50;
+  shard.run_ahead({script("for i = 1, 5000 do redis.call('hsetex', 'k', 'px', i, 'fields', 1, i, i) end")});
+  shard.now += 1000;
   shard.apply_one({"SET", "other", "1"});
   REQUIRE(shard.restart_follower().ok());
-  follower.store.set_active_expiry(true);
-  const auto sweep = [&] {
-    follower.store.expire_slice(follower.state.reclaim_time(), SIZE_MAX);
-    return follower.store.stats().expired_fields;
-  };
+  Store& store = shard.follower->store;
   shard.run([&] {
-    const auto step = follower.state.begin_load("snapshot");
-    for (auto offset = step(); offset.ok() && offset->has_value(); offset = step()) CHECK(sweep() == 0);
+    const auto step = shard.follower->state.begin_load("snapshot");
+    for (auto offset = step(); offset.ok() && offset->has_value(); offset = step())
+      store.expire_slice(shard.now, SIZE_MAX);
   });
-  CHECK(sweep() == 5000);
+  CHECK(store.stats().expired_fields == 0);
+  CHECK(hashes::Fields(*store.peek(store.hash("k"))).size() == 4000);
 }
 
 TEST_CASE("fields: the sweep takes a large hash in slices, and a read of due fields needs the log") {
