@@ -43,9 +43,13 @@ class Writer:
         return 1000 * times[len(times) * 99 // 100]
 
 
-def fill(cluster):
+def throttled(megabytes_per_second):
+    return preload.environment("throttled_disk.c") | {"RINGHOLD_TEST_DISK_BYTES": str(megabytes_per_second * 1_000_000)}
+
+
+def fill(cluster, keys=KEYS):
     with cluster.proxy.connect(timeout=30) as connection:
-        for batch in range(KEYS // 50):
+        for batch in range(keys // 50):
             words = [word for key in range(50) for word in (f"{{{batch}}}{key}", os.urandom(VALUE_BYTES))]
             assert connection.command("MSET", *words) == "OK"
 
@@ -101,7 +105,7 @@ def restart(cluster, server):
 def a_replica_is_replaced_under_writes():
     if SANITIZED:
         raise Skip("sanitized servers are slower than the disks")
-    disk = preload.environment("throttled_disk.c") | {"RINGHOLD_TEST_DISK_BYTES": str(DISK_MB * 1_000_000)}
+    disk = throttled(DISK_MB)
     writer = Writer()
     with ReplicatedCluster(3, 1, "--deadline", "20s", env=dict.fromkeys(("a1", "a2", "a3"), disk)) as cluster, ThreadPoolExecutor(4) as pool:
         fill(cluster)
@@ -120,3 +124,45 @@ def a_replica_is_replaced_under_writes():
         figures = f"{SHARD_MB} MB at {DISK_MB} MB/s: p99 {usual:.1f} ms, {during:.1f} ms during snapshots; slowest write {max(writer.seconds):.2f} s"
         note(figures)
         expect_limit(during <= 3 * usual and rate >= 0.7 * DISK_MB, f"{figures}; sent at {rate:.0f} MB/s")
+
+
+def count_keys(connection):
+    return sum(map(int, re.findall(rb"db0:keys=(\d+)", connection.command("INFO", "keyspace"))))
+
+
+def start_behind_snapshot(cluster, loader, keys):
+    """Returns the connection to it. The log that it misses is larger than the snapshot, so nobody keeps that."""
+    loader.kill()
+    fill(cluster, keys)
+    fill(cluster, keys // 4)
+    for server in cluster.servers.values():
+        if server is not loader:
+            save(server)
+    assert cluster.ask(cluster.address(cluster.leader().name), "SET", "behind", "the snapshot") == "OK"
+    loader.env.update(throttled(8))
+    loader.start()
+    return loader.connect("admin", timeout=30)
+
+
+@case(timeout=240, full_only=True, variants={"goes_on": False, "is_killed": True})
+def a_loading_replica_votes_and_serves_no_read(is_killed):
+    """It reads a megabyte in each turn, so on this disk a vote takes longer than the usual election timeout."""
+    keys = 6000
+    with ReplicatedCluster(3, 1, "--deadline", "20s", flags=("--election-timeout", "1s")) as cluster:
+        loader = cluster.followers()[0]
+        with start_behind_snapshot(cluster, loader, keys) as connection:
+            leader = cluster.leader()
+            third = next(cluster.address(name) for name, server in cluster.servers.items() if server not in (leader, loader))
+            assert connection.command("READONLY") == "OK"
+            eventually(lambda: count_keys(connection) > 0, "the load begins", 90, 0.1)
+            assert connection.command("EXISTS", "behind") != 0
+            leader.kill()
+            eventually(lambda: b"role:master" in cluster.ask(third, "INFO", "replication"), "the third replica is elected", 30, 0.1)
+            expect_limit(count_keys(connection) < keys, "the load has ended before the election")
+        if is_killed:
+            loader.kill()
+            loader.env.update(throttled(500))
+            loader.start()
+        with loader.connect("admin", timeout=30) as connection:
+            eventually(lambda: count_keys(connection) == keys + 1, "it has all keys", 60, 0.1)
+        assert cluster.ask(third, "GETDEL", "behind") == b"the snapshot"
