@@ -2,6 +2,7 @@
 // a std::function must be copyable.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -17,6 +18,20 @@ namespace ringhold {
 namespace {
 
 using LoadedOffset = Result<std::optional<std::uint64_t>>;
+
+// A read blocks the loop, so a step of a load reads little ahead. The kernel does that meanwhile.
+class ShortReads final : public ReadableFile {
+ public:
+  explicit ShortReads(std::unique_ptr<ReadableFile> file) : file_(std::move(file)) {}
+  std::uint64_t size() const override { return file_->size(); }
+  Result<std::string> read(std::size_t bytes_max) override {
+    constexpr std::size_t kLoadReadBytesMax = 128 * limits::kKiB;
+    return file_->read(std::min(bytes_max, kLoadReadBytesMax));
+  }
+
+ private:
+  std::unique_ptr<ReadableFile> file_;
+};
 
 raft_io::StateMachine::Load failed_load(const Error& error) {
   return [error]() -> LoadedOffset { return error; };
@@ -64,7 +79,7 @@ ReplicatedStore::Load ReplicatedStore::begin_load(const std::string& path) {
   if (const auto about = restore_state(*header); !about) return failed_load(about.error());
   Result<std::unique_ptr<ReadableFile>> file = world_.disk.open_file(path);
   if (!file) return failed_load(file.error());
-  return [path, step = begin_keys(std::move(*file))]() -> LoadedOffset {
+  return [path, step = begin_keys(std::make_unique<ShortReads>(std::move(*file)))]() -> LoadedOffset {
     LoadedOffset offset = step();
     if (offset) return offset;
     return Error{fmt::format("the backup {} cannot be used: {}", path, offset.error().message)};
