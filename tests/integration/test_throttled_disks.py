@@ -146,7 +146,7 @@ def start_behind_snapshot(cluster, loader, keys):
 
 @case(timeout=240, full_only=True, variants={"goes_on": False, "is_killed": True})
 def a_loading_replica_votes_and_serves_no_read(is_killed):
-    """It reads a megabyte in each turn, so on this disk a vote takes longer than the usual election timeout."""
+    """A vote takes several turns of its loop, and each waits for the disk: hence the longer election timeout."""
     keys = 6000
     with ReplicatedCluster(3, 1, "--deadline", "20s", flags=("--election-timeout", "1s")) as cluster:
         loader = cluster.followers()[0]
