@@ -37,7 +37,7 @@ SCENARIOS = {
     "everything": Seeds(per_case=30, standard=60, all=3000, sanitize=10),  # 0.3 s a seed
     "across": Seeds(per_case=20, standard=40, all=2000, sanitize=8),  # 0.4 s a seed
     "throttled": Seeds(per_case=2, standard=1, all=6, sanitize=1),  # 3 s an odd seed, 30 s an even one
-    "zones": Seeds(per_case=10, standard=5, all=200, sanitize=1),
+    "zones": Seeds(per_case=5, standard=5, all=60, sanitize=1),  # 3 s a seed
     "cuts": Seeds(per_case=10, standard=10, all=400, sanitize=2),
     "traffic": Seeds(per_case=20, standard=40, all=2000, sanitize=8),  # 0.4 s a seed
     "crowds": Seeds(per_case=10, standard=20, all=1000, sanitize=3),
