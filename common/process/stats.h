@@ -134,8 +134,8 @@ class ServerStats {
 
   // --- what INFO reads ---
   const CommandFigures& command(CommandId id) const {
-    static const CommandFigures kNone{};
-    return commands_.empty() ? kNone : commands_[static_cast<std::size_t>(id)];
+    static const CommandFigures none{};
+    return commands_.empty() ? none : commands_[static_cast<std::size_t>(id)];
   }
   const TrafficTotals& traffic() const { return traffic_; }
   // The sum of the calls, as Redis counts them.

@@ -44,6 +44,7 @@ class BalanceDrill {
     }
     const std::string percent(kRoom / 100, 'x');
     std::vector<Words> commands;
+    commands.reserve(100);
     for (int i = 0; i < 20; ++i)
       commands.push_back({"SET", written_.emplace_back(tag_ + std::to_string(i)), percent});
     commands.push_back({"SELECT", "1"});
