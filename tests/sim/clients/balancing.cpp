@@ -2,6 +2,7 @@
 // while a client writes and leaders fail, and the stores end as it has forecast.
 #include <fmt/format.h>
 
+#include <array>
 #include <cmath>
 #include <functional>
 #include <string>
@@ -22,18 +23,50 @@ class BalanceDrill {
 
   void run() {
     for (const auto phase :
-         {&BalanceDrill::add_large_units, &BalanceDrill::fill, &BalanceDrill::apply,
-          &BalanceDrill::move_under_faults, &BalanceDrill::compare, &BalanceDrill::check_keys}) {
+         {&BalanceDrill::add_documents, &BalanceDrill::add_large_units, &BalanceDrill::fill,
+          &BalanceDrill::apply, &BalanceDrill::move_under_faults, &BalanceDrill::compare,
+          &BalanceDrill::check_keys, &BalanceDrill::check_documents}) {
       if (site_.going()) (this->*phase)();
     }
   }
 
  private:
   static constexpr std::size_t kValueBytes = 1000;
+  static constexpr std::int64_t kItems = 200;  // of a document
 
   ReplyValue ask(Talker::Command command) { return ask_at(site_, site_.front(), std::move(command)); }
   void expect_ok(const Talker::Command& command) {
     if (const ReplyValue reply = ask(command); reply.text != "OK") site_.fail(command[1] + ": " + reply.text);
+  }
+
+  std::vector<Words> for_each_document(const Words& command) const {
+    std::vector<Words> commands(popped_.size(), command);
+    for (std::size_t i = 0; i < commands.size(); ++i)
+      commands[i].insert(commands[i].begin() + 1, fmt::format("document{}", i));
+    return commands;
+  }
+
+  // They are so large that a move sends their edits, instead of sending them again.
+  void add_documents() {
+    const nlohmann::json items = std::vector<std::string>(kItems, std::string(32, 'x'));
+    site_.insist(for_each_document({"JSON.SET", "$", items.dump()}));
+  }
+
+  // A full shard takes these edits, too.
+  void pop_items(Visitors::Visitor& client) {
+    ++pop_rounds_;
+    client.ask(for_each_document({"JSON.ARRPOP"}), [this, &client](const Talker::Replies& replies) {
+      for (std::size_t i = 0; i < replies.size(); ++i) popped_[i] += replies[i].is_error() ? 0 : 1;
+      client.rest();
+    });
+  }
+
+  void check_documents() {
+    const auto lengths = site_.insist(for_each_document({"JSON.ARRLEN"}));
+    for (std::size_t i = 0; i < lengths.size(); ++i) {
+      if (const std::int64_t gone = kItems - lengths[i].integer; gone < popped_[i] || gone > pop_rounds_)
+        site_.fail(fmt::format("document{} lacks {} items after {} acknowledged pops", i, gone, popped_[i]));
+    }
   }
 
   void add_large_units() {
@@ -102,6 +135,9 @@ class BalanceDrill {
     visitors.add([&](Visitors::Visitor& client) {
       if (--writes_left > 0) write(client, 2, 1, [&client](const std::string& /*error*/) { client.rest(); });
     });
+    visitors.add([this](Visitors::Visitor& client) {
+      if (pop_rounds_ < kItems / 4) pop_items(client);
+    });
     expect_ok({"CLUSTER", "RESUME"});
     for (auto strikes = site_.rng().between(0, 3); strikes > 0; --strikes) {
       site_.run_for_ms(1, 300);
@@ -132,7 +168,9 @@ class BalanceDrill {
 
   Site& site_;
   std::string tag_;
-  std::vector<std::string> written_;  // acknowledged keys of database 0
+  std::vector<std::string> written_;       // acknowledged keys of database 0
+  std::array<std::int64_t, 16> popped_{};  // acknowledged pops, by document
+  std::int64_t pop_rounds_ = 0;
   nlohmann::json balance_;
 };
 
