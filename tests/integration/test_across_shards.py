@@ -5,10 +5,10 @@ import json
 import re
 import time
 
-from harness.bank import PAY, Bank
 from harness.case import case, note
 from harness.cluster import Cluster, keys_of
 from harness.replicas import ReplicatedCluster
+from harness.spread_bank import PAY, SpreadBank
 from harness.wait import eventually
 
 PLACES = {"caches": lambda *flags: Cluster(3, *flags), "logs": lambda *flags: ReplicatedCluster(1, 3, *flags)}
@@ -76,7 +76,7 @@ def a_data_server_takes_any_keys_until_its_client_knows_the_cluster(place):
 @case(slow=True)
 def a_bank_goes_on_through_failovers_and_a_resize():
     patient = ("--deadline", "8s")
-    with ReplicatedCluster(3, 2, *patient, flags=patient, spare_shards=1) as cluster, Bank(cluster.proxy) as bank:
+    with ReplicatedCluster(3, 2, *patient, flags=patient, spare_shards=1) as cluster, SpreadBank(cluster.proxy) as bank:
         for shard in "ab":
             bank.flows()
             leader = cluster.leader(shard)

@@ -8,12 +8,12 @@ import threading
 from pathlib import Path
 
 from harness import http, workspace
-from harness.bank import Bank
 from harness.case import case, note
 from harness.cluster import keys_of, proxy
 from harness.keyspace import ask, contents, expect_same, fill, pipelined, select
 from harness.releases import RELEASES, git, own_level, require_commit
 from harness.replicas import Counting, ReplicatedCluster
+from harness.spread_bank import SpreadBank
 from harness.wait import eventually, holds_for
 
 # Commits that are no releases, but lack what a case is about. Their levels are 1, 11 and 13.
@@ -168,7 +168,7 @@ def transactions_go_on_while_shards_learn_groups():
     patient = ("--deadline", "8s")
     made = ReplicatedCluster(3, 2, *patient, flags=patient)
     with with_programs(made, old, [*made.servers.values(), made.proxy]) as cluster:
-        with Bank(cluster.proxy, clients=12) as bank:
+        with SpreadBank(cluster.proxy, clients=12) as bank:
             for server in cluster.servers.values():
                 bank.flows()
                 server.kill()
