@@ -398,6 +398,7 @@ Plan make_across_plan(std::uint64_t seed) {
   if (seed % 8 != 6) return plan;
   // Without groups, a leader that fails leaves many waiting LOCKs.
   if (seed % 16 == 14) plan.first_level = kLevelOfGroups - 1;
+  if (seed % 32 == 30) plan.mixed_clients += 20;
   plan.has_only_failovers = true;
   plan.faults = {.failover = 1, .interval_ms = 300, .one_at_a_time = true};
   plan.replicas = 3;
