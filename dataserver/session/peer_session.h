@@ -163,7 +163,7 @@ class PeerSession final : private StreamHandler,
   bool is_taken_ = false;   // the current frame's memory was handed on
   bool is_finishing_ = false;
   bool carries_steps_ = false;  // of transactions across shards
-  bool is_renewal_ = false;  // see GoodbyeMessage
+  bool is_renewal_ = false;     // see GoodbyeMessage
 };
 
 }  // namespace ringhold
