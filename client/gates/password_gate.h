@@ -29,7 +29,7 @@ class PasswordGate final : public Gate {
   }
 
  private:
-  // Who the server takes the connection for.
+  // The identity that this connection has at the server.
   enum class Identity {
     kTunnel,
     kProgram,    // the program has sent a password of its own

@@ -13,7 +13,7 @@ namespace ringhold {
 
 namespace {
 
-// Of the shards that stay, in the order of the list.
+// Returns the spare room of each shard that stays, in the order of the list.
 std::vector<double> spare_rooms(const MemoryForecast& forecast) {
   std::vector<double> spares;
   for (const ShardForecast& shard : forecast.shards) {

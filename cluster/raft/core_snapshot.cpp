@@ -109,7 +109,7 @@ void Core::ask_chunk(ReplicaId to, Progress& peer) {
                        transfer.next_offset + transfer.in_flight_bytes >= transfer.snapshot->bytes;
   const auto longest = options_.timing.election_max;
   if (now_ - peer.heard_at > (has_all ? 100 : 4) * longest) {
-    // It may come back with the snapshot installed, so the next probe asks for that.
+    // The follower may finish installing the snapshot, so the next probe starts behind the snapshot.
     const LogIndex expected = has_all ? transfer.snapshot->position.index : peer.match;
     give_up_snapshot(to, peer);
     peer.next = std::max(peer.next, expected.next());

@@ -19,7 +19,7 @@ class StreamCore;
 
 class HandshakeQueue {
  public:
-  // Who goes first: links between servers, and then clients whose handshake has already cost something.
+  // Links between servers are served first, then clients whose handshake has begun, then new clients.
   enum class Rank : std::uint8_t { kLink, kBegun, kNew };
 
   // Whether `core`, whose socket is readable, may take a step now. If not, it is queued, and gets

@@ -54,7 +54,7 @@ void GroupAttempt::check() {
   const std::vector<OpenTransaction*> present = members_.present();
   const bool is_void = phase_ == Phase::kReserving && !members_.is_complete(*decision_);
   if (present.empty() || is_void || is_overdue || lets_go(present)) return wind_up();
-  // It may be waiting for a script here, without a step.
+  // The group may be waiting for a script at this shard, although it has sent no step.
   if (shard_.work().is_busy()) home_.watch.expect_answer(shard_.served_shard());
 }
 

@@ -101,7 +101,7 @@ MonoTime OpenTransaction::sent_back_at() const {
   if (stage_ == Stage::kInAttempt)
     return history_.copies == AttemptHistory::Copies::kSmall ? came_at_ + time / 2 : until_;
   if (has_returned()) return came_at_ + time / 3;
-  // It may have spent most of its time on the way here.
+  // The transaction may have used most of its deadline before it arrived.
   const auto needed = std::min<MonoTime::duration>(3 * home_.group_time, shard_.locks().deadline() / 2);
   return std::min(came_at_ + time / 3, until_ - needed);
 }

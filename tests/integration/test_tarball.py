@@ -146,6 +146,7 @@ def trusts_the_cas_of_a_system_that_keeps_them_elsewhere():
     forbidden = b"HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\n\r\n"
     with loopback_only(), refusing_server(forbidden) as (s3, at_s3), refusing_server(b"-NOAUTH no\r\n") as (redis, at_redis):
         as_user(root, "tar xf ringhold-*.tar*")
+        # The two commands may fail: the case asks only whether they trust the servers' certificate.
         script = f"""cd ringhold-*/; cluster/up --shards 1 --detach
             export AWS_ACCESS_KEY_ID=id AWS_SECRET_ACCESS_KEY=secret AWS_REGION=test
             bin/ringhold backup list s3://bucket --s3-endpoint https://127.0.0.1:{s3} 2>&1 || true
