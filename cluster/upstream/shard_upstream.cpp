@@ -76,7 +76,7 @@ std::unique_ptr<PeerLink> ShardUpstream::make_link(const Address& address, std::
 
 // The first lane is never delayed: it stands for the shard's health.
 std::unique_ptr<PeerLink> ShardUpstream::make_link(const Lane& lane) {
-  const bool is_spare = has_clients_ && !lane.is_used && &lane != &lanes_.front();
+  const bool is_spare = (has_clients_ || has_new_leader_) && !lane.is_used && &lane != &lanes_.front();
   return make_link(leader_, via_, is_spare ? options_.spare_links_within : std::chrono::milliseconds(0));
 }
 

@@ -8,8 +8,8 @@
 // link without requests: it reports a new leader at once, and the lanes are moved there. If this process
 // cannot reach the leader but another replica can, that replica relays the lanes.
 //
-// While clients are served, spare links connect one by one, or when a request needs them. Those are the lanes
-// that no client has used yet, and the watchers of a new shard.
+// While clients are served, and after a failover, spare links connect one by one, or when a request needs
+// them. Those are the lanes that no client has used yet, and the watchers of a new shard.
 #pragma once
 
 #include <cstdint>

@@ -41,8 +41,7 @@ class OnThreeMachines(ReplicatedCluster):
 @case(timeout=180)
 def leaders_spread_and_leave_a_drained_machine():
     with OnThreeMachines(3, 3) as cluster, Counting(cluster.proxy) as load:
-        # It only plans. With twenty links to each new leader, its handshakes would starve the other proxy on two busy cores.
-        other = proxy(cluster.servers_file, "--conns", "1", name="other", folder=cluster.folder).start()
+        other = proxy(cluster.servers_file, name="other", folder=cluster.folder).start()
         cluster.wait_spread()
         eventually(lambda: cluster.proxy.ringhold("status", "--check").returncode == 0, "nothing needs attention")
         assert cluster.drain("m1").stdout == "m1 has no leaders, and may be stopped\n" and "m1" not in cluster.leaders()

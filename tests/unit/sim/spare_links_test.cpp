@@ -14,12 +14,15 @@ constexpr std::uint32_t kLanes = 4;
 constexpr auto kSpread = seconds(10);
 constexpr auto kMoment = milliseconds(10);
 
-// A router with one client that has been served, just after the shard has named another leader.
+// A router with one client, just after the shard has named another leader.
 struct AfterFailover : RouterWorld {
-  AfterFailover()
+  explicit AfterFailover(bool has_served = true)
       : RouterWorld({.conns = kLanes, .deadline = milliseconds(200), .spare_links_within = kSpread}) {
     REQUIRE(peers.size() == kLanes);  // nobody is served yet, so nothing is delayed
-    submit(*first, {"GET", "k"}, 1);
+    leadership.term = 1;
+    leadership.leader = address.text();
+    sim.run_on(shard_loop, [&] { peers.front()->say_leader(leadership); });
+    if (has_served) submit(*first, {"GET", "k"}, 1);
     pass(kMoment);
     const Address next{"10.0.1.1", 9502};
     leadership.term = 2;
@@ -39,6 +42,13 @@ struct AfterFailover : RouterWorld {
 
 TEST_CASE("spare links: the lane in use moves to a new leader at once, and the others in time") {
   AfterFailover w;
+  CHECK(w.links_to_new_leader() == 1);
+  w.pass(kSpread);
+  CHECK(w.links_to_new_leader() == kLanes);
+}
+
+TEST_CASE("spare links: an idle proxy does not bring all its handshakes to a new leader at once") {
+  AfterFailover w(/*has_served=*/false);
   CHECK(w.links_to_new_leader() == 1);
   w.pass(kSpread);
   CHECK(w.links_to_new_leader() == kLanes);
