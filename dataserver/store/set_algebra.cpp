@@ -30,7 +30,7 @@ class Stream {
     load();
   }
   bool is_before(const Stream& other) const {
-    if (hash_ != other.hash_) return hash_ < other.hash_;
+    if (hash() != other.hash()) return hash() < other.hash();
     IntText scratch;
     IntText other_scratch;
     return member_->text(scratch) < other.member_->text(other_scratch);
@@ -38,12 +38,17 @@ class Stream {
   bool is_at_same_as(const Stream& other) const { return !is_before(other) && !other.is_before(*this); }
 
  private:
+  // The last stream of a merge is compared with no other, and needs no hashes.
+  std::uint64_t hash() const {
+    if (!hash_) hash_ = table_->hash_of(place_);
+    return *hash_;
+  }
   void load() {
     member_.reset();
     if (table_ != nullptr) {
       if (!place_) return;
       member_ = StringValue::raw(place_.element->name());
-      hash_ = table_->hash_of(place_);
+      hash_.reset();
     } else if (next_ < hashed_->size()) {
       const HashedItems::Item& item = hashed_->first()[next_];
       member_ = item.name;
@@ -57,7 +62,7 @@ class Stream {
   std::optional<HashedItems> hashed_;
   std::size_t next_ = 0;
   std::optional<StringValue> member_;
-  std::uint64_t hash_ = 0;
+  mutable std::optional<std::uint64_t> hash_;
 };
 
 // Visits each member of any set once, in hash order: visit(member, whether the first set has it, whether
