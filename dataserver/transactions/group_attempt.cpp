@@ -56,6 +56,9 @@ void GroupAttempt::check() {
   if (present.empty() || is_void || is_overdue || lets_go(present)) return wind_up();
   // The group may be waiting for a script at this shard, although it has sent no step.
   if (shard_.work().is_busy()) home_.watch.expect_answer(shard_.served_shard());
+  // Otherwise each home in a line would find the same shard silent only when it holds the lock, one by one.
+  if (phase_ != Phase::kLocking || !locks_.waits()) return;
+  for (const GroupPlan::Share& share : plan_.shares) home_.watch.expect_answer(share.shard);
 }
 
 // An older shard is also silent while it packs copies, so large ones are waited for. Patience grows with each

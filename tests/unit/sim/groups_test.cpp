@@ -156,6 +156,26 @@ TEST_CASE("groups: a silent shard holds up only the members that name it") {
   CHECK(w.other.replies.back() == ":1\r\n");
 }
 
+TEST_CASE("groups: homes that wait in one line find a silent shard at the same time") {
+  for (milliseconds moment(10); moment <= milliseconds(80); moment += milliseconds(5)) {
+    GroupWorld w(milliseconds(5));
+    // In the order in which their locks are waited for.
+    std::array keys = {w.a, w.b, w.c};
+    std::ranges::sort(keys, {},
+                      [&w](const std::string& key) { return w.topology()->owner(slot_of(key)).id; });
+    for (std::size_t i = 0; i < 20; ++i)
+      w.send(*w.crowd[i % 2], {"SUNIONSTORE", keys[i % 2], keys[0], keys[2]});
+    w.sim.run_for(moment);
+    for (SimServer& server : w.cluster.servers()) {
+      if (server.shard == w.topology()->owner(slot_of(keys[2])).name) server.process->pause();
+    }
+    w.sim.run_for(milliseconds(30));
+    const MonoTime asked_at = w.sim.now();
+    CHECK(w.ask(w.other, {"DEL", keys[0]}) == ":0\r\n");
+    CHECK_MESSAGE(w.sim.now() - asked_at < milliseconds(450), moment.count());
+  }
+}
+
 TEST_CASE("groups: a lock that a silent home has left fails only the members on its slot") {
   GroupWorld w(milliseconds(5));
   std::string locked = "locked";
