@@ -131,6 +131,8 @@ void Everything::add_administrators() {
 void Everything::pause() {
   load_.is_over = books_.is_over = true;
   if (workshop_ != nullptr) world_.run_on(*workers_, [this] { workshop_->end_orders(); });
+  // The upgrade kills all replicas at once, so commands that were promised an answer get their time first.
+  if (plan_.has_only_failovers && plan_.first_level < kOwnLevel) world_.run_for(ProxyOptions().deadline);
   cluster_.upgrade_older_servers();
   for (const auto& administrator : administrators_) administrator->lift_memory_limit();
   world_.after(std::chrono::seconds(plan_.max_memory == 0 ? 0 : 4),
