@@ -63,10 +63,13 @@ bool ShardUpstream::is_looking_for_leader() const {
 }
 
 void ShardUpstream::hear_leader(const LeaderMessage& leadership) {
-  if (leadership.leader.empty() || leadership.term <= term_) return;
+  if (leadership.leader.empty() || leadership.term < term_) return;
   if (!leadership.shard.is_none() && leadership.shard != shard_.id) return;
   const Result<Address> leader = parse_server_address(leadership.leader);
   if (!leader) return;
+  // A leader's address may change within its term, and followers name the old one for a while.
+  const auto is_listed = [this](const Address& one) { return std::ranges::count(shard_.replicas, one) > 0; };
+  if (leadership.term == term_ && (is_listed(leader_) || !is_listed(*leader))) return;
   has_new_leader_ = has_new_leader_ || (term_ > 0 && *leader != leader_);
   term_ = leadership.term;
   router_.on_leader_changed();

@@ -154,7 +154,11 @@ ShardBackups* DurableShard::backups() {
 
 LeaderMessage DurableShard::leadership() const {
   if (placement_.is_misplaced()) return {1, "", {}, placement_.trouble()};
-  return replica_ != nullptr ? replica_->leadership() : LeaderMessage{1, ""};
+  if (replica_ == nullptr) return {1, ""};
+  LeaderMessage message = replica_->leadership();
+  // After a change of --advertise, the log has the old address until an edit, which must find this leader.
+  if (core() != nullptr && core()->is_leader()) message.leader = placement_.self().text();
+  return message;
 }
 
 std::uint64_t DurableShard::copies_of(raft::LogIndex index) const {

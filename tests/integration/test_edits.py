@@ -46,6 +46,24 @@ def wrong_port_of_an_only_replica():
         check_all(cluster, pairs)
 
 
+@case(timeout=90, variants={"one_replica": 1, "three_replicas": 3})
+def all_servers_advertise_new_addresses(replicas):
+    """The topology then lists no address of the leader that has to decide the edit."""
+    with ReplicatedCluster(replicas) as cluster:
+        pairs = cluster.fill(100)
+        for server in cluster.servers.values():
+            server.stop()
+        for server in cluster.servers.values():
+            server.command += ["--advertise", f"localhost:{server.port}"]
+            server.start()
+        cluster.write(json.loads(json.dumps(cluster.entries(*cluster.listed)).replace("127.0.0.1", "localhost")))
+        wanted = {f"localhost:{server.port}": "up" for server in cluster.servers.values()}
+        eventually(lambda: {address: one["state"] for address, one in cluster.replicas().items()} == wanted, "the edit is applied", 30, 0.2)
+        eventually(lambda: cluster.proxy.ringhold("SET", "probe", "1").returncode == 0, "the proxy finds the leader", 20, 0.2)
+        check_all(cluster, pairs)
+        check_all(cluster, cluster.fill(200))
+
+
 @case(timeout=90)
 def cache_is_replaced_by_an_empty_one():
     with Cluster(2, spare=1) as cluster:

@@ -251,6 +251,17 @@ TEST_CASE("regression: a reply that has come to a halt is cut off, and what come
   CHECK(w.replies.text[2] == "$1\r\nv\r\n");
 }
 
+TEST_CASE("regression: a leader is found at its listed address after an old one was named for its term") {
+  RouterWorld w(seconds(2));
+  w.leadership = {5, w.address.text(), {}};
+  w.on_shard([](ScriptedPeer& shard) { shard.say_leader({5, "10.0.1.1:9000", {}}); });
+  w.pass(milliseconds(50));
+  const auto client = w.new_client();
+  w.submit(*client, {"GET", "k"}, 1);
+  w.pass(milliseconds(5));
+  CHECK(w.shard().commands.size() == 1);
+}
+
 // A shard's only replica stops leading, and leads again. It refuses what it had not read yet.
 void check_order_over_terms(bool refuses_before_it_leads) {
   CAPTURE(refuses_before_it_leads);
