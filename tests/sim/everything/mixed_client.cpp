@@ -136,7 +136,13 @@ bool MixedClient::report(std::span<const Call> calls, const std::optional<Replie
     // Exempt by docs/client-caching.md: "During an upgrade, tracked reads get CLUSTERDOWN"
     const bool needs_upgrade =
         load_.has_older_servers && reply.text.find("does not support CLIENT TRACKING") != std::string::npos;
-    if (load_.must_be_available && is_at_proxy_ && is_unavailable(reply) && !needs_upgrade)
+    // Exempt by docs/guarantees.md: "A reply above 16 MB is not kept for that"
+    const auto was_too_large = [&] {
+      return is_uncertain(reply) &&
+             load_.oracle.measure_lost_reply(calls[i]) > limits::kReplicaCommandBytesMax;
+    };
+    if (load_.must_be_available && is_at_proxy_ && is_unavailable(reply) && !needs_upgrade &&
+        !was_too_large())
       load_.complain(
           fmt::format("'{}' got {} though nothing has failed", calls[i].text(), describe_reply(reply)));
     // Exempt by docs/errors.md: "A Redis Cluster client at a data server needs keys of one slot."

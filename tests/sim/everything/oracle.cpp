@@ -42,6 +42,13 @@ std::vector<NamedKey> named_keys(const Call& call) {
   return keys;
 }
 
+std::size_t least_wire_bytes(const ReplyValue& reply) {
+  const std::string_view frame = reply.kind == ReplyValue::Kind::kBulk ? "$0\r\n\r\n" : "+\r\n";
+  std::size_t bytes = frame.size() + reply.text.size();
+  for (const ReplyValue& element : reply.elements) bytes += least_wire_bytes(element);
+  return bytes;
+}
+
 }  // namespace
 
 Oracle::Oracle(std::function<UnixMs()> now, Complain complain, const Options& options)
@@ -81,6 +88,14 @@ void Oracle::doubt(const Call& call) {
   if (!call.writes()) return;
   ++stats_.in_doubt;
   mark(call, Uncertainty::kInDoubt);
+}
+
+std::size_t Oracle::measure_lost_reply(const Call& call) {
+  if (entrance_of(*call.row) == Entrance::kOnKeys)
+    return least_wire_bytes(store_.execute(call.words, call.group.database, {.now = now_()}));
+  std::size_t bytes = 0;
+  for (const Call& inner : call.inner) bytes += measure_lost_reply(inner);
+  return bytes;
 }
 
 void Oracle::check_watched(const Call& call, const Connection& connection) {

@@ -51,6 +51,8 @@ class Oracle {
   bool take(const Call& call, const ReplyValue& reply, Connection& connection);
   // The call has no reply, and may still take effect.
   void doubt(const Call& call);
+  // At least so large would its reply have been. It executes the call, which must then be doubted.
+  std::size_t measure_lost_reply(const Call& call);
 
   // Whether the call's keys are certain, and have nothing for it.
   bool would_wait(const Call& call);
