@@ -72,7 +72,7 @@ def passes(suite):
     """The quick cases."""
     arm64.build(*SUITES[suite])
     runner = [sys.executable, workspace.ROOT / "tests" / "runner" / "main.py", "--length", "quick", "--preset", "release"]
-    result = run([*runner, "--build", arm64.FOLDER, suite], arm64.BUILD_SECONDS)
+    result = run(["env", "RINGHOLD_TEST_SLOWDOWN=10", *runner, "--build", arm64.FOLDER, suite], arm64.BUILD_SECONDS)
     lines = [line for line in result.stdout.splitlines() if not line.startswith("ok ")]
     assert result.returncode == 0, "\n".join([*lines, result.stderr])
     note(lines[-1])

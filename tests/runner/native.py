@@ -1,11 +1,12 @@
 """The doctest programs: build/bin/unit-* and build/bin/golden-*. Each of their test cases counts as one."""
 
+import os
 import xml.etree.ElementTree as xml
 from concurrent.futures import ThreadPoolExecutor
 
 from process import CORES, run
 
-TIMEOUT_SECONDS = 300
+TIMEOUT_SECONDS = 300 * int(os.environ.get("RINGHOLD_TEST_SLOWDOWN", 1))  # see tests/unit/slowdown.h
 # These start first, so that no core waits for one of them at the end.
 LONGEST_PROGRAMS = ("unit-net", "unit-store", "unit-sim")
 # The one that `tests/run sanitize` runs under ThreadSanitizer.

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "common/loop/process.h"
+#include "tests/unit/slowdown.h"
 
 namespace ringhold::test {
 
@@ -37,7 +38,7 @@ TestWorld::TestWorld(const TestAuthority& /*authority*/, TlsContextPtr context, 
       reactor(std::make_shared<ProcessResources>(buffer_bytes_max), std::move(context), timeouts) {}
 
 bool TestWorld::run_until(const std::function<bool()>& done, std::chrono::milliseconds limit) {
-  const MonoTime end = reactor.loop().now() + limit;
+  const MonoTime end = reactor.loop().now() + limit * testing::slowdown();
   // Wakes the loop so that the limit is looked at.
   const auto tick = reactor.loop().make_timer([] {});
   while (!done()) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "tests/unit/net/test_world.h"
+#include "tests/unit/slowdown.h"
 
 using namespace ringhold;
 using namespace ringhold::test;
@@ -70,7 +71,7 @@ TEST_CASE("threads: two workers share a port, contexts are replaced while client
     for (const auto& worker : workers) {
       worker->loop().post([&network = worker->network(), context] { network.use(context); });
     }
-    const MonoTime end = control.loop().now() + std::chrono::seconds(20);
+    const MonoTime end = control.loop().now() + std::chrono::seconds(20) * testing::slowdown();
     const auto tick = control.loop().make_timer([] {});
     const auto all_back = [&] {
       for (const auto& client : clients) {

@@ -358,6 +358,7 @@ TEST_CASE(
     "not") {
   RaftHello hello{kRaftProtocolVersion, {}, {}, replica_of(1), replica_of(2), Channel::kBulk, true,
                   "10.0.0.1:9501"};
+  hello.precision = kUsualPrecision;
   hello.level = kFirstLevel;
   hello.cluster.bytes[0] = 1;
   hello.shard.bytes[0] = 2;

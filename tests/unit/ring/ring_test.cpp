@@ -9,6 +9,7 @@
 
 #include "common/base/limits.h"
 #include "tests/unit/ring/random_shards.h"
+#include "tests/unit/slowdown.h"
 
 namespace ringhold {
 namespace {
@@ -155,7 +156,8 @@ TEST_CASE("the largest ring stays within its time") {
   const std::chrono::duration<double> took = std::chrono::steady_clock::now() - started;
   MESSAGE("1,024 shards of 16,000 points: ", took.count(), " s");
   CHECK(counts(table, shards.size()) == slot_quotas(shards));
-  CHECK(took.count() < 20);  // a bound for sanitizers on a busy machine; a release build takes well under 1 s
+  // The bound is for sanitizers on a busy machine; a release build takes well under 1 s.
+  CHECK(took < std::chrono::seconds(20) * testing::slowdown());
 }
 
 }  // namespace

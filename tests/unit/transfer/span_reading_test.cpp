@@ -1,6 +1,7 @@
 #include "transfer/archive/span_reading.h"
 
 #include <map>
+#include <utility>
 
 #include "dataserver/archive/archive_replies.h"
 #include "tests/unit/transfer_storage/store_fixture.h"
@@ -10,14 +11,15 @@
 namespace ringhold::transfer {
 namespace {
 
-// It counts round trips: each takes a millisecond, and answers all requests that were made before it.
+// It counts round trips: each lasts until no more requests come, however slow the reader is, and answers all.
 struct DistantStore final : ObjectStore {
   explicit DistantStore(Tasks& all)
       : tasks(all), ahead(all, [this](const std::string& name) { return fetch(name); }) {
     network = tasks.spawn([this] {
       for (;; ++round_trips) {
         tasks.wait([this] { return requests > answered; });
-        tasks.sleep(std::chrono::milliseconds(1));
+        for (std::uint32_t seen = answered; std::exchange(seen, requests) != requests;)
+          tasks.sleep(std::chrono::milliseconds(1));
         answered = requests;
       }
     });
