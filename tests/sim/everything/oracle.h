@@ -51,7 +51,7 @@ class Oracle {
   bool take(const Call& call, const ReplyValue& reply, Connection& connection);
   // The call has no reply, and may still take effect.
   void doubt(const Call& call);
-  // At least so large would its reply have been. It executes the call, which must then be doubted.
+  // Returns a lower bound of the reply's size. It executes the call, which must then be doubted.
   std::size_t measure_lost_reply(const Call& call);
 
   // Whether the call's keys are certain, and have nothing for it.
