@@ -151,9 +151,14 @@ bool Reconciler::is_ahead_of_servers() {
 void Reconciler::pursue_edit() {
   if (is_newcomer_awaited() || is_ahead_of_servers()) return;
   const std::vector<ShardSpec>& specs = wanted_->file.servers;
-  for (std::string refused :
-       {replicated_caches_in(servers_, specs), duplicates_in(servers_, specs, topology_.get())}) {
-    if (!refused.empty()) return settle(std::move(refused));
+  if (std::string refused = replicated_caches_in(servers_, specs); !refused.empty())
+    return settle(std::move(refused));
+  if (std::string twins = duplicates_in(servers_, specs, topology_.get()); !twins.empty()) {
+    // A name that leads to another name's server may only be out of date, as after a swap of IP addresses.
+    const bool may_pass = std::ranges::any_of(servers_, [](const auto& one) {
+      return one.first.is_named() && one.second.answered_by && one.second.answered_by->is_named();
+    });
+    return may_pass ? wait_for(twins + ", unless DNS is out of date") : settle(std::move(twins));
   }
   if (is_stopped_by_keys() || would_strand_keys()) return;
   const Shard& authority = *topology_->find_shard(topology_->authority);

@@ -6,7 +6,7 @@ import json
 from harness import certs, workspace
 from harness.case import case
 from harness.cluster import dataserver, proxy
-from harness.wait import eventually
+from harness.wait import eventually, holds_for
 
 # Ringhold takes it for a host name, and the C library resolves it to 127.0.0.1 without DNS.
 ALIAS = "0x7f000001"
@@ -53,4 +53,26 @@ def in_the_file_of_a_second_proxy():
         front = proxy(file, certs=certificates()).start()
         wait_serving(front)
         front.stop()
+    server.stop()
+
+
+@case(slow=True)
+def an_edit_waits_while_two_names_lead_to_one_server():
+    """DNS may be out of date, so the edit is neither refused for good nor applied."""
+    server = start_server(shard=True)
+    folder = workspace.new_folder("alias")
+    shards = [{"name": name, "replicas": [f"{host}:{server.port}"]} for name, host in (("a", "localhost"), ("b", ALIAS))]
+    file = folder / "servers.json"
+    file.write_text(json.dumps({"servers": shards[:1]}))
+    front = proxy(file, folder=folder, certs=certificates()).start()
+    wait_serving(front)
+    file.write_text(json.dumps({"servers": shards}))
+
+    def waits():
+        status = json.loads(front.ringhold("status", "--json").stdout)
+        return len(status["shards"]) == 1 and status["pending"] and "unless DNS is out of date" in status["pending"]["note"]
+
+    eventually(waits, "the status says why the edit waits", 15, 0.2)
+    holds_for(waits, "the edit is not applied", 3, 0.3)
+    front.stop()
     server.stop()
