@@ -226,7 +226,12 @@ Refusals ShardUpstream::refusals() const {
 
 // Scripts have no time limit while their server answers pings, and neither have the commands behind them.
 bool ShardUpstream::is_serving(const UpstreamRequest& request) const {
-  const PeerLink& link = *lanes_[request.attempt.lane].link;
+  const Lane& lane = lanes_[request.attempt.lane];
+  // The shard was busy a moment ago. The next pong lets the request leave, unless the link fails first.
+  if (request.attempt.upstream == this && request.place == RequestPlace::kParked && is_open(lane) &&
+      !congested(lane))
+    return true;
+  const PeerLink& link = *lane.link;
   const bool may_be_running = (runs_scripts(*request.row) || link.is_busy()) &&
                               world_.clock.turn_time() - link.answered_at() < limits::kDeadAfter;
   return is_busy() || (request.place == RequestPlace::kInFlight && (link.receiving() || may_be_running));
