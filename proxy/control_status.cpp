@@ -182,8 +182,8 @@ ClusterStatus Control::status() const {
   if (const auto& pending = reconciler_.pending(); pending) {
     status.pending = PendingEdit{options_.servers_file, pending->error, pending->note};
   } else if (topology != nullptr) {
-    std::string twins = control::duplicates_in(reconciler_.servers(), topology->specs(), /*running=*/nullptr);
-    if (!twins.empty()) status.pending = PendingEdit{options_.servers_file, std::move(twins), ""};
+    const auto twin = control::find_duplicate(reconciler_.servers(), topology->specs(), /*running=*/nullptr);
+    if (twin) status.pending = PendingEdit{options_.servers_file, twin->error, ""};
   }
   if (std::string behind = reconciler_.behind(); !behind.empty())
     status.behind = PendingEdit{options_.servers_file, "", std::move(behind)};

@@ -153,13 +153,9 @@ void Reconciler::pursue_edit() {
   const std::vector<ShardSpec>& specs = wanted_->file.servers;
   if (std::string refused = replicated_caches_in(servers_, specs); !refused.empty())
     return settle(std::move(refused));
-  if (std::string twins = duplicates_in(servers_, specs, topology_.get()); !twins.empty()) {
-    // A name that leads to another name's server may only be out of date, as after a swap of IP addresses.
-    const bool may_pass = std::ranges::any_of(servers_, [](const auto& one) {
-      return one.first.is_named() && one.second.answered_by && one.second.answered_by->is_named();
-    });
-    return may_pass ? wait_for(twins + ", unless DNS is out of date") : settle(std::move(twins));
-  }
+  if (const auto twin = find_duplicate(servers_, specs, topology_.get()))
+    return twin->may_be_stale_dns ? wait_for(twin->error + ", unless DNS is out of date")
+                                  : settle(twin->error);
   if (is_stopped_by_keys() || would_strand_keys()) return;
   const Shard& authority = *topology_->find_shard(topology_->authority);
   const Address& to = leader_or_first(servers_, authority);

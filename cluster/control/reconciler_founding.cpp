@@ -105,8 +105,8 @@ void Reconciler::pursue_founding() {
     }
   }
   // A server's second address is among the missing ones.
-  if (std::string why = duplicates_in(servers_, wanted_->file.servers, /*running=*/nullptr); !why.empty())
-    return wait_for(std::move(why));
+  if (const auto twin = find_duplicate(servers_, wanted_->file.servers, /*running=*/nullptr))
+    return wait_for(twin->error);
   if (!missing.empty()) {
     // Until some have answered, there may well be a cluster. The log has a line for each server already.
     const std::string_view why = are_all_tried && has_answer

@@ -169,10 +169,15 @@ std::string identity_of(const Servers& servers, const Address& address) {
   return own.ok() && servers.count(*own) > 0 ? own->text() : address.text();
 }
 
+bool leads_to_another_name(const Servers& servers, const Address& address) {
+  const ServerFacts* server = find(servers, address);
+  return address.is_named() && server != nullptr && server->answered_by && server->answered_by->is_named();
+}
+
 }  // namespace
 
-std::string duplicates_in(const Servers& servers, const std::vector<ShardSpec>& specs,
-                          const Topology* running) {
+std::optional<DuplicateServer> find_duplicate(const Servers& servers, const std::vector<ShardSpec>& specs,
+                                              const Topology* running) {
   const auto is_running = [running](const Address& address) {
     return running != nullptr && running->find_shard_at(address) != nullptr;
   };
@@ -185,11 +190,13 @@ std::string duplicates_in(const Servers& servers, const std::vector<ShardSpec>& 
       if (identity.empty()) continue;
       const auto [first, is_first] = known.try_emplace(identity, address);
       if (is_first || (is_running(first->second) && is_running(address))) continue;
-      return fmt::format("{} and {} are the same server: remove one of them from servers.json",
-                         first->second.text(), address.text());
+      return DuplicateServer{
+          fmt::format("{} and {} are the same server: remove one of them from servers.json",
+                      first->second.text(), address.text()),
+          leads_to_another_name(servers, first->second) || leads_to_another_name(servers, address)};
     }
   }
-  return {};
+  return std::nullopt;
 }
 
 namespace {

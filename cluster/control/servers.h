@@ -88,9 +88,14 @@ std::optional<StrandedShard> find_stranded(const Servers& servers, const Topolog
 
 // An error if a shard with several replicas lists a cache, else an empty text.
 std::string replicated_caches_in(const Servers& servers, const std::vector<ShardSpec>& specs);
-// An error if one server is listed twice, under two spellings of its address, else an empty text. Pairs that
-// are already in `running` are accepted, so that an edit can correct them.
-std::string duplicates_in(const Servers& servers, const std::vector<ShardSpec>& specs,
-                          const Topology* running);
+
+// One server that is listed twice, under two spellings of its address.
+struct DuplicateServer {
+  std::string error;
+  bool may_be_stale_dns;  // a name leads to another name's server, as after a swap of IP addresses
+};
+// Pairs that are already in `running` are accepted, so that an edit can correct them.
+std::optional<DuplicateServer> find_duplicate(const Servers& servers, const std::vector<ShardSpec>& specs,
+                                              const Topology* running);
 
 }  // namespace ringhold::control
