@@ -56,44 +56,48 @@ const char* mistake_in(lua_State* lua, std::string_view name) {
 int register_function(lua_State* lua) {
   lua_rawgeti(lua, lua_upvalueindex(1), kEnded);
   if (!lua_isnil(lua, -1))
-    return raise(lua, "ERR redis.register_function can only be called on FUNCTION LOAD command");
+    return raise_error_reply(lua, "ERR redis.register_function can only be called on FUNCTION LOAD command");
   lua_pop(lua, 1);
   const int count = lua_gettop(lua);
-  if (count < 1 || count > 2) return raise(lua, "ERR wrong number of arguments to redis.register_function");
+  if (count < 1 || count > 2)
+    return raise_error_reply(lua, "ERR wrong number of arguments to redis.register_function");
   lua_createtable(lua, 0, 4);
   const int function = count + 1;
   if (count == 2) {
     if (lua_isstring(lua, 1) == 0)
-      return raise(lua, "ERR first argument to redis.register_function must be a string");
+      return raise_error_reply(lua, "ERR first argument to redis.register_function must be a string");
     if (!lua_isfunction(lua, 2))
-      return raise(lua, "ERR second argument to redis.register_function must be a function");
+      return raise_error_reply(lua, "ERR second argument to redis.register_function must be a function");
     lua_pushvalue(lua, 1);
     lua_setfield(lua, function, kName);
     lua_pushvalue(lua, 2);
     lua_setfield(lua, function, kCallback);
   } else {
     if (!lua_istable(lua, 1))
-      return raise(lua,
-                   "ERR calling redis.register_function with a single argument is only applicable to Lua "
-                   "table (representing named arguments).");
+      return raise_error_reply(
+          lua,
+          "ERR calling redis.register_function with a single argument is only applicable to Lua "
+          "table (representing named arguments).");
     for (lua_pushnil(lua); lua_next(lua, 1) != 0; lua_pop(lua, 1)) {
       const bool is_text = lua_type(lua, -2) == LUA_TSTRING;
       if (const char* why = mistake_in(lua, is_text ? text_at(lua, -2) : std::string_view()); why != nullptr)
-        return raise(lua, why);
+        return raise_error_reply(lua, why);
       lua_pushvalue(lua, -2);
       lua_pushvalue(lua, -2);
       lua_rawset(lua, function);
     }
   }
   lua_getfield(lua, function, kName);
-  if (lua_isnil(lua, -1)) return raise(lua, "ERR redis.register_function must get a function name argument");
+  if (lua_isnil(lua, -1))
+    return raise_error_reply(lua, "ERR redis.register_function must get a function name argument");
   lua_getfield(lua, function, kCallback);
-  if (lua_isnil(lua, -1)) return raise(lua, "ERR redis.register_function must get a callback argument");
+  if (lua_isnil(lua, -1))
+    return raise_error_reply(lua, "ERR redis.register_function must get a callback argument");
   lua_pop(lua, 1);
-  if (!is_library_name(text_at(lua, -1))) return raise(lua, kNoLibraryName);
+  if (!is_library_name(text_at(lua, -1))) return raise_error_reply(lua, kNoLibraryName);
   lua_pushvalue(lua, -1);
   lua_rawget(lua, lua_upvalueindex(1));
-  if (!lua_isnil(lua, -1)) return raise(lua, "ERR Function already exists in the library");
+  if (!lua_isnil(lua, -1)) return raise_error_reply(lua, "ERR Function already exists in the library");
   lua_pop(lua, 1);
   lua_pushvalue(lua, function);
   lua_rawset(lua, lua_upvalueindex(1));

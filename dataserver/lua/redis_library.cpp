@@ -54,10 +54,11 @@ int status_reply(lua_State* lua) {
 
 int log_text(lua_State* lua) {
   const int count = lua_gettop(lua);
-  if (count < 2) return raise(lua, "ERR redis.log() requires two arguments or more.");
-  if (lua_isnumber(lua, 1) == 0) return raise(lua, "ERR First argument must be a number (log level).");
+  if (count < 2) return raise_error_reply(lua, "ERR redis.log() requires two arguments or more.");
+  if (lua_isnumber(lua, 1) == 0)
+    return raise_error_reply(lua, "ERR First argument must be a number (log level).");
   const auto level = static_cast<int>(lua_tonumber(lua, 1));
-  if (level < 0 || level > 3) return raise(lua, "ERR Invalid debug level.");
+  if (level < 0 || level > 3) return raise_error_reply(lua, "ERR Invalid debug level.");
   std::string text;
   for (int i = 2; i <= count && text.size() < limits::kKiB; ++i) {
     if (lua_isstring(lua, i) == 0) continue;
@@ -81,10 +82,11 @@ int replicate_commands(lua_State* lua) {
 }
 
 int set_repl(lua_State* lua) {
-  if (lua_gettop(lua) != 1) return raise(lua, "ERR redis.set_repl() requires two arguments.");
+  if (lua_gettop(lua) != 1) return raise_error_reply(lua, "ERR redis.set_repl() requires two arguments.");
   const auto flags = static_cast<int>(lua_tonumber(lua, 1));
   if ((flags & ~3) != 0)
-    return raise(lua, "ERR Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.");
+    return raise_error_reply(
+        lua, "ERR Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.");
   return 0;
 }
 
@@ -112,7 +114,7 @@ void push_error(lua_State* lua, std::string_view text) {
   lua_setfield(lua, -2, "err");
 }
 
-int raise(lua_State* lua, std::string_view text) {
+int raise_error_reply(lua_State* lua, std::string_view text) {
   push_error(lua, text);
   return lua_error(lua);
 }
@@ -189,7 +191,7 @@ int RedisLibrary::call_protected(lua_State* lua) {
 int RedisLibrary::check_command(lua_State* lua) {
   if (!take_arguments(lua)) return lua_error(lua);
   if (find_row(args_.front()) == nullptr)
-    return raise(lua, "ERR Invalid command passed to redis.acl_check_cmd()");
+    return raise_error_reply(lua, "ERR Invalid command passed to redis.acl_check_cmd()");
   const bool is_allowed = host_->may_call(args_);
   lua_settop(lua, 0);
   lua_pushboolean(lua, is_allowed ? 1 : 0);
@@ -251,15 +253,15 @@ bool RedisLibrary::execute(lua_State* lua) {
 }
 
 int RedisLibrary::set_resp(lua_State* lua) {
-  if (lua_gettop(lua) != 1) return raise(lua, "ERR redis.setresp() requires one argument.");
+  if (lua_gettop(lua) != 1) return raise_error_reply(lua, "ERR redis.setresp() requires one argument.");
   const auto version = static_cast<int>(lua_tonumber(lua, 1));
-  if (version != 2 && version != 3) return raise(lua, "ERR RESP version must be 2 or 3.");
+  if (version != 2 && version != 3) return raise_error_reply(lua, "ERR RESP version must be 2 or 3.");
   resp_ = version == 3 ? RespVersion::k3 : RespVersion::k2;
   return 0;
 }
 
 int RedisLibrary::sha1hex(lua_State* lua) {
-  if (lua_gettop(lua) != 1) return raise(lua, "ERR wrong number of arguments");
+  if (lua_gettop(lua) != 1) return raise_error_reply(lua, "ERR wrong number of arguments");
   const std::string_view text = lua_tostring(lua, 1) == nullptr ? std::string_view() : text_at(lua, 1);
   push_text(lua, sha1_hex(text));
   spend_all(*budget_, kStepsPerCommand + text.size() / kBytesPerStep);

@@ -65,7 +65,7 @@ class RedisLibrary {
 
 // Pushes {err=text}, where text begins with a code: "ERR", if none is given.
 void push_error(lua_State* lua, std::string_view text);
-// Raises that as a Lua error. Never returns; written as `return raise(...)`, like lua_error.
-int raise(lua_State* lua, std::string_view text);
+// Raises that as a Lua error. Never returns; written as `return raise_error_reply(...)`, like lua_error.
+int raise_error_reply(lua_State* lua, std::string_view text);
 
 }  // namespace ringhold::lua

@@ -3,7 +3,6 @@
 
 #include <doctest/doctest.h>
 
-#include <csignal>
 #include <cstddef>
 #include <cstdint>
 #include <cstdlib>
@@ -16,9 +15,6 @@
 #include "dataserver/lua/step_budget.h"
 
 namespace ringhold::lua {
-
-// Except on x86, doctest's macros call raise(SIGTRAP), which lua::raise would hide.
-using std::raise;  // NOLINT(misc-unused-using-decls)
 
 // Ends a script after so many steps, as SCRIPT KILL does.
 class LimitedSteps final : public StepBudget {
