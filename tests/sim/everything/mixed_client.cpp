@@ -7,6 +7,7 @@
 
 #include "common/base/limits.h"
 #include "common/command/offers.h"
+#include "dataserver/replica/reply_records.h"
 #include "tests/sim/everything/reply_match.h"
 #include "tests/sim/world/sim_world.h"
 
@@ -139,7 +140,7 @@ bool MixedClient::report(std::span<const Call> calls, const std::optional<Replie
     // Exempt by docs/guarantees.md: "A reply above 16 MB is not kept for that"
     const auto was_too_large = [&] {
       return is_uncertain(reply) &&
-             load_.oracle.measure_lost_reply(calls[i]) > limits::kReplicaCommandBytesMax;
+             load_.oracle.measure_lost_reply(calls[i]) > ReplyRecords::reply_kept_max();
     };
     if (load_.must_be_available && is_at_proxy_ && is_unavailable(reply) && !needs_upgrade &&
         !was_too_large())
