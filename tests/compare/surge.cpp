@@ -28,7 +28,9 @@ namespace {
 constexpr size_t kWriteBytes = 16 * 1024;
 // Further new connections wait here, so that the generator has descriptors and time for the open ones.
 constexpr size_t kNewConnectionsMax = 4000;
-constexpr size_t kConnectsPerTurn = 256;
+// Open connections come first. Otherwise the generator spends a surge on ClientHellos, while the server
+// waits.
+constexpr size_t kConnectsPerTurn = 4;
 constexpr double kConnectSecondsMax = 30;
 
 double now() {
