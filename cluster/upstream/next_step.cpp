@@ -16,7 +16,7 @@
 namespace ringhold {
 
 // Whether a command may be retried without a stamp. A blocking command may, although a cache then loses the
-// element that was on its way. TAKE_TURN may stand for a command that does not block.
+// element that was on its way. TAKE_TURN is excluded, because it also carries plain pops such as LMPOP.
 bool is_repeatable(const CommandRow& row) {
   return row.is_read_only() || (row.has(kBlocking) && row.id != CommandId::kTakeTurn) ||
          broken(Bug::kRetryNonIdempotent);

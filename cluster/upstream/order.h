@@ -58,7 +58,7 @@ class Order {
     if (follows_message && !command.may_pass_messages) return Verdict::kHold;
     // Likewise, XREAD … $ must not return its own client's entries.
     if (command.row.id == CommandId::kXreadWait && waits_for_write(command)) return Verdict::kHold;
-    // Rule 5. A retried read must not be newer than a later kept read, either.
+    // Rule 5. A read in a chain waits too: its kept reply must not be older than an earlier read's retry.
     const bool is_chained = needs_chain(command);
     if ((is_chained || !command.row.is_read_only()) && waits_for_read(command)) return Verdict::kHold;
     // Rule 6.

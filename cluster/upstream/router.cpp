@@ -196,6 +196,12 @@ ShardHealth Router::health(const Shard& shard) const {
   return upstream == nullptr ? ShardHealth() : upstream->health();
 }
 
+// A shard that refuses commands has a long script, which may never end.
+bool Router::has_busy_shard() const {
+  return std::ranges::any_of(
+      upstreams_, [](const auto& one) { return one.second->is_busy() && !one.second->refusals().keys; });
+}
+
 Refusals Router::refusals(Database whole) const {
   const ShardUpstream* upstream = upstream_of(Slot{static_cast<std::uint16_t>(first_slot(whole))});
   return upstream == nullptr ? Refusals() : upstream->refusals();

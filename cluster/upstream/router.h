@@ -62,6 +62,7 @@ class Router {
   ShardHealth health(const Shard& shard) const;
   // What the shard that has this database refuses at the moment.
   Refusals refusals(Database whole) const;
+  bool has_busy_shard() const;
   // Whether some shard has had no known leader for a short time only, so that an election or a first
   // connection may be in progress.
   bool is_looking_for_leaders() const;

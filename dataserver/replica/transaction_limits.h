@@ -19,6 +19,9 @@ inline constexpr auto kCopySliceTime = std::chrono::milliseconds(10);
 // need.
 inline constexpr auto kLongWorkAfter = std::chrono::milliseconds(100);
 inline constexpr auto kLongWorkMax = std::chrono::seconds(60);
+// While a shard is busy, each step of a transaction may queue for most of a deadline. So locks, and all that
+// waits for them, get this many further deadlines.
+inline constexpr int kOverloadDeadlines = 4;
 // The parts of an outcome of this size may take long to execute.
 inline constexpr std::size_t kLongOutcomeBytes = 256 * kKiB;
 // A script on copies is ended after this time, since other shards wait for it with their slots locked.

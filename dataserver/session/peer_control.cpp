@@ -289,6 +289,7 @@ void PeerControl::tick() {
   const bool is_log_busy =
       replica() != nullptr && (replica()->awaits_busy_replica() || replica()->has_backlog());
   if (!is_saturated && !is_log_busy && !shard_.work().is_busy()) return;
+  shard_.locks().record_overload();
   for (const auto& [id, peer] : peers_) {
     if (!peer->has_greeted || !peer->is_open() || peer->level < kLevelOfBusy) continue;
     write_message(peer->stream->output(), BusyMessage{});

@@ -126,14 +126,17 @@ bool LockGate::meets_closed(const Waiter& waiter) const {
 }
 
 bool LockGate::is_overdue(const Waiter& waiter) const {
-  if (world_.clock.turn_time() >= waiter.until) return true;
+  const MonoTime now = world_.clock.turn_time();
+  if (now >= waiter.until && (!waiter.may_wait_longer() || now - overload_grace() >= waiter.until))
+    return true;
   if (waiter.sender && expired_senders_.contains(*waiter.sender)) return true;
   return !waiter.is_patient && meets_stuck_lock(waiter);
 }
 
 bool LockGate::is_stuck(Slot slot) const {
   const std::optional<UnixMs> since = locks_.locked_since(slot);
-  return since && *since < shard_.log_time() - deadline_.count() && !is_in_long_work(slot);
+  return since && *since < shard_.log_time() - (deadline_ + overload_grace()).count() &&
+         !is_in_long_work(slot);
 }
 
 bool LockGate::meets_stuck_lock(const Waiter& waiter) const {
@@ -187,6 +190,15 @@ bool LockGate::report_work(MonoTime since) {
   return true;
 }
 
+void LockGate::record_overload() {
+  overloaded_until_ = world_.clock.listening_time() + limits::kBusyRemembered;
+}
+
+std::chrono::milliseconds LockGate::overload_grace() const {
+  const bool is_overloaded = world_.clock.listening_time() < overloaded_until_ && !shard_.work().is_long();
+  return deadline_ * (is_overloaded ? limits::kOverloadDeadlines : 0);
+}
+
 bool LockGate::is_in_long_work(Slot slot) const {
   return std::ranges::any_of(long_work_, [this, slot](const auto& one) {
     const auto held = locks_.locks().find(one.first);
@@ -194,10 +206,9 @@ bool LockGate::is_in_long_work(Slot slot) const {
   });
 }
 
-// LOCKs and blocking commands have their own ways to go on waiting.
 void LockGate::extend_waits() {
   for (auto& [ticket, waiter] : waiters_) {
-    if (!waiter.sender || waiter.is_patient) continue;
+    if (!waiter.may_wait_longer()) continue;
     if (waiter.is_for_all ||
         std::ranges::any_of(waiter.slots, [this](Slot slot) { return is_in_long_work(slot); }))
       waiter.until = std::max(waiter.until, world_.clock.turn_time() + deadline_ / 2);
@@ -251,6 +262,8 @@ void LockGate::tick() {
   std::erase_if(long_work_, [this](const auto& one) {
     return !shard_.leads() || !locks_.locks().contains(one.first) || !report_work(one.second);
   });
+  if (overload_grace().count() > 0 && shard_.leads() && (!senders_.empty() || !locks_.outcomes().empty()))
+    long_work_until_ = world_.clock.listening_time() + deadline_;
   if (!shard_.is_durable() && !locks_.empty()) shard_.state().locks().advance(shard_.log_time());
   release_if_needed();
 }

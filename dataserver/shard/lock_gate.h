@@ -39,6 +39,9 @@ class LockGate final : public ShardObserver {
     // Called once, in a later callback, while no script runs. If it `is_late`, a slot is still closed, or
     // this server leads no more.
     std::function<void(bool is_late)> go;
+
+    // LOCKs and blocking commands have their own ways to go on waiting.
+    bool may_wait_longer() const { return sender && !is_patient; }
   };
 
   // `deadline`: --deadline.
@@ -56,7 +59,7 @@ class LockGate final : public ShardObserver {
   bool blocks_lock(std::span<const Slot> slots) const;
 
   std::chrono::milliseconds deadline() const { return deadline_; }
-  // Whether the slot has a lock that has outlasted a whole deadline, and not for long work.
+  // Whether the slot has a lock that has outlasted a whole deadline, and not for long work or overload.
   bool is_stuck(Slot slot) const;
   // Until when a command can wait that must be answered by this log time. `extra` is added to --deadline.
   MonoTime patience_until(UnixMs deadline, std::chrono::milliseconds extra = {}) const;
@@ -79,6 +82,10 @@ class LockGate final : public ShardObserver {
   // Call it at each tick while work that began at `since` goes on. Returns whether that may still be waited
   // for.
   bool report_work(MonoTime since);
+  // This shard or another is busy, so steps queue behind other work.
+  void record_overload();
+  // The time that overload adds to the deadlines of locks, waiting commands and committed transactions.
+  std::chrono::milliseconds overload_grace() const;
   // Whether proxies are to extend the deadlines of the commands that they have sent here.
   bool has_long_work() const { return world_.clock.listening_time() < long_work_until_; }
 
@@ -143,6 +150,7 @@ class LockGate final : public ShardObserver {
   std::uint64_t doubt_until_ = 0;                 // a log index
   std::map<Id128, MonoTime> long_work_;           // when it began, by attempt
   MonoTime long_work_until_{};                    // by Clock::listening_time
+  MonoTime overloaded_until_{};                   // likewise
   std::function<void()> on_clear_;
   bool releases_soon_ = false;
   bool awaits_script_ = false;

@@ -199,8 +199,8 @@ std::vector<std::uint64_t> Completions::take_forgotten(const Id128& shard) {
 }
 
 void Completions::answer_overdue(Completion& completion, std::size_t member) {
-  const MonoTime now = world_.clock.turn_time();
-  const auto is_overdue = [now](const AtomicSender& sender) { return sender.until <= now; };
+  const MonoTime due = world_.clock.turn_time() - shard_.locks().overload_grace();
+  const auto is_overdue = [due](const AtomicSender& sender) { return sender.until <= due; };
   std::vector<AtomicSender>& senders = completion.members[member].senders;
   if (std::ranges::none_of(senders, is_overdue)) return;
   Id128 awaited;

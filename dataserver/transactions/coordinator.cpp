@@ -78,6 +78,7 @@ void Coordinator::tick_soon() {
 
 void Coordinator::tick() {
   if (is_idle()) return;
+  if (steps_.has_busy_shard()) shard_.locks().record_overload();
   completions_.reconcile();
   for (const auto& [id, transaction] : open_) transaction->check();
   queue_.tick();

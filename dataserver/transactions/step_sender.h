@@ -28,6 +28,7 @@ class StepSender final : private ReplySink {
   // The shard, or if that has left the cluster, the owner of a slot that it had. A shard leaves only after
   // its locks and outcomes, so that one rightly knows of none.
   Id128 present_shard(const Id128& shard, Slot slot) const;
+  bool has_busy_shard() const { return router_.has_busy_shard(); }
   // The shard's name, for people.
   std::string name_of(const Id128& shard) const;
   // The words for a client whose transaction has waited for the shard in vain.

@@ -86,6 +86,37 @@ def a_crowd_gets_no_error(count):
         expect_limit(max(waits.values()) < GET_SECONDS_MAX, waits)
 
 
+def loops_for(connection, seconds):
+    """How many turns of an empty Lua loop take that long."""
+    began = time.monotonic()
+    connection.command("EVAL", "for i = 1, 10000000 do end", 1, "any")
+    return int(10_000_000 * seconds / (time.monotonic() - began))
+
+
+@case(timeout=120, slow=True, alone=True)
+def transactions_wait_for_shards_that_scripts_overload():
+    """No script is long, but each step of a transaction queues behind many, and its locks hold up plain commands."""
+    with ReplicatedCluster(1, 3, "--deadline", "1s", flags=("--deadline", "1s")) as cluster, contextlib.ExitStack() as stack:
+        clients = [stack.enter_context(cluster.proxy.connect(timeout=100)) for _ in range(300)]
+        keys, rng = [f"count:{number}" for number in range(500)], random.Random(1)
+        spin = f"for i = 1, {loops_for(clients[0], 0.01)} do end return redis.call('INCR', KEYS[1])"
+        assert clients[0].command("MSETNX", *(word for key in keys for word in (key, 0))) == 1
+        shapes = (lambda key: [("INCR", key)], lambda key: [("EVAL", spin, 1, key)], lambda key: multi(("INCR", key), ("SET", f"{key}:other", 1)))
+
+        def work(number):
+            replies = []
+            for _ in range(15):
+                commands = shapes[number % len(shapes)](rng.choice(keys))
+                clients[number].send(b"".join(encode(*words) for words in commands))
+                replies += [clients[number].reply() for _ in commands]
+            return [str(reply) for reply in replies if isinstance(reply, ReplyError)]
+
+        with ThreadPoolExecutor(len(clients)) as pool:
+            errors = collections.Counter(error for some in pool.map(work, range(len(clients))) for error in some)
+        assert not errors, errors
+        assert sum(map(int, clients[0].command("MGET", *keys))) == 15 * len(clients)
+
+
 @contextlib.contextmanager
 def stopped(cluster, _key):
     cluster["b1"].pause()
