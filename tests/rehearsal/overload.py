@@ -4,7 +4,9 @@ from bench import compiled
 from harness import workspace
 from surge import Crowd, slow_script
 
-CLIENTS = 300
+# Clients and kinds of requests both take turns. With an odd number, each client sends every kind, so that the surge
+# cannot favour cheap or costly ones, and its rate compares with the peak.
+CLIENTS = 301
 PEAK_SHARE_MIN = 70
 COUNTERS = [f"surge:{number}" for number in range(1001)]
 
