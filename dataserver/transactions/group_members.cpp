@@ -1,6 +1,7 @@
 #include "dataserver/transactions/group_members.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "common/base/bug.h"
 #include "common/base/text.h"
@@ -80,12 +81,15 @@ void GroupMembers::on_lock_answer(std::size_t share, const StepAnswer& answer) {
 }
 
 void GroupMembers::on_slots_missing(std::size_t member, const Id128& shard, const StepAnswer& answer) {
-  const auto names_any_of = [&own = plan_->share_of(member, shard).slots](const std::vector<Slot>& slots) {
-    return std::ranges::any_of(own, [&slots](Slot slot) { return std::ranges::binary_search(slots, slot); });
+  const auto own_among = [&own = plan_->share_of(member, shard).slots](const std::vector<Slot>& slots) {
+    std::vector<Slot> found;
+    std::ranges::copy_if(own, std::back_inserter(found),
+                         [&slots](Slot slot) { return std::ranges::binary_search(slots, slot); });
+    return found;
   };
-  if (names_any_of(answer.stuck)) return all_[member]->refuse(kSlotIsLocked);
-  if (answer.verdict != StepVerdict::kDone || names_any_of(answer.missing))
-    all_[member]->pause("a slot was still moving, or locked by a shard that does not answer");
+  if (!own_among(answer.stuck).empty()) return all_[member]->refuse(kSlotIsLocked);
+  const std::vector<Slot> missing = own_among(answer.missing);
+  if (answer.verdict != StepVerdict::kDone || !missing.empty()) all_[member]->pause_for(missing);
 }
 
 void GroupMembers::on_too_large(std::size_t share, std::string_view key) {

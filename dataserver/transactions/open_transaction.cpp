@@ -83,6 +83,13 @@ void OpenTransaction::pause(std::string why) {
   stage_ = Stage::kPaused;
 }
 
+void OpenTransaction::pause_for(std::span<const Slot> missing) {
+  const auto is_new = [this](Slot slot) { return !missed_slots_.contains(slot); };
+  if (!missing.empty() && std::ranges::all_of(missing, is_new)) obstacle_until_ = {};
+  missed_slots_.insert(missing.begin(), missing.end());
+  pause("a slot was still moving, or locked by a shard that does not answer");
+}
+
 // The one that has lasted longest.
 OpenTransaction::Obstacle OpenTransaction::obstacle() {
   Obstacle oldest;

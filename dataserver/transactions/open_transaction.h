@@ -6,6 +6,7 @@
 // log, because only that knows whether the command was executed before. README.md#deadlines has the rules.
 #pragma once
 
+#include <set>
 #include "common/base/guard.h"
 #include "dataserver/transactions/group_plan.h"
 #include "dataserver/transactions/transaction_home.h"
@@ -64,6 +65,9 @@ class OpenTransaction {
   PlannedCommandPtr prepare();
   // It has met an obstacle, and tries again after a pause. `why` is for the client, if that lasts.
   void pause(std::string why);
+  // The same for slots that a LOCK has left out. If none was missing before, the obstacle is new: during a
+  // resize, a transaction on many slots may meet one short hand-over after another.
+  void pause_for(std::span<const Slot> missing);
   // When it first met the obstacle of its last pause.
   MonoTime paused_since() const { return last_obstacle_.since; }
 
@@ -120,6 +124,7 @@ class OpenTransaction {
   TopologyPtr topology_of_shards_;
   Obstacle last_obstacle_;
   MonoTime obstacle_until_{};
+  std::set<Slot> missed_slots_;
   // What its senders get if a COMMIT without shares counts.
   ReplyStatus status_ = ReplyStatus::kDone;
   std::string reply_;
