@@ -84,7 +84,7 @@ class LockGate final : public ShardObserver {
   bool report_work(MonoTime since);
   // This shard or another is busy, so steps queue behind other work.
   void record_overload();
-  // The time that overload adds to the deadlines of locks, waiting commands and committed transactions.
+  // The time that overload adds to the deadlines of locks, waiting commands and transactions.
   std::chrono::milliseconds overload_grace() const;
   // Whether proxies are to extend the deadlines of the commands that they have sent here.
   bool has_long_work() const { return world_.clock.listening_time() < long_work_until_; }

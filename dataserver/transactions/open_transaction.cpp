@@ -120,7 +120,10 @@ void OpenTransaction::check() {
   const MonoTime now = home_.world.clock.turn_time();
   const Obstacle met = obstacle();
   // An obstacle that has come late has not had its whole deadline yet.
-  if (senders_.back().may_return && met.since > came_at_ + (until_ - came_at_) / 4) {
+  const bool is_recent = met.since > came_at_ + (until_ - came_at_) / 4;
+  // A shard is also silent during a long batch of short scripts.
+  const bool may_be_overload = now - first_came_at() < shard_.locks().overload_grace();
+  if (senders_.back().may_return && (is_recent || may_be_overload)) {
     if (now >= sent_back_at()) send_back();
   } else if (met.why.empty()) {
     if (now >= until_) refuse(kSlotsWereBusy);

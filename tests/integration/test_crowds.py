@@ -139,7 +139,7 @@ def spinning(cluster, key):
 
 @case(slow=True, variants={"stopped": stopped, "script": spinning})
 def a_silent_shard_holds_up_only_those_that_name_it(trouble):
-    with ReplicatedCluster(1, 3) as cluster, cluster.proxy.connect() as writer, cluster.proxy.connect() as client:
+    with ReplicatedCluster(1, 3) as cluster, cluster.proxy.connect(timeout=30) as writer, cluster.proxy.connect() as client:
         owners = cluster.owners()
         a, b, c = (keys_of(owners, name, 1)[0] for name in ("a1", "b1", "c1"))
         with trouble(cluster, b), ThreadPoolExecutor(1) as pool:

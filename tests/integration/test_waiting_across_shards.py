@@ -70,6 +70,8 @@ def database_0_answers_like_a_whole_database(place):
 def the_client_that_has_waited_longest_is_served_first(place):
     with place() as cluster, cluster.proxy.connect() as client:
         a, b, c = key_of_each_shard(cluster)
+        # This opens the links between the shards. Their handshakes could outlast the 100 ms for which BLMOVE's element is kept.
+        assert client.command("LMOVE", c, a, "LEFT", "LEFT") is None
         waiters = [cluster.proxy.connect() for _ in range(4)]
         for count, words in enumerate((("BLPOP", a, b, c, 0), ("BLPOP", c, 0), ("BLMOVE", c, a, "LEFT", "LEFT", 0), ("BLMPOP", 0, 2, b, c, "LEFT"))):
             waiters[count].send_command(*words)
