@@ -13,7 +13,7 @@ from harness.cluster import Cluster, entry, keys_of
 from harness.relay import Relay
 from harness.replicas import SLOWER, ReplicatedCluster
 from harness.resp import encode
-from harness.wait import eventually
+from harness.wait import eventually, holds_for
 
 PLACES = {"caches": lambda: Cluster(3), "logs": lambda: ReplicatedCluster(1, 3)}
 PATIENT = ("--deadline", "8s")
@@ -70,13 +70,13 @@ def database_0_answers_like_a_whole_database(place):
 def the_client_that_has_waited_longest_is_served_first(place):
     with place() as cluster, cluster.proxy.connect() as client:
         a, b, c = key_of_each_shard(cluster)
-        # This opens the links between the shards. Their handshakes could outlast the 100 ms for which BLMOVE's element is kept.
-        assert client.command("LMOVE", c, a, "LEFT", "LEFT") is None
         waiters = [cluster.proxy.connect() for _ in range(4)]
         for count, words in enumerate((("BLPOP", a, b, c, 0), ("BLPOP", c, 0), ("BLMOVE", c, a, "LEFT", "LEFT", 0), ("BLMPOP", 0, 2, b, c, "LEFT"))):
             waiters[count].send_command(*words)
             wait_blocked(cluster.proxy, count + 1)
         assert client.command("ZADD", c, 1, "of another type") == 1 and client.command("DEL", c) == 1
+        # Exempt by docs/guarantees.md: "just after it was woken in vain"
+        holds_for(lambda: b"blocked_clients:4" in client.command("INFO", "clients"), "another type ends no wait", 0.5, 0.1)
         for waiter, element, reply in zip(waiters, "1234", ([c.encode(), b"1"], [c.encode(), b"2"], b"3", [c.encode(), [b"4"]])):
             client.command("RPUSH", c, element)
             assert waiter.reply() == reply
