@@ -13,6 +13,7 @@ namespace ringhold::sim {
 namespace {
 
 constexpr std::uint64_t kPlaces = 4;
+constexpr std::uint64_t kLineKeys = 16;  // enough to meet every shard
 constexpr std::int64_t kTokensInLists = 6;
 
 constexpr const char* kFoundExchange = R"(
@@ -39,6 +40,10 @@ std::string place(std::string_view kind, std::uint64_t number) {
   return fmt::format("{}:{}", kind, number % kPlaces);
 }
 
+std::string line_key(std::uint64_t number) {
+  return fmt::format("{}:line", number % kLineKeys);
+}
+
 std::int64_t number_in(const ReplyValue& reply) {
   return reply.kind == ReplyValue::Kind::kInteger ? reply.integer : parse_int64(reply.text).value_or(0);
 }
@@ -59,6 +64,8 @@ void Trader::go_on() {
                   rest();
                 });
   }
+  if (only_reads_ && !books_.is_over) return read_in_time();
+  if (books_.is_one_line && !books_.is_over) return join_line();
   switch (books_.is_over ? 0 : rng().below(10)) {
     case 0:
       return audit();
@@ -144,6 +151,23 @@ void Trader::audit() {
 void Trader::count() {
   if (rng().one_in(2)) return send_count({{"EVAL", kRaiseBoth, "2", "right", "left"}});
   send_count({{"MULTI"}, {"INCR", "left"}, {"INCR", "right"}, {"EXEC"}});
+}
+
+void Trader::join_line() {
+  Command script = {"EVAL", "return 1", std::to_string(kLineKeys)};
+  const std::uint64_t home = rng().below(kLineKeys);
+  for (std::uint64_t i = 0; i < kLineKeys; ++i) script.push_back(line_key(home + i));
+  send({script}, [this](const Replies&) { go_on(); });
+}
+
+// A read may wait for an election and for one abandoned lock, but not for a line of them.
+void Trader::read_in_time() {
+  constexpr std::chrono::milliseconds kWaitMax{1200};
+  send({{"GET", line_key(rng().next())}}, [this, due = now() + kWaitMax](const Replies&) {
+    if (must_be_available_ && now() > due)
+      books_.complain("a GET has waited for much longer than a failover");
+    rest();
+  });
 }
 
 void Trader::count_by_watch() {

@@ -21,6 +21,7 @@ namespace ringhold::sim {
 struct ExchangeBooks {
   std::function<void(const std::string&)> complain;
   bool is_over = false;
+  bool is_one_line = false;  // all transactions lock the same keys, which some traders only read
   std::int64_t seen = 0;     // the most that anybody has read of a counter
   std::int64_t counted = 0;  // transactions on the counters that were executed
   std::int64_t open = 0;     // ... that may have been, or may still be
@@ -46,6 +47,8 @@ class Trader final : public Talker {
   void move_token();
   void audit();
   void count();
+  void join_line();
+  void read_in_time();
   void count_by_watch();
   void send_count(const std::vector<Command>& commands);
   void check_counter(std::int64_t value, std::int64_t least);
@@ -55,6 +58,7 @@ class Trader final : public Talker {
 
   ExchangeBooks& books_;
   bool must_be_available_;
+  bool only_reads_ = books_.is_one_line && rng().one_in(6);
   bool is_founded_ = false;
   bool has_closed_ = false;
   std::int64_t own_writes_ = 0;

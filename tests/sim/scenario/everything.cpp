@@ -56,6 +56,8 @@ Everything::Everything(SimWorld& world, SimCluster& cluster, const FileEditor& e
              plan.is_untagged},
             oracle_, first_complaint_to(world)) {
   books_.complain = first_complaint_to(world);
+  // Half of the crowds of make_across_plan: a failover then leaves many LOCKs waiting for one slot.
+  books_.is_one_line = plan.has_only_failovers && plan.seed % 64 == 30;
   if (plan.replicas == 0) load_.stamp_percent = 0;
   load_.has_caches = plan.replicas == 0;
   load_.has_older_servers = plan.first_level < kLevelOfTracking;
