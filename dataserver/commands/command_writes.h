@@ -17,6 +17,7 @@
 #include "common/base/byte_buffer.h"
 #include "common/base/limits.h"
 #include "common/base/release_level.h"
+#include "common/reactor/clock.h"
 #include "dataserver/commands/handler.h"
 
 namespace ringhold {
@@ -45,6 +46,9 @@ class CommandWrites {
   std::function<bool()> can_undo;
   // If set, the commands run on copies, and their writes are recorded there instead.
   KeyCopies* copies = nullptr;
+  // If there is a clock, `time` is how long the recorded commands took.
+  const Clock* clock = nullptr;
+  MonoTime::duration time{};
   // If so, a script may not write any more.
   bool is_full() const { return bytes_.size() > bytes_max_; }
   std::string_view bytes() const { return bytes_.view(); }

@@ -44,7 +44,10 @@ bool is_refused_at_ceiling(const CommandRow& row, const CommandContext& context,
 void run_and_record(const CommandRow& row, CommandContext& context) {
   const std::size_t start = context.reply.out().size();
   context.seed = context.writes->add(context.args);
+  const Clock* clock = context.writes->clock;
+  const MonoTime began = clock != nullptr ? clock->tick() : MonoTime();
   run_handler(row, context);
+  if (clock != nullptr) context.writes->time += clock->tick() - began;
   const std::string_view reply = context.reply.out().view().substr(start);
   if (is_error(reply, kTooLargeToReply) || is_out_of_memory(reply)) context.writes->remove_last();
 }

@@ -39,6 +39,9 @@ class BatchAhead final : public OutcomeTaker {
   // The commands of clients that it consists of.
   void count_command() { ++commands_; }
   std::size_t commands() const { return commands_; }
+  // The time that a replay of the batch will not need: its scripts enter the log as their writes.
+  void add_unlogged_time(MonoTime::duration time) { unlogged_time_ += time; }
+  MonoTime::duration unlogged_time() const { return unlogged_time_; }
   // The last command's reply.
   std::string_view reply() const { return outcomes_.back().text; }
   // The last command's script was ended, and is to have no effect. That ends the batch. The state is spoiled
@@ -85,6 +88,7 @@ class BatchAhead final : public OutcomeTaker {
   std::bitset<kAllSlots> touched_;
   std::size_t held_bytes_ = 0;
   std::size_t commands_ = 0;
+  MonoTime::duration unlogged_time_{};
   bool is_last_cancelled_ = false;
   bool is_spoiled_ = false;
 };

@@ -288,7 +288,7 @@ void ProposalQueue::run_ahead(Proposal& batch) {
   const auto run = [this, in_log, payload = batch.payload, term = batch.term] {
     const MonoTime began = world_.clock.tick();
     *in_log = state_.run_ahead(*payload, term);
-    driver_.count_work_ahead(world_.clock.tick() - began);
+    driver_.count_work_ahead(world_.clock.tick() - began - state_.unlogged_time_ahead());
   };
   const auto ran = guard_.wrap([this, in_log] { on_ran_ahead(std::move(*in_log)); });
   if (scripts_.work->run(run, ran)) ran();

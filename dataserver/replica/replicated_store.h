@@ -133,6 +133,8 @@ class ReplicatedStore final : public raft_io::StateMachine {
   // How many of the batch's commands that was: it stops when they have written or replied much. Precondition:
   // is_ahead().
   std::size_t commands_ahead() const;
+  // The part of their time that a replay will not need.
+  MonoTime::duration unlogged_time_ahead() const;
   // If the last of them was a script that was ended without effect: its reply.
   std::optional<std::string> cancelled_reply() const;
   // Whether that script's writes could not be taken back. Then call give_up_ahead().

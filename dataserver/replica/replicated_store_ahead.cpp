@@ -126,6 +126,7 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
   const std::uint64_t seed = seed_of_next(head, log);
   CommandWrites writes(seed, state_.level(), memory.script_writes_max());
   writes.can_undo = [this] { return undo_.can_roll_back(); };
+  writes.clock = &world_.clock;
   Lead lead;
   const auto may_pass_ceiling = [&](const MemoryBound& bound) {
     return growth.is_costly || (growth.adds && bound.is_above_ceiling(store_, growth.extra_bytes));
@@ -147,7 +148,9 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
   if (lead.is_refused && state_.records().has(command.stamp)) lead.is_refused = false;
   if (lead.writes == nullptr) ahead_->touch(row, args, command.database);
   const std::size_t events = store_.event_queue() != nullptr ? store_.event_queue()->size() : 0;
+  const MonoTime began = world_.clock.tick();
   const bool is_executed = run_stamped(head, command, seed, ahead_.get(), lead);
+  if (lead.writes != nullptr) ahead_->add_unlogged_time(world_.clock.tick() - began - writes.time);
   undo_.after(row);
   if (writes.is_cancelled()) {
     ahead_->cancel_last();
@@ -278,6 +281,10 @@ std::uint64_t ReplicatedStore::batch_ahead() const {
 
 std::size_t ReplicatedStore::commands_ahead() const {
   return ahead_->commands();
+}
+
+MonoTime::duration ReplicatedStore::unlogged_time_ahead() const {
+  return ahead_->unlogged_time();
 }
 
 bool ReplicatedStore::take_ahead(const BatchHead& head) {

@@ -57,6 +57,14 @@ def a_start_that_repeats_much_takes_a_snapshot():
         eventually(lambda: snapshot_index(cluster, "a1") >= last - 1, "the next start has nothing to repeat", 20)
 
 
+@case(timeout=120)
+def a_script_counts_only_with_its_writes():
+    script = ["EVAL", f"for i = 1, 1000000 do end redis.call('SET', KEYS[1], 1) return {MEMBERS}", 1, "key"]
+    with ReplicatedCluster(1, 1, "--deadline", "20s", env={"a1": fast_clock()}) as cluster:
+        work(cluster, script)
+        assert cluster["a1"].log_since(0).count("taking.rh") <= 1, "only the ZADD may cause a snapshot"
+
+
 @case()
 def little_work_causes_no_snapshot():
     with ReplicatedCluster(1) as cluster:
