@@ -36,7 +36,10 @@ const char* refusal_reason(ErrorKind error) {
 // --- steps ---
 
 NextStep Router::handle(UpstreamRequest& request, DeliveryEvent event, std::string_view reason) {
-  const NextStep step = decide(request, event, circumstances_of(request));
+  Circumstances circumstances = circumstances_of(request);
+  circumstances.has_successor =
+      event == DeliveryEvent::kTooLate && request.origin.sender->has_successor(request);
+  const NextStep step = decide(request, event, circumstances);
   carry_out(request, event, step, reason);
   return step;
 }

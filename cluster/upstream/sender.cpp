@@ -158,6 +158,19 @@ Stamp Sender::next_flush_stamp() {
   if (idle()) become_idle();
 }
 
+// A shard answers a client's commands on one slot in order, so no successor has been answered yet. Assume one
+// where order spans slots, or where a command may be under way outside the backlog.
+bool Sender::has_successor(const UpstreamRequest& request) const {
+  const bool is_ordered_by_slot =
+      (request.is_plain() || is_atomic(*request.row)) && !request.context.database.is_whole();
+  if (!is_ordered_by_slot || keeps_lane_ || backlog_.outcome_checks > 0) return true;
+  return backlog_.any_of([&request](const UpstreamRequest& other) {
+    const bool is_unsent = other.place == RequestPlace::kHeld && !other.delivery.may_have_run;
+    return (other.is_run() || other.origin.order > request.origin.order) && !is_unsent &&
+           other.uses_any_of(request.slots(), /*only_reads=*/false);
+  });
+}
+
 void Sender::become_idle() {
   if (std::exchange(is_busy_, false)) router_.lanes().remove_busy(lane_);
 }

@@ -117,6 +117,8 @@ class Sender {
   void record_effect(const UpstreamRequest& request, std::uint64_t order) {
     last_effect(request) = std::max(last_effect(request), order);
   }
+  // Whether a later command is under way that must not pass this one, which its shard has just sent back.
+  bool has_successor(const UpstreamRequest& request) const;
   // See NextStep::kExtendClient.
   MonoTime extended_deadline() const { return extended_deadline_; }
   void extend_deadline(MonoTime until) { extended_deadline_ = std::max(extended_deadline_, until); }

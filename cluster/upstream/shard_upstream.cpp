@@ -598,7 +598,7 @@ void ShardUpstream::on_link_reply(PeerLink& link, const ReplyMessage& message) {
   if (reply.error == ErrorKind::kDiskFull)
     no_chains_until_ = world_.clock.turn_time() + limits::kChainPauseForFullDisk;
   latency_.record(static_cast<std::uint64_t>((world_.clock.turn_time() - request->attempt.sent_at).count()));
-  if (message.status == ReplyStatus::kTooLate && is_busy()) {
+  if (message.status == ReplyStatus::kTooLate && (is_busy() || link.is_busy())) {
     // Its deadline may have passed too recently to be extended. Other kinds also come back from a stuck lock.
     if (!request->may_wait() && !request->row->has(kAcrossShards)) renew_deadline(*request);
     for (UpstreamRequest* parked : lane.parked) renew_deadline(*parked);

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <set>
+
 #include "common/base/guard.h"
 #include "dataserver/transactions/group_plan.h"
 #include "dataserver/transactions/transaction_home.h"
