@@ -38,8 +38,9 @@ class OnThreeMachines(ReplicatedCluster):
         return self.proxy.ringhold("cluster", verb, machine, who="admin", **options)
 
 
-@case(timeout=180)
+@case(timeout=180, alone=True)
 def leaders_spread_and_leave_a_drained_machine():
+    """Up to four hand-overs in a row must fit into one deadline, so other cases must not stall the disk."""
     with OnThreeMachines(3, 3) as cluster, Counting(cluster.proxy) as load:
         other = proxy(cluster.servers_file, name="other", folder=cluster.folder).start()
         cluster.wait_spread()
