@@ -88,7 +88,8 @@ struct Connection {
       const size_t next = end + 2 + (type == '$' && count >= 0 ? static_cast<size_t>(count) + 2 : 0);
       if (next > input.size()) break;
       if (error.empty() && count < 0) error = "NIL";
-      if (error.empty() && type == '-') error = input.substr(at + 1, input.find_first_of(" \r", at) - at - 1);
+      if (error.empty() && type == '-')
+        error = input.substr(at + 1, input.find_first_of("\"\\\r", at) - at - 1);
       values_due += (type == '*' ? std::max(count, 0L) : 0) - 1;
       at = next;
       if (values_due == 0) return true;
@@ -261,7 +262,7 @@ class Surge {
   size_t selects_ = 0;  // unanswered
   size_t unfinished_ = 0;
   std::vector<double> latencies_;
-  std::map<std::string, size_t> errors_;  // by their first word
+  std::map<std::string, size_t> errors_;  // by their text, up to a character that JSON would escape
 };
 
 }  // namespace

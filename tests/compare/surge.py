@@ -23,7 +23,7 @@ class Crowd:
         if workers:
             self.command += [workers[0], Traffic(workers[1]).path]
         self.succeeded = 0
-        self.errors = collections.Counter()  # by their first word
+        self.errors = collections.Counter()  # by their text
 
     def __enter__(self):
         self.process = subprocess.Popen(list(map(str, self.command)), stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, bufsize=0)
@@ -75,7 +75,8 @@ class Crowd:
         return {"peak_share": 100 * during["rate"] / peak, "peak_per_s": peak, **self.failures(), **latencies}
 
     def failures(self):
-        return {"errors": self.errors.total(), "uncertain": self.errors["UNCERTAIN"]}
+        uncertain = sum(count for text, count in self.errors.items() if text.startswith("UNCERTAIN"))
+        return {"errors": self.errors.total(), "uncertain": uncertain}
 
 
 def slow_script(key):

@@ -30,7 +30,7 @@ def faults_of_surge(cluster, seconds):
         sample = crowd.surge(seconds, CLIENTS)
     print("the crowd of the surge:", ", ".join(f"{name} {value:,.0f}" for name, value in sample.items()), flush=True)
     counted = sum(int(count or 0) for count in cluster.command_at(None, "MGET", *COUNTERS))
-    if not crowd.succeeded <= counted <= crowd.succeeded + crowd.errors["UNCERTAIN"]:
+    if not crowd.succeeded <= counted <= crowd.succeeded + sample["uncertain"]:
         yield f"surge: {crowd.succeeded:,} requests succeeded, but {counted:,} took effect"
     if crowd.errors:
         yield f"surge: the crowd got errors: {dict(crowd.errors)}"
