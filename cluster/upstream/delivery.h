@@ -30,7 +30,7 @@ struct Delivery {
   bool may_have_run = false;    // some attempt may have been executed
   bool is_paused = false;       // it only waits for its turn, so its deadline does not run
   bool is_ending = false;       // its client has stopped blocking
-  bool may_be_passed = false;   // it came back as too late, while a successor was under way
+  bool was_late = false;        // the last attempt reached its shard after the deadline
 };
 
 }  // namespace ringhold

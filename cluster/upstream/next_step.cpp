@@ -79,7 +79,7 @@ NextStep on_too_late(Delivery& delivery, const Circumstances& at) {
   if (delivery.deadline <= at.now || (at.stamp == StampOwner::kClient && !at.row.has(kBlocking)))
     return give_up(delivery, at);
   if (at.client_deadline > at.now) delivery.deadline = std::max(at.client_deadline, at.now + at.timeout);
-  delivery.may_be_passed = at.has_successor;
+  delivery.was_late = true;
   return count_retry(delivery, at, NextStep::kRetryWithNewStamp);
 }
 
@@ -162,8 +162,8 @@ NextStep next_step(Delivery& delivery, DeliveryEvent event, const Circumstances&
     case DeliveryEvent::kLinkLost:
       return on_link_ended(delivery, at, /*may_have_run=*/event == DeliveryEvent::kLinkLost);
     case DeliveryEvent::kRetryDue:
-      return std::exchange(delivery.may_be_passed, false) && at.was_overtaken ? give_up(delivery, at)
-                                                                              : NextStep::kContinue;
+      return std::exchange(delivery.was_late, false) && at.was_overtaken ? give_up(delivery, at)
+                                                                         : NextStep::kContinue;
     case DeliveryEvent::kSeveralOwners:
       // The router would give new stamps to the parts. A client's stamp is shared by them.
       return delivery.may_have_run && at.stamp == StampOwner::kRouter ? NextStep::kAskOutcome

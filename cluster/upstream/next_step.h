@@ -58,10 +58,9 @@ struct Circumstances {
   std::chrono::milliseconds timeout;  // --deadline
   MonoTime client_deadline;           // see kExtendClient
   bool is_being_served = false;       // its shard says that it is busy, or a large reply is arriving
-  bool was_overtaken = false;         // a later command of its client may have taken effect at its shard
+  bool was_overtaken = false;         // a later command of its client may have taken effect on its slot
   bool is_durable = false;            // the lost link led to a durable shard
   bool has_later_write = false;       // its client sent a write after it on the lost link
-  bool has_successor = false;         // a later command that must not pass it is under way
 };
 
 NextStep next_step(Delivery& delivery, DeliveryEvent event, const Circumstances& at);

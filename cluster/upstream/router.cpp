@@ -330,8 +330,7 @@ inline void Router::resume_clock(UpstreamRequest& request) const {
 
 void Router::route(UpstreamRequest& request) {
   if (std::exchange(request.delivery.is_paused, false)) resume_clock(request);
-  if (request.delivery.may_be_passed && handle(request, DeliveryEvent::kRetryDue) != NextStep::kContinue)
-    return;
+  if (request.delivery.was_late && handle(request, DeliveryEvent::kRetryDue) != NextStep::kContinue) return;
   if (topology() == nullptr) {
     unrouted_.push_back(&request);
     return on_request_parked(request);

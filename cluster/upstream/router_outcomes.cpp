@@ -36,23 +36,20 @@ const char* refusal_reason(ErrorKind error) {
 // --- steps ---
 
 NextStep Router::handle(UpstreamRequest& request, DeliveryEvent event, std::string_view reason) {
-  Circumstances circumstances = circumstances_of(request);
-  circumstances.has_successor =
-      event == DeliveryEvent::kTooLate && request.origin.sender->has_successor(request);
-  const NextStep step = decide(request, event, circumstances);
+  const NextStep step = decide(request, event, circumstances_of(request));
   carry_out(request, event, step, reason);
   return step;
 }
 
 Circumstances Router::circumstances_of(const UpstreamRequest& request) const {
-  Sender& sender = *request.origin.sender;
+  const Sender& sender = *request.origin.sender;
   return {.row = *request.row,
           .place = request.place,
           .stamp = stamp_owner(request),
           .now = world_.clock.turn_time(),
           .timeout = options_.deadline,
           .client_deadline = sender.extended_deadline(),
-          .was_overtaken = sender.last_effect(request) > request.origin.order};
+          .was_overtaken = request.delivery.was_late && sender.was_overtaken(request)};
 }
 
 NextStep Router::decide(UpstreamRequest& request, DeliveryEvent event, const Circumstances& circumstances) {
@@ -131,7 +128,7 @@ CommandFailure Router::explain(const UpstreamRequest& request, DeliveryEvent eve
 
 void Router::requeue(UpstreamRequest& request) {
   Sender& sender = *request.origin.sender;
-  if (request.delivery.may_have_run) sender.record_effect(request, request.origin.order);
+  if (request.delivery.may_have_run) sender.record_effect(request);
   if (request.place == RequestPlace::kBlocked) request.origin.sink->on_interrupted(request.origin.tag);
   sender.move(request, RequestPlace::kRetry);
   if (sender.begin_retry_pause()) to_release_.push_back(&sender);
@@ -256,7 +253,7 @@ void Router::on_run_replied(UpstreamRequest& request, std::size_t first,
                             std::span<const std::string_view> replies) {
   Sender& sender = *request.origin.sender;
   request.run.mark_answered(first, replies.size());
-  sender.record_effect(request, request.run.commands()[first + replies.size() - 1].order);
+  sender.record_effects(request, request.run.commands().subspan(first, replies.size()));
   const bool is_done = request.run.unanswered() == 0;
   if (is_done) sender.remove(request);
   request.origin.sink->on_run_replies(request, first, replies);

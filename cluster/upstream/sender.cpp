@@ -151,24 +151,25 @@ Stamp Sender::next_flush_stamp() {
 }
 
 [[gnu::flatten]] void Sender::remove(UpstreamRequest& request) {
-  if (request.place == RequestPlace::kInFlight && !request.is_run())
-    record_effect(request, request.origin.order);
+  const bool is_last = request.is_alone() && stand_ins_.empty();
+  if (is_last) {
+    effects_.forget_all(next_order_);
+  } else if (request.place == RequestPlace::kInFlight && !request.is_run()) {
+    record_effect(request);
+  }
   backlog_.remove(request);
   if (request.may_wait()) waits_.erase(request.origin.tag);
   if (idle()) become_idle();
 }
 
-// A shard answers a client's commands on one slot in order, so no successor has been answered yet. Assume one
-// where order spans slots, or where a command may be under way outside the backlog.
-bool Sender::has_successor(const UpstreamRequest& request) const {
-  const bool is_ordered_by_slot =
-      (request.is_plain() || is_atomic(*request.row)) && !request.context.database.is_whole();
-  if (!is_ordered_by_slot || keeps_lane_ || backlog_.outcome_checks > 0) return true;
-  return backlog_.any_of([&request](const UpstreamRequest& other) {
-    const bool is_unsent = other.place == RequestPlace::kHeld && !other.delivery.may_have_run;
-    return (other.is_run() || other.origin.order > request.origin.order) && !is_unsent &&
-           other.uses_any_of(request.slots(), /*only_reads=*/false);
-  });
+// In a whole database, and without a topology, a script may use any key. A transaction across shards is a
+// barrier on its other slots, so nothing passes it there, and it passes nothing.
+RecentEffects::Command Sender::scope_of(const UpstreamRequest& request) const {
+  const bool is_sharded = !router_.is_alone() && !request.context.database.is_whole();
+  const bool has_one_slot =
+      is_sharded && ((request.is_plain() && !request.target.many_slots) || is_atomic(*request.row));
+  return {request.origin.order, request.attempt.shard_index,
+          has_one_slot ? std::optional(request.target.slot) : std::nullopt};
 }
 
 void Sender::become_idle() {
@@ -197,7 +198,7 @@ void Sender::on_blocked(UpstreamRequest& request, std::string_view arguments) {
     request.arguments.clear();
     request.arguments.append(arguments);
   }
-  record_effect(request, request.origin.order);
+  record_effect(request);
   move(request, RequestPlace::kBlocked);
   if (backlog_.outstanding == 0) become_idle();
 }

@@ -14,6 +14,7 @@
 #include <unordered_map>
 
 #include "cluster/upstream/backlog.h"
+#include "cluster/upstream/recent_effects.h"
 #include "common/base/slot.h"
 #include "common/reactor/limits.h"
 
@@ -110,15 +111,14 @@ class Sender {
   void keep_lane() { keeps_lane_ = true; }
   // Fails a request that check_again() refuses. Returns false if it may be routed.
   bool fail_if_forbidden(UpstreamRequest& request);
-  // The highest order of a command that may have taken effect at the request's shard. Shards may share one.
-  std::uint64_t& last_effect(const UpstreamRequest& request) {
-    return last_effects_[request.attempt.shard_index % last_effects_.size()];
+  // The request, or these commands of its run, may have taken effect.
+  void record_effect(const UpstreamRequest& request) { effects_.add(scope_of(request)); }
+  void record_effects(const UpstreamRequest& request, std::span<const RunCommand> commands) {
+    for (const RunCommand& one : commands) effects_.add({one.order, request.attempt.shard_index, one.slot});
   }
-  void record_effect(const UpstreamRequest& request, std::uint64_t order) {
-    last_effect(request) = std::max(last_effect(request), order);
+  bool was_overtaken(const UpstreamRequest& request) const {
+    return effects_.may_have_overtaken(scope_of(request));
   }
-  // Whether a later command is under way that must not pass this one, which its shard has just sent back.
-  bool has_successor(const UpstreamRequest& request) const;
   // See NextStep::kExtendClient.
   MonoTime extended_deadline() const { return extended_deadline_; }
   void extend_deadline(MonoTime until) { extended_deadline_ = std::max(extended_deadline_, until); }
@@ -158,6 +158,7 @@ class Sender {
   void submit_on_keys(const ClientCommand& command, ReplySink& sink, std::uint64_t tag);
   void begin_wait(UpstreamRequest& request, const ClientCommand& command);
   void become_idle();
+  RecentEffects::Command scope_of(const UpstreamRequest& request) const;
   void release_now_or_soon();
   bool may_release() const;
 
@@ -177,7 +178,7 @@ class Sender {
   std::function<bool(std::size_t)> reserve_;
   RightsCheck rights_check_;
   std::uint64_t checks_below_ = 0;  // an order
-  std::array<std::uint64_t, 8> last_effects_{};
+  RecentEffects effects_;
   MonoTime extended_deadline_{};
   std::vector<std::uint32_t> key_positions_;  // scratch
   std::vector<std::unique_ptr<ReplySink>> stand_ins_;

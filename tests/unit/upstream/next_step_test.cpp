@@ -43,10 +43,10 @@ WalkedPair pair_of(const CommandRow& row, RequestPlace place, StampOwner stamp, 
            .may_have_run = flag(2) || place == RequestPlace::kBlocked,
            .is_paused = flag(3),
            .is_ending = flag(12),
-           .may_be_passed = flag(4)},
+           .was_late = flag(4)},
           event,
           {row, place, stamp, kWalkTime, std::chrono::milliseconds(500), time(5), flag(6), flag(7), flag(8),
-           flag(9), /*has_successor=*/flag(9)}};
+           flag(9)}};
 }
 
 // These two return the promise that is broken, or null.
@@ -79,9 +79,7 @@ const char* check_progress(const WalkedPair& pair, const Delivery& after, NextSt
     if (at.row.id == CommandId::kSendMessage) return "a message is delivered at most once";
     if (!at.is_durable && at.has_later_write) return "a read does not see a later write";
   }
-  if (event == kTooLate && step == kRetryWithNewStamp && after.may_be_passed != at.has_successor)
-    return "only a successor can overtake a late command";
-  if (event == kRetryDue && before.may_be_passed && at.was_overtaken && step == kContinue)
+  if (event == kRetryDue && before.was_late && at.was_overtaken && step == kContinue)
     return "an overtaken command is not retried";
   if (event == kLinkLost && at.is_durable && at.stamp != StampOwner::kNobody && at.row.is_write() && !retries)
     return "a lost link fails no stamped write";
