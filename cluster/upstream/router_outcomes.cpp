@@ -253,7 +253,6 @@ void Router::on_run_replied(UpstreamRequest& request, std::size_t first,
                             std::span<const std::string_view> replies) {
   Sender& sender = *request.origin.sender;
   request.run.mark_answered(first, replies.size());
-  sender.record_effects(request, request.run.commands().subspan(first, replies.size()));
   const bool is_done = request.run.unanswered() == 0;
   if (is_done) sender.remove(request);
   request.origin.sink->on_run_replies(request, first, replies);

@@ -113,7 +113,11 @@ class Sender {
   bool fail_if_forbidden(UpstreamRequest& request);
   // The request, or these commands of its run, may have taken effect.
   void record_effect(const UpstreamRequest& request) { effects_.add(scope_of(request)); }
-  void record_effects(const UpstreamRequest& request, std::span<const RunCommand> commands) {
+  void record_effects(const UpstreamRequest& request, std::span<const RunCommand> commands,
+                      bool is_first_on_link) {
+    // Where nothing earlier is left to overtake, the slots are not worth keeping.
+    if (is_first_on_link && backlog_.retries == 0)
+      return effects_.add({commands.back().order, request.attempt.shard_index, std::nullopt});
     for (const RunCommand& one : commands) effects_.add({one.order, request.attempt.shard_index, one.slot});
   }
   bool was_overtaken(const UpstreamRequest& request) const {

@@ -45,12 +45,15 @@ std::size_t ShardUpstream::take_run_replies(UpstreamRequest& request, std::uint6
   std::size_t count = 0;
   for (; count < replies.size() && place != lane.in_flight.end() && *place == &request; ++count)
     *place++ = nullptr;
+  const std::size_t first = number - request.attempt.number;
+  request.origin.sender->record_effects(request, request.run.commands().subspan(first, count),
+                                        number == lane.first_number);
   record_pace(lane, request, number + count);
   drop_answered(lane);
   pending_ -= count;
   latency_.record(static_cast<std::uint64_t>((world_.clock.turn_time() - request.attempt.sent_at).count()),
                   count);
-  router_.on_run_replied(request, number - request.attempt.number, replies.first(count));
+  router_.on_run_replied(request, first, replies.first(count));
   return count;
 }
 
