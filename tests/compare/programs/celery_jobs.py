@@ -27,7 +27,13 @@ def result_of(task):
 
 
 def handle(number, payload):
-    assert result_of(measure.delay(number, payload)) == len(payload), "the payload has changed"
+    task = measure.delay(number, payload)
+    try:
+        assert result_of(task) == len(payload), "the payload has changed"
+    finally:
+        # The destructor would unsubscribe on this thread's TLS connection from whichever thread collects garbage.
+        task.backend.remove_pending_result(task)
+        task.backend = None
 
 
 if sys.argv[1] == "worker":
