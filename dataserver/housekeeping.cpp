@@ -55,6 +55,7 @@ void Housekeeping::relocate_blocks(std::size_t steps) {
 }
 
 void Housekeeping::expire() {
+  if (!expires_keys_) return;
   if (shard_.store().expire_slice(shard_.clock().reclaim_time(), limits::kExpirySliceKeys).more)
     expiry_timer_->start(limits::kExpiryPause);
 }

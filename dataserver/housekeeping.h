@@ -16,6 +16,8 @@ class Housekeeping {
   Housekeeping(const World& world, LocalShard& shard, const LoadGauge& load, bool reclaims_memory);
   // Call it every limits::kHousekeepingInterval.
   void tick();
+  // An expired key counts as a change, so a stopping cache would write its final backup again and again.
+  void stop_expiry() { expires_keys_ = false; }
   // See DataServer::relocate_blocks.
   void relocate_blocks(std::size_t steps);
 
@@ -37,6 +39,7 @@ class Housekeeping {
   std::unique_ptr<Timer> compaction_timer_;  // null unless it reclaims memory
   MemoryReclaimer reclaimer_{shard_.store()};
   Compactor forced_compactor_{shard_.store(), {.moves_all = true, .trims = false}};
+  bool expires_keys_ = true;
 };
 
 }  // namespace ringhold

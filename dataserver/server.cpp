@@ -364,6 +364,7 @@ class DataServer::Impl final : private AcceptHandler,
     std::function<void()> done = std::exchange(stopped_, nullptr);
     archive_.release_all();
     if (events_ != nullptr && options_.is_durable()) return events_->finish(std::move(done));
+    housekeeping_.stop_expiry();
     backup_job() != nullptr && backups_->is_outdated() ? backups_->finish(done)
                                                        : world_.scheduler.defer(std::move(done));
   }

@@ -406,3 +406,18 @@ def whole_cluster_comes_back_after_a_resize(how):
         # And the next edit finds its way.
         cluster.write(cluster.entries("a", "b", "c", c=2))
         eventually(lambda: cluster.slots()["c"] == 8192, "an edit is applied", 20, 0.1)
+
+
+@case(timeout=90)
+def expiring_keys_do_not_repeat_the_last_backup():
+    server = backed_up().start()
+    with server.redis(socket_timeout=60) as client:
+        script = "for i = 1, 400000 do redis.call('SET', i, string.rep(i, 30), 'PX', math.ceil(i / 20)) end"
+        client.eval(script, 0)
+        client.set("kept", 1)
+    mark = server.log_size()
+    server.stop()
+    assert server.log_since(mark).count("keys copied") == 1, server.log_since(mark)
+    with server.start().redis() as client:
+        assert client.get("kept") == "1"
+    server.stop()
