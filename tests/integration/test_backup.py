@@ -5,7 +5,7 @@ import resource
 import time
 
 from harness import workspace
-from harness.case import FULL, case, note
+from harness.case import FULL, SANITIZED, case, note
 from harness.cluster import Cluster, dataserver
 from harness.processes import run
 from harness.wait import eventually
@@ -412,8 +412,8 @@ def whole_cluster_comes_back_after_a_resize(how):
 def expiring_keys_do_not_repeat_the_last_backup():
     server = backed_up().start()
     with server.redis(socket_timeout=60) as client:
-        script = "for i = 1, 400000 do redis.call('SET', i, string.rep(i, 30), 'PX', math.ceil(i / 20)) end"
-        client.eval(script, 0)
+        script = "for i = 1, ARGV[1] do redis.call('SET', i, string.rep(i, 30), 'PX', math.ceil(20000 * i / ARGV[1])) end"
+        client.eval(script, 0, 40_000 if SANITIZED else 400_000)
         client.set("kept", 1)
     mark = server.log_size()
     server.stop()
