@@ -10,11 +10,13 @@ from harness.case import case
 from harness.certs import CertSet
 from harness.cluster import Cluster
 from harness.golden_clusters import STATES, GoldenCluster, stamped_reply, states_of, users_of
-from harness.keyspace import expect_same
+from harness.keyspace import ask, expect_same
+from harness.transfer import done
 from harness.wait import eventually
 
 LEVELS = {path.name.partition(".")[0]: path for path in sorted(golden_clusters.FOLDER.glob("level-*.tar.xz"))}
 YEAR_2020 = 1_577_836_800
+LEVEL_OF_KEPT_FLUSHES = 14
 
 
 def clock_at(seconds):
@@ -42,11 +44,20 @@ def unpack(packed, name, folder):
     subprocess.run(["tar", "--extract", "--no-same-owner", "--strip-components=1", "--file", packed, "--directory", folder, name], check=True)
 
 
-@case(variants={f"{level}.{state}": (packed, state) for level, packed in LEVELS.items() for state in states_of(number_of(level))}, slow=True)
-def opens_whole(packed_and_state):
-    packed, state = packed_and_state
+def expect_kept_flush(node, env):
+    """commands.txt has flushed this key."""
+    (flush,) = (one for one in done(node, "undo-flush", "--list", env=env)["flushes"] if one["databases"] == "database 2")
+    done(node, "undo-flush", "--flush", flush["time"], "--yes", env=env)
+    assert ask(node, "GET", "flushed", database=2) == b"1"
+
+
+@case(variants={f"{level}.{state}": (level, state) for level in LEVELS for state in states_of(number_of(level))}, slow=True)
+def opens_whole(level_and_state):
+    level, state = level_and_state
+    packed = LEVELS[level]
     recorded = golden_archives.recorded(packed)
-    cluster = GoldenCluster(certs=lasting_certs(), env=clock_at(recorded["time"] / 1000 + 2))
+    env = clock_at(recorded["time"] / 1000 + 2)
+    cluster = GoldenCluster(certs=lasting_certs(), env=env)
     unpack(packed, state, cluster.folder)
     nodes = [*cluster.servers.values(), cluster.proxy]
     for node in nodes:
@@ -58,6 +69,8 @@ def opens_whole(packed_and_state):
     stamped = recorded["stamped"]
     for sequence, reply in enumerate(stamped["replies"], 1):
         assert stamped_reply(cluster.proxy, stamped["key"], sequence, stamped["deadline"]) == reply
+    if number_of(level) >= LEVEL_OF_KEPT_FLUSHES:
+        expect_kept_flush(cluster.proxy, env)
     for node in reversed(nodes):
         node.stop()
 

@@ -113,11 +113,20 @@ def directory_of_an_earlier_release():
         assert ask(target, "GET", "balance") == b"64"
 
 
-@case(timeout=90, variants={path.name.partition(".")[0]: path for path in golden_archives.FOLDER.glob("level-*.tar.xz")}, slow=True)
-def golden_archive(packed):
-    """Old logs replay as they ran. If this fails, a command has changed what it writes: see the README beside the archive."""
+def golden_files(kind):
+    return {path.name.partition(".")[0]: path for path in golden_archives.FOLDER.glob(f"{kind}-*.tar.xz")}
+
+
+def unpacked(packed):
     folder = workspace.new_folder("golden")
     subprocess.run(["tar", "--extract", "--no-same-owner", "--file", packed, "--directory", folder], check=True)
+    return folder
+
+
+@case(timeout=90, variants=golden_files("level"), slow=True)
+def golden_archive(packed):
+    """Old logs replay as they ran. If this fails, a command has changed what it writes: see the README beside the archive."""
+    folder = unpacked(packed)
     recorded = golden_archives.recorded(packed)
     has_tenant = any(key.startswith(golden_archives.TENANT) for key in recorded)
     with Cluster(3) as target:
@@ -126,6 +135,15 @@ def golden_archive(packed):
             done(target.proxy, "backup", "check", archive)
             done(target.proxy, "restore", archive, *(["--users", "--replace"] if has_tenant else []))
             expect_same(golden_archives.contents_as_text(target.proxy, has_tenant), recorded)
+
+
+@case(variants=golden_files("encrypted"))
+def golden_volumes_open_with_their_key(packed):
+    archive, flags = unpacked(packed), golden_archives.encryption_flags()
+    assert len(list(archive.glob("data/*"))) == len(golden_archives.ENCRYPTED_KEYS)
+    with standalone() as target:
+        done(target, "restore", archive, *flags)
+        assert ask(target, "MGET", *golden_archives.ENCRYPTED_KEYS) == list(golden_archives.ENCRYPTED_KEYS.values())
 
 
 @case()

@@ -14,6 +14,8 @@ TEXT_MAX = 600
 TENANT, TENANT_DATABASES = "shop", (0, 3)
 # `make` causes these by HTTP requests and an import.
 INDIRECT = ("rest|", "load|")
+# Each of these keys went into the encrypted archive with a backup of its own.
+ENCRYPTED_KEYS = {"in the snapshot": b"first volume", "in the log": b"second volume"}
 
 
 def script():
@@ -41,6 +43,13 @@ def contents_as_text(server, has_tenant):
         found.update({(f"{TENANT} {number}", key): value for (number, key), value in own.items()})
     texts = {f"{place} {key.decode()}": repr(value) for (place, key), value in found.items()}
     return {key: text if len(text) <= TEXT_MAX else f"{text[:60]}... {hashlib.sha256(text.encode()).hexdigest()}" for key, text in texts.items()}
+
+
+def encryption_flags():
+    """The key is no secret. It has a byte-order mark, which level 14 took for a part of it."""
+    path = workspace.new_folder("key") / "archive.key"
+    path.write_text("the golden archives are open to everyone\n", encoding="utf-8-sig")
+    return "--encryption-key", path
 
 
 def record_of(packed):

@@ -3,12 +3,15 @@
 import contextlib
 
 from harness import golden_archives, http
+from harness.cluster import keys_of
 from harness.keyspace import fill, pipelined, send
 from harness.redis_releases import RealRedis
 from harness.resp import ReplyError, encode
 from harness.transfer import done
 from harness.users import AsUser, add_tenant, ask
 from harness.wait import eventually
+
+CROWD = 20
 
 
 def start_waiting(node, connection, words):
@@ -65,6 +68,19 @@ def combine_shards(node):
         send(node, ("EVAL", "redis.call('SUNIONSTORE', KEYS[2], KEYS[1]) return redis.call('SADD', KEYS[1], 8)", 2, b, d), ("BRPOP", "none", c, 0))
 
 
+def crowd_shards(cluster):
+    """Transactions that wait for the same slots share their commits. The lists record their order."""
+    keys = [keys_of(cluster.owners(), name, 1, "crowded")[0] for name in ("a1", "b1")]
+    script = "redis.call('RPUSH', KEYS[1], ARGV[1]) return redis.call('RPUSH', KEYS[2], ARGV[1])"
+    with contextlib.ExitStack() as stack:
+        clients = [stack.enter_context(cluster.proxy.connect()) for _ in range(CROWD)]
+        cluster.proxy.pause()
+        for number, client in enumerate(clients):
+            client.send_command("EVAL", script, 2, *keys, number)
+        cluster.proxy.resume()
+        assert sorted(client.reply() for client in clients) == list(range(1, CROWD + 1))
+
+
 def write_history(cluster):
     """Each command, tenants, an import, and a hand-over to shard b."""
     use_tenants(cluster.proxy)
@@ -73,7 +89,9 @@ def write_history(cluster):
     with RealRedis() as source:
         fill(source, (7,), keys=3, large=10)
         done(cluster.proxy, "import", source.save())
-    cluster.write(cluster.entries("a1", "b1"))
+    a, b = cluster.entries("a1", "b1")
+    cluster.write([a, {**b, "databases": ["one-redis"]}])
     cluster.wait_shards("ab")
     send(cluster.proxy, *(("INCR", f"after the resize {number}") for number in range(8)))
     combine_shards(cluster.proxy)
+    crowd_shards(cluster)
