@@ -220,6 +220,7 @@ class Driver final : public ArchiveAccess, private TransportHandler {
   void report_waits(WaitReport& waits) const;
   bool faulty() const { return faulty_; }
   const LogStore& log_store() const { return *log_; }
+  bool is_log_stalled() const { return log_stalled_; }
 
  private:
   struct Task {

@@ -12,13 +12,13 @@ FileChores::FileChores(const World& world, std::string directory, std::chrono::m
       retry_pause_(retry_pause),
       retry_(world.scheduler.make_timer([this] { next(); })) {}
 
-void FileChores::cut(const std::string& path, std::uint64_t bytes) {
-  chores_.push_back({path, bytes});
+void FileChores::cut(const std::string& path, std::uint64_t bytes, std::function<void()> done) {
+  chores_.push_back({path, bytes, std::move(done)});
   if (!busy_) next();
 }
 
 void FileChores::remove(const std::string& path) {
-  chores_.push_back({path, std::nullopt});
+  chores_.push_back({path, std::nullopt, {}});
   if (!busy_) next();
 }
 
@@ -36,6 +36,7 @@ void FileChores::next() {
 }
 
 void FileChores::end() {
+  if (chores_.front().done) chores_.front().done();
   chores_.pop_front();
   next();
 }

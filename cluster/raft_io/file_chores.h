@@ -7,6 +7,7 @@
 #include <chrono>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -20,7 +21,8 @@ class FileChores {
  public:
   FileChores(const World& world, std::string directory, std::chrono::microseconds retry_pause);
 
-  void cut(const std::string& path, std::uint64_t bytes);
+  // `done` is also called after a failure.
+  void cut(const std::string& path, std::uint64_t bytes, std::function<void()> done = {});
   void remove(const std::string& path);
   bool idle() const { return !busy_; }
 
@@ -28,6 +30,7 @@ class FileChores {
   struct Chore {
     std::string path;
     std::optional<std::uint64_t> bytes;  // the size to truncate to; nullopt: remove the file
+    std::function<void()> done;
   };
 
   void next();

@@ -103,8 +103,12 @@ void LogStore::open_new(const raft::SnapshotMeta& newest, Opened done) {
 void LogStore::make_room_to_open() {
   Segment& last = segments_.back();
   const std::uint64_t kept = (*found_bytes_ + kBlockBytes - 1) / kBlockBytes * kBlockBytes;
-  if (last.bytes < kept + options_.segment_bytes_min) return writer_.halve_spare();
-  chores_.cut(segment_path(directory_, last.number), kept);
+  // During a pause, the program that has filled the disk would take that room, too.
+  const auto retry_now = [this] {
+    retried_ ? retry_timer_->start(std::chrono::microseconds(0)) : writer_.retry_now();
+  };
+  if (last.bytes < kept + options_.segment_bytes_min) return writer_.halve_spare(retry_now);
+  chores_.cut(segment_path(directory_, last.number), kept, retry_now);
   last.bytes = kept;
 }
 

@@ -63,7 +63,8 @@ class SegmentWriter {
   std::size_t room() const;
   std::size_t fresh_room() const;
   const SpareSegment& spare() const { return spare_; }
-  void halve_spare() { spare_.halve(); }
+  void halve_spare(std::function<void()> done = {}) { spare_.halve(std::move(done)); }
+  void retry_now() { spare_.retry_now(); }
   std::uint64_t syncs() const { return syncs_; }
   std::uint64_t bytes_written() const { return bytes_written_; }
 

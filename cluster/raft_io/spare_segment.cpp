@@ -27,11 +27,18 @@ bool SpareSegment::try_smaller() {
   return true;
 }
 
-void SpareSegment::halve() {
+void SpareSegment::halve(std::function<void()> done) {
   if (lendable_bytes() == 0) return;
   making_ = is_halving_ = true;
   bytes_ /= 2;
-  file_->truncate(bytes_, guard_.wrap([this](const Result<void>& outcome) { made(outcome); }));
+  file_->truncate(bytes_, guard_.wrap([this, done = std::move(done)](const Result<void>& outcome) {
+    made(outcome);
+    if (done && outcome.ok()) done();
+  }));
+}
+
+void SpareSegment::retry_now() {
+  if (retry_->active()) retry_->start(std::chrono::microseconds(0));
 }
 
 void SpareSegment::create(std::uint64_t bytes) {

@@ -33,8 +33,11 @@ class SpareSegment {
   // Tries half the size, if the last attempt has lacked room. Returns whether on_change will follow without a
   // pause.
   bool try_smaller();
-  // Gives lendable_bytes() back to the file system: half of a whole spare file.
-  void halve();
+  // Gives lendable_bytes() back to the file system: half of a whole spare file. `done` is called only
+  // if that has freed room.
+  void halve(std::function<void()> done);
+  // Ends the pause after a failure.
+  void retry_now();
   std::uint64_t lendable_bytes() const {
     return ready() && bytes_ == options_.bytes && can_halve() ? bytes_ / 2 : 0;
   }

@@ -260,8 +260,9 @@ void Joiner::watch_directory() {
 }
 
 std::string Joiner::why_not_caught_up() const {
-  if (!has_identity_ || (replica() != nullptr && replica()->core() == nullptr))
-    return "it is reading its data directory";
+  const bool is_opening = replica() != nullptr && replica()->core() == nullptr;
+  if (is_opening && replica()->is_log_stalled()) return "its disk is full, or reports errors";
+  if (!has_identity_ || is_opening) return "it is reading its data directory";
   const TopologyPtr& topology = placement_.topology().current();
   const bool is_listed = topology != nullptr && topology->find_shard_at(placement_.self()) != nullptr;
   if (replica() == nullptr) return is_listed || !join_.empty() ? "it has not joined its shard yet" : "";

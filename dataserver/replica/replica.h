@@ -102,6 +102,7 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
     return driver_.change_membership(change);
   }
   std::string transfer(std::optional<raft::ReplicaId> to) { return driver_.transfer(to); }
+  bool is_log_stalled() const { return driver_.is_log_stalled(); }
   bool is_disk_tight() const { return driver_.is_disk_tight(); }
   // The other replicas that have lately connected from a new IP address.
   std::vector<Sighting> sightings() const { return driver_.sightings(); }

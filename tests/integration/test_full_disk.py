@@ -1,6 +1,7 @@
 """A shard without room on a majority of its disks reads, deletes and restarts. It refuses writes, and says why."""
 
 import contextlib
+import os
 from concurrent.futures import ThreadPoolExecutor
 
 from harness import namespaces, workspace
@@ -85,6 +86,21 @@ def reads_outlast_the_reserve_and_a_restart():
         server.start()
         eventually(lambda: ask(server, "DBSIZE") == keys, "all keys can be read")
         assert is_refused(ask(server, "SET", "more", 1))
+
+
+@case(timeout=90)
+def a_start_without_any_reserve_says_why_it_waits():
+    with lone_server() as (server, disk):
+        assert ask(server, "SET", "key", 1) == "OK"
+        server.kill()
+        (disk / "data" / "raft" / "spare.wal").unlink(missing_ok=True)
+        os.truncate(max(disk.glob("data/raft/log-*.wal")), 1 << 17)
+        namespaces.fill_disk(disk)
+        server.start(wait=False)
+        server.wait_log("cannot stand in for another: its disk is full")
+        (disk / "other").unlink()
+        server.wait_ready()
+        eventually(lambda: ask(server, "GET", "key") == b"1", "the key can be read")
 
 
 @case(timeout=120, variants={"all": ("a1", "a2", "a3"), "two": ("a2", "a3")})

@@ -144,6 +144,31 @@ TEST_CASE(
   }
 }
 
+TEST_CASE("trouble: a start uses the room that it frees before another program takes it") {
+  for (std::uint64_t seed = 1; seed <= 40; ++seed) {
+    CAPTURE(seed);
+    const bool takes_from_spare = seed % 2 == 0;
+    Machine m(seed);
+    m.options.segment_bytes = 131072;
+    m.options.segment_bytes_min = 32768;
+    REQUIRE(m.open() == "");
+    const std::string payload(takes_from_spare ? 100000 : 10, 'x');
+    m.persist({entry_of(1, 1, payload)}, 0, raft::Vote{{1}, {}});
+    REQUIRE(m.wait_persisted());
+    m.persist({entry_of(2, 1, "two")});
+    REQUIRE(m.wait_persisted());
+    m.settle();
+    m.restart();
+    if (!takes_from_spare) m.files().remove(m.path("spare.wal"));
+    m.files().set_room(seed % 4 == 1 ? kVoteFileBytes : 0);
+    m.start();
+    m.sim.run_for(m.options.retry_pause / 2);
+    m.files().set_room(0);
+    CHECK(m.sim.run_until([&] { return m.opened(); }, seconds(5)));
+    if (m.opened()) CHECK(m.read(1) == Texts{"1:1:" + payload, "2:1:two"});
+  }
+}
+
 TEST_CASE("trouble: a disk is full at its margin or its quota, and a shard when no majority has room") {
   using enum raft::DiskRoom;
   using limits::kMiB;
