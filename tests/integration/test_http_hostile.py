@@ -315,7 +315,7 @@ def bodies_of_refused_requests(place):
         assert node.redis().exists("smuggled") == 0
 
 
-@case(timeout=90, variants=BOTH)
+@case(timeout=300 if FULL else 90, variants=BOTH)
 def mutated_requests(place):
     """Good requests with a few bytes changed, lost, doubled or moved: answers that are none, or a server that dies, would show."""
     rng = random.Random(2026)

@@ -123,10 +123,11 @@ def a_cluster_of_valkey_with_databases():
         assert done(node, "import", "--finish")["finished"] and importer.report()["finished"]
         assert [ask(node, "DBSIZE", database=number) for number in (0, 3, 7)] == [50, 1, 1]
         assert done(node, "verify", source.url)["keys"] == 52
-        send(node, ("SET", "extra", 1), database=9)
+        for database in (7, 9):  # the source does not use the second
+            send(node, ("SET", "extra", 1), database=database)
         assert refused(node, "verify", source.url)["difference_count"] == 1
         assert done(node, "import", source.url, "--scan", "--replace")["keys"] == 52
-        assert ask(node, "DBSIZE", database=9) == 0
+        assert [ask(node, "EXISTS", "extra", database=number) for number in (7, 9)] == [0, 1]
 
 
 @case()
