@@ -110,7 +110,8 @@ CommandFailure Router::explain(const UpstreamRequest& request, DeliveryEvent eve
     if (topology() == nullptr)
       return {failure.outcome, "no topology is known yet, so no data server could be asked", ""};
     if (upstream == nullptr)
-      return {failure.outcome, fmt::format("the slot was still moving after {} ms", ms)};
+      return {failure.outcome,
+              fmt::format("the slot was still moving, or its leader changing, after {} ms", ms)};
     if (request.place == RequestPlace::kInFlight)
       return {failure.outcome, fmt::format("{} did not answer within {} ms", upstream->describe(), ms), ""};
     const std::string why = upstream->why_parked(request);

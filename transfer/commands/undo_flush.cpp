@@ -68,7 +68,7 @@ void advise_on_staying_keys(const Context& context, const Candidate& one, const 
   });
   report.fields.texts("old_state_commands", commands);
   context.progress.warn(
-      fmt::format("clients have written {} again, whose old content does not come back. --replace "
+      fmt::format("clients or loads have written {} again, whose old content does not come back. --replace "
                   "would put the old state in place of the present one",
                   counted(plan.in_both.count(), "key")));
 }
