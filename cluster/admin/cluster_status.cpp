@@ -265,11 +265,11 @@ ClusterStatus status_of_topology(const Topology* topology) {
     entry.name = shard.name;
     entry.weight = shard.weight;
     entry.leaves = shard.leaves;
-    entry.slots = topology->slots_of(shard.name);
     for (const Address& replica : shard.replicas)
       entry.replicas.push_back({replica.text(), "unknown", "unknown", 0});
     status.shards.push_back(std::move(entry));
   }
+  for (const auto owner : topology->slots) ++status.shards[owner].slots;
   return status;
 }
 
