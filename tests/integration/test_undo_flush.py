@@ -167,7 +167,7 @@ def a_shard_that_leaves_says_what_it_holds():
         assert ask(node, "DBSIZE") == 100
 
 
-@case(timeout=90, variants={"at_once": False, "after_a_snapshot": True})
+@case(timeout=300 if FULL else 90, variants={"at_once": False, "after_a_snapshot": True})
 def the_three_commands_of_a_restore(saves):
     """In the full length, the flush leaves a shard with more log than makes a snapshot due."""
     archive = workspace.new_folder("archive")
