@@ -17,6 +17,8 @@ from harness.wait import eventually
 
 FOLDER = workspace.ROOT / "tests" / "integration" / "applications"
 PROGRAM_SECONDS = 40 * (3 if SANITIZED else 1)
+# Beside other cases, a failover among twelve servers can outlast the default deadline, and a write in flight then gets UNCERTAIN.
+PATIENT = ("--deadline", "10s")
 
 
 @dataclass
@@ -171,7 +173,7 @@ def with_passwords(*flags):
     passwords = workspace.new_folder("passwords") / "passwords"
     passwords.write_text("php:client:secret\n")
     passwords.chmod(0o600)
-    return ReplicatedCluster(3, 3, *flags, "--client-auth", "optional", "--password-file", passwords, spare_shards=1)
+    return ReplicatedCluster(3, 3, *PATIENT, *flags, "--client-auth", "optional", "--password-file", passwords, flags=PATIENT, spare_shards=1)
 
 
 def shard_of_database(cluster, door, number):
