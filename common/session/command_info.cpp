@@ -149,14 +149,14 @@ void write_names(ReplyWriter& reply, const Filter& takes) {
 }  // namespace
 
 const std::vector<const CommandRow*>& listed_commands() {
-  static const std::vector<const CommandRow*> kListed = [] {
+  static const std::vector<const CommandRow*> rows = [] {
     std::vector<const CommandRow*> listed;
     for (const CommandRow& row : command_rows()) {
       if (!row.is_subcommand() && is_listed(row)) listed.push_back(&row);
     }
     return listed;
   }();
-  return kListed;
+  return rows;
 }
 
 void handle_command(ConnectionContext& context) {
