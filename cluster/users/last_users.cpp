@@ -25,13 +25,13 @@ Result<void> LastUsers::read() {
 
 const std::string& LastUsers::newest(const TopologyPtr& topology) {
   static const std::string none;
-  const auto users = [this]() -> const std::string& { return known_ != nullptr ? known_->users : none; };
-  if (topology == nullptr || topology->users == users()) return users();
+  const std::string& users = known_ != nullptr ? known_->users : none;
+  if (topology == nullptr || topology->users == users) return users;
   if (known_ == nullptr || known_->cluster != topology->cluster || known_->version < topology->version) {
     known_ = topology;
     save();
   }
-  return users();
+  return known_->users;
 }
 
 void LastUsers::keep_own(std::string users) {

@@ -68,7 +68,8 @@ class TenantTable {
     return owners_[database.number] == 0 ? nullptr : &tenants_[owners_[database.number] - 1U];
   }
   TenantId id_of(Database database) const {
-    return owner(database) != nullptr ? owner(database)->id : kNoTenant;
+    const Tenant* tenant = owner(database);
+    return tenant != nullptr ? tenant->id : kNoTenant;
   }
   // The database in which the clients of `database` have their channels: 0, unless it is for tenants.
   Database home_of(Database database) const;

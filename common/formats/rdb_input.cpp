@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "common/base/check.h"
 #include "common/formats/crc64.h"
 #include "common/formats/lzf.h"
 
@@ -138,6 +139,7 @@ void Input::read_body(const Head& head, Text& text) {
   if (head.kind == Head::Kind::kPlain) return raw(head.stored, text);
   if (head.kind == Head::Kind::kInteger) {
     const auto bytes = static_cast<unsigned>(head.stored);
+    INVARIANT(bytes > 0);
     return text.set(with_sign(little(bytes), bytes));
   }
   raw(head.stored, packed_);

@@ -81,6 +81,7 @@ std::string_view StreamCore::peek() const {
 }
 
 void StreamCore::turn_away() {
+  INVARIANT(observer_ != nullptr);  // an accepted stream has one until its handshake ends
   observer_->on_over_limit(*this, why_);
   finish(why_);
 }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "common/base/bug.h"
+#include "common/base/check.h"
 #include "common/base/limits.h"
 #include "common/base/log.h"
 #include "common/reactor/disk_share.h"
@@ -343,6 +344,7 @@ void BackupJob::append_pending() {
 }
 
 void BackupJob::append_slice() {
+  INVARIANT(options_.disk_share != nullptr);
   if (sliced_at_ == sliced_.size()) {
     std::string().swap(sliced_);
     return on_appended({});
