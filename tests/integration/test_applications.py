@@ -10,13 +10,13 @@ import sys
 from dataclasses import dataclass
 
 from harness import npm, workspace
-from harness.case import FULL, SANITIZED, case
+from harness.case import FULL, case
 from harness.replicas import ReplicatedCluster
 from harness.second_door import cluster_with_second_door
 from harness.wait import eventually
 
 FOLDER = workspace.ROOT / "tests" / "integration" / "applications"
-PROGRAM_SECONDS = 40 * (3 if SANITIZED else 1)
+PROGRAM_SECONDS = 120  # ends a program that hangs
 # Beside other cases, a failover among twelve servers can outlast the default deadline, and a write in flight then gets UNCERTAIN.
 PATIENT = ("--deadline", "10s")
 

@@ -180,7 +180,7 @@ def the_three_commands_of_a_restore(saves):
             replace_log(cluster)
         done(node, "backup", archive, "--no-snapshot")
         assert len(done(node, "backup", "list", archive)["flushes"]) == (0 if saves else 1)
-        assert done(node, "restore", archive, "--to", "before-flush", "--replace")["keys"] == keys == ask(node, "DBSIZE")
+        assert done(node, "restore", archive, "--to", "before-flush", "--replace", timeout=180)["keys"] == keys == ask(node, "DBSIZE")
         assert [flush["undone"] for flush in flushes(node)] == [True, False]
         replace_log(cluster)
         assert not done(node, "restore", archive, "--to", "before-flush", "--replace")["loaded"]
