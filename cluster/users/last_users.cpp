@@ -25,6 +25,7 @@ Result<void> LastUsers::read() {
 
 const std::string& LastUsers::newest(const TopologyPtr& topology) {
   static const std::string none;
+  // NOLINTNEXTLINE(clang-analyzer-core.NullDereference): it does not follow the comparison of a shared_ptr
   const std::string& users = known_ != nullptr ? known_->users : none;
   if (topology == nullptr || topology->users == users) return users;
   if (known_ == nullptr || known_->cluster != topology->cluster || known_->version < topology->version) {

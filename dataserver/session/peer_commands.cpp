@@ -55,6 +55,7 @@ void PeerSession::handle_command(const PeerCommand& command, const CommandRow* r
   if (command.is_in_run && row != nullptr && row->is_read_only()) stamp.session = 0;
   Call call = call_of(message, row, command.args, stamp);
   if (!accept(message, call)) return;
+  // NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): accept() refuses a command without a row
   if ((row->has(kAcrossShards) || shard_.locks().is_active()) && meets_transactions(message, call))
       [[unlikely]]
     return;
