@@ -233,18 +233,21 @@ class _Run:
         """The order of its elements may differ from then on."""
         # Exempt by docs/redis-compatibility.md: "A value from another slot is encoded anew, as by RESTORE"
         is_encoding = command_name(exchange.args) == "object|encoding" and all(map(_BULK.match, (exchange.ours, exchange.theirs)))
-        in_script = b"'ENCODING'" in b"".join(exchange.args) and _ENCODING.sub(b"", exchange.ours) == _ENCODING.sub(b"", exchange.theirs)
-        if not self.session.tagged or not (is_encoding or in_script):
+        if not self.session.tagged or not (is_encoding or _ENCODING.sub(b"", exchange.ours) == _ENCODING.sub(b"", exchange.theirs)):
             return
-        copied, keys = set(), set()
-        for line in self.script[: at + 1]:
+        first = at  # of the lines that this reply answers
+        if command_name(exchange.args) == "exec":
+            first = max(i for i, line in enumerate(self.script[:at]) if command_name(line) == "multi")
+        copied = set()
+        for i, line in enumerate(self.script[: at + 1]):
             found = None if is_directive(line) else parse(self.session.ours.ask(b"COMMAND", b"GETKEYS", *line))
             keys = set(found) if isinstance(found, list) else set()
             if keys & copied or len(set(map(key_slot, keys))) > 1:
                 copied |= keys
-        if keys & copied:
-            self.seen.left += 1
-            raise _End
+            asks = is_encoding or command_name(line) == "object|encoding" or b"'ENCODING'" in b"".join(line)
+            if i >= first and asks and keys & copied:
+                self.seen.left += 1
+                raise _End
 
     def left_the_tag(self, exchange):
         told = exchange.ours.startswith(_OF_A_CLUSTER) or _OF_A_SCRIPT_IN_A_CLUSTER in exchange.ours
