@@ -27,7 +27,7 @@ def document(size):
 
 def groups():
     def load(size, *words):
-        return Load(words[0].lower(), DEPTH, size, sent=words, divisor=200 if size == LARGE else 4)
+        return Load(words[0].lower(), DEPTH, size, sent=words, divisor=20 if size == LARGE else 4)
 
     count = ("JSON.NUMINCRBY", "doc:__rand_int__", "$.views", 1)
     incr = load(SMALL, "INCR", "counter:__rand_int__")

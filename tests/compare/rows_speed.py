@@ -123,8 +123,8 @@ def warm_up(bench, system, load):
 
 
 def benchmark_may_hang(bench, load):
-    """The redis-benchmark of Redis 7.0 hangs on huge values over TLS; that of 8.8 does not."""
-    return load.size >= HUGE_BYTES and [int(part) for part in bench.redis_benchmark.version.split(".")[:2]] < [8, 8]
+    """The redis-benchmark of Redis 7.0 hangs on huge values over TLS; that of 8.8 does not. With `sent`, the values stay in the server."""
+    return not load.sent and load.size >= HUGE_BYTES and [int(part) for part in bench.redis_benchmark.version.split(".")[:2]] < [8, 8]
 
 
 def measure_load(bench, system, load):

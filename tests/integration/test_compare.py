@@ -96,6 +96,16 @@ def delay_between_replicas():
     assert abs(figures["p50_growth"] - figures["p50_ms"] / figures["lone_p50_ms"]) < 1e-3, row
 
 
+@case(timeout=120, alone=True, full_only=True)
+def a_large_document_with_the_installed_benchmark():
+    """Only redis-benchmark can send this row's commands, so load.cpp must not replace it, as it does for large strings."""
+    folder = workspace.new_folder("compare")
+    counts = ("--rounds", 1, "--no-download", "--cache", folder / "cache")  # --quick would measure only noise
+    result = compare(*counts, "--rows", "documents.count.100k", "--peers", "ringhold")
+    said = result.stdout + result.stderr
+    assert result.returncode == 0 and "load.cpp" not in said, said
+
+
 @case(alone=True)
 def rows_of_the_manual():
     """--manual measures what the run behind the pages has: each row once, with its own peers."""
