@@ -4,6 +4,7 @@
 #include <array>
 
 #include "common/base/bug.h"
+#include "common/base/check.h"
 #include "common/base/checksum.h"
 #include "common/base/limits.h"
 #include "common/wire/frame.h"
@@ -589,6 +590,7 @@ void encode_arguments(ByteBuffer& out, std::span<const std::string_view> args) {
   std::size_t bytes = kLengthBytesMax;
   for (const std::string_view arg : args) bytes += arg.size() + (arg.size() < 0x80U ? 1 : kLengthBytesMax);
   char* const start = out.prepare(bytes);
+  INVARIANT(start != nullptr);
   char* at = store_varint(start, args.size());
   for (const std::string_view arg : args)
     at = std::copy(arg.begin(), arg.end(), store_varint(at, arg.size()));

@@ -13,6 +13,7 @@ using UserEntry = acl::UserSet::Entry;
 // The client keeps the number of its database.
 void set_tenant(ClientState& client, std::shared_ptr<const Tenant> tenant) {
   const int number = client.lacking_number.value_or(client.database_number());
+  // NOLINTNEXTLINE(clang-analyzer-core.NullDereference): it does not follow the comparison of a shared_ptr
   client.tenant_id = tenant != nullptr ? tenant->id : kNoTenant;
   client.tenant = std::move(tenant);
   client.database = client.database_at(number).value_or(*client.database_at(0));

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/base/bug.h"
+#include "common/base/check.h"
 #include "common/base/log.h"
 #include "common/resp/memory_errors.h"
 
@@ -118,6 +119,7 @@ void ReplyStream::end_compound() {
   const std::unique_ptr<Compound> ended = std::exchange(compound_, nullptr);
   buffer_ = nullptr;
   release(/*resume=*/false);
+  INVARIANT(ended->ticket != kPartTicket);
   complete(ended->ticket, ended->reply.view());
   const std::string_view messages[] = {ended->messages.view()};
   send_messages(messages);

@@ -24,6 +24,7 @@ std::size_t SetMembers::size() const {
     case Form::kTable:
       break;
   }
+  // NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): a set of this form has a table
   return table_->size();
 }
 
