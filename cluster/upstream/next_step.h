@@ -23,7 +23,7 @@ enum class DeliveryEvent : std::uint8_t {
   // The request is about to be sent.
   kRetryDue,       // after kTooLate
   kSeveralOwners,  // its keys belong to several shards
-  kShardGone,      // the shard that it names has left the cluster
+  kShardGone,      // the shard that it was meant for has left the cluster, or has joined one
   kUnreachable,    // its shard is too old for it, or has been down for a whole deadline
   kSuspectScript,  // it may have stopped a leader: see ScriptAttempts
   kForbidden,      // its client has lost the rights for it

@@ -12,6 +12,7 @@
 #include "common/base/check.h"
 #include "common/base/limits.h"
 #include "common/base/slot.h"
+#include "common/command/envelopes.h"
 #include "common/reactor/wait_report.h"
 
 namespace ringhold {
@@ -301,18 +302,6 @@ void Router::drop_spare_requests() {
   });
 }
 
-namespace {
-
-// A script counts as a command on many slots if it came before there was a topology.
-bool has_several_slots(std::span<const std::string_view> args, const CommandRow& row) {
-  std::vector<std::uint32_t> keys;
-  INVARIANT(key_positions(row, args, keys).ok());
-  return std::any_of(keys.begin(), keys.end(),
-                     [&](std::uint32_t at) { return slot_of(args[at]) != slot_of(args[keys.front()]); });
-}
-
-}  // namespace
-
 // expire_requests() finds the request under its old deadline, and enters the new one.
 inline void Router::resume_clock(UpstreamRequest& request) const {
   Delivery& delivery = request.delivery;
@@ -347,8 +336,9 @@ void Router::route(UpstreamRequest& request) {
     if (scattered) {
       Scatter::by_shard(*this, request, args);
     } else if (request.row->routing != Routing::kSplit && !is_alone() &&
-               has_several_slots(args, *request.row)) {
-      fail(request, kCrossSlot);
+               named_slots(*request.row, args).size() > 1) {
+      // It was meant for the shard of go_alone(), so it lacks the ATOMIC that it needs now.
+      handle(request, DeliveryEvent::kShardGone, "this server did not know its cluster yet");
     } else if (!has_several_owners(request)) {
       route_to_owner(request);
     } else if (handle(request, DeliveryEvent::kSeveralOwners) == NextStep::kAskOutcome) {

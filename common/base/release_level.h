@@ -37,6 +37,7 @@
 //      topologies that place the database one-redis; pongs with the largest slots
 //      one OFFER for several keys of a shard; the steps of a JSON path follow the size of its document
 //      a follower queues the chunks of a snapshot
+//      a shard of a cluster refuses a transaction with a command on all keys of database 0
 //      groups of transactions: outcomes with several members, group parts; the status kQueued
 //
 // Servers are upgraded one at a time, and a replica cannot skip an entry that it does not understand. So a
@@ -106,6 +107,7 @@ inline constexpr ReleaseLevel kLevelOfKeptDeletions = 15;
 inline constexpr ReleaseLevel kLevelOfJsonFilters = 15;
 inline constexpr ReleaseLevel kLevelOfShardOffers = 15;
 inline constexpr ReleaseLevel kLevelOfRedis74Results = 15;
+inline constexpr ReleaseLevel kLevelOfKeyspaceCheck = 15;
 
 inline constexpr ReleaseLevel kOwnLevel = 15;
 

@@ -141,6 +141,12 @@ bool is_known_at(ReleaseLevel log_level, const CommandRow* row) {
   return row != nullptr && row->level <= std::max(log_level, kLevelOfLocks);
 }
 
+// A server queues such a command in database 0 only while it has no topology.
+bool needs_all_shards(const Queued& queued) {
+  const CommandRow& row = *queued.row;
+  return row.routing == Routing::kScatter && !row.has(kPubSub) && row.group != CommandGroup::kScripting;
+}
+
 // Nothing is executed before all of it is understood. An error of one command is its reply, and the others
 // are executed.
 void transact(CommandContext& context) {
@@ -152,6 +158,10 @@ void transact(CommandContext& context) {
     makes_sense = makes_sense && is_known_at(context.store.level(), commands.back().row);
   }
   if (!makes_sense || !arguments.ok()) return context.reply.error("ERR malformed transaction");
+  if (context.clustered && context.store.level() >= kLevelOfKeyspaceCheck &&
+      std::ranges::any_of(commands, needs_all_shards))
+    return context.reply.error(
+        "EXECABORT Transaction discarded because one of its commands needs all shards.");
   if (has_changed(context, arguments.watched())) return context.reply.null_array();
   context.reply.array(commands.size());
   const Database database = context.store.database();

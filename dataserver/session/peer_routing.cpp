@@ -5,6 +5,7 @@
 
 #include "common/acl/limits.h"
 #include "common/base/bug.h"
+#include "common/command/envelopes.h"
 #include "common/command/offers.h"
 #include "common/command/scatter_traits.h"
 #include "dataserver/session/peer_session.h"
@@ -51,10 +52,6 @@ bool PeerSession::accept(const CommandMessage& message, Call& call) {
     return true;
   }
   if (call.keys.empty()) return true;
-  // A sender without a topology assumes that this is the only shard.
-  if (!call.slot && row.routing == Routing::kKeys && message.version.is_none() &&
-      placement_.is_sharded(call.database) && placement_.owned_since(call, message.version))
-    return refuse(kCrossSlot);
   return serves_keys(message, call) || is_shard_offer(row, call.args) || send_back(ReplyStatus::kNotOwner);
 }
 
@@ -90,7 +87,11 @@ bool PeerSession::is_meant(std::string_view shard) const {
 // later commands of its client that were sent by the same topology must not overtake it there.
 bool PeerSession::serves_keys(const CommandMessage& message, const Call& call) {
   const bool is_bounced = bounced_.contains(message.client);
-  if (!is_bounced && placement_.owned_since(call, message.version)) return true;
+  // A sender without a topology assumes that this is the only shard.
+  const bool lacks_atomic = message.version.is_none() && placement_.is_sharded(call.database) &&
+                            call.row->routing == Routing::kKeys &&
+                            named_slots(*call.row, call.args).size() > 1;
+  if (!is_bounced && !lacks_atomic && placement_.owned_since(call, message.version)) return true;
   // If a slot is being handed over, a newer topology will show the outcome.
   const bool gets_newer_topology =
       message.version < placement_.topology().version() || placement_.is_handing_over();

@@ -3,16 +3,17 @@
 
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "tests/unit/sim/cluster_fixture.h"
 
 namespace ringhold::sim {
 namespace {
 
-// Shards of two replicas, of which nobody runs yet.
+// Shards of which no replica runs yet.
 struct ByHand : ClusterWorld {
-  explicit ByHand(std::uint32_t shards = 1)
-      : ClusterWorld(Plan{.servers = shards, .replicas = 2, .spares = 0}, NothingRuns{}) {}
+  explicit ByHand(std::uint32_t shards = 1, std::uint32_t replicas = 2)
+      : ClusterWorld(Plan{.servers = shards, .replicas = replicas, .spares = 0}, NothingRuns{}) {}
 
   void start(std::size_t i, DataServerOptions options) {
     if (options.data_dir.empty()) options.data_dir = "data";
@@ -267,6 +268,71 @@ TEST_CASE("regression: a shard whose servers come when no proxy is left is found
   w.start(3, {});
   CHECK(w.is_complete_within(seconds(10)));
   CHECK(w.sim.violations().empty());
+}
+
+TEST_CASE("regression: a command on several slots that came before the topology is refused as a whole") {
+  ByHand w(1, 3);
+  w.bootstrap(0);
+  for (const std::size_t i : {1U, 2U}) w.start(i, {.join = w.server(0).address.text()});
+  w.sim.run_for(seconds(5));
+  const std::vector<std::vector<std::string>> commands = {
+      {"EVAL", "redis.call('INCR', KEYS[1]) return redis.call('INCR', KEYS[2])", "2", "x", "y"},
+      {"RENAMENX", "x", "y"}};
+  std::vector<RespClient*> clients;
+  const auto send_to_follower = [&] {
+    for (const auto& command : commands) {
+      clients.push_back(&w.connect(w.server(2).address));
+      w.send(*clients.back(), command);
+    }
+    w.sim.run_for(milliseconds(10));
+    REQUIRE(w.server(2).program->topology() == nullptr);
+  };
+  const auto found_cluster = [&] {
+    w.start_proxy();
+    REQUIRE(w.sim.run_until([&] { return w.server(0).program->topology() != nullptr; }, seconds(1)));
+  };
+  REQUIRE(w.ask(w.connect(w.server(2).address), {"SET", "x", "1"}) == "+OK\r\n");
+  SUBCASE("the shard joins a cluster while the command travels to its leader") {
+    w.sim.fabric().stall(*w.server(2).process, *w.server(0).process);
+    send_to_follower();
+    found_cluster();
+    w.sim.fabric().unstall_all();
+  }
+  SUBCASE("the replica has restarted, and has not applied its log yet") {
+    found_cluster();
+    REQUIRE(w.agrees_within(seconds(5)));
+    w.cluster.crash(w.cluster.proxies().front(), CrashMode::kReset);
+    for (SimServer& server : w.cluster.servers()) w.cluster.crash(server, CrashMode::kReset);
+    w.start(2, {});
+    w.sim.run_for(milliseconds(200));
+    send_to_follower();
+    w.start(0, {});
+  }
+  w.sim.run_for(seconds(3));
+  for (const RespClient* client : clients) {
+    REQUIRE(client->replies.size() == 1);
+    CHECK(client->replies.front() == "-CLUSTERDOWN this server did not know its cluster yet; try again\r\n");
+  }
+  CHECK(w.ask(*clients.front(), {"MGET", "x", "y"}) == "*2\r\n$1\r\n1\r\n$-1\r\n");
+  CHECK(w.ask(*clients.front(), commands.front()) == ":1\r\n");
+}
+
+TEST_CASE("regression: a command on all keys that was queued before the topology does not run on one shard") {
+  ByHand w(1, 1);
+  w.bootstrap(0);
+  RespClient& client = w.connect(w.server(0).address);
+  std::string command;
+  SUBCASE("a write") {
+    command = "FLUSHDB";
+  }
+  SUBCASE("a read") {
+    command = "DBSIZE";
+  }
+  REQUIRE(w.ask_all(client, {{"SET", "x", "1"}, {"MULTI"}, {"INCR", "x"}, {command}}) == "+QUEUED\r\n");
+  w.start_proxy();
+  REQUIRE(w.agrees_within(seconds(5)));
+  CHECK(w.ask(client, {"EXEC"}).starts_with("-EXECABORT "));
+  CHECK(w.ask(client, {"GET", "x"}) == "$1\r\n1\r\n");
 }
 
 }  // namespace
