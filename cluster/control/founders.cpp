@@ -71,4 +71,29 @@ std::string mixed_shards_in(const Servers& servers, const std::vector<ShardSpec>
   return {};
 }
 
+std::string outside_keys_in(const Servers& servers, const std::vector<ShardSpec>& specs,
+                            const Topology* running) {
+  if (running == nullptr && specs.size() == 1) return {};
+  for (const ShardSpec& spec : specs) {
+    for (const Address& address : spec.replicas) {
+      const ServerFacts* server = find(servers, address);
+      if (server == nullptr || server->is_cache() || !server->leads || !server->holds ||
+          server->holds->keys == 0)
+        continue;
+      if (running == nullptr) {
+        return fmt::format("{} has keys already: list shard '{}' alone first, and then add the others",
+                           address.text(), spec.name);
+      }
+      if (running->find_shard_at(address) == nullptr &&
+          running->find_shard(server->holds->shard) == nullptr) {
+        return fmt::format(
+            "{} has keys from outside this cluster: remove it from servers.json and restart it, or start it "
+            "with an empty data directory",
+            address.text());
+      }
+    }
+  }
+  return {};
+}
+
 }  // namespace ringhold::control

@@ -156,6 +156,11 @@ void Reconciler::pursue_edit() {
   if (const auto twin = find_duplicate(servers_, specs, topology_.get()))
     return twin->may_be_stale_dns ? wait_for(twin->error + ", unless DNS is out of date")
                                   : settle(twin->error);
+  // A shard that this cluster has forgotten deletes its keys in a moment.
+  if (std::string why = outside_keys_in(servers_, specs, topology_.get()); !why.empty()) {
+    look_again_in(limits::kTakeoverAfter);
+    return wait_for(std::move(why));
+  }
   if (is_stopped_by_keys() || would_strand_keys()) return;
   const Shard& authority = *topology_->find_shard(topology_->authority);
   const Address& to = leader_or_first(servers_, authority);

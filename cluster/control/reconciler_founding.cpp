@@ -134,7 +134,8 @@ void Reconciler::pursue_founding() {
 
 std::string Reconciler::why_not_founded() const {
   const std::vector<ShardSpec>& specs = wanted_->file.servers;
-  for (std::string why : {replicated_caches_in(servers_, specs), mixed_shards_in(servers_, specs)}) {
+  for (std::string why : {replicated_caches_in(servers_, specs), mixed_shards_in(servers_, specs),
+                          outside_keys_in(servers_, specs, /*running=*/nullptr)}) {
     if (!why.empty()) return why;
   }
   return {};

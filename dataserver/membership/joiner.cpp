@@ -31,6 +31,17 @@ Result<void> refuse_copied_snapshot(Disk& disk, const std::string& directory) {
   return {};
 }
 
+// Whether `test` holds for a slot that the topology gives to another shard. A shard that applies the topology
+// deletes the keys of such slots.
+template <typename Test>
+bool any_foreign_slot(const Topology& topology, const Id128& own, const Test& test) {
+  for (std::uint32_t number = 0; number < kAllSlots; ++number) {
+    const Slot slot{static_cast<std::uint16_t>(number)};
+    if (topology.has_owner(slot) && topology.owner(slot).id != own && test(slot)) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 Joiner::Joiner(const World& world, const DataServerOptions& options, DurableShard& shard)
@@ -138,6 +149,8 @@ void Joiner::bootstrap_cluster(Topology topology, std::function<void(bool)> done
   Shard& own = topology.shards[static_cast<std::size_t>(topology.find_shard_at(placement_.self()) -
                                                         topology.shards.data())];
   if (!identity_.shard.is_none()) own.id = identity_.shard;
+  if (replica() != nullptr && (may_get_foreign_keys(topology) || has_foreign_keys(topology)))
+    return done(false);
   if (!identity_.cluster.is_none()) topology.cluster = identity_.cluster;
   own.founder = identity_.replica.value;
   identity_.cluster = topology.cluster;
@@ -306,11 +319,33 @@ void Joiner::watch_leader(MonoTime now) {
             fmt::join(voters, ", "));
 }
 
+bool Joiner::has_foreign_keys(const Topology& topology) const {
+  return any_foreign_slot(topology, identity_.shard,
+                          [this](Slot slot) { return shard_.store().slot_size(slot) > 0; });
+}
+
+// Whether writes that are not applied yet may add some.
+bool Joiner::may_get_foreign_keys(const Topology& topology) const {
+  return any_foreign_slot(topology, identity_.shard, [this](Slot slot) {
+    return !replica()->leads_with_all() || replica()->writes_to(slot);
+  });
+}
+
 // Writes this server's topology to the log if that has an older one.
 void Joiner::write_topology() {
   const TopologyVersion version = placement_.topology().version();
   if (version <= replica()->topology_version() || version == writing_) return;
+  // A shard that began without a cluster has the only copy of its keys.
+  const bool is_first = identity_.cluster.is_none() && replica()->topology_version().is_none();
+  const Topology& topology = *placement_.topology().current();
+  if (is_first && may_get_foreign_keys(topology)) return;
   writing_ = version;
+  if (is_first && has_foreign_keys(topology)) {
+    return log::error(
+        "this shard does not join cluster {}, which would delete its keys: remove it from servers.json, stop "
+        "all its servers, and start them again",
+        topology.cluster.hex());
+  }
   replica()->propose_topology({}, placement_.topology().message().payload,
                               guard_.wrap([this] { writing_ = {}; }));
 }

@@ -58,6 +58,8 @@ class Joiner final : public ShardObserver, private PeerLinkHandler {
   void end_start(const Done& done, const Result<void>& outcome);
   raft::Membership only_self() const;
   void start_replica(const raft::Membership& initial, const Done& done = {});
+  bool has_foreign_keys(const Topology& topology) const;
+  bool may_get_foreign_keys(const Topology& topology) const;
   void write_topology();
   void write_first_topology();
   void connect_to_members();

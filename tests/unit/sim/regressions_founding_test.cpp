@@ -335,5 +335,65 @@ TEST_CASE("regression: a command on all keys that was queued before the topology
   CHECK(w.ask(client, {"GET", "x"}) == "$1\r\n1\r\n");
 }
 
+// Two shards of one replica. One has taken keys without a proxy, and the other is empty.
+struct WithKeys : ByHand {
+  explicit WithKeys(std::size_t filled) : ByHand(2, 1) {
+    bootstrap(filled);
+    start(1 - filled, {});
+    RespClient& client = connect(server(filled).address);
+    for (int i = 0; i < 100; ++i) {
+      exists.push_back(std::to_string(i));
+      REQUIRE(ask(client, {"SET", exists.back(), "value"}) == "+OK\r\n");
+    }
+  }
+  void list(std::vector<ShardSpec> shards) {
+    listed = std::move(shards);
+    save();
+    sim.run_for(seconds(10));
+  }
+
+  std::vector<ShardSpec> both = listed;
+  std::vector<std::string> exists = {"EXISTS"};
+};
+
+TEST_CASE("regression: a shard with keys begins a cluster only alone, and keeps them as that grows") {
+  for (const std::size_t filled : {0U, 1U}) {
+    CAPTURE(filled);
+    WithKeys w(filled);
+    w.start_proxy();
+    w.list(w.both);
+    CHECK(w.topology() == nullptr);
+    CHECK(w.ask(w.connect(w.server(filled).address), w.exists) == ":100\r\n");
+    w.list({w.both[filled]});
+    w.list(w.both);
+    REQUIRE(w.agrees_within(seconds(10)));
+    CHECK(w.ask(w.connect(), w.exists) == ":100\r\n");
+  }
+}
+
+TEST_CASE("regression: a shard with keys keeps them when a running cluster lists it") {
+  WithKeys w(1);
+  w.list({w.both[0]});
+  w.start_proxy();
+  REQUIRE(w.sim.run_until([&] { return w.topology() != nullptr; }, seconds(5)));
+  SUBCASE("while it is up") {
+    w.list(w.both);
+    CHECK(w.topology()->shards.size() == 1);
+  }
+  SUBCASE("while it is down") {
+    w.cluster.crash(w.server(1), CrashMode::kReset);
+    w.list(w.both);
+    w.start(1, {});
+    w.sim.run_for(seconds(10));
+  }
+  CHECK(w.topology()->slots_of(w.both[0].name) == kSlotCount);
+  w.list({w.both[0]});
+  CHECK(w.topology()->shards.size() == 1);
+  w.cluster.crash(w.server(1), CrashMode::kReset);
+  w.start(1, {});
+  w.sim.run_for(seconds(2));
+  CHECK(w.ask(w.connect(w.server(1).address), w.exists) == ":100\r\n");
+}
+
 }  // namespace
 }  // namespace ringhold::sim
