@@ -87,8 +87,8 @@ std::string outside_keys_in(const Servers& servers, const std::vector<ShardSpec>
       if (running->find_shard_at(address) == nullptr &&
           running->find_shard(server->holds->shard) == nullptr) {
         return fmt::format(
-            "{} has keys from outside this cluster: remove it from servers.json and restart it, or start it "
-            "with an empty data directory",
+            "{} has keys from outside this cluster: start it with an empty data directory; or, to keep them, "
+            "remove it from servers.json, stop all servers of its shard, and start them again",
             address.text());
       }
     }
