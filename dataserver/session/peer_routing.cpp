@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "cluster/upstream/request.h"
 #include "common/acl/limits.h"
 #include "common/base/bug.h"
 #include "common/command/envelopes.h"
