@@ -77,7 +77,8 @@ std::string outside_keys_in(const Servers& servers, const std::vector<ShardSpec>
   for (const ShardSpec& spec : specs) {
     for (const Address& address : spec.replicas) {
       const ServerFacts* server = find(servers, address);
-      if (server == nullptr || server->is_cache() || !server->leads || !server->holds ||
+      // A replica without a leader may have been removed, and have only stale keys.
+      if (server == nullptr || server->is_cache() || server->leadership.leader.empty() || !server->holds ||
           server->holds->keys == 0)
         continue;
       if (running == nullptr) {
@@ -88,7 +89,7 @@ std::string outside_keys_in(const Servers& servers, const std::vector<ShardSpec>
           running->find_shard(server->holds->shard) == nullptr) {
         return fmt::format(
             "{} has keys from outside this cluster: start it with an empty data directory; or, to keep them, "
-            "remove it from servers.json, stop all servers of its shard, and start them again",
+            "remove it from servers.json",
             address.text());
       }
     }

@@ -26,7 +26,7 @@ std::vector<ShardFounder> founders_of(const Servers& servers, const std::vector<
 // text. Precondition: all have identified themselves.
 std::string mixed_shards_in(const Servers& servers, const std::vector<ShardSpec>& specs);
 
-// An error if a listed server leads a shard with keys that the cluster would not keep, else an empty text.
+// An error if a listed server has keys that the cluster would not keep, else an empty text.
 // `running` is null before the cluster is created.
 std::string outside_keys_in(const Servers& servers, const std::vector<ShardSpec>& specs,
                             const Topology* running);

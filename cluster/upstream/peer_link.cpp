@@ -344,6 +344,12 @@ void PeerLink::show_topology() {
   if (state_ != State::kUp || topology_.current() == nullptr) return;
   const TopologyVersion version = topology_.version();
   if (version <= peer_version_ || version == shown_version_) return;
+  // A durable server that only the file lists may have keys and clients of its own, and the file may be
+  // refused.
+  const Topology& topology = *topology_.current();
+  if (peer_version_.is_none() && leadership_.term != 0 && topology.find_shard_at(address()) == nullptr &&
+      topology.find_shard(leadership_.shard) == nullptr)
+    return;
   shown_version_ = version;
   write_message(output(), topology_.message());
   flush();

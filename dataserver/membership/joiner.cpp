@@ -158,6 +158,7 @@ void Joiner::bootstrap_cluster(Topology topology, std::function<void(bool)> done
   identity_.shard_name = own.name;
   log::info("creating cluster {}; shards: {}", topology.cluster.hex(), topology.shards.size());
   first_topology_ = FirstTopology{std::move(topology), std::move(done)};
+  shard_.set_creates_cluster(true);
   if (replica() != nullptr) return write_first_topology();
   start_replica(only_self());
 }
@@ -167,6 +168,7 @@ void Joiner::write_first_topology() {
     if (!first_topology_) return;
     const auto done = std::move(first_topology_->done);
     first_topology_.reset();
+    shard_.set_creates_cluster(false);
     done(placement_.topology().current() != nullptr);
   });
   // Deferred, so that the topology that has just been applied is adopted first.

@@ -143,6 +143,11 @@ void DurableShard::close_replica() {
   replica_.reset();
 }
 
+void DurableShard::set_creates_cluster(bool creates) {
+  creates_cluster_ = creates;
+  if (!creates) observers_.notify(&ShardObserver::on_capacity);
+}
+
 void DurableShard::fail(const std::string& why) {
   log::error("this replica has stopped: {}", why);
   observers_.notify(&ShardObserver::on_fault, why);
@@ -222,7 +227,7 @@ void DurableShard::propose(std::string payload, bool is_barrier, const ProposalD
 // changes its slots is being written to the log, so that keys are about to come or go.
 bool DurableShard::awaits_slots() const {
   if (replica_ == nullptr || !replica_->leads()) return false;
-  if (!replica_->leads_with_all()) return true;
+  if (!replica_->leads_with_all() || creates_cluster_) return true;
   const bool is_changing =
       replica_->topology_version() < placement_.ownership().changed_at() && !broken(Bug::kServedBeforeCommit);
   return (is_changing || !placement_.is_confirmed()) && !placement_.is_misplaced();

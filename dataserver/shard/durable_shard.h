@@ -21,6 +21,9 @@ class DurableShard final : public LocalShard {
   void open_replica(const std::string& directory, const raft_io::Identity& identity,
                     const raft::Membership& founders, std::function<void(Result<void>)> done);
   void close_replica();
+  // Commands wait while this shard commits the first topology of a cluster. They would follow it in the log,
+  // and their slots may belong to other shards by then.
+  void set_creates_cluster(bool creates);
   // Reports that the replica has stopped.
   void fail(const std::string& why);
   std::uint64_t applied() const override { return core() != nullptr ? core()->applied().value : 0; }
@@ -95,6 +98,7 @@ class DurableShard final : public LocalShard {
   void update_formation();
 
   Id128 replica_id_;
+  bool creates_cluster_ = false;
   const raft::Membership no_members_{};
   LoggedEviction eviction_{store_};
   // Writes that cannot be taken are refused before their deadline, which would leave their outcome uncertain.

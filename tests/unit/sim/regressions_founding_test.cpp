@@ -371,28 +371,94 @@ TEST_CASE("regression: a shard with keys begins a cluster only alone, and keeps 
   }
 }
 
-TEST_CASE("regression: a shard with keys keeps them when a running cluster lists it") {
+TEST_CASE("regression: a shard with keys goes on alone while a running cluster's file lists it") {
+  ByHand w(2, 2);
+  ShardSpec outside = w.listed.back();
+  w.begin_without_second();
+  w.bootstrap(2);
+  w.start(3, {.join = w.server(2).address.text()});
+  w.sim.run_for(seconds(5));
+  RespClient& client = w.connect(w.server(3).address);
+  REQUIRE(w.ask(client, {"INCR", "x"}) == ":1\r\n");
+  w.sim.run_for(seconds(1));
+  SUBCASE("as a shard") {
+    w.listed.push_back(outside);
+  }
+  SUBCASE("by a follower only") {
+    outside.replicas = {w.server(3).address};
+    w.listed.push_back(outside);
+  }
+  SUBCASE("as a replica of another shard") {
+    w.listed.front().replicas.push_back(w.server(2).address);
+  }
+  const TopologyVersion before = w.topology()->version;
+  w.save();
+  w.sim.run_for(seconds(10));
+  CHECK(w.topology()->version == before);
+  CHECK(w.ask(client, {"INCR", "x"}) == ":2\r\n");
+  CHECK(w.ask(w.connect(), {"EXISTS", "x"}) == ":0\r\n");
+}
+
+TEST_CASE("regression: a shard with keys keeps them if a running cluster has listed it while it was down") {
   WithKeys w(1);
   w.list({w.both[0]});
   w.start_proxy();
   REQUIRE(w.sim.run_until([&] { return w.topology() != nullptr; }, seconds(5)));
-  SUBCASE("while it is up") {
-    w.list(w.both);
-    CHECK(w.topology()->shards.size() == 1);
+  SUBCASE("they are in its log") {}
+  SUBCASE("they are in a snapshot") {
+    REQUIRE(w.ask(w.connect(w.server(1).address, Role::kAdmin), {"SAVE"}) == "+OK\r\n");
   }
-  SUBCASE("while it is down") {
-    w.cluster.crash(w.server(1), CrashMode::kReset);
-    w.list(w.both);
-    w.start(1, {});
-    w.sim.run_for(seconds(10));
-  }
+  w.cluster.crash(w.server(1), CrashMode::kReset);
+  w.list(w.both);
+  w.start(1, {});
+  w.sim.run_for(seconds(10));
   CHECK(w.topology()->slots_of(w.both[0].name) == kSlotCount);
+  CHECK(w.ask(w.connect(Role::kAdmin), {"CLUSTER", "STATUS"}).find("has keys from outside this cluster") !=
+        std::string::npos);
   w.list({w.both[0]});
   CHECK(w.topology()->shards.size() == 1);
   w.cluster.crash(w.server(1), CrashMode::kReset);
   w.start(1, {});
   w.sim.run_for(seconds(2));
   CHECK(w.ask(w.connect(w.server(1).address), w.exists) == ":100\r\n");
+}
+
+TEST_CASE("regression: writes that come while a shard commits its cluster's first topology are kept") {
+  for (const std::size_t asked : {0U, 1U}) {
+    CAPTURE(asked);
+    ByHand w(2, 2);
+    w.bootstrap(0);
+    w.start(1, {.join = w.server(0).address.text()});
+    for (const std::size_t i : {2U, 3U}) w.start(i, {});
+    std::vector<RespClient*> clients(20);
+    for (RespClient*& client : clients) client = &w.connect(w.server(asked).address);
+    w.sim.run_for(seconds(5));
+    const raft::Core& leader = *w.server(0).program->replica().core;
+    const raft::LogIndex before = leader.log().last_index();
+    w.sim.fabric().stall(*w.server(0).process, *w.server(1).process);
+    w.start_proxy();
+    REQUIRE(w.sim.run_until([&] { return leader.log().last_index() > before; }, seconds(1)));
+    const std::string script = "redis.call('INCR', KEYS[1]) return redis.call('INCR', KEYS[2])";
+    // Each command sets two keys, which are of one slot or of two.
+    const auto keys_of = [](std::size_t i) {
+      return std::pair(fmt::format("{{{}}}a", i), fmt::format("{{{}}}b", i % 2 == 0 ? i : i + 100));
+    };
+    for (std::size_t i = 0; i < clients.size(); ++i)
+      w.send(*clients[i], {"EVAL", script, "2", keys_of(i).first, keys_of(i).second});
+    w.sim.run_for(milliseconds(20));
+    REQUIRE(w.server(0).program->topology() == nullptr);
+    w.sim.fabric().unstall_all();
+    w.sim.run_for(seconds(10));
+    RespClient& reader = w.connect();
+    for (std::size_t i = 0; i < clients.size(); ++i) {
+      REQUIRE(clients[i]->replies.size() == 1);
+      const std::string& reply = clients[i]->replies.front();
+      CAPTURE(reply);
+      CHECK((reply == ":1\r\n" || (i % 2 == 1 && reply.starts_with("-CLUSTERDOWN "))));
+      CHECK(w.ask(reader, {"EXISTS", keys_of(i).first, keys_of(i).second}) ==
+            (reply == ":1\r\n" ? ":2\r\n" : ":0\r\n"));
+    }
+  }
 }
 
 }  // namespace
