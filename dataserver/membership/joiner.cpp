@@ -15,6 +15,11 @@ namespace ringhold {
 
 namespace {
 
+constexpr std::string_view kStaysOutside =
+    "this shard has keys from outside this cluster, and does not join it. To keep them, remove it from "
+    "servers.json, stop all its servers, run `ringhold cluster forget` if it still has slots, and start them "
+    "again";
+
 // A snapshot has its cluster's topology: a proxy that learnt it here would join that cluster, and write
 // there.
 Result<void> refuse_copied_snapshot(Disk& disk, const std::string& directory) {
@@ -294,6 +299,8 @@ void Joiner::report_waits(WaitReport& waits) const {
     return waits.add(WaitName("election"), *leaderless_since_,
                      "the shard has no leader: a majority of its replicas must run, and reach each other");
   }
+  if (stays_outside_ && shard_.leads() && replica()->topology_version().is_none())
+    return waits.add_ongoing(WaitName("edit"), 0, "{}", kStaysOutside);
   // Nobody waits for a replica that was removed, or that is listed for another shard.
   const bool has_log = replica() != nullptr && replica()->core() != nullptr;
   if (placement_.is_misplaced() || (has_log && !is_member() && !is_wanted())) return;
@@ -342,12 +349,8 @@ void Joiner::write_topology() {
   const Topology& topology = *placement_.topology().current();
   if (is_first && may_get_foreign_keys(topology)) return;
   writing_ = version;
-  if (is_first && has_foreign_keys(topology)) {
-    return log::error(
-        "this shard does not join cluster {}, which would delete its keys: remove it from servers.json, stop "
-        "all its servers, and start them again",
-        topology.cluster.hex());
-  }
+  stays_outside_ = is_first && has_foreign_keys(topology);
+  if (stays_outside_) return log::error("{}", kStaysOutside);
   replica()->propose_topology({}, placement_.topology().message().payload,
                               guard_.wrap([this] { writing_ = {}; }));
 }

@@ -89,6 +89,7 @@ class Joiner final : public ShardObserver, private PeerLinkHandler {
   bool is_leaderless_logged_ = false;
   std::vector<std::unique_ptr<PeerLink>> join_links_;  // used while it asks to join
   TopologyVersion writing_;                            // the topology that is being written to the log
+  bool stays_outside_ = false;  // that topology would delete keys, so it is not written
   bool led_ = false;
   // The first topology of a cluster, while it is being written to the log.
   struct FirstTopology {

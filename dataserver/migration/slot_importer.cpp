@@ -34,8 +34,6 @@ std::string SlotImporter::why_not_ready(const Arrival& arrival) {
   if (shard_.state().level() < kLevelOfMoves)
     return fmt::format("not all replicas of the shard of {} know that slots can move: upgrade them", self);
   const TopologyPtr& topology = shard_.state().moves().topology();
-  if (topology == nullptr && shard_.identity().keeps_log && shard_.store().size() > 0)
-    return fmt::format("{} has keys from outside this cluster: see its log", self);
   if (shard_.served_shard().is_none() || topology == nullptr || topology->version < arrival.version)
     return fmt::format("{} has not heard of topology {} yet", self, arrival.version.text());
   const Shard* from = topology->find_shard(arrival.from);
