@@ -345,7 +345,7 @@ void Joiner::write_topology() {
   const TopologyVersion version = placement_.topology().version();
   if (version <= replica()->topology_version() || version == writing_) return;
   // A shard that began without a cluster has the only copy of its keys.
-  const bool is_first = identity_.cluster.is_none() && replica()->topology_version().is_none();
+  const bool is_first = replica()->identity().cluster.is_none() && replica()->topology_version().is_none();
   const Topology& topology = *placement_.topology().current();
   if (is_first && may_get_foreign_keys(topology)) return;
   writing_ = version;

@@ -70,7 +70,10 @@ class DurableShard::Owner final : public ReplicaOwner, public ShardBackups {
     Result<Topology> topology = decode_topology(encoded);
     INVARIANT(topology.ok());
     const auto newer = std::make_shared<const Topology>(std::move(*topology));
-    defer([this, newer] { shard_.placement_.topology().offer(newer); });
+    defer([this, newer] {
+      shard_.placement_.topology().offer(newer);
+      observers_.notify(&ShardObserver::on_capacity);
+    });
   }
   void on_slots() override {
     shard_.update_formation();
@@ -224,13 +227,15 @@ void DurableShard::propose(std::string payload, bool is_barrier, const ProposalD
 // --- capacity ---
 
 // It has not applied all entries of earlier leaders; or its topology is not confirmed; or a topology that
-// changes its slots is being written to the log, so that keys are about to come or go.
+// changes its slots is being written to the log, so that keys are about to come or go; or the log has a
+// topology that this server does not route by yet.
 bool DurableShard::awaits_slots() const {
   if (replica_ == nullptr || !replica_->leads()) return false;
   if (!replica_->leads_with_all() || creates_cluster_) return true;
   const bool is_changing =
       replica_->topology_version() < placement_.ownership().changed_at() && !broken(Bug::kServedBeforeCommit);
-  return (is_changing || !placement_.is_confirmed()) && !placement_.is_misplaced();
+  const bool is_behind_log = placement_.topology().version() < replica_->topology_version();
+  return (is_changing || is_behind_log || !placement_.is_confirmed()) && !placement_.is_misplaced();
 }
 
 // A follower does not evict keys, and forwards commands that add data.

@@ -41,6 +41,7 @@ SLOW_CASES = (
     "safe functions: the same answers and errors *",
     "string patterns: the same as Lua's own*",
     "busy moves: *",
+    "founding: acknowledged writes *",
     "listener: the handshakes of many clients *",
     "tls: certificates that are refused*",
     "regression: a close waits for as long as *",

@@ -5,6 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "dataserver/replica/slot_moves.h"
+#include "dataserver/store/store.h"
 #include "tests/unit/sim/cluster_fixture.h"
 
 namespace ringhold::sim {
@@ -12,8 +14,9 @@ namespace {
 
 // Shards of which no replica runs yet.
 struct ByHand : ClusterWorld {
-  explicit ByHand(std::uint32_t shards = 1, std::uint32_t replicas = 2)
-      : ClusterWorld(Plan{.servers = shards, .replicas = replicas, .spares = 0}, NothingRuns{}) {}
+  explicit ByHand(std::uint32_t shards = 1, std::uint32_t replicas = 2, std::uint64_t seed = Plan().seed)
+      : ClusterWorld(Plan{.seed = seed, .servers = shards, .replicas = replicas, .spares = 0},
+                     NothingRuns{}) {}
 
   void start(std::size_t i, DataServerOptions options) {
     if (options.data_dir.empty()) options.data_dir = "data";
@@ -459,6 +462,164 @@ TEST_CASE("regression: writes that come while a shard commits its cluster's firs
             (reply == ":1\r\n" ? ":2\r\n" : ":0\r\n"));
     }
   }
+}
+
+// Two shards of three replicas. The first was made by hand and has clients; no proxy runs yet.
+struct WithClients : ByHand {
+  explicit WithClients(std::uint64_t seed = 1) : ByHand(2, 3, seed) {
+    bootstrap(0);
+    for (const std::size_t i : {1U, 2U}) start(i, {.join = server(0).address.text()});
+    for (const std::size_t i : {3U, 4U, 5U}) start(i, {});
+    sim.run_for(seconds(5));
+  }
+  void await_proposal_at(std::size_t i) {
+    const raft::Core& leader = *server(i).program->replica().core;
+    const raft::LogIndex before = leader.log().last_index();
+    REQUIRE(sim.run_until([&] { return leader.log().last_index() > before; }, seconds(5)));
+  }
+  // Each client has its own key.
+  void write_at(std::size_t i) {
+    writers.push_back(&connect(server(i).address));
+    send(*writers.back(), {"INCR", std::to_string(writers.size() - 1)});
+  }
+  void lose_first_topology_under_writes() {
+    for (const std::size_t i : {1U, 2U}) {
+      sim.fabric().stall(*server(i).process, *server(0).process);
+      sim.fabric().stall(*server(0).process, *server(i).process);
+    }
+    start_proxy();
+    await_proposal_at(0);
+    for (std::size_t i = 0; i < 30; ++i) write_at(i % 3);
+    REQUIRE(sim.run_until([&] { return leads(1) || leads(2); }, seconds(5)));
+    sim.run_for(milliseconds(200));
+    sim.fabric().unstall_all();
+    sim.run_for(seconds(10));
+  }
+  void restart(std::size_t i) {
+    cluster.crash(server(i), CrashMode::kReset);
+    start(i, {});
+  }
+  void write_under_faults(SimRng& rng) {
+    for (int round = 0; round < 8; ++round) {
+      const std::size_t victim = round == 0 ? 0 : rng.below(3);
+      const std::uint64_t fault = rng.below(5);
+      sim.run_for(std::chrono::microseconds(rng.between(0, 3000)));
+      sim.fabric().unstall_all();
+      for (const std::size_t i : {0U, 1U, 2U}) {
+        if (fault == 0 || (fault == 1 && i == victim)) restart(i);
+        if (fault == 2 && i != victim) sim.fabric().stall(*server(i).process, *server(victim).process);
+        if (fault == 3 && i != victim) sim.fabric().stall(*server(victim).process, *server(i).process);
+      }
+      const std::int64_t pause_max_ms = rng.one_in(3) ? 2 : 150;
+      for (int i = 0; i < 15; ++i) {
+        write_at(rng.below(3));
+        sim.run_for(milliseconds(rng.between(0, pause_max_ms)));
+      }
+    }
+    sim.fabric().unstall_all();
+  }
+  // Returns how many writes were acknowledged. Each must be readable, or else be in `outside`.
+  std::size_t check_writes(RespClient& reader, const Store* outside = nullptr) {
+    std::size_t acknowledged = 0;
+    for (std::size_t i = 0; i < writers.size(); ++i) {
+      if (writers[i]->replies.empty() || writers[i]->replies.front().starts_with("-")) continue;
+      ++acknowledged;
+      const std::string key = std::to_string(i);
+      if (outside != nullptr && outside->peek(outside->hash(key, {})) != nullptr) continue;
+      CHECK(ask(reader, {"GET", key}) == "$1\r\n1\r\n");
+    }
+    return acknowledged;
+  }
+
+  std::vector<RespClient*> writers;
+};
+
+TEST_CASE("regression: a shard that has failed to create a cluster does not lose its keys to another") {
+  WithClients w;
+  w.lose_first_topology_under_writes();
+  REQUIRE(w.topology() == nullptr);
+  RespClient& admin = w.connect(w.server(w.leads(1) ? 1 : 2).address, Role::kAdmin);
+  REQUIRE(w.ask(admin, {"MEMBER", "TRANSFER", w.server(0).address.text()}) == "+OK\r\n");
+  const std::vector<ShardSpec> both = w.listed;
+  const auto list = [&w](std::vector<ShardSpec> shards) {
+    w.listed = std::move(shards);
+    w.save();
+    w.sim.run_for(seconds(10));
+  };
+  list({both[1]});
+  for (const std::size_t i : {0U, 1U, 2U}) w.sim.fabric().stall(w.proxy(), *w.server(i).process);
+  list(both);
+  w.sim.fabric().unstall_all();
+  w.sim.run_for(seconds(10));
+  REQUIRE(w.server(0).program->topology() != nullptr);
+  list({both[1]});
+  for (const std::size_t i : {0U, 1U, 2U}) w.restart(i);
+  w.sim.run_for(seconds(5));
+  CHECK(w.check_writes(w.connect(w.server(0).address)) == w.writers.size());
+}
+
+TEST_CASE("founding: acknowledged writes survive random faults of the shard that creates the cluster") {
+  std::size_t acknowledged = 0;
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    CAPTURE(seed);
+    WithClients w(seed);
+    SimRng rng(seed, "faults");
+    w.start_proxy();
+    if (!rng.one_in(4)) w.await_proposal_at(0);
+    w.write_under_faults(rng);
+    if (!w.agrees_within(seconds(10))) {  // a key came first, so the shard must begin alone
+      REQUIRE(w.topology() == nullptr);
+      w.listed.pop_back();
+      w.save();
+      REQUIRE(w.agrees_within(seconds(10)));
+    }
+    acknowledged += w.check_writes(w.connect());
+    CHECK(w.sim.violations().empty());
+  }
+  CHECK(acknowledged > 0);
+}
+
+TEST_CASE(
+    "founding: acknowledged writes survive random faults of a shard that another one's cluster takes in") {
+  std::size_t acknowledged = 0;
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    CAPTURE(seed);
+    WithClients w(seed);
+    SimRng rng(seed, "faults");
+    w.listed[1].name = "a";  // the first by name creates the cluster
+    const std::vector<ShardSpec> both = {w.listed[1], w.listed[0]};
+    const bool comes_later = rng.one_in(2);
+    w.listed = comes_later ? std::vector{both[0]} : both;
+    w.save();
+    w.cluster.crash(w.server(3), CrashMode::kReset);
+    w.bootstrap(3);
+    for (const std::size_t i : {4U, 5U}) {
+      w.cluster.crash(w.server(i), CrashMode::kReset);
+      w.start(i, {.join = w.server(3).address.text()});
+    }
+    w.sim.run_for(seconds(3));
+    w.start_proxy();
+    if (comes_later) {
+      w.sim.run_for(seconds(3));
+      w.listed = both;
+      w.save();
+    }
+    w.await_proposal_at(3);
+    // The cluster takes a while to tell the shard, whose first key may come before that or after.
+    const bool is_slow = rng.one_in(2);
+    for (const std::size_t i : {4U, 5U}) {
+      if (is_slow) w.sim.fabric().stall(*w.server(3).process, *w.server(i).process);
+    }
+    w.write_at(rng.below(3));
+    w.sim.run_for(std::chrono::microseconds(rng.between(0, 2000)));
+    w.write_under_faults(rng);
+    w.sim.run_for(seconds(10));
+    const DataServer::ReplicaView replica = w.server(0).program->replica();
+    const bool has_joined = replica.moves->topology() != nullptr;
+    acknowledged += w.check_writes(w.connect(), has_joined ? nullptr : replica.store);
+    CHECK(w.sim.violations().empty());
+  }
+  CHECK(acknowledged > 0);
 }
 
 }  // namespace
