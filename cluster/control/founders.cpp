@@ -74,6 +74,10 @@ std::string mixed_shards_in(const Servers& servers, const std::vector<ShardSpec>
 std::string outside_keys_in(const Servers& servers, const std::vector<ShardSpec>& specs,
                             const Topology* running) {
   if (running == nullptr && specs.size() == 1) return {};
+  const bool removes_authority =
+      running != nullptr && std::none_of(specs.begin(), specs.end(), [running](const ShardSpec& spec) {
+        return spec.name == running->authority;
+      });
   for (const ShardSpec& spec : specs) {
     for (const Address& address : spec.replicas) {
       const ServerFacts* server = find(servers, address);
@@ -85,8 +89,11 @@ std::string outside_keys_in(const Servers& servers, const std::vector<ShardSpec>
         return fmt::format("{} has keys already: list shard '{}' alone first, and then add the others",
                            address.text(), spec.name);
       }
-      if (running->find_shard_at(address) == nullptr &&
-          running->find_shard(server->holds->shard) == nullptr) {
+      const Shard* shard = running->find_shard(server->holds->shard);
+      const bool is_new = shard == nullptr && running->find_shard_at(address) == nullptr;
+      // It was listed while it was down. As the authority, it could commit no edit.
+      const bool stays_outside = shard != nullptr && running->units_of(shard).none();
+      if (is_new || (stays_outside && removes_authority)) {
         return fmt::format(
             "{} has keys from outside this cluster: start it with an empty data directory; or, to keep them, "
             "remove it from servers.json",

@@ -230,6 +230,9 @@ void Authority::commit(const Topology& next, const Reply& reply) {
 
 void Authority::commit_by_log(const Topology& next, const Reply& reply) {
   Replica& replica = *durable_->replica();
+  // Only Joiner writes a log's first topology, after it has checked that no key is lost by that.
+  if (replica.topology_version().is_none())
+    return reply(EditStatus::kNotReady, "the authority's shard has not joined the cluster yet");
   const TopologyVersion before = topology_.version();
   // The present topology may not be in the log yet.
   if (replica.topology_version() < before) replica.propose_topology({}, topology_.message().payload, {});

@@ -335,9 +335,8 @@ bool Joiner::has_foreign_keys(const Topology& topology) const {
 
 // Whether writes that are not applied yet may add some.
 bool Joiner::may_get_foreign_keys(const Topology& topology) const {
-  return any_foreign_slot(topology, identity_.shard, [this](Slot slot) {
-    return !replica()->leads_with_all() || replica()->writes_to(slot);
-  });
+  return (!replica()->leads_with_all() || replica()->has_unapplied_commands()) &&
+         any_foreign_slot(topology, identity_.shard, [](Slot /*slot*/) { return true; });
 }
 
 // Writes this server's topology to the log if that has an older one.
@@ -345,7 +344,7 @@ void Joiner::write_topology() {
   const TopologyVersion version = placement_.topology().version();
   if (version <= replica()->topology_version() || version == writing_) return;
   // A shard that began without a cluster has the only copy of its keys.
-  const bool is_first = replica()->identity().cluster.is_none() && replica()->topology_version().is_none();
+  const bool is_first = replica()->topology_version().is_none();
   const Topology& topology = *placement_.topology().current();
   if (is_first && may_get_foreign_keys(topology)) return;
   writing_ = version;

@@ -168,6 +168,7 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
   bool reads_by_log(std::uint64_t sender, std::optional<Slot> slot) const;
   // Whether writes to the slot are not applied yet.
   bool writes_to(Slot slot) const { return outcomes_.writes().has(slot); }
+  bool has_unapplied_commands() const { return queue_.has_batch(); }
   UnixMs log_time() const { return state_.log_time(); }
   UnixMs reclaim_time() const { return state_.reclaim_time(); }
   // See raft_io::Driver.

@@ -52,6 +52,11 @@ struct ByHand : ClusterWorld {
     start_proxy();
     REQUIRE(agrees_within(seconds(5)));
   }
+  void list(std::vector<ShardSpec> shards) {
+    listed = std::move(shards);
+    save();
+    sim.run_for(seconds(10));
+  }
   void start_proxy() { REQUIRE(cluster.start(cluster.proxies().front())); }
   bool is_complete_within(std::chrono::microseconds bound) {
     return sim.run_until([&] { return cluster.incomplete_shard(listed).empty(); }, bound);
@@ -349,11 +354,6 @@ struct WithKeys : ByHand {
       REQUIRE(ask(client, {"SET", exists.back(), "value"}) == "+OK\r\n");
     }
   }
-  void list(std::vector<ShardSpec> shards) {
-    listed = std::move(shards);
-    save();
-    sim.run_for(seconds(10));
-  }
 
   std::vector<ShardSpec> both = listed;
   std::vector<std::string> exists = {"EXISTS"};
@@ -464,6 +464,32 @@ TEST_CASE("regression: writes that come while a shard commits its cluster's firs
   }
 }
 
+TEST_CASE("regression: a shard that stays outside for its keys keeps them whoever leads or decides") {
+  ByHand w(2, 2);
+  const std::vector<ShardSpec> both = w.listed;
+  w.begin_without_second();
+  w.bootstrap(2);
+  REQUIRE(w.ask(w.connect(w.server(2).address), {"MSET", "x", "1", "y", "2"}) == "+OK\r\n");
+  w.cluster.crash(w.server(2), CrashMode::kReset);
+  w.list(both);
+  for (const std::size_t i : {2U, 3U}) w.start(i, {});
+  w.sim.run_for(seconds(10));
+  SUBCASE("a replica that the cluster has added becomes its leader") {
+    RespClient& admin = w.connect(w.server(2).address, Role::kAdmin);
+    REQUIRE(w.ask(admin, {"MEMBER", "TRANSFER", w.server(3).address.text()}) == "+OK\r\n");
+    w.sim.run_for(seconds(5));
+  }
+  SUBCASE("the authority is unlisted, and listed again") {
+    w.list({both[1]});
+    w.list(both);
+  }
+  CHECK(w.server(2).program->replica().store->size() == 2);
+  // As the status advises.
+  for (const std::size_t i : {2U, 3U}) w.cluster.crash(w.server(i), CrashMode::kReset);
+  w.list({both[0]});
+  CHECK(w.agrees_within(seconds(10)));
+}
+
 // Two shards of three replicas. The first was made by hand and has clients; no proxy runs yet.
 struct WithClients : ByHand {
   explicit WithClients(std::uint64_t seed = 1) : ByHand(2, 3, seed) {
@@ -541,18 +567,13 @@ TEST_CASE("regression: a shard that has failed to create a cluster does not lose
   RespClient& admin = w.connect(w.server(w.leads(1) ? 1 : 2).address, Role::kAdmin);
   REQUIRE(w.ask(admin, {"MEMBER", "TRANSFER", w.server(0).address.text()}) == "+OK\r\n");
   const std::vector<ShardSpec> both = w.listed;
-  const auto list = [&w](std::vector<ShardSpec> shards) {
-    w.listed = std::move(shards);
-    w.save();
-    w.sim.run_for(seconds(10));
-  };
-  list({both[1]});
+  w.list({both[1]});
   for (const std::size_t i : {0U, 1U, 2U}) w.sim.fabric().stall(w.proxy(), *w.server(i).process);
-  list(both);
+  w.list(both);
   w.sim.fabric().unstall_all();
   w.sim.run_for(seconds(10));
   REQUIRE(w.server(0).program->topology() != nullptr);
-  list({both[1]});
+  w.list({both[1]});
   for (const std::size_t i : {0U, 1U, 2U}) w.restart(i);
   w.sim.run_for(seconds(5));
   CHECK(w.check_writes(w.connect(w.server(0).address)) == w.writers.size());
