@@ -508,3 +508,15 @@ def a_copied_snapshot_does_not_start():
         eventually(lambda: not copy.alive(), "the server refuses to start", 20)
         assert copy.wait_end() == 1
         expect_words(copy.log(), snapshot.name, "ringhold restore")
+
+
+@case(timeout=120, slow=True)
+def a_backup_does_not_begin_again_while_it_ends():
+    """Writing the last index takes seconds. A second beginning would cost a snapshot, and could claim the log for an hour."""
+    archive = workspace.new_folder("archive") / "raft" / "backups"  # only such paths are throttled
+    archive.parent.mkdir()
+    env = {**preload.environment("throttled_disk.c"), "RINGHOLD_TEST_DISK_BYTES": "200"}
+    with durable(1) as source:
+        send(source.proxy, ("SET", "key", "value"))
+        done(source.proxy, "backup", archive, env=env, timeout=100)
+        assert source["a1"].log().count("taking.rh: 1 keys") == 1

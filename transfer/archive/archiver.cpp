@@ -70,8 +70,10 @@ class Archiver {
     if (const Result<void> ready = options_.follows ? Result<void>() : find_start(); !ready)
       return ready.error();
     run_.progress.begin("copying");
-    const auto watcher = tasks_.spawn([this] { watch_layout(); });
-    const Result<void> ended = options_.follows ? follow() : back_up_once();
+    auto watcher = tasks_.spawn([this] { watch_layout(); });
+    Result<void> ended = options_.follows ? follow() : back_up_once();
+    watcher.reset();  // or it would start the shards' archivers again
+    if (ended && !options_.follows) ended = finish_backup();
     if (!ended) return ended.error();
     return Archived{newest_by_clock(), run_.writer.bytes_written(), layout_.shards.size(), pruned_};
   }
@@ -294,6 +296,10 @@ class Archiver {
       next_round = tasks_.now() + limits::kArchivePullInterval;
       if (newest_ < wanted_) tasks_.sleep(kRoundPause);
     }
+    return {};
+  }
+
+  Result<void> finish_backup() {
     members_.clear();
     caches_.reset();
     run_.writer.mark_finished();
