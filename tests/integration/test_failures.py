@@ -147,15 +147,12 @@ def deadline_is_the_operators():
     limit = 0.3 + SLACK / 2
     with Cluster(2, "--deadline", "300ms") as cluster, cluster.proxy.redis() as client:
         [key] = keys_of(cluster.owners(), "b", 1)
-        # A server with a slow turn at its start counts as busy for kBusyRemembered, and a request to it gets
-        # kTransferPatience more. That is over by the second round.
-        for _ in range(2):
-            eventually(lambda: client.get(key) is None, "the shard answers")
-            cluster["b"].pause()
-            seconds, _ = fails_in_time(client, key, "b")
-            cluster["b"].resume()
-            if seconds < limit:
-                break
+        eventually(lambda: client.get(key) is None, "the shard answers")
+        # After a slow turn at its start, a server counts as busy for kBusyRemembered, and requests get kTransferPatience more.
+        time.sleep(1.2)
+        cluster["b"].pause()
+        seconds, _ = fails_in_time(client, key, "b")
+        cluster["b"].resume()
         expect_limit(seconds < limit, f"took {seconds:.2f} s")
 
 
