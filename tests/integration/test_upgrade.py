@@ -126,8 +126,8 @@ def slots_move_once_all_servers_know_how():
             cluster.listed = ["a1", "b1", "c1"]
             cluster.write(cluster.entries(*cluster.listed))
             for server in cluster.servers.values():
-                waits = eventually(lambda: cluster.status()["pending"], "the edit waits", 10, 0.1)
-                assert "upgrade it" in waits["note"] and not waits["error"], waits
+                eventually(lambda: "upgrade it" in cluster.status()["pending"]["note"], "the edit waits for an upgrade", 10, 0.1)
+                assert not cluster.status()["pending"]["error"]
                 assert cluster.slots() == {"a": 8192, "b": 8192}
                 server.stop()
                 server.command[0] = str(workspace.DATASERVER)
