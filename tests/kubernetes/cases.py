@@ -242,6 +242,7 @@ def caches_with_passwords_and_secrets_of_ones_own():
         eventually(lambda: all(logs_in("two") for _ in range(10)), "both proxies have the new password", 120, 2)
         kube.kubectl("delete", "pod", "own-ringhold-s0-0", timeout=PATIENCE)
         release.wait_calm()
+        time.sleep(3)  # One link has the pod's new address. docs/machines.md gives the others this long.
         release.check_keys(release.kept)
         refused = kube.attempt("helm", "upgrade", release.name, CHART, "--reuse-values", "--set=cache=false")
         assert "cannot be changed" in refused.stderr, refused
