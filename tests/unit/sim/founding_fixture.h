@@ -60,10 +60,10 @@ struct ByHand : ClusterWorld {
   bool is_complete_within(std::chrono::microseconds bound) {
     return sim.run_until([&] { return cluster.incomplete_shard(listed).empty(); }, bound);
   }
-  void await_proposal_at(std::size_t i) {
+  void await_proposal_at(std::size_t i, std::chrono::microseconds bound = seconds(5)) {
     const raft::Core& leader = *server(i).program->replica().core;
     const raft::LogIndex before = leader.log().last_index();
-    REQUIRE(sim.run_until([&] { return leader.log().last_index() > before; }, seconds(5)));
+    REQUIRE(sim.run_until([&] { return leader.log().last_index() > before; }, bound));
   }
 };
 

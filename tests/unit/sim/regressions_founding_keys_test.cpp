@@ -107,7 +107,7 @@ TEST_CASE("regression: writes that come while a shard commits its cluster's firs
     w.sim.run_for(seconds(5));
     w.sim.fabric().stall(*w.server(0).process, *w.server(1).process);
     w.start_proxy();
-    w.await_proposal_at(0);
+    w.await_proposal_at(0, seconds(1));
     const std::string script = "redis.call('INCR', KEYS[1]) return redis.call('INCR', KEYS[2])";
     // Each command sets two keys, which are of one slot or of two.
     const auto keys_of = [](std::size_t i) {
