@@ -24,5 +24,5 @@ def the_quick_suites_pass_on_a_fresh_system():
     said = "\n".join(line for line in result.stdout.splitlines() if not line.startswith("ok "))
     assert result.returncode == 0, f"{result.stderr[-3000:]}\n{said}"
     assert re.search(r"^[1-9]\d* passed, 0 failed\Z", said, re.MULTILINE), said
-    for line in re.findall(r"^(?:SKIP .*|.* min  .*|\d+ passed.*)", said, re.MULTILINE):
+    for line in re.findall(r"^(?:SKIP .*|.*second try.*|.* min  .*|\d+ passed.*)", said, re.MULTILINE):
         note(line)
