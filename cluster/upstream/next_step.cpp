@@ -78,7 +78,8 @@ NextStep on_too_late(Delivery& delivery, const Circumstances& at) {
     return needs_first_look(delivery, at) ? count_retry(delivery, at) : NextStep::kReplyNil;
   if (delivery.deadline <= at.now || (at.stamp == StampOwner::kClient && !at.row.has(kBlocking)))
     return give_up(delivery, at);
-  if (at.client_deadline > at.now) delivery.deadline = std::max(at.client_deadline, at.now + at.timeout);
+  if (at.client_deadline > at.now)
+    delivery.deadline = std::max({delivery.deadline, at.client_deadline, at.now + at.timeout});
   delivery.was_late = true;
   return count_retry(delivery, at, NextStep::kRetryWithNewStamp);
 }

@@ -57,7 +57,7 @@ struct Circumstances {
   MonoTime now;
   std::chrono::milliseconds timeout;  // --deadline
   MonoTime client_deadline;           // see kExtendClient
-  bool is_being_served = false;       // its shard says that it is busy, or a large reply is arriving
+  bool is_being_served = false;       // its shard says that it is busy, or replies are arriving
   bool was_overtaken = false;         // a later command of its client may have taken effect on its slot
   bool is_durable = false;            // the lost link led to a durable shard
   bool has_later_write = false;       // its client sent a write after it on the lost link

@@ -174,7 +174,7 @@ bool ShardUpstream::is_held_up(Lane& lane) const {
   for (SendWindow& window = lane.window; window.head() < lane.next_number();
        window.advance_to(window.head() + 1)) {
     if (const UpstreamRequest* head = in_flight_at(lane, window.head())) {
-      return !window.admits(lane.next_number()) ||
+      return !window.admits(lane.next_number()) || lane.link->unsent() > limits::kOutputHighBytes ||
              world_.clock.turn_time() - head->attempt.sent_at >= limits::kBusyHoldsBackAfter;
     }
   }
@@ -192,9 +192,19 @@ bool ShardUpstream::may_write(Lane& lane, const UpstreamRequest& request) const 
   return request.is_alone() && lane.last_transaction >= lane.window.head();
 }
 
+// Replies to much later requests do not count, so the wait has an end. A blocked command has a deadline only
+// once its EndWait is in the queue.
+bool ShardUpstream::is_queue_moving(const Lane& lane, const UpstreamRequest& request) const {
+  const auto half = options_.deadline / 2;
+  return world_.clock.turn_time() < lane.slow_reply_at + half &&
+         (request.place == RequestPlace::kBlocked ||
+          lane.slow_reply_sent_at < request.attempt.sent_at + half);
+}
+
 // The router finds the request under its old deadline, and then enters the new one.
 void ShardUpstream::renew_deadline(UpstreamRequest& request) const {
-  const MonoTime renewed = world_.clock.turn_time() + options_.deadline + request.transfer_time();
+  const MonoTime renewed = world_.clock.turn_time() + options_.deadline + request.transfer_time() +
+                           extra_time_after_queue(request.delivery.late_ms);
   request.delivery.deadline = std::max(request.delivery.deadline, renewed);
 }
 
@@ -203,6 +213,10 @@ void ShardUpstream::record_pace(Lane& lane, const UpstreamRequest& request, std:
   const auto latency = world_.clock.turn_time() - request.attempt.sent_at;
   const auto at_default_deadline = latency * RouterOptions().deadline.count() / options_.deadline.count();
   lane.window.record({end, request.attempt.head, at_default_deadline});
+  if (latency > options_.deadline / 2) {
+    lane.slow_reply_at = world_.clock.turn_time();
+    lane.slow_reply_sent_at = request.attempt.sent_at;
+  }
   // A cache and a log work in order, so earlier commands without a reply wait for something else.
   if (!is_durable() || (!request.has_reads() && request.has_writes() && !request.may_wait()))
     lane.window.advance_to(end);
@@ -234,7 +248,10 @@ bool ShardUpstream::is_serving(const UpstreamRequest& request) const {
   const PeerLink& link = *lane.link;
   const bool may_be_running = (runs_scripts(*request.row) || link.is_busy()) &&
                               world_.clock.turn_time() - link.answered_at() < limits::kDeadAfter;
-  return is_busy() || (request.place == RequestPlace::kInFlight && (link.receiving() || may_be_running));
+  const bool is_in_flight = request.place == RequestPlace::kInFlight;
+  if (is_busy() || (is_in_flight && may_be_running)) return true;
+  return (is_in_flight || request.place == RequestPlace::kBlocked) &&
+         (link.receiving() || is_queue_moving(lane, request));
 }
 
 bool ShardUpstream::refuse_if_unfit(const Lane& lane, UpstreamRequest& request) {
@@ -597,10 +614,15 @@ void ShardUpstream::on_link_reply(PeerLink& link, const ReplyMessage& message) {
   if (reply.error == ErrorKind::kScriptMissing) lane.scripts.clear();
   if (reply.error == ErrorKind::kDiskFull)
     no_chains_until_ = world_.clock.turn_time() + limits::kChainPauseForFullDisk;
-  latency_.record(static_cast<std::uint64_t>((world_.clock.turn_time() - request->attempt.sent_at).count()));
-  if (message.status == ReplyStatus::kTooLate && (is_busy() || link.is_busy())) {
+  const auto latency = world_.clock.turn_time() - request->attempt.sent_at;
+  latency_.record(static_cast<std::uint64_t>(latency.count()));
+  if (message.status == ReplyStatus::kTooLate &&
+      (is_busy() || link.is_busy() || is_queue_moving(lane, *request))) {
     // Its deadline may have passed too recently to be extended. Other kinds also come back from a stuck lock.
-    if (!request->may_wait() && !request->row->has(kAcrossShards)) renew_deadline(*request);
+    if (!request->may_wait() && !request->row->has(kAcrossShards)) {
+      request->delivery.late_ms = static_cast<std::uint32_t>(latency / std::chrono::milliseconds(1));
+      renew_deadline(*request);
+    }
     for (UpstreamRequest* parked : lane.parked) renew_deadline(*parked);
   }
   // It is sent again, and so is what its client has sent after it: in their order.

@@ -149,6 +149,9 @@ class ShardUpstream final : private PeerLinkHandler {
     std::deque<UpstreamRequest*> in_flight;
     std::uint64_t first_number = 1;
     SendWindow window;
+    // The last reply that took more than half a deadline: when it came, and when its request had left.
+    MonoTime slow_reply_at = MonoTime::min();
+    MonoTime slow_reply_sent_at{};
     std::uint64_t last_transaction = 0;  // the number of the last request that crosses shards
     OpenFrame last_frame;                // of the last one in flight, if that may become or is a run
     bool needs_stamps = false;           // for writes in that frame
@@ -180,6 +183,8 @@ class ShardUpstream final : private PeerLinkHandler {
   // Whether its server is busy, and has enough commands of this lane.
   bool is_held_up(Lane& lane) const;
   bool may_write(Lane& lane, const UpstreamRequest& request) const;
+  // Whether the request is in a long queue, whose replies are arriving.
+  bool is_queue_moving(const Lane& lane, const UpstreamRequest& request) const;
   void renew_deadline(UpstreamRequest& request) const;
   // Records `count` replies to the request, the last of which has the number `end` - 1.
   void record_pace(Lane& lane, const UpstreamRequest& request, std::uint64_t end) const;

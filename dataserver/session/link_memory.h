@@ -31,6 +31,8 @@ class LinkMemory {
 
   explicit LinkMemory(const World& world);
   void report_waits(WaitReport& waits) const;
+  // Whether no link may execute commands until replies have left.
+  bool holds_up_links() const { return !waiting_.empty(); }
 
  private:
   bool has_room_for_replies();

@@ -288,12 +288,16 @@ void PeerControl::tick() {
   const bool is_saturated = process_.turns.take_waited_time() >= limits::kBusyAfter;
   const bool is_log_busy =
       replica() != nullptr && (replica()->awaits_busy_replica() || replica()->has_backlog());
-  if (!is_saturated && !is_log_busy && !shard_.work().is_busy()) return;
-  shard_.locks().record_overload();
+  const bool is_busy = is_saturated || is_log_busy || shard_.work().is_busy();
+  if (is_busy) shard_.locks().record_overload();
   for (const auto& [id, peer] : peers_) {
     if (!peer->has_greeted || !peer->is_open() || peer->level < kLevelOfBusy) continue;
-    write_message(peer->stream->output(), BusyMessage{});
-    peer->stream->flush();
+    Stream& stream = *peer->stream;
+    peer->load.record_tick(
+        {.has_input = !stream.input().empty(), .awaits_memory = process_.links.holds_up_links()});
+    if (!is_busy && !peer->load.is_saturated()) continue;
+    write_message(stream.output(), BusyMessage{});
+    stream.flush();
   }
 }
 

@@ -15,6 +15,7 @@
 #include "common/process/client_state.h"
 #include "common/reactor/stream.h"
 #include "common/wire/frame.h"
+#include "dataserver/session/link_load.h"
 #include "dataserver/shard/durable_shard.h"
 
 namespace ringhold {
@@ -39,6 +40,7 @@ struct PeerConnection {
   TopologyVersion known_version;     // the peer's, as far as it has said
   TopologyVersion shown_version;
   std::uint64_t reply_bytes_max = 0;  // see HelloMessage
+  LinkLoad load;
   bool has_greeted = false;
   bool is_too_old = false;  // to join the shard; already logged
   bool is_closing = false;

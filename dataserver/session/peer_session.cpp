@@ -35,6 +35,7 @@ PeerSession::~PeerSession() {
 // --- frames ---
 
 void PeerSession::on_input() {
+  peer_.load.record_input();
   received_at_ = world_.clock.listening_time();
   resume();
 }

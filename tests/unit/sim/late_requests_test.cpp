@@ -46,6 +46,21 @@ TEST_CASE("late requests: a deadline is postponed while the shard says that it i
   CHECK(w.replies.text[1].starts_with("-UNCERTAIN"));
 }
 
+TEST_CASE("late requests: slow replies to later requests do not keep a request waiting") {
+  RouterWorld w(seconds(2));
+  const auto client = w.new_client();
+  const auto other = w.new_client();
+  w.submit(*client, {"SET", "k", "v"}, 0);
+  for (std::size_t i = 1; i <= 4; ++i) {
+    w.submit(*other, {"GET", "other"}, i);
+    w.pass(milliseconds(1100));
+    REQUIRE(w.shard().commands.size() == i + 1);
+    w.on_shard([&](ScriptedPeer& shard) { shard.answer(shard.commands[i].request, "$-1\r\n"); });
+    w.pass(milliseconds(10));
+    CHECK(w.replies.text.contains(0) == (i == 4));
+  }
+}
+
 TEST_CASE("late requests: a reply is slow only in proportion to the deadline") {
   constexpr std::size_t kCommands = 4 * limits::kSendWindowMin;
   const auto sent_after_slow_reply = [](seconds deadline) {
