@@ -28,6 +28,7 @@ struct Delivery {
   int retries = 0;
   std::uint32_t queued_ms = 0;  // how long a transaction has waited; 0 unless its home has sent it back
   std::uint32_t late_ms = 0;    // how long its last attempt took that a queue has made too late
+  std::uint32_t wasted_ms = 0;  // how long all its late attempts took; 0 unless it is large
   bool may_have_run = false;    // some attempt may have been executed
   bool is_paused = false;       // it only waits for its turn, so its deadline does not run
   bool is_ending = false;       // its client has stopped blocking

@@ -42,4 +42,10 @@ inline constexpr std::size_t kShardOfferBytesMax = 256 * kKiB;
 // How often such a command looks whether a key that has not answered is to be passed over.
 inline constexpr auto kSilentKeyPause = std::chrono::milliseconds(50);
 
+// A large request that cannot cross its link in time would fill that link with each of its retries. So it
+// fails once its late attempts have taken so many deadlines in all; by default, that is more than any one
+// attempt gets. Smaller requests cross even 2 Mbit/s in time, and are late only behind others.
+inline constexpr std::size_t kLargeRequestBytes = 256 * kKiB;
+inline constexpr int kWastedDeadlinesMax = 10;
+
 }  // namespace ringhold::limits

@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/upstream/limits.h"
 #include "common/base/bug.h"
 
 namespace ringhold {
@@ -68,11 +69,17 @@ NextStep on_link_ended(Delivery& delivery, const Circumstances& at, bool may_hav
   return count_retry(delivery, at);
 }
 
+// The first attempt alone proves nothing: it may have waited behind a burst or a script.
+bool is_too_large_for_link(const Delivery& delivery, const Circumstances& at) {
+  return delivery.retries > 0 &&
+         std::chrono::milliseconds(delivery.wasted_ms) > limits::kWastedDeadlinesMax * at.timeout;
+}
+
 // The request may still have time here, if that was extended while its shard was busy.
 NextStep on_too_late(Delivery& delivery, const Circumstances& at) {
   delivery.script = {};
   if (keeps_retrying(delivery, at)) return count_retry(delivery, at);
-  if (delivery.may_have_run) return give_up(delivery, at);
+  if (delivery.may_have_run || is_too_large_for_link(delivery, at)) return give_up(delivery, at);
   // A shard may also return a blocking command because its slot is locked.
   if (delivery.is_ending)
     return needs_first_look(delivery, at) ? count_retry(delivery, at) : NextStep::kReplyNil;

@@ -208,6 +208,19 @@ void ShardUpstream::renew_deadline(UpstreamRequest& request) const {
   request.delivery.deadline = std::max(request.delivery.deadline, renewed);
 }
 
+void ShardUpstream::record_late_attempt(const Lane& lane, UpstreamRequest& request) const {
+  const auto latency = world_.clock.turn_time() - request.attempt.sent_at;
+  const auto ms = static_cast<std::uint32_t>(latency / std::chrono::milliseconds(1));
+  if (request.arguments.size() > limits::kLargeRequestBytes) request.delivery.wasted_ms += ms;
+  if (!is_busy() && !lane.link->is_busy() && !is_queue_moving(lane, request)) return;
+  // Its deadline may have passed too recently to be extended. Other kinds also come back from a stuck lock.
+  if (!request.may_wait() && !request.row->has(kAcrossShards)) {
+    request.delivery.late_ms = ms;
+    renew_deadline(request);
+  }
+  for (UpstreamRequest* parked : lane.parked) renew_deadline(*parked);
+}
+
 void ShardUpstream::record_pace(Lane& lane, const UpstreamRequest& request, std::uint64_t end) const {
   // The window aims at a share of the deadline, which is set longer where commits are slow.
   const auto latency = world_.clock.turn_time() - request.attempt.sent_at;
@@ -614,17 +627,8 @@ void ShardUpstream::on_link_reply(PeerLink& link, const ReplyMessage& message) {
   if (reply.error == ErrorKind::kScriptMissing) lane.scripts.clear();
   if (reply.error == ErrorKind::kDiskFull)
     no_chains_until_ = world_.clock.turn_time() + limits::kChainPauseForFullDisk;
-  const auto latency = world_.clock.turn_time() - request->attempt.sent_at;
-  latency_.record(static_cast<std::uint64_t>(latency.count()));
-  if (message.status == ReplyStatus::kTooLate &&
-      (is_busy() || link.is_busy() || is_queue_moving(lane, *request))) {
-    // Its deadline may have passed too recently to be extended. Other kinds also come back from a stuck lock.
-    if (!request->may_wait() && !request->row->has(kAcrossShards)) {
-      request->delivery.late_ms = static_cast<std::uint32_t>(latency / std::chrono::milliseconds(1));
-      renew_deadline(*request);
-    }
-    for (UpstreamRequest* parked : lane.parked) renew_deadline(*parked);
-  }
+  latency_.record(static_cast<std::uint64_t>((world_.clock.turn_time() - request->attempt.sent_at).count()));
+  if (message.status == ReplyStatus::kTooLate) record_late_attempt(lane, *request);
   // It is sent again, and so is what its client has sent after it: in their order.
   if (message.status == ReplyStatus::kNotLeader || message.status == ReplyStatus::kTooLate)
     return_parked(lane);

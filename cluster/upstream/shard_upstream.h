@@ -186,6 +186,8 @@ class ShardUpstream final : private PeerLinkHandler {
   // Whether the request is in a long queue, whose replies are arriving.
   bool is_queue_moving(const Lane& lane, const UpstreamRequest& request) const;
   void renew_deadline(UpstreamRequest& request) const;
+  // Gives the request and the parked ones more time if a queue has made it too late.
+  void record_late_attempt(const Lane& lane, UpstreamRequest& request) const;
   // Records `count` replies to the request, the last of which has the number `end` - 1.
   void record_pace(Lane& lane, const UpstreamRequest& request, std::uint64_t end) const;
   // Refuses a request that the server of this lane must not get. Returns false if it may.

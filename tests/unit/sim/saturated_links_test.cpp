@@ -95,6 +95,30 @@ TEST_CASE("saturated links: a write that needs more than its deadline to travel 
   CHECK(fmt::to_string(fmt::join(w.crowd.front()->replies, "")) == "+OK\r\n");
 }
 
+TEST_CASE("saturated links: a write that can never arrive in time is refused, and frees the link") {
+  std::vector<std::string> write{"SET", "large", std::string(14 * limits::kMiB, 'v')};
+  std::uint32_t replicas = 3;
+  SUBCASE("on a durable shard") {}
+  SUBCASE("on a cache") {
+    replicas = 0;
+  }
+  SUBCASE("across shards") {
+    write = {"MSETNX", "large", std::string(4 * limits::kMiB, 'v'), "a", "1", "b", "2", "c", "3", "d", "4"};
+  }
+  ClusterWorld w(Plan{
+      .servers = 2, .replicas = replicas, .snapshot_log_bytes = 1U << 30U, .spares = 0, .moves_slots = true});
+  RespClient& client = w.connect();
+  w.sim.run_for(seconds(3));
+  w.sim.fabric().set_weather_of(
+      w.proxy(), Weather{.window_bytes = 256 * limits::kKiB, .bytes_per_second = limits::kMiB});
+  w.send(client, write);
+  w.sim.run_for(seconds(50));
+  REQUIRE(client.replies.size() == 1);
+  CAPTURE(client.replies.front());
+  CHECK(client.replies.front().starts_with("-CLUSTERDOWN"));
+  CHECK(w.ask(client, {"EXISTS", "large"}) == ":0\r\n");
+}
+
 TEST_CASE("saturated links: a sender that has stopped within a frame gets no signals") {
   LinkLoad load;
   load.record_input();
