@@ -52,7 +52,10 @@ def of_a_cluster():
 def in_a_loop():
     with standalone() as node:
         with node.connect("admin") as admin:
-            # In one write: a period of the log may end between two.
+            # A period of the log may end even within a pipeline, so wait until one has just begun.
+            for _ in range(50):
+                admin.command("FLUSHDB")
+            eventually(lambda: "more FLUSHDB were left out" in node.log(), "the end of a period", 20)
             admin.send(encode("CLIENT", "KILL", "ID", "123456") * 50)
             assert [admin.reply() for _ in range(50)] == [0] * 50
             admin.command("SLOWLOG", "RESET")
