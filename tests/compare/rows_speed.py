@@ -27,6 +27,8 @@ MGET_KEYS = 100
 REPLAY_SECONDS = 1.5
 LONE_SECONDS = 0.5  # for one client, of whom the manual quotes only the median latency
 WARM_UP_SECONDS = 0.3
+# The cheapest is subtracted. A disturbance only adds CPU time, and with --quick it can add as much as all requests take.
+BASELINE_RUNS = 3
 
 
 @dataclass(frozen=True)
@@ -132,7 +134,7 @@ def measure_load(bench, system, load):
         return run_replay(bench, system, load, LONE_SECONDS if load.connections == 1 else REPLAY_SECONDS)
     few = load.clients(bench) * load.depth
     many = max(load.requests(bench), 2 * few)
-    short_cpu, short_front, _ = run(bench, system, load, few)
+    short_cpu, short_front = min(run(bench, system, load, few)[:2] for _ in range(BASELINE_RUNS))
     cpu, front, seen = run(bench, system, load, many)
     operations = (many - few) * load.commands
     sample = {"cpu_us": (cpu - short_cpu) / operations / 1000}

@@ -1,6 +1,7 @@
 """tests/compare counts all the CPU time of a system, and refuses figures that cannot be true."""
 
 import contextlib
+import itertools
 import subprocess
 import sys
 from types import SimpleNamespace
@@ -13,6 +14,7 @@ sys.path.append(str(workspace.ROOT / "tests" / "compare"))
 
 import measure  # noqa: E402
 import results  # noqa: E402
+import rows_speed  # noqa: E402
 import systems  # noqa: E402
 from processes import Impossible  # noqa: E402
 
@@ -83,6 +85,22 @@ def deferred_work_counts_for_the_load_that_caused_it():
         with measure.usage_of(fake_system(pid, catch_up)) as usage:
             owed.append("thread")
     assert 100e6 <= usage.cpu_ns < 300e6, usage
+
+
+@case(variants={"first": 0, "second": 1, "third": 2})
+def a_disturbed_baseline_is_not_subtracted(disturbed):
+    """Connecting costs 15 ms and a request 1 µs, half of each at the proxy. One baseline run takes 30 ms more."""
+    bench = SimpleNamespace(replays=False, quick=True, connections=10, counts=SimpleNamespace(requests={16: 32_000}))
+    baselines = itertools.count()
+
+    def run(_bench, _system, _load, requests):
+        is_disturbed = requests < 32_000 and next(baselines) == disturbed
+        cpu_ns = 15_000_000 + requests * 1000 + is_disturbed * 30_000_000
+        return cpu_ns, cpu_ns // 2, {}
+
+    with patch("rows_speed.run", run):
+        sample = rows_speed.measure_load(bench, SimpleNamespace(front_pids=[1]), rows_speed.Load("set", depth=16, size=64))
+    assert sample == {"cpu_us": 1, "front_cpu_us": 0.5}, sample
 
 
 @case()
