@@ -214,7 +214,7 @@ void ShardUpstream::record_late_attempt(const Lane& lane, UpstreamRequest& reque
   if (request.arguments.size() > limits::kLargeRequestBytes) request.delivery.wasted_ms += ms;
   if (!is_busy() && !lane.link->is_busy() && !is_queue_moving(lane, request)) return;
   // Its deadline may have passed too recently to be extended. Other kinds also come back from a stuck lock.
-  if (!request.may_wait() && !request.row->has(kAcrossShards)) {
+  if (!request.may_wait() && request.row->id != CommandId::kTransactStep) {
     request.delivery.late_ms = ms;
     renew_deadline(request);
   }

@@ -103,7 +103,7 @@ TEST_CASE("saturated links: a write that can never arrive in time is refused, an
     replicas = 0;
   }
   SUBCASE("across shards") {
-    write = {"MSETNX", "large", std::string(4 * limits::kMiB, 'v'), "a", "1", "b", "2", "c", "3", "d", "4"};
+    write = {"MSETNX", "large", std::string(14 * limits::kMiB, 'v'), "a", "1", "b", "2", "c", "3", "d", "4"};
   }
   ClusterWorld w(Plan{
       .servers = 2, .replicas = replicas, .snapshot_log_bytes = 1U << 30U, .spares = 0, .moves_slots = true});
@@ -117,6 +117,30 @@ TEST_CASE("saturated links: a write that can never arrive in time is refused, an
   CAPTURE(client.replies.front());
   CHECK(client.replies.front().starts_with("-CLUSTERDOWN"));
   CHECK(w.ask(client, {"EXISTS", "large"}) == ":0\r\n");
+}
+
+TEST_CASE("saturated links: a crowd of transactions across shards gets through") {
+  for (const std::size_t bytes : {250 * limits::kKiB, limits::kMiB}) {
+    CAPTURE(bytes);
+    ClusterWorld w(
+        Plan{.servers = 2, .replicas = 1, .snapshot_log_bytes = 1U << 30U, .spares = 0, .moves_slots = true});
+    std::vector<RespClient*> crowd(20 * limits::kMiB / bytes);
+    for (RespClient*& client : crowd) client = &w.connect();
+    w.sim.run_for(seconds(3));
+    w.sim.fabric().set_weather_of(
+        w.proxy(), Weather{.window_bytes = 256 * limits::kKiB, .bytes_per_second = limits::kMiB});
+    for (int number = 0; RespClient * client : crowd) {
+      const auto key_at = [&](std::size_t server) {
+        return fmt::format("{{{}}}{}", key_of(w, w.server(server).shard), ++number);
+      };
+      w.send(*client, {"MSETNX", key_at(0), std::string(bytes, 'v'), key_at(1), "1"});
+    }
+    w.sim.run_for(seconds(120));
+    const auto is_served = [](const RespClient* client) {
+      return client->replies == std::vector<std::string>{":1\r\n"};
+    };
+    CHECK(std::ranges::count_if(crowd, is_served) == std::ssize(crowd));
+  }
 }
 
 TEST_CASE("saturated links: a sender that has stopped within a frame gets no signals") {
