@@ -1,7 +1,9 @@
 #include "cluster/upstream/abandoned_waits.h"
 
+#include <list>
 #include <utility>
 
+#include "cluster/upstream/put_back.h"
 #include "common/command/pop_options.h"
 #include "common/resp/reply_parser.h"
 
@@ -13,7 +15,7 @@ class AbandonedWaits::Abandoned final : public ReplySink {
             std::function<void()> done = nullptr)
       : all_(all), sender_(std::move(sender)), database_(database), done_(std::move(done)) {}
 
-  // False if nothing waits, or other commands are in flight, too.
+  // False if nothing waits.
   bool take_waits() {
     if (sender_ != nullptr) waits_ = sender_->leave_waits_to(*this);
     open_ = waits_.size();
@@ -25,32 +27,33 @@ class AbandonedWaits::Abandoned final : public ReplySink {
   bool put_back(std::span<const std::string_view> popped_by, std::string_view reply) {
     const Result<ReplyValue> value = decode_reply(reply);
     if (!value) return false;
-    const std::vector<std::string> command = command_to_put_back(popped_by, *value);
+    std::vector<std::string> command = command_to_put_back(popped_by, *value);
     if (command.empty()) return false;
-    const std::vector<std::string_view> args(command.begin(), command.end());
     ++open_;
-    sender_->submit({*find_command(args).row, args, RespVersion::k2, Role::kClient, {}, database_}, *this,
-                    kPutsBack);
+    put_backs_.emplace_back(all_.scheduler_, all_.retried_bytes_, *sender_, database_, std::move(command),
+                            [this] { on_command_ended(); });
+    put_backs_.back().send();
     return true;
   }
 
  private:
-  // To a command that waited, or to the one that has put its element back.
-  void on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view arguments) override {
-    if (tag != kPutsBack && !arguments.empty()) put_back(sink_arguments(arguments), reply.bytes);
+  void on_reply(std::uint64_t /*tag*/, const TypedReply& reply, std::string_view arguments) override {
+    if (!arguments.empty()) put_back(sink_arguments(arguments), reply.bytes);
+    on_command_ended();
+  }
+  void on_command_ended() {
     if (--open_ > 0) return;
     if (done_) done_();
     all_.destroy(*this);
   }
-
-  static constexpr std::uint64_t kPutsBack = UINT64_MAX;
 
   AbandonedWaits& all_;
   std::unique_ptr<Sender> sender_;
   Database database_;
   std::function<void()> done_;
   std::vector<std::uint64_t> waits_;
-  std::size_t open_ = 0;  // commands without a reply
+  std::list<PutBack> put_backs_;
+  std::size_t open_ = 0;  // waits and put-backs that have not ended
 };
 
 AbandonedWaits::~AbandonedWaits() = default;

@@ -37,6 +37,7 @@ class AbandonedWaits {
   void destroy(const Abandoned& abandoned);
 
   Scheduler& scheduler_;
+  std::size_t retried_bytes_ = 0;  // see PutBack
   std::unordered_map<const Abandoned*, std::shared_ptr<Abandoned>> abandoned_;
 };
 

@@ -48,4 +48,13 @@ inline constexpr auto kSilentKeyPause = std::chrono::milliseconds(50);
 inline constexpr std::size_t kLargeRequestBytes = 256 * kKiB;
 inline constexpr int kWastedDeadlinesMax = 10;
 
+// A refused PutBack is retried with doubling pauses for an hour, so an operator can make room on a full
+// shard.
+inline constexpr std::chrono::milliseconds kPutBackPauseMin{100};
+inline constexpr std::chrono::milliseconds kPutBackPauseMax{30'000};
+inline constexpr int kPutBackRetriesMax = 128;
+// Each loop keeps this much for such retries, outside --buffer-memory: the small jobs of 15,000 workers.
+inline constexpr std::size_t kPutBackBytesMax = 64 * kMiB;
+inline constexpr std::size_t kPutBackOverheadBytes = 4 * kKiB;
+
 }  // namespace ringhold::limits

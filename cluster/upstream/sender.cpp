@@ -216,13 +216,25 @@ std::vector<std::uint64_t> Sender::leave_waits_to(ReplySink& sink) {
   on_sent_ = nullptr;
   reserve_ = nullptr;
   std::vector<std::uint64_t> tags;
-  if (backlog_.requests != waits_.size() || !stand_ins_.empty()) return tags;
+  if (waits_.empty()) return tags;
+  if (backlog_.requests != waits_.size() || !stand_ins_.empty()) cancel_all_but_waits();
   for (const auto& [tag, request] : waits_) {
     request->origin.sink = &sink;
     request->delivery.looks_until = {};
     tags.push_back(tag);
   }
   return tags;
+}
+
+void Sender::cancel_all_but_waits() {
+  for (UpstreamRequest* next = backlog_.first; next != nullptr;) {
+    UpstreamRequest& request = *std::exchange(next, next->next);
+    if (!request.may_wait()) router_.cancel(request);
+  }
+  stand_ins_.clear();
+  backlog_.outcome_checks = 0;
+  // The retry of a wait may have been held behind those commands.
+  if (!std::exchange(releases_soon_, true)) router_.release_soon(*this);
 }
 
 // --- the queue ---

@@ -66,8 +66,8 @@ class Sender {
   void end_wait(std::uint64_t tag);
   // Drops a blocking command that takes nothing; no reply follows. Must not be called by a sink.
   void cancel_wait(std::uint64_t tag);
-  // Redirects the replies of all blocking commands to `sink`, and returns their tags. Returns none if other
-  // commands are unanswered, too.
+  // Redirects the replies of all blocking commands to `sink`, and returns their tags. If there are any, all
+  // other commands are cancelled.
   std::vector<std::uint64_t> leave_waits_to(ReplySink& sink);
   // The client has lost rights. Before one of its present commands is sent, or retried, `check` is asked for
   // an error; empty: it is still allowed.
@@ -161,6 +161,7 @@ class Sender {
   void submit_atomic(const ClientCommand& command, std::string_view key, ReplySink& sink, std::uint64_t tag);
   void submit_on_keys(const ClientCommand& command, ReplySink& sink, std::uint64_t tag);
   void begin_wait(UpstreamRequest& request, const ClientCommand& command);
+  void cancel_all_but_waits();
   void become_idle();
   RecentEffects::Command scope_of(const UpstreamRequest& request) const;
   void release_now_or_soon();

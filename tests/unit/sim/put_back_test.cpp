@@ -1,0 +1,142 @@
+// An element that was on its way to a client that has gone returns to its key.
+#include "cluster/upstream/abandoned_waits.h"
+#include "tests/unit/sim/cluster_fixture.h"
+#include "tests/unit/sim/upstream_fixture.h"
+
+namespace ringhold::sim {
+namespace {
+
+// A worker waits at the proxy for a queue of the first durable shard. The producer is connected to that
+// shard.
+struct LeavingWorker : ClusterWorld {
+  LeavingWorker()
+      : ClusterWorld(Plan{
+            .servers = 2, .replicas = 1, .snapshot_log_bytes = 1U << 30U, .spares = 0, .moves_slots = true}) {
+    sim.run_for(seconds(3));
+    queue = key_of(*this, server(0).shard);
+  }
+
+  // The proxy is paused meanwhile, so the shard takes the element for the worker.
+  void leave_and_push(const std::string& element) {
+    send(worker, {"BLPOP", queue, "0"});
+    sim.run_for(milliseconds(50));
+    proxy().pause();
+    sim.run_on(*loops.front(), [&] { worker.stream->abort(); });
+    sim.run_for(milliseconds(5));
+    REQUIRE(ask(producer, {"RPUSH", queue, element}) == ":1\r\n");
+    REQUIRE(length() == ":0\r\n");
+  }
+  std::string length() { return ask(producer, {"LLEN", queue}); }
+
+  RespClient& worker = connect();
+  RespClient& producer = connect(server(0).address, Role::kAdmin);
+  std::string queue;
+};
+
+// A shard that answers as the test says.
+struct ScriptedPutBack : RouterWorld {
+  void put_back(const std::string& element) {
+    const std::string_view pop[] = {"BLPOP", "q", "0"};
+    const std::string reply = fmt::format("*2\r\n$1\r\nq\r\n${}\r\n{}\r\n", element.size(), element);
+    auto sender = new_client();
+    on_router(
+        [&] { CHECK(abandoned.put_back(std::move(sender), Database(), pop, reply, [&] { ++ended; })); });
+  }
+  void answer_all(std::string_view reply, seconds duration) {
+    for (const MonoTime end = sim.now() + duration; sim.now() < end; pass(milliseconds(50))) {
+      for (const auto& command : std::exchange(shard().commands, {})) {
+        on_shard([&](ScriptedPeer& peer) { peer.answer(command.request, reply); });
+        ++attempts;
+      }
+    }
+  }
+
+  AbandonedWaits abandoned{proxy_loop.world().scheduler};
+  int attempts = 0;
+  int ended = 0;
+};
+
+}  // namespace
+
+TEST_CASE("put back: the element waits until a full shard has room") {
+  LeavingWorker w;
+  const std::string ballast = fmt::format("{{{}}}ballast", w.queue);
+  REQUIRE(w.ask(w.producer, {"SET", ballast, std::string(8 * limits::kMiB, 'v')}) == "+OK\r\n");
+  w.leave_and_push("job");
+  REQUIRE(w.ask(w.producer, {"CONFIG", "SET", "maxmemory", "4mb"}) == "+OK\r\n");
+  w.sim.run_for(milliseconds(200));
+  w.proxy().resume();
+  w.sim.run_for(seconds(5));
+  REQUIRE(w.length() == ":0\r\n");
+  REQUIRE(w.ask(w.producer, {"DEL", ballast}) == ":1\r\n");
+  w.sim.run_for(seconds(20));
+  CHECK(w.length() == ":1\r\n");
+}
+
+TEST_CASE("put back: the element returns although an earlier command of its client is unanswered") {
+  for (const bool is_split : {false, true}) {
+    CAPTURE(is_split);
+    LeavingWorker w;
+    const std::string far = key_of(w, w.server(1).shard);
+    w.server(1).process->pause();
+    w.send(w.worker, {"DEL", far, is_split ? w.queue : far});
+    w.leave_and_push("job");
+    w.proxy().resume();
+    w.sim.run_for(milliseconds(500));
+    CHECK(w.length() == ":1\r\n");
+  }
+}
+
+TEST_CASE("put back: a temporary refusal is retried") {
+  for (const std::string_view error : {text_of_error(kNoBufferMemory),
+                                       kDiskIsFull,
+                                       {"MISCONF no directory"},
+                                       {"OOM full"},
+                                       {"BUSY with a script"},
+                                       {"CLUSTERDOWN too late"}}) {
+    CAPTURE(error);
+    ScriptedPutBack w;
+    w.put_back("job");
+    w.answer_all(encode_error(error), seconds(5));
+    const int refused = w.attempts;
+    w.answer_all(":1\r\n", seconds(40));
+    CHECK(w.attempts == refused + 1);
+    CHECK(w.ended == 1);
+  }
+}
+
+TEST_CASE("put back: a push that may have been executed, or never can be, is not retried") {
+  for (const std::string_view error : {"UNCERTAIN perhaps", "WRONGTYPE not a list"}) {
+    ScriptedPutBack w;
+    w.put_back("job");
+    w.answer_all(encode_error(error), seconds(5));
+    CHECK(w.attempts == 1);
+    CHECK(w.ended == 1);
+  }
+}
+
+TEST_CASE("put back: retries end after an hour") {
+  ScriptedPutBack w;
+  w.put_back("job");
+  w.answer_all("-OOM full\r\n", std::chrono::hours(1));
+  CHECK(w.ended == 0);
+  w.answer_all("-OOM full\r\n", std::chrono::minutes(1));
+  CHECK(w.ended == 1);
+}
+
+TEST_CASE("put back: at most 64 MB wait for a retry, and their room is used again") {
+  ScriptedPutBack w;
+  const std::string element(15 * limits::kMiB, 'v');
+  for (int count = 0; count < 5; ++count) {
+    w.put_back(element);
+    w.answer_all("-OOM full\r\n", seconds(1));
+  }
+  CHECK(w.ended == 1);
+  w.answer_all(":1\r\n", seconds(20));
+  CHECK(w.ended == 5);
+  w.put_back(element);
+  w.answer_all("-OOM full\r\n", seconds(1));
+  CHECK(w.ended == 5);
+}
+
+}  // namespace ringhold::sim
