@@ -31,7 +31,7 @@ class AbandonedWaits::Abandoned final : public ReplySink {
     if (command.empty()) return false;
     ++open_;
     put_backs_.emplace_back(all_.scheduler_, all_.retried_bytes_, *sender_, database_, std::move(command),
-                            [this] { on_command_ended(); });
+                            [this](bool is_last) { after_attempt(is_last); });
     put_backs_.back().send();
     return true;
   }
@@ -41,10 +41,13 @@ class AbandonedWaits::Abandoned final : public ReplySink {
     if (!arguments.empty()) put_back(sink_arguments(arguments), reply.bytes);
     on_command_ended();
   }
+  // The client's connection counts towards limits, so it does not wait for retries.
+  void after_attempt(bool is_last) {
+    if (done_) std::exchange(done_, nullptr)();
+    if (is_last) on_command_ended();
+  }
   void on_command_ended() {
-    if (--open_ > 0) return;
-    if (done_) done_();
-    all_.destroy(*this);
+    if (--open_ == 0) all_.destroy(*this);
   }
 
   AbandonedWaits& all_;

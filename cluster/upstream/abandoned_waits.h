@@ -28,7 +28,7 @@ class AbandonedWaits {
   // Ends what waits in the sender of a client that is gone, and destroys the sender, now or later.
   // `database`: the one that the client had selected.
   void take(std::unique_ptr<Sender> sender, Database database);
-  // Upstream::put_back, through a new `sender`.
+  // Upstream::put_back, through a new `sender`. `done` follows the first attempt, even if that is retried.
   bool put_back(std::unique_ptr<Sender> sender, Database database, std::span<const std::string_view> command,
                 std::string_view reply, const std::function<void()>& done);
 

@@ -27,12 +27,12 @@ bool is_temporary_refusal(const TypedReply& reply) {
 }  // namespace
 
 PutBack::PutBack(Scheduler& scheduler, std::size_t& retried_bytes, Sender& sender, Database database,
-                 std::vector<std::string> command, std::function<void()> done)
+                 std::vector<std::string> command, AfterAttempt after_attempt)
     : retried_bytes_(retried_bytes),
       sender_(sender),
       database_(database),
       command_(std::move(command)),
-      done_(std::move(done)),
+      after_attempt_(std::move(after_attempt)),
       timer_(scheduler.make_timer([this] { send(); })) {}
 
 PutBack::~PutBack() {
@@ -45,11 +45,11 @@ void PutBack::send() {
 }
 
 void PutBack::on_reply(std::uint64_t /*tag*/, const TypedReply& reply, std::string_view /*arguments*/) {
-  if (is_temporary_refusal(reply) && schedule_retry()) return;
+  if (is_temporary_refusal(reply) && schedule_retry()) return after_attempt_(/*is_last=*/false);
   if (reply.is_error()) log_loss(text_of_error(reply.bytes));
   retried_bytes_ -= bytes_;
   timer_.reset();
-  done_();
+  after_attempt_(/*is_last=*/true);
 }
 
 bool PutBack::schedule_retry() {

@@ -17,14 +17,16 @@ namespace ringhold {
 
 class PutBack final : private ReplySink {
  public:
+  using AfterAttempt = std::function<void(bool is_last)>;
+
   // `retried_bytes` is the size of all put-backs of this loop that have been refused and go on.
   PutBack(Scheduler& scheduler, std::size_t& retried_bytes, Sender& sender, Database database,
-          std::vector<std::string> command, std::function<void()> done);
+          std::vector<std::string> command, AfterAttempt after_attempt);
   ~PutBack() override;
   PutBack(const PutBack&) = delete;
   PutBack& operator=(const PutBack&) = delete;
 
-  // `done` follows, perhaps before this returns. It must not destroy this object at once.
+  // `after_attempt` follows, perhaps before this returns. It must not destroy this object at once.
   void send();
 
  private:
@@ -37,7 +39,7 @@ class PutBack final : private ReplySink {
   Sender& sender_;
   Database database_;
   std::vector<std::string> command_;
-  std::function<void()> done_;
+  AfterAttempt after_attempt_;
   std::unique_ptr<Timer> timer_;  // null once it has ended
   std::chrono::milliseconds pause_ = limits::kPutBackPauseMin;
   int retries_ = 0;

@@ -40,20 +40,22 @@ struct ScriptedPutBack : RouterWorld {
     const std::string reply = fmt::format("*2\r\n$1\r\nq\r\n${}\r\n{}\r\n", element.size(), element);
     auto sender = new_client();
     on_router(
-        [&] { CHECK(abandoned.put_back(std::move(sender), Database(), pop, reply, [&] { ++ended; })); });
+        [&] { CHECK(abandoned.put_back(std::move(sender), Database(), pop, reply, [&] { ++closed; })); });
   }
-  void answer_all(std::string_view reply, seconds duration) {
+  // Returns the number of attempts.
+  int answer_all(std::string_view reply, seconds duration) {
+    int attempts = 0;
     for (const MonoTime end = sim.now() + duration; sim.now() < end; pass(milliseconds(50))) {
       for (const auto& command : std::exchange(shard().commands, {})) {
         on_shard([&](ScriptedPeer& peer) { peer.answer(command.request, reply); });
         ++attempts;
       }
     }
+    return attempts;
   }
 
   AbandonedWaits abandoned{proxy_loop.world().scheduler};
-  int attempts = 0;
-  int ended = 0;
+  int closed = 0;  // connections of clients
 };
 
 }  // namespace
@@ -98,10 +100,8 @@ TEST_CASE("put back: a temporary refusal is retried") {
     ScriptedPutBack w;
     w.put_back("job");
     w.answer_all(encode_error(error), seconds(5));
-    const int refused = w.attempts;
-    w.answer_all(":1\r\n", seconds(40));
-    CHECK(w.attempts == refused + 1);
-    CHECK(w.ended == 1);
+    CHECK(w.answer_all(":1\r\n", seconds(40)) == 1);
+    CHECK(w.closed == 1);
   }
 }
 
@@ -109,19 +109,26 @@ TEST_CASE("put back: a push that may have been executed, or never can be, is not
   for (const std::string_view error : {"UNCERTAIN perhaps", "WRONGTYPE not a list"}) {
     ScriptedPutBack w;
     w.put_back("job");
-    w.answer_all(encode_error(error), seconds(5));
-    CHECK(w.attempts == 1);
-    CHECK(w.ended == 1);
+    CHECK(w.answer_all(encode_error(error), seconds(5)) == 1);
+    CHECK(w.closed == 1);
   }
 }
 
-TEST_CASE("put back: retries end after an hour") {
+TEST_CASE("put back: the client's connection does not wait for the retries") {
   ScriptedPutBack w;
   w.put_back("job");
-  w.answer_all("-OOM full\r\n", std::chrono::hours(1));
-  CHECK(w.ended == 0);
-  w.answer_all("-OOM full\r\n", std::chrono::minutes(1));
-  CHECK(w.ended == 1);
+  CHECK(w.closed == 0);
+  CHECK(w.answer_all("-OOM full\r\n", seconds(1)) > 1);
+  CHECK(w.closed == 1);
+}
+
+TEST_CASE("put back: retries end after an hour") {
+  using std::chrono::minutes;
+  ScriptedPutBack w;
+  w.put_back("job");
+  w.answer_all("-OOM full\r\n", minutes(60));
+  CHECK(w.answer_all("-OOM full\r\n", minutes(1)) > 0);
+  CHECK(w.answer_all("-OOM full\r\n", minutes(2)) == 0);
 }
 
 TEST_CASE("put back: at most 64 MB wait for a retry, and their room is used again") {
@@ -131,12 +138,10 @@ TEST_CASE("put back: at most 64 MB wait for a retry, and their room is used agai
     w.put_back(element);
     w.answer_all("-OOM full\r\n", seconds(1));
   }
-  CHECK(w.ended == 1);
-  w.answer_all(":1\r\n", seconds(20));
-  CHECK(w.ended == 5);
+  CHECK(w.answer_all(":1\r\n", seconds(20)) == 4);
   w.put_back(element);
   w.answer_all("-OOM full\r\n", seconds(1));
-  CHECK(w.ended == 5);
+  CHECK(w.answer_all(":1\r\n", seconds(20)) == 1);
 }
 
 }  // namespace ringhold::sim
