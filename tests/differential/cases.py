@@ -10,8 +10,8 @@ from sequences import TYPES, TYPES_OF
 from servers import NoRedis, session
 
 COMMANDS_PER_CASE = 30_000 * (10 if FULL else 1) // (10 if SANITIZED else 1)
-# For the commands, and for shrinking the sequence that fails.
-TIMEOUT = 300 if FULL else 150
+# For the commands, and for shrinking the sequence that fails. At full length, HyperLogLogs need about 300 s on a slow machine.
+TIMEOUT = 900 if FULL else 150
 MODES = {"direct": "direct", "proxy": "proxy"}
 EACH_TYPE = {name: name for name in TYPES}
 EACH_NEWER_TYPE = {f"{mode}_{name}": (mode, name) for mode in MODES for name in TYPES_OF["redis8"]}
