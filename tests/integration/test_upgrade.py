@@ -20,6 +20,8 @@ from harness.wait import eventually, holds_for
 BEFORE_MOVES = "e14b83a519b4e1c4401b03279286f3fc06a2c2de"
 BEFORE_LOCKS = "fd938d10235779e9ea8396388eab64e5c201307a"
 BEFORE_JSON = "5b961a3be6ceaa0129a749d392c0acb393f0f30e"
+# The release 0.2.0, which has no groups of transactions.
+BEFORE_GROUPS = next(release.commit for release in RELEASES if release.level == 14)
 QUICK_BUILD = ("-DRINGHOLD_UNITY=72", "-DCMAKE_BUILD_TYPE=Debug", "-DCMAKE_CXX_FLAGS_DEBUG=-Og -DXXH_NO_INLINE_HINTS=1")
 
 
@@ -164,7 +166,7 @@ def servers_one_after_the_other():
 @case(timeout=2400, full_only=True)
 def transactions_go_on_while_shards_learn_groups():
     """Old and new homes meet old and new shards, then an old proxy meets groups, and at last all replay their logs of both levels."""
-    old = previous_programs(next(release.commit for release in RELEASES if release.level == 14))
+    old = previous_programs(BEFORE_GROUPS)
     patient = ("--deadline", "8s")
     made = ReplicatedCluster(3, 2, *patient, flags=patient)
     with with_programs(made, old, [*made.servers.values(), made.proxy]) as cluster:
@@ -189,7 +191,7 @@ def transactions_go_on_while_shards_learn_groups():
 
 @case(timeout=2400, full_only=True)
 def a_wait_on_many_keys_goes_on_at_an_older_leader():
-    old = previous_programs(next(release.commit for release in RELEASES if release.level == 14))
+    old = previous_programs(BEFORE_GROUPS)
     made = ReplicatedCluster(3, 2)
     with with_programs(made, old, made.servers.values()) as cluster, cluster.proxy.connect() as waiter, cluster.proxy.connect() as client:
         keys = keys_of([owner[0] for owner in cluster.owners()], "b", 3)
@@ -255,7 +257,7 @@ class MixedPipelines(threading.Thread):
             self.problem = f"{self.prefix}, database {self.database}: {error!r}"
 
 
-@case(timeout=2400, full_only=True, variants={"before_locks": BEFORE_LOCKS, "last_release": RELEASES[-1].commit})
+@case(timeout=2400, full_only=True, variants={"before_locks": BEFORE_LOCKS, "before_groups": BEFORE_GROUPS, "last_release": RELEASES[-1].commit})
 def mixed_pipelines_through_an_old_and_a_new_proxy(commit):
     """No client notices, while slots move between shards at every pair of levels."""
     old = previous_programs(commit)
