@@ -33,6 +33,7 @@ int run_about_channels(Connection& connection, const Session& session, const std
   const MessageSink show = [&](const ReplyValue& message) {
     if (confirms_subscription(args, message)) catch_interrupts();
     if (message.is_error()) code = kExitFailed;
+    if (message.is_error() && session.stops_at_error) return write_stderr(message.text + "\n");
     return print(render_reply(message, {}, session.output));
   };
   const auto listens = ask_about_channels(connection, args, show);

@@ -14,6 +14,7 @@
 #include "client/modes/message_mode.h"
 #include "client/modes/prompt_subcommand.h"
 #include "client/text/characters.h"
+#include "client/text/failed_reply.h"
 #include "client/text/help_view.h"
 #include "client/text/reply_pairs.h"
 #include "client/text/server_url.h"
@@ -83,6 +84,7 @@ class Interactive {
   // False: it was the last.
   bool take_next_line() {
     interrupted() = false;
+    has_failed_ = false;
     keys_.forget();
     std::string line;
     const LineEditor::Outcome outcome = editor_.read(prompt(), line);
@@ -96,9 +98,14 @@ class Interactive {
     if (interrupted()) {
       connection_.transaction().abort();
       drop_input();
+    } else if (must_stop()) {
+      drop_input();
     }
     return true;
   }
+
+  // With --stop-at-error, a failure ends the repetitions and the rest of a paste. The prompt stays.
+  bool must_stop() const { return options_.stops_at_error && has_failed_; }
 
   void refuse(std::string_view line, std::string_view why) {
     complain(why);
@@ -130,7 +137,7 @@ class Interactive {
     if (is_quit(args)) return false;
     if (!take_own_word(args) && is_confirmed(args)) {
       for (std::uint32_t i = 0; i < command->repeat; ++i) {
-        if (execute(args)) continue;
+        if (execute(args) && !must_stop()) continue;
         if (i + 1 < command->repeat) connection_.transaction().abort();
         break;
       }
@@ -173,9 +180,10 @@ class Interactive {
                       typed.subcommand->name, connection_.database());
       if (!ask(warning, "Go on?")) return say("Nothing was done.");
     }
-    Result<void> started;
-    editor_.lend_terminal([&] { started = run_as_child(typed, connection_.session(), options_); });
-    if (!started) complain(started.error().message);
+    Result<bool> succeeded = false;
+    editor_.lend_terminal([&] { succeeded = run_as_child(typed, connection_.session(), options_); });
+    if (!succeeded) return complain(succeeded.error().message);
+    has_failed_ = !*succeeded;
   }
 
   bool is_confirmed(const std::vector<std::string>& args) {
@@ -239,6 +247,7 @@ class Interactive {
     }
     const auto elapsed = std::chrono::steady_clock::now() - begun;
     hide_echoed_url(reply);
+    if (failure_of(args[0], reply)) has_failed_ = true;
     if (output_.format == OutputFormat::kTerminal) pairs_.apply(args, reply);
     if (!show_reply(reply, args)) {
       Terminal::write(colours_ ? "\x1b[0m\n" : "\n");
@@ -249,7 +258,8 @@ class Interactive {
     return !interrupted();
   }
 
-  bool show_reply(const ReplyValue& reply, std::span<const std::string> args) const {
+  bool show_reply(const ReplyValue& reply, std::span<const std::string> args) {
+    if (reply.is_error()) has_failed_ = true;
     return write_reply(reply, args, output_,
                        [](std::string_view piece) { return Terminal::write(piece, &interrupted()); });
   }
@@ -310,7 +320,10 @@ class Interactive {
 
   static void show(std::string_view text) { Terminal::write(text, &interrupted()); }
   void say(std::string_view text) const { tell(text, Colour::kDim); }
-  void complain(std::string_view text) const { tell(text, Colour::kRed); }
+  void complain(std::string_view text) {
+    has_failed_ = true;
+    tell(text, Colour::kRed);
+  }
   void tell(std::string_view text, Colour colour) const {
     const std::string lines = wrapped(text, {.columns = Terminal::size().columns, .columns_of = &columns_of});
     Terminal::write((colours_ ? coloured(lines, colour) : lines) + "\n");
@@ -322,6 +335,7 @@ class Interactive {
   ReplyPairs pairs_;
   OutputStyle output_;
   bool colours_;
+  bool has_failed_ = false;  // the line that is being run
   LineEditor editor_;
 };
 

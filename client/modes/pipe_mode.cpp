@@ -54,11 +54,12 @@ Result<bool> run_line(std::string_view line, const LineReader& lines, bool is_te
   if (!command && may_continue(line)) return stop(command.error().message);
   if (!command) {
     const auto refused = commands.refuse(line, command.error().message, number);
-    return refused ? Result<bool>(true) : refused.error();
+    return refused ? Result<bool>(!commands.has_stopped()) : refused.error();
   }
   if (is_quit(command->args)) return false;
   for (std::uint32_t i = 0; i < command->repeat && !command->args.empty() && !commands.listens(); ++i) {
     if (const auto added = commands.add(command->args, number); !added) return added.error();
+    if (commands.has_stopped()) return false;
   }
   return !commands.listens();
 }
@@ -91,7 +92,7 @@ Result<void> run_lines(int input, PipedCommands& commands) {
     return true;
   });
   // The shell would run the rest of a paste.
-  if (!done && is_terminal) Terminal::drop_burst();
+  if ((!done || commands.has_stopped()) && is_terminal) Terminal::drop_burst();
   if (!done || !commands.listens()) return done;
   if (const std::uint64_t last = lines.lines(); skip_blank_lines(lines))
     commands.count_error(fmt::format("not run, nor what follows: line {} listens until Ctrl-C", last),
@@ -112,6 +113,7 @@ Result<bool> run_requests(ProtocolReader& reader, PipedCommands& commands) {
                            ? commands.refuse(args[0], "--pipe cannot listen to messages", reader.commands())
                            : commands.add(args, reader.commands());
     if (!taken) return taken.error();
+    if (commands.has_stopped()) return false;
   }
 }
 

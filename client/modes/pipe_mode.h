@@ -2,7 +2,8 @@
 // there, so a slow writer gets each reply at once and a fast one full speed.
 //
 // Both modes end at the input's end, at `quit`, and where it is not certain how far a command reaches. Errors
-// go to stderr with their place, and make the exit code 1.
+// go to stderr with their place, and make the exit code 1. With --stop-at-error, the first error ends the
+// run.
 #pragma once
 
 #include <chrono>

@@ -6,6 +6,7 @@
 
 #include "client/modes/batch_mode.h"
 #include "client/modes/interrupt.h"
+#include "client/text/failed_reply.h"
 #include "client/text/typed_command.h"
 #include "common/base/limits.h"
 #include "common/base/text.h"
@@ -66,9 +67,11 @@ Result<void> PipedCommands::send(const std::vector<std::string>& args, std::uint
   std::size_t bytes = 0;
   for (const std::string& arg : args) bytes += arg.size() + kArgumentOverhead;
   const bool text = output_.format != OutputFormat::kJson && replies_with_text(args);
-  sent_.push_back({number, bytes, text ? args : std::vector<std::string>{}});
+  const bool is_judged = stops_at_error_ && equals_ignore_case(args[0], "exec");
+  sent_.push_back({number, bytes, text || is_judged ? args : std::vector<std::string>{}});
   unsent_bytes_ += bytes;
   ahead_bytes_ += bytes;
+  if (stops_at_error_) return receive_until(0, 0);
   if (unsent_bytes_ >= kSendBytes) {
     if (const auto flushed = flush(); !flushed) return flushed.error();
   }
@@ -86,7 +89,7 @@ Result<void> PipedCommands::refuse(std::string_view line, const std::string& why
   last_number_ = number;
   transaction_.skip(line);
   if (auto drained = drain(); !drained) return drained;
-  if (input_ == Input::kLines) unprinted_ += why + "\n";
+  if (input_ == Input::kLines && !stops_at_error_) unprinted_ += why + "\n";
   count_error(why, number);
   return {};
 }
@@ -121,6 +124,8 @@ void PipedCommands::count_error(const std::string& why, std::uint64_t number) {
 void PipedCommands::finish() {
   (void)print_pending();
   progress_.hide();
+  if (has_stopped() && !listens_)
+    report(Error{fmt::format("stopped at {} {}: nothing after it was sent", unit(), last_number_)});
   if (!transaction_.is_open()) return;
   figures_.errors = std::max<std::uint64_t>(figures_.errors, 1);
   report(Error{fmt::format("the transaction ends at {} {} without EXEC: nothing of it was executed", unit(),
@@ -159,9 +164,14 @@ Result<void> PipedCommands::receive_until(std::size_t commands, std::size_t byte
 }
 
 void PipedCommands::show(const ReplyValue& reply, const Sent& command) {
-  if (input_ == Input::kLines) unprinted_ += render_reply(reply, command.args, output_);
   was_error_ = reply.is_error();
-  if (!was_error_) return;
+  if (input_ == Input::kLines && !(was_error_ && stops_at_error_))
+    unprinted_ += render_reply(reply, command.args, output_);
+  if (!was_error_) {
+    const auto failure = command.args.empty() ? std::nullopt : failure_of(command.args[0], reply);
+    if (failure) report_error(*failure, command.number);
+    return;
+  }
   if (has_code(reply, "NOPERM")) accepts_multi_ = false;
   report_error(reply.text, command.number);
 }

@@ -1,5 +1,7 @@
 // PipedCommands: sends commands ahead of their replies, and prints the replies in order.
 //
+// With --stop-at-error it sends nothing ahead: each command waits for the reply to the one before it.
+//
 // An error of any function means that the connection or the output is of no more use.
 #pragma once
 
@@ -20,13 +22,20 @@ class PipedCommands {
     kProtocol,  // numbered by command; replies are only counted
   };
   PipedCommands(Connection& connection, const Session& session, Progress& progress, Input input)
-      : connection_(connection), output_(session.output), progress_(progress), input_(input) {}
+      : connection_(connection),
+        output_(session.output),
+        progress_(progress),
+        input_(input),
+        stops_at_error_(session.stops_at_error) {}
 
   Result<void> add(const std::vector<std::string>& args, std::uint64_t number);
   // A line that is not sent: `why` stands in place of its reply.
   Result<void> refuse(std::string_view line, const std::string& why, std::uint64_t number);
   // Sends what was added and prints all replies.
   Result<void> drain();
+
+  // With --stop-at-error, whether a command has failed. The caller must then add no more.
+  bool has_stopped() const { return stops_at_error_ && figures_.errors > 0; }
 
   // After a subscription, listen() is all that is left to do. It lasts until Ctrl-C.
   bool listens() const { return listens_; }
@@ -43,7 +52,7 @@ class PipedCommands {
   struct Sent {
     std::uint64_t number;
     std::size_t bytes;
-    std::vector<std::string> args;  // only of commands whose replies are printed by their name
+    std::vector<std::string> args;  // only of commands whose replies are printed or judged by their name
   };
 
   Result<void> send(const std::vector<std::string>& args, std::uint64_t number);
@@ -60,6 +69,7 @@ class PipedCommands {
   OutputStyle output_;
   Progress& progress_;
   Input input_;
+  bool stops_at_error_;
   TransactionGuard transaction_;
   std::uint64_t last_number_ = 0;
   bool accepts_multi_ = false;  // the server has just done so, for this user

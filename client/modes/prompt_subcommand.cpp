@@ -29,16 +29,21 @@ bool has_inline_topology(const std::vector<std::string>& words) {
 std::vector<std::string> child_words(const TypedSubcommand& typed, const Session& session,
                                      const ClientOptions& options) {
   std::vector<std::string> words = {
-      "ringhold", "--config", "", "--addr", session.connection.address.text(), "--ca", options.ca_file};
+      "ringhold", "--config",     "/dev/null", "--addr", session.connection.address.text(),
+      "--ca",     options.ca_file};
   if (options.names_certificate)
     words.insert(words.end(), {"--cert", options.cert_file, "--key", options.key_file});
   if (session.connection.credentials)
     words.insert(words.end(), {"--user", session.connection.credentials->user});
-  if (options.json) words.emplace_back("--json");
-  if (typed.subcommand->kind != SubcommandKind::kTransfer) {
-    words.insert(words.end(), {"--sni", session.connection.server_name, "--timeout",
-                               fmt::format("{}ms", options.timeout.count()), "--color",
-                               session.output.style.colours ? "always" : "never"});
+  const SubcommandKind kind = typed.subcommand->kind;
+  if (options.json && kind != SubcommandKind::kTenant && kind != SubcommandKind::kDashboard)
+    words.emplace_back("--json");
+  if (kind != SubcommandKind::kTransfer) {
+    const std::string& server_name = session.connection.server_name;
+    if (!server_name.empty()) words.insert(words.end(), {"--sni", server_name});
+    words.insert(words.end(), {"--timeout", fmt::format("{}ms", options.timeout.count())});
+    if (kind != SubcommandKind::kDashboard)
+      words.insert(words.end(), {"--color", session.output.style.colours ? "always" : "never"});
   }
   // There is no shell to expand "~/".
   const std::string home = environment("HOME");
@@ -49,7 +54,7 @@ std::vector<std::string> child_words(const TypedSubcommand& typed, const Session
 
 // The password travels here, since everybody on the machine can read a command line.
 std::vector<std::string> child_environment(const Session& session) {
-  const std::string password = std::string(kPasswordVariable) + "=";
+  const std::string password = fmt::format("{}=", kPasswordVariable);
   std::vector<std::string> variables;
   for (char** variable = environ; *variable != nullptr; ++variable) {
     if (!std::string_view(*variable).starts_with(password)) variables.emplace_back(*variable);
@@ -78,7 +83,7 @@ std::optional<TypedSubcommand> find_typed_subcommand(std::vector<std::string> wo
   return TypedSubcommand{found, std::move(words)};
 }
 
-Result<void> run_as_child(const TypedSubcommand& typed, const Session& session,
+Result<bool> run_as_child(const TypedSubcommand& typed, const Session& session,
                           const ClientOptions& options) {
   std::vector<std::string> words = child_words(typed, session, options);
   std::vector<std::string> variables = child_environment(session);
@@ -92,7 +97,7 @@ Result<void> run_as_child(const TypedSubcommand& typed, const Session& session,
   int status = 0;
   while (waitpid(child, &status, 0) < 0 && errno == EINTR) continue;
   if (WIFSIGNALED(status)) end_line_of_interrupt();
-  return {};
+  return WIFEXITED(status) && WEXITSTATUS(status) == kExitOk;
 }
 
 }  // namespace ringhold::client

@@ -21,6 +21,7 @@ std::optional<TypedSubcommand> find_typed_subcommand(std::vector<std::string> wo
 
 // Runs it with the server and the user of `session`, and the other settings of `options`, and waits for its
 // end. An error if it could not be started; it reports its own failures.
-Result<void> run_as_child(const TypedSubcommand& typed, const Session& session, const ClientOptions& options);
+// Returns whether the subcommand has succeeded.
+Result<bool> run_as_child(const TypedSubcommand& typed, const Session& session, const ClientOptions& options);
 
 }  // namespace ringhold::client
