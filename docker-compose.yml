@@ -125,7 +125,7 @@ services:
   backup:
     <<: *ringhold
     profiles: [backup]
-    command: [ringhold, backup, "${RINGHOLD_BACKUP_TO:-backups}", --follow, --keep, "${RINGHOLD_BACKUP_KEEP:-7d}", --work-dir, data]
+    command: [ringhold, backup, "${RINGHOLD_BACKUP_TO:-backups}", --follow, --keep, "${RINGHOLD_BACKUP_KEEP:-7d}"]
     # Those without a value are taken from the host, if they are set there.
     environment: ["RINGHOLD_ADDR=proxy-1:9443", TMPDIR=/ringhold/data,
                   AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY, AWS_SESSION_TOKEN, AWS_REGION, AWS_ENDPOINT_URL]

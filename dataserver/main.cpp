@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <memory>
 #include <optional>
+#include <string_view>
 #include <utility>
 
 #include "cluster/raft_io/file_names.h"
@@ -241,6 +242,35 @@ Result<void> check_name(const Flags& flags) {
                   printable(flags.name), limits::kShardNameBytesMax)};
 }
 
+// --eviction needs no --max-memory, since CONFIG SET can set a limit later.
+Result<void> check_use(const CommandLine& line, const Flags& flags) {
+  constexpr std::string_view kOfAllShards =
+      "name value-bytes-max max-memory script-memory tenant-script-time-limit machine zone eviction data-dir "
+      "backup";
+  constexpr std::string_view kOfDurableShards =
+      "leader-zones archive-log-max keep-flushed join reads election-timeout";
+  const bool serves = flags.check_backup.empty();
+  const bool is_durable = !flags.data_dir.empty();
+  const bool has_backup = !flags.backup.empty();
+  const OptionUse uses[] = {
+      {"check-backup"},
+      {"bootstrap force-new-group", serves, "with --check-backup", IfUnused::kRefuse},
+      {kServerFlagNames, serves, "with --check-backup"},
+      {kOfAllShards, serves, "with --check-backup"},
+      {kOfDurableShards, serves, "with --check-backup"},
+      {"backup-interval", serves, "with --check-backup"},
+      {kOfDurableShards, is_durable, "without --data-dir: this server is a cache"},
+      {"backup", has_backup || is_durable, "when it is empty: name a file, or leave the option out",
+       IfUnused::kRefuse},
+      {"backup-interval", !is_durable, "with --data-dir: every write is in the log"},
+      {"backup-interval", has_backup, "without --backup: this cache loses its keys when it stops"},
+      {"value-bytes-max", !is_durable || flags.value_bytes_max <= limits::kReplicaCommandBytesMax,
+       "above 16mb, which is the limit with --data-dir"},
+  };
+  // The file describes the server, also when the process only does one job for it.
+  return line.check_use(uses, flags.is_once() ? FileOptions::kForAllModes : FileOptions::kForThisMode);
+}
+
 int run(int argc, char** argv) {
   open_standard_streams();
   const bool has_job = has_any_option(argc, argv, {"--bootstrap", "--force-new-group", "--check-backup"});
@@ -261,11 +291,13 @@ int run(int argc, char** argv) {
   line.duration("tenant-script-time-limit", flags.tenant_script_time,
                 "After this time a tenant's script is ended if others wait for it");
   line.text("machine", flags.machine,
-            "The machine that it runs on (default: the host of its advertised address)");
+            "The machine that it runs on (default: the host of its advertised address)", IfEmpty::kWarn);
   line.text("zone", flags.zone,
-            "What fails together with its machine, such as a rack or a data centre (default: the machine)");
+            "What fails together with its machine, such as a rack or a data centre (default: the machine)",
+            IfEmpty::kWarn);
   line.text("leader-zones", flags.leader_zones,
-            "The zones that should lead, the best first, such as east,west; the same at all servers");
+            "The zones that should lead, the best first, such as east,west; the same at all servers",
+            IfEmpty::kWarn);
   line.size("archive-log-max", flags.archive_log_bytes_max,
             "With --data-dir: the most log that is kept for a backup that has fallen behind");
   line.each(
@@ -295,7 +327,8 @@ int run(int argc, char** argv) {
       "data-dir", flags.data_dir,
       "The directory of the log: every write is on disk, on a majority of the shard's replicas, before it "
       "is acknowledged; without it, this is a cache");
-  line.text("join", flags.join, "HOST:PORT of a replica whose shard this one joins, if --data-dir is empty");
+  line.text("join", flags.join, "HOST:PORT of a replica whose shard this one joins, if --data-dir is empty",
+            IfEmpty::kWarn);
   line.flag("bootstrap", flags.bootstrap,
             "Create shard --name with one replica in the empty --data-dir, print its id and exit");
   line.text("force-new-group", flags.force_new_group,
@@ -308,8 +341,8 @@ int run(int argc, char** argv) {
   line.duration("election-timeout", flags.election_timeout,
                 "A replica asks for votes when its leader has been silent for one to two times this; raise "
                 "it for slow networks");
-  line.text("backup", flags.backup,
-            "The file that the keys are backed up to, and restored from at the start");
+  line.text("backup", flags.backup, "The file that the keys are backed up to, and restored from at the start",
+            IfEmpty::kWarn);
   line.text("backup-interval", flags.backup_interval,
             "The time between two backups (0: only on SAVE, BGSAVE and shutdown)");
   line.text("check-backup", flags.check_backup, "Verify this backup, print a summary and exit");
@@ -338,7 +371,10 @@ int run(int argc, char** argv) {
   }
   if (const Result<LeaderZones> zones = LeaderZones::parse(flags.leader_zones); !zones)
     return line.usage_error("--leader-zones: " + zones.error().message);
-  if (!flags.check_backup.empty()) return check(line, flags.check_backup);
+  if (!flags.check_backup.empty()) {
+    const auto good = check_use(line, flags);
+    return good ? check(line, flags.check_backup) : line.usage_error(good.error().message);
+  }
   if (!flags.data_dir.empty() && !flags.backup.empty()) {
     return line.usage_error(
         "--backup is for caches: with --data-dir, snapshots in the same format are written to DATA_DIR/raft");
@@ -355,6 +391,7 @@ int run(int argc, char** argv) {
       return line.usage_error(fmt::format("--join {}: {}", flags.join, parsed.error().message));
   }
   if (const auto good = check_name(flags); !good) return line.usage_error(good.error().message);
+  if (const auto good = check_use(line, flags); !good) return line.usage_error(good.error().message);
   const auto served = serve(flags);
   if (served) return 0;
   line.complain(served.error().message);

@@ -18,7 +18,7 @@ int run(int argc, char** argv) {
                    "ringhold-check-backup [OPTIONS] FILE\n\n"
                    "Exit: 0 if it is sound; 1 if it is not; 2 on bad usage.");
   // The last word is the file, as long as it is no option.
-  const bool given = argc > 1 && argv[argc - 1][0] != '-';
+  const bool given = argc > 1 && argv[argc - 1][0] != '-' && argv[argc - 1][0] != '\0';
   if (const auto code = line.parse(given ? argc - 1 : argc, argv)) return *code;
   if (!given) return line.usage_error("the FILE to check is missing");
   Loop loop;

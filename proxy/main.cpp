@@ -184,7 +184,7 @@ Result<void> check_sentinel(const Flags& flags) {
     return Error{"the flags that begin with --sentinel- need --sentinel HOST:PORT"};
   if (sentinel.addr && !flags.one_redis)
     return Error{"--sentinel needs --one-redis HOST:PORT, which it names as the master"};
-  if (sentinel.name.empty() || sentinel.name.find_first_of(" \t\r\n,") != std::string::npos)
+  if (sentinel.name.find_first_of(" \t\r\n,") != std::string::npos)
     return Error{"--sentinel-name must be one word, without commas"};
   return {};
 }
@@ -197,6 +197,16 @@ Result<void> read_sentinel_peers(Flags& flags) {
     flags.sentinel.peers.push_back(*peer);
   }
   return {};
+}
+
+Result<void> check_use(const CommandLine& line, const Flags& flags) {
+  const OptionUse uses[] = {
+      {kServerFlagNames},
+      {"one-redis sentinel servers conns threads stop-delay"},
+      {"sentinel-name sentinel-master sentinel-replica sentinel-peers", flags.sentinel.addr.has_value(),
+       "without --sentinel"},
+  };
+  return line.check_use(uses, FileOptions::kForThisMode);
 }
 
 int run(int argc, char** argv) {
@@ -216,7 +226,8 @@ int run(int argc, char** argv) {
   line.address("sentinel-replica", flags.sentinel.replica,
                "HOST:PORT to listen on as that master's replica (default: --sentinel's port + 10)");
   line.text("sentinel-peers", flags.sentinel_peers,
-            "HOST:PORT,... that --sentinel names as the other sentinels (default: its port + 20 and + 30)");
+            "HOST:PORT,... that --sentinel names as the other sentinels (default: its port + 20 and + 30)",
+            IfEmpty::kWarn);
   line.text("servers", flags.servers, "The file that lists the data servers; it is watched");
   line.number("conns", flags.conns, {1, 1000}, "Connections to each data server, shared by the threads");
   line.number("threads", flags.threads, {1, 64},
@@ -229,6 +240,7 @@ int run(int argc, char** argv) {
   if (const auto read = read_sentinel_peers(flags); !read) return line.usage_error(read.error().message);
   if (const auto delay = parse_duration(flags.stop_delay); !delay)
     return line.usage_error(fmt::format("--stop-delay {}: {}", flags.stop_delay, delay.error().message));
+  if (const auto good = check_use(line, flags); !good) return line.usage_error(good.error().message);
   const auto served = serve(flags);
   if (served) return 0;
   line.complain(served.error().message);

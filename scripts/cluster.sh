@@ -19,6 +19,11 @@ fail() {
   exit "${2:-1}"
 }
 
+# An empty variable is usually a mistake in the caller's script, and cluster/down --wipe would then delete the usual cluster.
+[[ ${RINGHOLD_CLUSTER_DIR-unset} ]] || fail "RINGHOLD_CLUSTER_DIR is empty: name a folder, or unset the variable" 2
+[[ ${RINGHOLD_BIN-unset} ]] || echo "note: RINGHOLD_BIN is empty, so it is ignored" >&2
+[[ ${RINGHOLD_CERTS-unset} ]] || echo "note: RINGHOLD_CERTS is empty, so it is ignored" >&2
+
 check_port() {
   [[ $1 =~ ^[1-9][0-9]{0,4}$ && $1 -le 65535 ]] || fail "$2 must be a port from 1 to 65535, not '$1'" 2
 }

@@ -59,7 +59,7 @@ std::vector<std::string> with_watch_values(std::vector<std::string> words) {
 
 // "-h" alone asks for help; before a word it is redis-cli's, and names a host.
 bool names_host(std::string_view option, std::string_view next) {
-  return option == "-h" && !next.empty() && next.front() != '-';
+  return option == "-h" && !next.starts_with('-');
 }
 std::vector<std::string> with_hosts(std::vector<std::string> words) {
   for (std::size_t i = 0; i + 1 < words.size(); ++i) {

@@ -5,16 +5,20 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <initializer_list>
 #include <string_view>
 #include <system_error>
 
 #include "client/editor/completion.h"
 #include "client/modes/command_words.h"
+#include "client/modes/option_uses.h"
 #include "client/modes/settings.h"
 #include "client/modes/transfer_mode.h"
+#include "client/text/environment.h"
 #include "client/text/redis_cli_options.h"
 #include "client/text/server_url.h"
 #include "client/text/transfer_words.h"
+#include "common/base/log.h"
 #include "common/base/text.h"
 #include "common/cli/command_line.h"
 #include "common/command/command_table.h"
@@ -108,14 +112,14 @@ void declare_script_options(CommandLine& line, ClientOptions& options) {
     };
   };
   line.each("delimiter,-d", "In raw output: between the elements of a reply, in place of a newline",
-            into(options.element_delimiter));
+            into(options.element_delimiter), IfEmpty::kAccept);
   line.each("terminator,-D",
             "In raw output: after each reply, in place of a newline; '' gives a value byte for byte",
-            into(options.reply_delimiter));
+            into(options.reply_delimiter), IfEmpty::kAccept);
   line.each("stdin-tag,-X", "Read the argument of COMMAND that equals this word from standard input",
             into(options.stdin_tag));
   line.flag("stop-at-error,-e", options.stops_at_error,
-            "With COMMAND: print an error reply on stderr, and repeat no more");
+            "Send no command after one that has failed, and print its error on stderr");
   line.flag("pipe", options.pipe,
             "Load commands in Redis's protocol from standard input, and count the replies");
   line.number("pipe-timeout", options.pipe_timeout_seconds, {0, 1'000'000},
@@ -127,18 +131,20 @@ void declare(CommandLine& line, ClientOptions& options, Texts& texts) {
   line.text("url,-u", texts.url, "rediss://USER:PASS@HOST:PORT/DB as in redis-cli; every part is optional");
   line.text("host", texts.host, "The host alone; also -h HOST, as in redis-cli");
   line.text("port,-p", texts.port, "The port alone");
-  line.text("cert", options.cert_file, "Client certificate; \"\" for none");
-  line.text("key", options.key_file, "Its private key");
+  line.text("cert", options.cert_file, "Client certificate; \"\" for none", IfEmpty::kAccept);
+  line.text("key", options.key_file, "Its private key", IfEmpty::kAccept);
   line.text("ca,--cacert", options.ca_file, "The CA that signs the servers' certificates");
   line.flag("tls", texts.tls, "Has no effect, as there is always TLS; for command lines of redis-cli");
   line.flag("no-auth-warning,-c", texts.no_auth_warning,
             "Have no effect, as there is no warning and every server forwards commands; for command lines of "
             "redis-cli");
   line.text("sni", options.server_name,
-            "The name to ask the server for, and to expect in its certificate; default: the host");
+            "The name to ask the server for, and to expect in its certificate; default: the host",
+            IfEmpty::kWarn);
   line.text("user", options.user, "Authenticate as this user; asks for the password");
   line.text("password-file", options.password_file, "File whose first line is the password (mode 0600)");
-  line.text("pass,-a", texts.password, "The password itself, which others on this machine may see");
+  line.text("pass,-a", texts.password, "The password itself, which others on this machine may see",
+            IfEmpty::kWarn);
   line.choice<std::optional<RespVersion>>(
       "resp", options.version, {{"2", RespVersion::k2}, {"3", RespVersion::k3}},
       "Version of the protocol; also -2 and -3; without it 2, with --json 3");
@@ -229,7 +235,7 @@ Result<void> choose_certificate(ClientOptions& options, const Settings& settings
 // Each part of the URL counts like its option at the place of -u. `all` are the options in their order.
 Result<void> take_url(const std::vector<std::string>& all, const CommandWords& words, Texts& texts,
                       ClientOptions& options) {
-  if (texts.url.empty() && !find_last_option(all, {"-u", "--url"})) return {};
+  if (texts.url.empty()) return {};
   const auto url = parse_server_url(texts.url);
   if (!url) return Error{"-u: " + url.error().message};
   if (words.is_open_tunnel() && (url->password || url->database))
@@ -299,7 +305,8 @@ Result<void> take_texts(const Texts& texts, ClientOptions& options) {
 // `given`, behind what the surroundings say: the last one counts.
 std::vector<std::string> with_settings(const std::vector<std::string>& given, const Settings& settings) {
   std::vector<std::string> all = settings.arguments;
-  if (!settings.config_file.empty()) all.push_back("--config=" + settings.config_file);
+  if (!settings.config_file.empty() && !find_last_option(given, {"--config"}))
+    all.push_back("--config=" + settings.config_file);
   const bool has_file = std::any_of(given.begin(), given.end(), [](const std::string& word) {
     return word.starts_with("--password-file");
   });
@@ -343,6 +350,9 @@ std::string describe_misuse(const ClientOptions& options, const CommandWords& wo
     return fmt::format("{0} cannot stand before '{1}'; the options of '{1}' go after it", words.misplaced,
                        words.command.front());
   }
+  if (words.subcommand != nullptr && !words.listens() && !words.is(SubcommandKind::kEvents) &&
+      std::ranges::count(words.command, "") > 0)
+    return fmt::format("an argument of '{}' is empty", words.subcommand->name);
   const bool status = words.is(SubcommandKind::kStatus);
   const bool cluster = words.is(SubcommandKind::kCluster);
   const bool evals = !options.script_file.empty();
@@ -352,7 +362,6 @@ std::string describe_misuse(const ClientOptions& options, const CommandWords& wo
   if (modes.size() > 1) return modes[0] + " and " + modes[1] + " exclude each other";
   if (!modes.empty() && !evals && (command || words.subcommand != nullptr))
     return modes[0] + " takes no command";
-  if (!evals && find_last_option(words.options, {"--eval"})) return "--eval needs a FILE";
   if (!options.scan && ((options.pattern != "*" && !ranks) || !options.type.empty())) {
     return "--pattern and --type belong to --scan, --pattern also to --memkeys and --hotkeys";
   }
@@ -387,6 +396,23 @@ std::string describe_misuse(const ClientOptions& options, const CommandWords& wo
     return "--count and --interval need a COMMAND, --latency, --scan or --stat";
   }
   return "";
+}
+
+// Warns of what the environment or the file of options asks for in vain. `given` is the command line.
+void warn_of_ignored_settings(const ClientOptions& options, const Texts& texts,
+                              const std::vector<std::string>& given) {
+  const auto warn_if_empty = [&given](const char* variable, std::initializer_list<std::string_view> rivals) {
+    if (is_set_but_empty(variable) && !find_last_option(given, rivals))
+      log::warn("{} is empty, so it is ignored", variable);
+  };
+  warn_if_empty("RINGHOLD_ADDR", {"--addr", "--host", "--url", "-u"});
+  warn_if_empty("RINGHOLD_CERTS", {"--ca", "--cacert"});
+  warn_if_empty(kPasswordVariable, {"--pass", "-a", "--password-file", "--url", "-u"});
+  if (!texts.tls) log::warn("--tls cannot be switched off: the client always uses TLS");
+  if (options.is(SubcommandKind::kTransfer) && options.database != 0) {
+    log::warn("the database in the file of options does not limit '{0}'; only --database after '{0}' does",
+              options.subcommand->name);
+  }
 }
 
 }  // namespace
@@ -438,6 +464,9 @@ std::variant<ClientOptions, int> parse_options(int argc, const char* const* argv
   }
   options.subcommand = words.subcommand;
   options.command = std::move(words.command);
+  if (const auto used = line.check_use(option_uses(options), FileOptions::kForAllModes); !used)
+    return line.usage_error(used.error().message);
+  warn_of_ignored_settings(options, texts, words.options);
   return options;
 }
 

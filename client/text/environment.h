@@ -14,4 +14,9 @@ inline std::string environment(const char* name) {
   return value == nullptr ? "" : value;
 }
 
+inline bool is_set_but_empty(const char* name) {
+  const char* value = std::getenv(name);
+  return value != nullptr && *value == '\0';
+}
+
 }  // namespace ringhold::client

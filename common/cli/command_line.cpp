@@ -7,8 +7,11 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstdio>
+#include <deque>
+#include <span>
 #include <vector>
 
+#include "common/base/check.h"
 #include "common/base/log.h"
 #include "common/base/nearest_word.h"
 #include "common/base/standard_streams.h"
@@ -19,18 +22,42 @@
 
 namespace ringhold {
 
+namespace {
+
+constexpr const char* kEmptyValue = "the value is empty: give one, or leave the option out";
+
+}  // namespace
+
 struct CommandLine::Impl {
   using Take = std::function<Result<void>(const std::string&)>;
-  // An option as a configuration file knows it.
+  // An option that the command line or a configuration file can set.
   struct Setting {
-    CLI::Option* option;
     Take take;
-    bool is_switch;
+    IfEmpty if_empty = IfEmpty::kRefuse;
+    const bool* is_on = nullptr;  // the target of a switch; null if the option takes a value
+    CLI::Option* option = nullptr;
+    bool is_in_file = false;
+    bool is_empty = false;
 
-    Result<void> apply(const ConfigEntry& entry) const {
-      if (!entry.value && !is_switch)
+    const std::string& name() const { return option->get_lnames().front(); }
+
+    // A switch that is set to false asks for nothing.
+    bool is_given(FileOptions file) const {
+      const bool is_set = option->count() > 0 || (is_in_file && file == FileOptions::kForThisMode);
+      return is_set && (is_on == nullptr || *is_on);
+    }
+
+    Result<void> set(const std::string& text) {
+      is_empty = text.empty();
+      if (is_empty && if_empty == IfEmpty::kRefuse) return Error{kEmptyValue};
+      return take(text);
+    }
+
+    Result<void> apply(const ConfigEntry& entry) {
+      if (!entry.value && is_on == nullptr)
         return Error{fmt::format("'{}' has no value; write {} = VALUE", entry.name, entry.name)};
-      const auto taken = take(entry.value.value_or("true"));
+      is_in_file = true;
+      const auto taken = set(entry.value.value_or("true"));
       if (!taken) return Error{fmt::format("{}: {}", entry.name, taken.error().message)};
       return {};
     }
@@ -38,12 +65,40 @@ struct CommandLine::Impl {
 
   CLI::App app;
   std::string config_path;
-  std::vector<Setting> settings;
+  std::deque<Setting> settings;  // CLI11's callbacks refer to them, so they must not move
+  std::string arguments_name;
   std::vector<std::string>* arguments = nullptr;
+
+  // Returns the words for CLI11, which would take the next word as the value of "--name=". It would also take
+  // the next option as the value, where the shell has dropped an unset variable that was not quoted.
+  Result<std::vector<std::string>> with_clear_values(std::span<const char* const> given) {
+    std::vector<std::string> words;
+    std::size_t at = 0;
+    while (at < given.size() && given[at] != std::string_view("--")) {
+      const std::string word = given[at++];
+      const std::string name = word.substr(0, word.find('='));
+      const CLI::Option* option = name.starts_with('-') ? app.get_option_no_throw(name) : nullptr;
+      const bool takes_value = option != nullptr && option->get_items_expected_max() > 0;
+      if (option != nullptr && name.starts_with("--") && word == name + "=") {
+        if (!takes_value) return Error{fmt::format("{}: {}", name, kEmptyValue)};
+        words.insert(words.end(), {name, ""});
+        continue;
+      }
+      words.push_back(word);
+      if (!takes_value || word != name || at == given.size()) continue;
+      const std::string& value = words.emplace_back(given[at++]);
+      const std::string next = value.substr(0, value.find('='));
+      if (next.starts_with("--") && app.get_option_no_throw(next) != nullptr)
+        return Error{fmt::format("{} needs a value, but the option {} follows it", name, next)};
+    }
+    words.insert(words.end(), given.begin() + static_cast<std::ptrdiff_t>(at), given.end());
+    return words;
+  }
 
   void take_arguments() const {
     bool are_options_over = false;
     for (const std::string& word : app.remaining()) {
+      if (word.empty()) throw CLI::ValidationError(arguments_name + " is missing: an argument is empty");
       if (are_options_over || word.size() < 2 || word.front() != '-') {
         arguments->push_back(word);
       } else if (word == "--") {
@@ -56,11 +111,11 @@ struct CommandLine::Impl {
 
   std::vector<std::string> names() const {
     std::vector<std::string> names;
-    for (const Setting& setting : settings) names.push_back(setting.option->get_lnames().front());
+    for (const Setting& setting : settings) names.push_back(setting.name());
     return names;
   }
-  const Setting* find(const std::string& name) const {
-    for (const Setting& setting : settings) {
+  Setting* find(const std::string& name) {
+    for (Setting& setting : settings) {
       if (setting.option->check_lname(name) || setting.option->check_sname(name)) return &setting;
     }
     return nullptr;
@@ -111,6 +166,18 @@ std::string describe_extra(const std::vector<std::string>& words, const std::vec
   return fmt::format("unexpected argument '{}'", words.empty() ? "" : printable(words.front()));
 }
 
+// The first row which says that the option has no effect; null if it has one.
+const OptionUse* why_unused(std::span<const OptionUse> uses, const std::string& name) {
+  bool is_in_table = name == "log-level";
+  for (const OptionUse& use : uses) {
+    if (std::ranges::count(split_at(use.names, ' '), name) == 0) continue;
+    if (!use.has_effect) return &use;
+    is_in_table = true;
+  }
+  INVARIANT(is_in_table && "every option needs a row in its program's table of OptionUse");
+  return nullptr;
+}
+
 }  // namespace
 
 CommandLine::CommandLine(std::string program, const std::string& summary)
@@ -136,20 +203,21 @@ CommandLine::CommandLine(std::string program, const std::string& summary)
 CommandLine::~CommandLine() = default;
 
 void CommandLine::option(const std::string& name, const std::string& current, const std::string& help,
-                         std::function<Result<void>(const std::string&)> take) {
-  const std::string dashed = "--" + name;
-  const auto on_value = [dashed, take](const std::string& text) {
-    if (const auto taken = take(text); !taken) throw CLI::ValidationError(dashed, taken.error().message);
+                         std::function<Result<void>(const std::string&)> take, IfEmpty if_empty) {
+  impl_->settings.push_back({.take = std::move(take), .if_empty = if_empty});
+  Impl::Setting& setting = impl_->settings.back();
+  const auto on_value = [&setting](const std::string& text) {
+    if (const auto taken = setting.set(text); !taken)
+      throw CLI::ValidationError("--" + setting.name(), taken.error().message);
   };
-  auto* added = impl_->app.add_option_function<std::string>(dashed, on_value, help);
-  added->take_last()->type_name("");
-  if (!current.empty()) added->default_str(current);
-  impl_->settings.push_back({added, std::move(take), /*is_switch=*/false});
+  setting.option = impl_->app.add_option_function<std::string>("--" + name, on_value, help);
+  setting.option->take_last()->type_name("");
+  if (!current.empty()) setting.option->default_str(current);
 }
 
 void CommandLine::each(const std::string& name, const std::string& help,
-                       std::function<Result<void>(const std::string&)> take) {
-  option(name, "", help, std::move(take));
+                       std::function<Result<void>(const std::string&)> take, IfEmpty if_empty) {
+  option(name, "", help, std::move(take), if_empty);
   impl_->settings.back().option->trigger_on_parse();
 }
 
@@ -158,14 +226,17 @@ void CommandLine::arguments(const std::string& name, std::vector<std::string>& t
   // It is declared for --help alone: CLI11 would split a word in brackets at its commas.
   impl_->app.add_option(name)->description(help)->expected(0)->type_name("");
   impl_->app.allow_extras();
+  impl_->arguments_name = name;
   impl_->arguments = &target;
 }
 
-void CommandLine::text(const std::string& name, std::string& target, const std::string& help) {
-  option(name, target, help, [&target](const std::string& text) {
+void CommandLine::text(const std::string& name, std::string& target, const std::string& help,
+                       IfEmpty if_empty) {
+  const auto take = [&target](const std::string& text) {
     target = text;
     return Result<void>();
-  });
+  };
+  option(name, target, help, take, if_empty);
 }
 
 void CommandLine::flag(const std::string& name, bool& target, const std::string& help) {
@@ -174,7 +245,7 @@ void CommandLine::flag(const std::string& name, bool& target, const std::string&
     if (CLI::detail::lexical_cast(text, target)) return Result<void>();
     return Result<void>(Error{"'" + printable(text) + "' is neither true nor false"});
   };
-  impl_->settings.push_back({added, take, /*is_switch=*/true});
+  impl_->settings.push_back({.take = take, .is_on = &target, .option = added});
 }
 
 void CommandLine::number(const std::string& name, std::uint32_t& target,
@@ -240,8 +311,11 @@ void CommandLine::address(const std::string& name, std::optional<Address>& targe
 }
 
 std::optional<int> CommandLine::parse(int argc, const char* const* argv) {
+  auto words = impl_->with_clear_values({argv + std::min(argc, 1), argv + argc});
+  if (!words) return usage_error(words.error().message);
+  std::ranges::reverse(*words);  // CLI11 takes them from the end
   try {
-    impl_->app.parse(argc, argv);
+    impl_->app.parse(*words);
     if (impl_->arguments != nullptr) impl_->take_arguments();
   } catch (const CLI::CallForHelp&) {
     const std::string help = impl_->app.help();
@@ -266,7 +340,8 @@ std::optional<int> CommandLine::parse(int argc, const char* const* argv) {
 
 Result<void> CommandLine::read_config() {
   const std::string& path = impl_->config_path;
-  if (path.empty()) return {};
+  if (impl_->app.count("--config") == 0) return {};
+  if (path.empty()) return Error{kEmptyValue};
   const auto content = read_config_file(path);
   if (!content) return content.error();
   const auto entries = parse_config(*content);
@@ -275,7 +350,7 @@ Result<void> CommandLine::read_config() {
     const auto fail = [&](const std::string& why) {
       return Error{fmt::format("{}: line {}: {}", path, entry.line, why)};
     };
-    const Impl::Setting* setting = impl_->find(entry.name);
+    Impl::Setting* setting = impl_->find(entry.name);
     if (setting == nullptr) {
       return fail(fmt::format("'{}' is not an option{}", printable(entry.name),
                               advice(entry.name, impl_->names(), "")));
@@ -283,6 +358,24 @@ Result<void> CommandLine::read_config() {
     if (setting->option->count() > 0) continue;
     if (const auto applied = setting->apply(entry); !applied) return fail(applied.error().message);
   }
+  return {};
+}
+
+Result<void> CommandLine::check_use(std::span<const OptionUse> uses, FileOptions file) const {
+  std::vector<std::string> warnings;
+  if (impl_->app.count("--config") > 1)
+    warnings.push_back(fmt::format("--config is given more than once; only {} is read", impl_->config_path));
+  for (const Impl::Setting& setting : impl_->settings) {
+    const OptionUse* unused = why_unused(uses, setting.name());
+    if (unused != nullptr && setting.is_given(file)) {
+      std::string text = fmt::format("--{} has no effect {}", setting.name(), unused->reason);
+      if (unused->if_unused == IfUnused::kRefuse) return Error{std::move(text)};
+      warnings.push_back(std::move(text));
+    } else if (setting.is_empty && setting.if_empty == IfEmpty::kWarn) {
+      warnings.push_back(fmt::format("--{} is empty, so it is ignored", setting.name()));
+    }
+  }
+  for (const std::string& warning : warnings) log::warn("{}", warning);
   return {};
 }
 

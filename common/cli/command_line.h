@@ -3,6 +3,10 @@
 // Every program gets --help, --version, --config FILE (TOML, same names as the flags: config_file.h) and
 // --log-level. Errors end the program with one line on stderr that says what to do, and exit code 2. If an
 // option is given twice, the last value counts; the command line overrides the file.
+//
+// An empty value is what a script passes when its variable is not set, so it is bad usage unless the option
+// is declared with another IfEmpty. Options that have no effect in the program's mode are reported by
+// check_use().
 #pragma once
 
 #include <chrono>
@@ -12,6 +16,7 @@
 #include <limits>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -19,9 +24,17 @@
 
 #include "common/base/result.h"
 #include "common/base/text.h"
+#include "common/cli/option_use.h"
 #include "common/reactor/address.h"
 
 namespace ringhold {
+
+// What happens if the value of an option is empty.
+enum class IfEmpty : std::uint8_t {
+  kRefuse,
+  kWarn,    // it is safe to go on without the option; check_use() logs the warning
+  kAccept,  // the empty value has a meaning of its own
+};
 
 class CommandLine {
  public:
@@ -34,7 +47,8 @@ class CommandLine {
 
   // Each function declares --name, which sets `target`. The present value of `target` is the default, shown
   // by --help. Targets must outlive parse().
-  void text(const std::string& name, std::string& target, const std::string& help);
+  void text(const std::string& name, std::string& target, const std::string& help,
+            IfEmpty if_empty = IfEmpty::kRefuse);
   void flag(const std::string& name, bool& target, const std::string& help);
   // A `target` below the range has no default to show.
   void number(const std::string& name, std::uint32_t& target, std::pair<std::uint32_t, std::uint32_t> range,
@@ -48,8 +62,8 @@ class CommandLine {
 
   // `take` gets each value, in their order, so the option may be given several times.
   void each(const std::string& name, const std::string& help,
-            std::function<Result<void>(const std::string&)> take);
-  // The words that are no options; --help calls them `name`.
+            std::function<Result<void>(const std::string&)> take, IfEmpty if_empty = IfEmpty::kRefuse);
+  // The words that are no options; --help calls them `name`. None of them may be empty.
   void arguments(const std::string& name, std::vector<std::string>& target, const std::string& help);
 
   template <typename T>
@@ -75,6 +89,10 @@ class CommandLine {
   // The exit code if the program should end now (everything has been printed), else nullopt.
   std::optional<int> parse(int argc, const char* const* argv);
 
+  // Logs a warning for each option that was given and has no effect, or returns a usage error. Call it after
+  // all other checks of the usage. Precondition: `uses` names every declared option.
+  Result<void> check_use(std::span<const OptionUse> uses, FileOptions file) const;
+
   // Prints "PROGRAM: MESSAGE" on stderr, as one line.
   void complain(std::string_view message) const;
   // The same for usage errors that parse() cannot detect; returns the exit code.
@@ -84,7 +102,7 @@ class CommandLine {
   struct Impl;
 
   void option(const std::string& name, const std::string& current, const std::string& help,
-              std::function<Result<void>(const std::string&)> take);
+              std::function<Result<void>(const std::string&)> take, IfEmpty if_empty = IfEmpty::kRefuse);
   Result<void> read_config();
 
   std::string program_;

@@ -31,7 +31,7 @@ void declare(CommandLine& line, ServerFlags& flags) {
               {{"required", ClientAuth::kRequired}, {"optional", ClientAuth::kOptional}},
               "Whether clients must show a certificate; without one they have to AUTH");
   line.text("password-file", flags.password_file,
-            "Passwords for AUTH: lines user:role:password, mode 0600 or 0640; it is watched");
+            "Passwords for AUTH: lines user:role:password, mode 0600 or 0640; it is watched", IfEmpty::kWarn);
   line.text("acl-file", flags.acl_file,
             "The users of the whole cluster, in the format of Redis's aclfile; it is watched");
   line.number("connections-max", flags.connections_max, {1, kConnectionsLimitMax},
@@ -55,11 +55,6 @@ Result<void> check(const ServerFlags& flags) {
   }
   if (flags.buffer_memory && *flags.buffer_memory < limits::kBufferBytesMin)
     return Error{"--buffer-memory must be at least 1mb"};
-  for (const auto& [name, path] : {std::pair{"--cert", &flags.tls.cert_file},
-                                   {"--key", &flags.tls.key_file},
-                                   {"--ca", &flags.tls.ca_file}}) {
-    if (path->empty()) return Error{fmt::format("{} must name a file: a server always speaks TLS", name)};
-  }
   return {};
 }
 

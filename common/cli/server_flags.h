@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "common/base/limits.h"
 #include "common/base/result.h"
@@ -30,6 +31,10 @@ struct ServerFlags {
 std::uint32_t connections_max_of(const ServerFlags& flags, std::uint64_t buffer_bytes);
 
 void declare(CommandLine& line, ServerFlags& flags);
+// The options that declare() adds, for a row of OptionUse.
+inline constexpr std::string_view kServerFlagNames =
+    "addr advertise health-addr cert key ca client-auth password-file acl-file connections-max "
+    "connections-per-address-max buffer-memory deadline";
 
 // Checks combinations of flags. Errors are usage errors.
 Result<void> check(const ServerFlags& flags);

@@ -63,7 +63,7 @@ def settings_by_shard():
 
 @case(timeout=180)
 def the_programs_know_the_flags():
-    for values in (EVERYTHING, "cache=true"):
+    for values in (EVERYTHING, "cache=true,leaderZones={east,west}"):
         objects = rendered(values)
         for key in (("StatefulSet", "rh-ringhold-s0"), ("Deployment", "rh-ringhold-proxy")):
             (container,) = objects[key]["spec"]["template"]["spec"]["containers"]
@@ -71,6 +71,7 @@ def the_programs_know_the_flags():
             assert ("--leader-zones=east,west" in words) == (values == EVERYTHING and key[0] == "StatefulSet"), words
             done = run([workspace.BIN / container["command"][0], *words])
             assert done.returncode == 1 and "certs/server.crt does not exist" in done.stderr, done
+            assert "has no effect" not in done.stderr, done
 
 
 @case(timeout=180)
@@ -290,6 +291,7 @@ def the_restore_job_brings_keys_and_users_once():
         assert ask(old.proxy, f"ACL REVOKE sha256:{'0a' * 32}") == "OK"
         transferred(old.proxy, *(word for word in command_of("backup")[4:] if word != "--follow"), env=env)
         assert {headers["x-amz-server-side-encryption-aws-kms-key-id"] for method, headers in aws.requests if method == "PUT"} == {"alias/k"}
+        assert not any("kms" in word for word in command_of("restore")), "a restore writes no object"
         assert not any(b"value 1" in content for content in aws.objects.values())
 
         def job():

@@ -13,7 +13,7 @@ from harness.processes import run
 from harness.replicas import ReplicatedCluster
 
 PASSWORD = "s3cret @:/%?#é"
-NO_SETTINGS = {"XDG_CONFIG_HOME": "/nonexistent", "RINGHOLD_ADDR": "", "RINGHOLD_PASSWORD": ""}
+NO_SETTINGS = {"XDG_CONFIG_HOME": "/nonexistent"}
 
 
 def ours(node, *words, **env):
@@ -63,7 +63,7 @@ def url_of_a_tenant_and_wrong_urls():
         assert ours(cluster.proxy, "-u", url, "ACL", "WHOAMI").stdout == "shop\n" and cluster.proxy.ringhold("DBSIZE").stdout == "0\n"
         good = f"rediss://joe:s3cret@127.0.0.1:{cluster.proxy.port}"
         for words, told in (
-            (["-u", good, "PING"], "WRONGPASS"), (["-u", "joe:s3cret@127.0.0.1"], "must begin with"), (["-u", ""], "must begin with"),
+            (["-u", good, "PING"], "WRONGPASS"), (["-u", "joe:s3cret@127.0.0.1"], "must begin with"), (["-u", ""], "the value is empty"),
             (["-u", "rediss://joe:s3cret"], "HOST:PORT"), (["-u", "rediss://s3cret%2@127.0.0.1"], "%25"), (["-u", f"{good}/s3cret"], "number of a database"),
             (["-u", f"{good}?password=s3cret"], "no options"), (["--addr", good], "after -u"), (["-h", good], "after -u"), ([good], "after -u"),
             (["status", good], "after -u"), ([f"-u{good}"], "after -u"), (["restore", "dir", "-u", f"{good}/3"], "cannot name a database"),

@@ -9,7 +9,7 @@ from harness.case import case
 from harness.cluster import standalone
 from harness.processes import run
 
-NO_SETTINGS = {"XDG_CONFIG_HOME": "/nonexistent", "RINGHOLD_ADDR": "", "RINGHOLD_CERTS": "", "RINGHOLD_PASSWORD": ""}
+NO_SETTINGS = {"XDG_CONFIG_HOME": "/nonexistent"}
 
 
 class Installed:

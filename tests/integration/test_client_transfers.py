@@ -12,7 +12,7 @@ from harness.processes import run
 from harness.terminal import Terminal
 from harness.wait import eventually
 
-NO_SETTINGS = {"XDG_CONFIG_HOME": "/nonexistent", "RINGHOLD_ADDR": "", "RINGHOLD_CERTS": "", "RINGHOLD_PASSWORD": ""}
+NO_SETTINGS = {"XDG_CONFIG_HOME": "/nonexistent"}
 RECORDER = """#!/usr/bin/python3
 import json, os, sys
 print(json.dumps({"program": sys.argv[0], "words": sys.argv[1:], "password": os.environ.get("RINGHOLD_PASSWORD")}))

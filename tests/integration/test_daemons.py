@@ -119,7 +119,7 @@ def a_tunnel_and_a_backup_go_on_though_nobody_reads_their_log():
                 plain.sendall(b"PING\r\n")
                 return plain.recv(7) == b"+PONG\r\n"
 
-        backup = ["backup", workspace.new_folder("archive"), "--follow", "--work-dir", workspace.new_folder("work")]
+        backup = ["backup", workspace.new_folder("archive"), "--follow"]
         for who, words, works in (("client", ["tunnel", "--port", port], relays), ("admin", backup, lambda: cluster.status()["backup"]["age_ms"] is not None)):
             with started([*client, *cluster.proxy.certs.client_flags(who), *words], stdout=log, stderr=log) as process:
                 eventually(works, f"{words[0]} works")

@@ -23,7 +23,7 @@ MAKE_DEBS = (ROOT / "scripts" / "package", "--only", "debs", "--build", BUILD, "
 PACKAGES = ("ringhold-server", "ringhold-tools", "libringhold-dev", "ringhold-dbgsym")
 SETTINGS = ("proxy.toml", "dataserver-a.toml", "servers.json")
 PROGRAMS = ("ringhold", "ringhold-transfer", "ringhold-proxy", "ringhold-dataserver", "ringhold-check-backup", "ringhold-make-certs", "ringhold-setup")
-PLAIN = {"XDG_CONFIG_HOME": "/nonexistent", "RINGHOLD_ADDR": "", "RINGHOLD_CERTS": "", "RINGHOLD_PASSWORD": ""}
+PLAIN = {"XDG_CONFIG_HOME": "/nonexistent"}
 
 
 def must(*command, **options):

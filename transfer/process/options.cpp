@@ -10,11 +10,13 @@
 #include <utility>
 #include <vector>
 
+#include "common/base/log.h"
 #include "common/base/text.h"
 #include "common/cli/command_line.h"
 #include "common/cli/password.h"
 #include "transfer/archive/archive_source.h"
 #include "transfer/base/times.h"
+#include "transfer/process/option_uses.h"
 #include "transfer/redis/redis_commands.h"
 
 namespace ringhold::transfer {
@@ -88,6 +90,7 @@ class Parser {
     Result<void> good = check_places();
     if (good) good = check_combinations();
     if (good) good = take_passwords();
+    if (good) good = check_use();
     if (!good) return line_.usage_error(good.error().message);
     if (replace_) request_.load.existing = Existing::kReplace;
     return std::move(options_);
@@ -101,8 +104,8 @@ class Parser {
     request_.cluster.address = {"127.0.0.1", 9443};
     line_.address("addr", request_.cluster.address, "HOST:PORT of a proxy, or of a server without one");
     line_.text("ca", options_.tls.ca_file, "The cluster's CA certificate");
-    line_.text("cert", options_.tls.cert_file, "A certificate with the role admin");
-    line_.text("key", options_.tls.key_file, "Its private key");
+    line_.text("cert", options_.tls.cert_file, "A certificate with the role admin", IfEmpty::kAccept);
+    line_.text("key", options_.tls.key_file, "Its private key", IfEmpty::kAccept);
     line_.text("user", request_.cluster.user, "The user; its password is in RINGHOLD_PASSWORD");
   }
 
@@ -128,19 +131,17 @@ class Parser {
     line_.flag("partial", request_.partial,
                "Take each shard as far as it can be read; restore leaves out half-loaded databases");
     line_.text("cluster", request_.cluster_id, "The id of the cluster, if the archive has several");
-    // An unset variable of a script must not switch encryption off.
-    line_.each("encryption-key", "A file with the key of an encrypted archive: openssl rand -base64 32",
-               [this](const std::string& path) {
-                 options_.encryption_key_file = path;
-                 return path.empty() ? Error{"it names no file"} : Result<void>();
-               });
-    line_.text("s3-endpoint", options_.s3.endpoint, "https://HOST[:PORT] of another service than AWS");
-    line_.text("s3-region", options_.s3.region, "The bucket's region; else AWS_REGION");
+    line_.text("encryption-key", options_.encryption_key_file,
+               "A file with the key of an encrypted archive: openssl rand -base64 32");
+    line_.text("s3-endpoint", options_.s3.endpoint, "https://HOST[:PORT] of another service than AWS",
+               IfEmpty::kWarn);
+    line_.text("s3-region", options_.s3.region, "The bucket's region; else AWS_REGION", IfEmpty::kWarn);
     line_.text("s3-credentials", options_.s3.credentials_file,
-               "A file like ~/.aws/credentials; else the AWS_* variables");
+               "A file like ~/.aws/credentials; else the AWS_* variables", IfEmpty::kWarn);
     line_.flag("s3-host-style", options_.s3.is_host_style, "Connect to BUCKET.HOST of that service");
     line_.text("s3-kms-key", options_.s3.kms_key, "Have the service encrypt new objects with this KMS key");
-    line_.text("s3-ca", options_.s3.ca_file, "The service's CA certificate; else the system's");
+    line_.text("s3-ca", options_.s3.ca_file, "The service's CA certificate; else the system's",
+               IfEmpty::kWarn);
   }
 
   void declare_selection() {
@@ -176,23 +177,20 @@ class Parser {
                       : "With --replace: do not keep the deleted keys for undo-flush");
     line_.flag("again", load.again, "Load even if the same command was completed before");
     line_.flag("abort", request_.abort, "Give up the restore or import that is open");
-    // An unset variable of a script must not choose whichever job is open.
-    line_.each("job", "The job to end, if several are open; `ringhold status` shows their ids",
-               [this](const std::string& id) {
-                 request_.job = id;
-                 return id.empty() ? Error{"it names no job"} : Result<void>();
-               });
+    line_.text("job", request_.job, "The job to end, if several are open; `ringhold status` shows their ids");
   }
 
   void declare_source() {
-    line_.text("source-user", request_.source_user, "The user at the source");
+    line_.text("source-user", request_.source_user, "The user at the source", IfEmpty::kWarn);
     line_.text("source-password-file", source_password_file_,
-               "A file with its password; else RINGHOLD_SOURCE_PASSWORD");
+               "A file with its password; else RINGHOLD_SOURCE_PASSWORD", IfEmpty::kWarn);
     line_.text("sentinel-password-file", sentinel_password_file_,
-               "A file with the password of the sentinels; else RINGHOLD_SENTINEL_PASSWORD");
-    line_.text("source-ca", options_.source_tls.ca_file, "The source's CA certificate; else the system's");
-    line_.text("source-cert", options_.source_tls.cert_file, "A certificate to show to the source");
-    line_.text("source-key", options_.source_tls.key_file, "Its private key");
+               "A file with the password of the sentinels; else RINGHOLD_SENTINEL_PASSWORD", IfEmpty::kWarn);
+    line_.text("source-ca", options_.source_tls.ca_file, "The source's CA certificate; else the system's",
+               IfEmpty::kWarn);
+    line_.text("source-cert", options_.source_tls.cert_file, "A certificate to show to the source",
+               IfEmpty::kWarn);
+    line_.text("source-key", options_.source_tls.key_file, "Its private key", IfEmpty::kWarn);
   }
 
   void declare_backup() {
@@ -292,7 +290,7 @@ class Parser {
     if (ends_a_load() && (request_.verb == Verb::kRestore || request_.verb == Verb::kImport)) return {};
     if (request_.verb == Verb::kUndoFlush) return {};
     if (places.empty() && request_.no_users && !request_.load.is_dry_run) return {};
-    if (places.empty() || places.front().empty()) return Error{fmt::format("{} is missing", help_.places)};
+    if (places.empty()) return Error{fmt::format("{} is missing", help_.places)};
     if (places.size() > 1 && request_.verb != Verb::kRestore)
       return Error{fmt::format("there can be only one {}", help_.places)};
     if (request_.verb == Verb::kVerify && !has_url())
@@ -381,6 +379,18 @@ class Parser {
     return taken ? take_password(sentinel_password_file_, "RINGHOLD_SENTINEL_PASSWORD",
                                  request_.sentinel_password)
                  : taken;
+  }
+
+  Result<void> check_use() const {
+    Result<void> used = line_.check_use(option_uses(options_), FileOptions::kForThisMode);
+    if (!used || !has_url() || ends_a_load()) return used;
+    const std::pair<const char*, bool> passwords[] = {
+        {"RINGHOLD_SOURCE_PASSWORD", request_.source_password.has_value()},
+        {"RINGHOLD_SENTINEL_PASSWORD", request_.sentinel_password.has_value()}};
+    for (const auto& [name, is_known] : passwords) {
+      if (!is_known && std::getenv(name) != nullptr) log::warn("{} is empty, so it is ignored", name);
+    }
+    return {};
   }
 
   Options options_;

@@ -18,6 +18,10 @@ READY = re.compile(r"^ready addr=(\S+):(\d+)$", re.MULTILINE)
 CRASH_SIGNALS = (signal.SIGABRT, signal.SIGBUS, signal.SIGFPE, signal.SIGILL, signal.SIGSEGV)
 SANITIZER_REPORT = re.compile(r"^.*(?:(?:ERROR|WARNING): \w+Sanitizer: |: runtime error: )", re.MULTILINE)
 
+# The settings of whoever runs the tests must not reach the client.
+for _name in ("RINGHOLD_ADDR", "RINGHOLD_CERTS", "RINGHOLD_PASSWORD"):
+    os.environ.pop(_name, None)
+
 _LIBC = ctypes.CDLL(None)
 _running = []
 _crashes = []

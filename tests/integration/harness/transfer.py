@@ -18,7 +18,8 @@ class Transfer(Server):
 
     def __init__(self, node, *words, who="admin", work_dir=None, env=None, as_json=True):
         self.work_dir = work_dir or workspace.new_folder("work")
-        own = ["--work-dir", self.work_dir, *(["--json"] if as_json else [])]
+        uses_work_dir = words[0] in ("import", "export") and not {"--abort", "--finish", "--from"} & set(map(str, words))
+        own = [*(["--work-dir", self.work_dir] if uses_work_dir else []), *(["--json"] if as_json else [])]
         arguments = ["--addr", f"127.0.0.1:{node.port}", *node.certs.client_flags(who), *words, *own]
         super().__init__(str(words[0]), workspace.CLIENT, arguments, workspace.new_folder(str(words[0])), env)
 

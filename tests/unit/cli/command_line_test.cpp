@@ -186,8 +186,6 @@ TEST_CASE("command line: values of a configuration file, with and without quotes
   CHECK(key("\"a,b#c.key\"  # comment") == "a,b#c.key");
   CHECK(key(R"("a\"b\\c")") == "a\"b\\c");
   CHECK(key(R"('a\b')") == "a\\b");
-  CHECK(key("\"\"").empty());
-  CHECK(key("").empty());
   CHECK(key("\xC2\xA0 k\xC2\xA0") == "k");
   CHECK(parse_config_text("connections-max = 20_000").flags.connections_max == 20000);
   CHECK(parse_config_text("connections-max = 2e4").flags.connections_max == 20000);
@@ -226,6 +224,22 @@ TEST_CASE("command line: an error of a configuration file names file, line and c
   check_refused(parse({"--config", "/"}), "--config: / cannot be read: Is a directory");
 }
 
+TEST_CASE("command line: an empty value is bad usage, however it is written") {
+  check_refused(parse({"--key", ""}), "--key: the value is empty");
+  check_refused(parse({"--key=", "--ca=ca.crt"}), "--key: the value is empty");
+  check_refused(parse({"--config", ""}), "--config: the value is empty");
+  check_refused(parse({"--key", "--ca=ca.crt"}), "--key needs a value, but the option --ca follows it");
+  check_refused(parse_config_text("key = \"\""), "line 1: key: the value is empty");
+  check_refused(parse_config_text("key ="), "line 1: key: the value is empty");
+  CHECK(parse({"--key=--ca"}).flags.tls.key_file == "--ca");
+  CHECK(parse({"--key", "--no-option"}).flags.tls.key_file == "--no-option");
+  CHECK(parse({"--key", "--ca.pem="}).flags.tls.key_file == "--ca.pem=");
+  CHECK_FALSE(parse_config_text("key = \"\"", {"--key", "k"}).code);
+  const Outcome allowed = parse({"--password-file=", "--key=k"});
+  CHECK(allowed.flags.password_file.empty());
+  CHECK(allowed.flags.tls.key_file == "k");
+}
+
 TEST_CASE("command line: words in capitals, and the option that was meant") {
   CHECK_FALSE(parse({"--log-level", "INFO", "--client-auth", "Optional"}).code);
   check_refused(parse({"--adress=x"}), "unknown option '--adress'; did you mean '--addr'?");
@@ -242,9 +256,6 @@ TEST_CASE("server flags: a wildcard needs an address that others can be told") {
   CHECK(check(flags).ok());
   flags.advertise = Address{"::", 9443};
   CHECK_FALSE(check(flags).ok());
-  flags.advertise = Address{"10.0.0.1", 9443};
-  flags.tls.key_file.clear();
-  CHECK(check(flags).error().message.find("--key must name a file") == 0);
 }
 
 TEST_CASE("server flags: a password file that others can read is refused") {

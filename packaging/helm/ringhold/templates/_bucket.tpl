@@ -33,9 +33,6 @@ The spec of a pod that uses the bucket, up to and with the settings of its one c
 {{- if .top.Values.s3.hostStyle }}
 - --s3-host-style
 {{- end }}
-{{- with .top.Values.s3.kmsKey }}
-- {{ printf "--s3-kms-key=%s" . | quote }}
-{{- end }}
 {{- if .key }}
 - --encryption-key=/ringhold/archive/key
 {{- end }}

@@ -26,5 +26,8 @@ spec:
             - bash
             {{- include "ringhold.args" (list "backup" $values.to "--follow" "--keep" $values.keep) | indent 12 }}
             {{- include "ringhold.bucketArgs" $bucket | indent 12 }}
+            {{- with .Values.s3.kmsKey }}
+            - {{ printf "--s3-kms-key=%s" . | quote }}
+            {{- end }}
             {{- include "ringhold.args" $values.extraArgs | indent 12 }}
 {{- end }}

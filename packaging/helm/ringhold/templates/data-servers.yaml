@@ -60,8 +60,8 @@ spec:
             - --machine=$(NODE)
             - --zone
             - $(ZONE)
-            {{- with $.Values.leaderZones }}
-            - {{ printf "--leader-zones=%s" (join "," .) | quote }}
+            {{- if and $.Values.leaderZones (not $.Values.cache) }}
+            - {{ printf "--leader-zones=%s" (join "," $.Values.leaderZones) | quote }}
             {{- end }}
             - {{ ternary "--backup=/ringhold/data/backup.rh" "--data-dir=/ringhold/data/replica" $.Values.cache }}
             {{- include "ringhold.args" $values.extraArgs | indent 12 }}

@@ -1,0 +1,14 @@
+// Says which of the client's options have an effect in the mode that the command line has chosen.
+#pragma once
+
+#include <vector>
+
+#include "client/modes/options.h"
+#include "common/cli/option_use.h"
+
+namespace ringhold::client {
+
+// The table for CommandLine::check_use(). `options` must have its subcommand and its command.
+std::vector<OptionUse> option_uses(const ClientOptions& options);
+
+}  // namespace ringhold::client
