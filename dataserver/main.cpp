@@ -33,6 +33,7 @@
 #include "common/process/allocator.h"
 #include "common/process/process_probe.h"
 #include "common/process/run_id.h"
+#include "common/tls/certificate_files.h"
 #include "common/tls/certificate_reloader.h"
 #include "dataserver/backup/restore.h"
 #include "dataserver/server.h"
@@ -142,12 +143,18 @@ Result<void> serve(const Flags& flags) {
   if (memory_limit != 0 || !flags.data_dir.empty())
     keep_freed_memory(memory_limit != 0 ? kFreedMemoryTimeInCgroup : kFreedMemoryTime);
   give_memory_back_aside();
-  const auto tls = TlsContext::load(flags.tls);
-  if (!tls) return tls.error();
+  // Nobody connects to a process that does one job and ends.
+  const std::string host = flags.is_once() ? "" : flags.advertise.value_or(flags.addr).host;
+  CertificateFiles tls({.files = flags.tls, .needs = {.serves = true, .role = Role::kNode, .host = host}});
+  if (Result<void> loaded = tls.load(); !loaded) return loaded;
 
-  const auto certificate_ends = std::make_shared<CertificateEnds>((*tls)->ends());
+  const auto certificate_ends = std::make_shared<CertificateEnds>(tls.context()->ends());
   ask_for_time(kLoadingTime);
-  Reactor reactor(std::make_shared<ProcessResources>(budget.buffer_bytes), *tls);
+  Reactor reactor(std::make_shared<ProcessResources>(budget.buffer_bytes), tls.context());
+  CertificateReloader certificates(reactor.world(), std::move(tls), [&](TlsContextPtr context) {
+    certificate_ends->set(context->ends());
+    reactor.network().use(std::move(context));
+  });
   PasswordFile passwords(reactor.world(), flags.password_file);
   if (Result<void> read = passwords.start(); !read) return read;
   DataServerOptions options = options_from(flags, passwords.authenticator(), certificate_ends);
@@ -186,10 +193,6 @@ Result<void> serve(const Flags& flags) {
   });
   if (!address) return address.error();
 
-  CertificateReloader certificates(reactor.world(), flags.tls, *tls, [&](TlsContextPtr context) {
-    certificate_ends->set(context->ends());
-    reactor.network().use(std::move(context));
-  });
   const SignalWatch reloads(reactor.loop(), SignalWatch::Kind::kReload, [&](int /*signal*/) {
     certificates.reload();
     passwords.reload();
@@ -198,12 +201,6 @@ Result<void> serve(const Flags& flags) {
                     {.limit = flags.backup.empty() ? limits::kStopTimeout : limits::kStopWithBackupTimeout,
                      .progress = [&server] { return server.backup_bytes(); }});
   server.on_shutdown_request([&stop] { stop.request(); });
-  if ((*tls)->role() != Role::kNode) {
-    log::warn(
-        "the certificate {} has the role {}: this server cannot forward commands to others, which takes the "
-        "role node (OU=node)",
-        flags.tls.cert_file, role_name((*tls)->role()));
-  }
 
   reactor.loop().run();
   if (!outcome) return outcome;

@@ -31,6 +31,7 @@
 #include "common/process/allocator.h"
 #include "common/process/process_probe.h"
 #include "common/process/run_id.h"
+#include "common/tls/certificate_files.h"
 #include "common/tls/certificate_reloader.h"
 #include "proxy/dashboard.h"
 #include "proxy/proxy.h"
@@ -121,18 +122,23 @@ void use_everywhere(const TlsContextPtr& context, Reactor& control, const Worker
   }
 }
 
+Result<void> check_role(const TlsContext& context, const std::string& file) {
+  if (context.role() == Role::kNode) return {};
+  return Error{
+      fmt::format("the certificate in {} has the role {}; a proxy needs one with the role node (OU=node), "
+                  "such as the server.crt that {} creates",
+                  file, role_name(context.role()), make_certs_command())};
+}
+
 Result<void> serve(const Flags& flags) {
   prepare_process();
   queue_standard_streams();
   give_memory_back_aside();
-  const auto tls = TlsContext::load(flags.tls);
-  if (!tls) return tls.error();
-  if ((*tls)->role() != Role::kNode) {
-    return Error{
-        fmt::format("the certificate in {} has the role {}; a proxy needs one with the role node (OU=node), "
-                    "such as the server.crt that {} creates",
-                    flags.tls.cert_file, role_name((*tls)->role()), make_certs_command())};
-  }
+  CertificateFiles tls(
+      {.files = flags.tls,
+       .needs = {.serves = true, .role = Role::kNode, .host = flags.advertise.value_or(flags.addr).host},
+       .check = [&flags](const TlsContext& context) { return check_role(context, flags.tls.cert_file); }});
+  if (Result<void> loaded = tls.load(); !loaded) return loaded;
   const std::uint64_t buffer_bytes =
       flags.buffer_memory.value_or(memory_budget(ServerKind::kProxy, flags.cgroup.memory_bytes).buffer_bytes);
   if (flags.cgroup.memory_bytes != 0) {
@@ -142,27 +148,31 @@ Result<void> serve(const Flags& flags) {
   if (flags.cgroup.cores != 0)
     log::info("the cgroup allows the time of {} cores: --threads is {}", flags.cgroup.cores, flags.threads);
 
-  const auto certificate_ends = std::make_shared<CertificateEnds>((*tls)->ends());
+  const auto certificate_ends = std::make_shared<CertificateEnds>(tls.context()->ends());
   const auto resources = std::make_shared<ProcessResources>(buffer_bytes);
-  Reactor control(resources, *tls);
+  Reactor control(resources, tls.context());
   PasswordFile passwords(control.world(), flags.password_file);
   if (Result<void> read = passwords.start(); !read) return read;
   Workers workers;
   std::vector<World> worlds;
   for (std::uint32_t i = 0; i < flags.threads; ++i) {
-    workers.push_back(std::make_unique<Reactor>(resources, *tls));
+    workers.push_back(std::make_unique<Reactor>(resources, tls.context()));
     worlds.push_back(workers.back()->world());
   }
+  CertificateReloader certificates(control.world(), std::move(tls), [&](const TlsContextPtr& context) {
+    certificate_ends->set(context->ends());
+    use_everywhere(context, control, workers);
+  });
   ProxyOptions options = options_from(flags, passwords.authenticator(), certificate_ends);
   options.connections_max = connections_max_of(flags, buffer_bytes);
+  options.report_file_waits = [&certificates, &passwords](WaitReport& waits) {
+    certificates.report_waits(waits);
+    passwords.report_waits(waits);
+  };
   Proxy proxy(control.world(), std::move(worlds), std::move(options));
   const auto address = proxy.start();
   if (!address) return address.error();
 
-  CertificateReloader certificates(control.world(), flags.tls, *tls, [&](const TlsContextPtr& context) {
-    certificate_ends->set(context->ends());
-    use_everywhere(context, control, workers);
-  });
   const SignalWatch reloads(control.loop(), SignalWatch::Kind::kReload, [&](int /*signal*/) {
     certificates.reload();
     passwords.reload();

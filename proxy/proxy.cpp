@@ -191,6 +191,7 @@ class Proxy::Impl final : private WorkerHost {
   void report_waits() {
     control_.review_servers();
     control_.report_waits(waits_);
+    if (options_.report_file_waits) options_.report_file_waits(waits_);
     wait_watch_.update(workers_.size(), world_.clock.turn_time(), waits_.take());
     waits_timer_->start(until_beat(world_.clock.turn_time(), limits::kPingInterval));
   }

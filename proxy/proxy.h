@@ -20,6 +20,8 @@
 
 namespace ringhold {
 
+class WaitReport;
+
 struct SentinelOptions {
   std::optional<Address> addr;
   std::string name = "mymaster";
@@ -49,6 +51,8 @@ struct ProxyOptions {
   std::string acl_file;               // empty: none
   std::shared_ptr<const Authenticator> authenticator = std::make_shared<Authenticator>();
   std::shared_ptr<const ProcessProbe> probe = std::make_shared<FixedProcessProbe>();
+  // Adds the refused files that the program watches itself. Called on the control loop; may be null.
+  std::function<void(WaitReport&)> report_file_waits;
   HttpPages pages;
   bool keeps_events = false;  // see cluster/events/README.md
 };

@@ -6,6 +6,7 @@
 #include <cctype>
 #include <memory>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "common/base/standard_streams.h"
@@ -13,6 +14,7 @@
 #include "common/loop/process.h"
 #include "common/loop/signals.h"
 #include "common/net/reactor.h"
+#include "common/tls/certificate_files.h"
 #include "common/tls/certificate_reloader.h"
 #include "transfer/commands/program.h"
 #include "transfer/process/options.h"
@@ -99,19 +101,23 @@ Result<Report> run_on(Reactor& reactor, const Options& options) {
 Result<Report> carry_out(Options options) {
   prepare_process();
   if (options.request.follow) queue_standard_streams();
-  const Result<TlsContextPtr> tls = options.needs_cluster() ? TlsContext::load(options.tls) : TlsContextPtr();
-  if (!tls) return tls.error();
+  CertificateFiles::Options files{.files = options.tls, .needs = {.role = Role::kAdmin}};
+  // A command that does not follow ends with the cluster's own error if its certificate is refused.
+  if (!options.request.follow) files.warn = [](const std::string& /*text*/) {};
+  CertificateFiles tls(std::move(files));
+  if (const Result<void> loaded = options.needs_cluster() ? tls.load() : Result<void>(); !loaded)
+    return loaded.error();
   queue_stop_signals();  // the work directory has to be removed
   const auto work_dir =
       options.needs_work_dir() ? WorkDir::make(options.work_root) : std::unique_ptr<WorkDir>();
   if (!work_dir) return work_dir.error();
   if (*work_dir != nullptr) options.request.work_dir = (*work_dir)->path();
   options.request.load.notes_total_keys = true;
-  Reactor reactor(std::make_shared<ProcessResources>(), *tls);
+  Reactor reactor(std::make_shared<ProcessResources>(), tls.context());
   // A command that follows may outlive its certificate.
   std::optional<CertificateReloader> certificates;
   if (options.request.follow) {
-    certificates.emplace(reactor.world(), options.tls, *tls,
+    certificates.emplace(reactor.world(), std::move(tls),
                          [&reactor](TlsContextPtr context) { reactor.network().use(std::move(context)); });
   }
   return run_on(reactor, options);

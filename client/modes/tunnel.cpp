@@ -19,28 +19,28 @@
 
 namespace ringhold::client {
 
-Result<void> Tunnel::load_certificate() {
-  const TlsOptions files{
-      .cert_file = options_.cert_file, .key_file = options_.key_file, .ca_file = options_.ca_file};
-  Result<TlsMaterial> material = TlsContext::read_material(files);
-  if (!material) return material.error();
-  if (tls_ != nullptr && tls_->material() == *material) return {};
-  const auto context = TlsContext::make(files, std::move(*material));
-  if (!context) return context.error();
-  if (policy_.protocol == Protocol::kRedis && (*context)->role() > Role::kClient)
-    return Error{
-        fmt::format("{} has the role {}; a tunnel lends its certificate to other programs, so give it one "
-                    "with the role client",
-                    files.cert_file, role_name((*context)->role()))};
-  tls_ = *context;
-  return {};
+Tunnel::Tunnel(const ClientOptions& options, Policy policy)
+    : options_(options),
+      policy_(std::move(policy)),
+      tls_({.files = {.cert_file = options.cert_file,
+                      .key_file = options.key_file,
+                      .ca_file = options.ca_file},
+            .check = [this](const TlsContext& context) { return check_role(context); },
+            .warn = [](const std::string& text) { report(Error{"warning: " + text}); }}) {}
+
+Result<void> Tunnel::check_role(const TlsContext& context) const {
+  if (policy_.protocol != Protocol::kRedis || context.role() <= Role::kClient) return {};
+  return Error{
+      fmt::format("{} has the role {}; a tunnel lends its certificate to other programs, so give it one "
+                  "with the role client",
+                  options_.cert_file, role_name(context.role()))};
 }
 
 // In TLS 1.3, only a reply shows that the server has accepted the certificate.
 Result<void> Tunnel::check_server() const {
   ConnectionOptions options = connection_options();
   options.database = options_.database;
-  const auto connection = Connection::open(tls_, options);
+  const auto connection = Connection::open(tls_.context(), options);
   if (!connection) return connection.error();
   const auto reply = (*connection)->call(std::vector<std::string>{"PING"});
   if (!reply) return reply.error();
@@ -88,9 +88,11 @@ bool Tunnel::accept() {
     complain(full);
     return true;
   }
-  if (const Result<void> loaded = load_certificate(); !loaded) complain(loaded.error());
+  if (const Result<void> loaded = load_certificate(); !loaded)
+    complain(Error{loaded.error().message + "; the previous certificates stay in use"});
   try {
-    relays_.push_back(std::async(std::launch::async, &Tunnel::serve, this, std::move(*program), tls_));
+    relays_.push_back(
+        std::async(std::launch::async, &Tunnel::serve, this, std::move(*program), tls_.context()));
   } catch (const std::system_error& error) {
     complain(Error{fmt::format("cannot start a thread for a connection: {}", error.what())});
   }

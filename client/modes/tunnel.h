@@ -17,6 +17,7 @@
 #include "client/gates/gate.h"
 #include "client/modes/options.h"
 #include "client/modes/tunnel_listener.h"
+#include "common/tls/certificate_files.h"
 
 namespace ringhold::client {
 
@@ -31,10 +32,10 @@ class Tunnel {
   };
 
   // Precondition: options.tunnel
-  Tunnel(const ClientOptions& options, Policy policy) : options_(options), policy_(std::move(policy)) {}
+  Tunnel(const ClientOptions& options, Policy policy);
 
   // After an error, the previous certificate stays in use.
-  Result<void> load_certificate();
+  Result<void> load_certificate() { return tls_.load(); }
   // Whether the server is there, and accepts the certificate, the credentials and the database.
   Result<void> check_server() const;
   Result<void> listen();
@@ -43,6 +44,7 @@ class Tunnel {
   void serve_until(int end);
 
  private:
+  Result<void> check_role(const TlsContext& context) const;
   // False if no program was waiting.
   bool accept();
   void drain();
@@ -56,7 +58,7 @@ class Tunnel {
   const Policy policy_;
   Descriptor stop_{-1};  // nobody reads it, so it stays readable for all threads
   TunnelListener listener_;
-  TlsContextPtr tls_;
+  CertificateFiles tls_;
   std::atomic<bool> is_stopping_ = false;
   std::mutex complaint_mutex_;
   std::string complaint_;

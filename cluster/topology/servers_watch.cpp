@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <utility>
 
 #include "common/base/limits.h"
@@ -31,31 +30,23 @@ ServersWatch::ServersWatch(World world, std::string path, OnChange on_change)
     : world_(world),
       path_(std::move(path)),
       on_change_(std::move(on_change)),
-      debounce_(world.scheduler.make_timer([this] { read_if_new(); })) {}
+      file_(
+          world, [this] { read_if_new(); }, limits::kFileDebounceMax) {}
 
 ServersWatch::~ServersWatch() = default;
 
 Result<ServersFile> ServersWatch::start() {
-  // Watched first, so that no change falls between the two.
-  auto watched = world_.disk.watch_file(path_, [this] { on_sign_of_change(); });
-  if (!watched) return watched.error();
-  watch_ = std::move(*watched);
+  if (const Result<void> watched = file_.watch(path_); !watched) return watched.error();
   content_ = read_content();
   return interpret(path_, content_);
-}
-
-void ServersWatch::on_sign_of_change() {
-  const MonoTime now = world_.clock.turn_time();
-  if (!changing_since_) changing_since_ = now;
-  const std::chrono::microseconds left = *changing_since_ + limits::kFileDebounceMax - now;
-  const std::chrono::microseconds quiet = limits::kFileDebounce;
-  debounce_->start(std::clamp(left, std::chrono::microseconds(0), quiet));
 }
 
 // The stamp comes first: a file that is saved in between is read again.
 Result<std::string> ServersWatch::read_content() {
   stamp_ = world_.disk.file_stamp(path_);
-  return world_.disk.read_file(path_, limits::kServersFileBytesMax);
+  Result<std::string> content = world_.disk.read_file(path_, limits::kServersFileBytesMax);
+  if (!content) file_.retry();
+  return content;
 }
 
 void ServersWatch::read() {
@@ -72,7 +63,6 @@ std::string ServersWatch::in_form_of_file(std::string_view text) const {
 }
 
 void ServersWatch::read_if_new() {
-  changing_since_.reset();
   const std::string stamp = stamp_;
   auto content = read_content();
   if (!same(content, content_)) return report(std::move(content));

@@ -1,17 +1,16 @@
 // ServersWatch: follows servers.json, and reports each new content.
 //
-// Owned by the proxy's Control, and lives on its loop. It reads the file once it has been unchanged for
-// limits::kFileDebounce, or has kept changing for limits::kFileDebounceMax. A missing or invalid file is
-// reported with the reason; the owner then keeps what it has.
+// Owned by the proxy's Control, and lives on its loop. A missing or invalid file is reported with the reason;
+// the owner then keeps what it has. A file that cannot be read is tried again until it can. One that keeps
+// changing is read after limits::kFileDebounceMax.
 #pragma once
 
 #include <functional>
-#include <memory>
-#include <optional>
 #include <string>
 
 #include "cluster/topology/servers_file.h"
 #include "common/base/result.h"
+#include "common/reactor/watched_files.h"
 #include "common/reactor/world.h"
 
 namespace ringhold {
@@ -47,16 +46,13 @@ class ServersWatch {
   std::function<void()> on_saved_unchanged;
 
  private:
-  void on_sign_of_change();
   Result<std::string> read_content();
   void report(Result<std::string> content);
 
   World world_;
   std::string path_;
   OnChange on_change_;
-  std::unique_ptr<FileWatch> watch_;
-  std::unique_ptr<Timer> debounce_;
-  std::optional<MonoTime> changing_since_;  // the first sign that has not been followed by a read
+  WatchedFiles file_;
   std::uint64_t reports_ = 0;
   std::string stamp_;                            // Disk::file_stamp before the last read
   Result<std::string> content_ = std::string();  // what was read last, or why it could not be read

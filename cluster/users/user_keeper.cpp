@@ -9,6 +9,7 @@
 #include "common/acl/users_file.h"
 #include "common/base/log.h"
 #include "common/base/text.h"
+#include "common/reactor/watched_files.h"
 #include "common/session/access.h"
 
 namespace ringhold {
@@ -65,6 +66,8 @@ Result<void> UserKeeper::start() {
   if (!options_.file.empty()) {
     file_ = std::make_unique<UsersFileKeeper>(world_, options_.file, [this] { want_file(); });
     if (Result<void> started = file_->start(); !started) return started;
+    // A cluster's users are not replaced at a start: the file is judged when the topology is known.
+    if (last_users_.topology() == nullptr) file_->warn_at_start(own);
     auto revoked = std::move(own.revoked);
     own = file_->content();
     own.revoked.merge(revoked);
@@ -231,6 +234,7 @@ void UserKeeper::save() {
 }
 
 void UserKeeper::report_waits(WaitReport& waits) const {
+  if (file_ != nullptr && !options_.shows_warning) report_refused_file(waits, file_->refusal());
   if (changes_.empty()) return;
   waits.add(WaitName("users"), changes_.front().deadline - kChangePatience,
             "a change of the users waits for {}", is_saving_ ? "the disk" : "the shards");

@@ -46,6 +46,8 @@ class UserKeeper {
     // Gets the users that are in force from now on. `are_first`: they come with the first topology.
     std::function<void(const acl::UserSetPtr& users, bool are_first)> on_users;
     EventSink* events = nullptr;  // gets the edits of the file that this process has applied; may be null
+    // Whether the owner puts warning() into its status. Otherwise a refused file is reported as a wait.
+    bool shows_warning = false;
   };
   UserKeeper(const World& world, TopologyHolder& topology, Options options);
 

@@ -15,14 +15,12 @@ UsersFileKeeper::UsersFileKeeper(const World& world, std::string path, std::func
     : world_(world),
       path_(std::move(path)),
       on_saved_(std::move(on_saved)),
-      debounce_(world.scheduler.make_timer([this] { on_quiet(); })) {}
+      file_(world, [this] { on_quiet(); }) {}
 
 Result<void> UsersFileKeeper::start() {
-  // Watched first, so that no change falls between the two.
-  auto watch = world_.disk.watch_file(path_, [this] { debounce_->start(limits::kFileDebounce); });
+  const Result<void> watch = file_.watch(path_);
   if (const Result<void> first = read(); !first) return Error{"--acl-file: " + first.error().message};
   if (!watch) return Error{"--acl-file: " + watch.error().message};
-  watch_ = std::move(*watch);
   basis_ = content_;
   return {};
 }
@@ -30,6 +28,10 @@ Result<void> UsersFileKeeper::start() {
 Result<void> UsersFileKeeper::read() {
   stamp_ = world_.disk.file_stamp(path_);
   const Result<std::string> bytes = world_.disk.read_file(path_, limits::kUsersFileBytesMax);
+  if (!bytes) {
+    stamp_.reset();
+    file_.retry();
+  }
   Result<acl::UserSet> parsed = bytes ? acl::parse_users_file(*bytes) : bytes.error();
   if (!parsed) {
     mistake_ = bytes ? fmt::format("{}: {}", path_, parsed.error().message) : bytes.error().message;
@@ -48,7 +50,30 @@ Result<void> UsersFileKeeper::read() {
 
 void UsersFileKeeper::on_quiet() {
   if (world_.disk.file_stamp(path_) == stamp_) return;
-  read() ? on_saved_() : log::error("{}", warning());
+  const std::string earlier_mistake = stamp_ ? "" : mistake_;
+  if (read()) return on_saved_();
+  if (mistake_ != earlier_mistake) log::error("{}", warning());
+}
+
+// A restart is how an operator who is locked out gets the file applied, so nothing is refused here.
+void UsersFileKeeper::warn_at_start(const acl::UserSet& before) const {
+  if (!content_.users.contains(acl::kDefaultUser)) {
+    log::warn(
+        "{} has no line for the user 'default': with this file, every client certificate may do all that "
+        "its role allows; add `user default off`, or `user default on nopass ~* &* +@all` if that is "
+        "intended",
+        path_);
+  }
+  acl::UserSet after = content_;
+  after.revoked.insert(before.revoked.begin(), before.revoked.end());
+  if (!acl::why_file_refused(before, after, &before).empty()) {
+    log::warn(
+        "{} replaces the users that this server had before its start, although a running server would "
+        "refuse the file; they differ in {}",
+        path_, acl::describe_difference(before, after));
+  }
+  if (const Result<void> fits = after.check_change_from(before); !fits)
+    log::warn("{} would be refused by a running server: {}", path_, fits.error().message);
 }
 
 Result<void> UsersFileKeeper::judge(const acl::UserSet& running, bool is_chosen) {
@@ -72,9 +97,12 @@ void UsersFileKeeper::report(const std::string& why) {
   if (std::exchange(refusal_, refusal) != refusal) log::error("{}", refusal_);
 }
 
+std::string UsersFileKeeper::refusal() const {
+  return mistake_.empty() ? refusal_ : mistake_ + "; the running users are unchanged";
+}
+
 std::string UsersFileKeeper::warning() const {
-  if (!mistake_.empty()) return mistake_ + "; the running users are unchanged";
-  if (!refusal_.empty() || difference_.empty()) return refusal_;
+  if (std::string why = refusal(); !why.empty() || difference_.empty()) return why;
   return fmt::format("{} differs from the running users in {}; ACL SAVE writes it", path_, difference_);
 }
 

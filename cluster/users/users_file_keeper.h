@@ -3,13 +3,13 @@
 #pragma once
 
 #include <functional>
-#include <memory>
 #include <optional>
 #include <string>
 
 #include "common/acl/user_set.h"
 #include "common/base/text_file.h"
 #include "common/reactor/file_saver.h"
+#include "common/reactor/watched_files.h"
 #include "common/reactor/world.h"
 
 namespace ringhold {
@@ -27,10 +27,15 @@ class UsersFileKeeper {
 
   // Whether content() may replace the running users. `is_chosen`: by ACL LOAD.
   Result<void> judge(const acl::UserSet& running, bool is_chosen);
+  // For a start at which content() takes effect without being judged: logs what a running process would have
+  // refused. `before`: the users that this process had when it stopped, as far as it has kept them.
+  void warn_at_start(const acl::UserSet& before) const;
   // Call it whenever the running users have changed.
   void compare_with(const acl::UserSet& running);
   // Logs why the file is not in force, and keeps that for warning().
   void report(const std::string& why);
+  // Why the file is not in force; empty if it has not been refused.
+  std::string refusal() const;
   // Empty if the file has the running users.
   std::string warning() const;
   // Writes the running users into it. One save at a time. `done` may be called at once.
@@ -42,10 +47,9 @@ class UsersFileKeeper {
   World world_;
   std::string path_;
   std::function<void()> on_saved_;
-  std::unique_ptr<FileWatch> watch_;
-  std::unique_ptr<Timer> debounce_;
+  WatchedFiles file_;
   FileSaver saver_{world_.disk};
-  std::string stamp_;  // Disk::file_stamp before the last read
+  std::optional<std::string> stamp_;  // Disk::file_stamp before the last read; nullopt if that read failed
   TextForm form_;
   acl::UserSet content_;
   acl::UserSet basis_;             // see why_file_refused

@@ -2,61 +2,88 @@
 
 #include <fmt/format.h>
 
+#include <string_view>
 #include <utility>
 
 #include "common/base/limits.h"
 #include "common/base/log.h"
+#include "common/base/sha256.h"
 #include "common/cli/password.h"
 #include "common/disk/files.h"
 
 namespace ringhold {
 
-Result<std::shared_ptr<const Authenticator>> load_password_file(const std::string& path) {
-  if (path.empty()) return std::shared_ptr<const Authenticator>(std::make_shared<Authenticator>());
+namespace {
+
+Result<std::string> read_password_text(const std::string& path) {
   const auto mode = file_mode(path);
   if (!mode) return Error{"--password-file: " + mode.error().message};
   if (is_open_to_others(*mode)) {
     return Error{fmt::format("--password-file: {} is open to other users (mode {:04o}); run: chmod 600 {}",
                              path, *mode, path)};
   }
-  const auto text = read_whole_file(path, limits::kPasswordFileBytesMax);
+  auto text = read_whole_file(path, limits::kPasswordFileBytesMax);
   if (!text) return Error{"--password-file: " + text.error().message};
-  auto parsed = Authenticator::parse(*text);
+  return text;
+}
+
+Result<std::shared_ptr<const Authenticator>> parse_passwords(const std::string& path, std::string_view text) {
+  auto parsed = Authenticator::parse(text);
   if (!parsed) return Error{fmt::format("--password-file: {}: {}", path, parsed.error().message)};
   for (const std::string& remark : parsed->remarks()) log::warn("--password-file: {}: {}", path, remark);
   return std::shared_ptr<const Authenticator>(std::make_shared<Authenticator>(std::move(*parsed)));
 }
 
+}  // namespace
+
+Result<std::shared_ptr<const Authenticator>> load_password_file(const std::string& path) {
+  if (path.empty()) return std::shared_ptr<const Authenticator>(std::make_shared<Authenticator>());
+  const Result<std::string> text = read_password_text(path);
+  return text ? parse_passwords(path, *text) : text.error();
+}
+
 PasswordFile::PasswordFile(World world, std::string path)
-    : world_(world), path_(std::move(path)), debounce_(world_.scheduler.make_timer([this] { reload(); })) {}
+    : path_(std::move(path)), file_(world, [this] { check(); }) {}
 
 Result<void> PasswordFile::start() {
   if (path_.empty()) return {};
-  // Watched first, so that no change falls between the two.
-  auto watch = world_.disk.watch_file(path_, [this] { debounce_->start(limits::kFileDebounce); });
-  if (Result<void> first = read(); !first) return first;
-  if (watch) {
-    watch_ = std::move(*watch);
-  } else {
-    log::warn("cannot watch {}: send SIGHUP after changing it ({})", path_, watch.error().message);
-  }
+  const Result<void> watch = file_.watch(path_);
+  if (const Result<bool> first = read(); !first) return first.error();
+  if (!watch) log::warn("cannot watch {}: send SIGHUP after changing it ({})", path_, watch.error().message);
   return {};
 }
 
 void PasswordFile::reload() {
-  if (path_.empty() || world_.disk.file_stamp(path_) == stamp_) return;
-  const Result<void> reloaded = read();
-  reloaded ? log::info("passwords reloaded from {}", path_)
-           : log::warn("{}; the previous passwords stay in use", reloaded.error().message);
+  if (path_.empty()) return;
+  refusal_.clear();  // the operator has asked, so the reason is logged again
+  check();
 }
 
-Result<void> PasswordFile::read() {
-  std::string stamp = world_.disk.file_stamp(path_);
-  const auto loaded = load_password_file(path_);
-  if (!loaded) return loaded.error();
-  authenticator_->replace_users(**loaded);
-  stamp_ = std::move(stamp);
-  return {};
+void PasswordFile::check() {
+  const Result<bool> is_new = read();
+  const std::string before =
+      std::exchange(refusal_, is_new ? "" : is_new.error().message + "; the previous passwords stay in use");
+  if (!is_new) {
+    if (refusal_ != before) log::warn("{}", refusal_);
+  } else if (*is_new || !before.empty()) {
+    log::info("passwords reloaded from {}", path_);
+  }
+}
+
+// The mode is checked even if the content is the same, because the next start will check it.
+Result<bool> PasswordFile::read() {
+  const Result<std::string> text = read_password_text(path_);
+  if (!text) {
+    file_.retry();
+    return text.error();
+  }
+  std::string digest = sha256_hex(*text);
+  if (digest == digest_) return false;
+  const auto parsed = parse_passwords(path_, *text);
+  if (!parsed) return parsed.error();
+  authenticator_->replace_users(**parsed);
+  digest_ = std::move(digest);
+  return true;
 }
 
 }  // namespace ringhold

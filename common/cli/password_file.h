@@ -7,6 +7,7 @@
 
 #include "common/base/result.h"
 #include "common/process/authenticator.h"
+#include "common/reactor/watched_files.h"
 #include "common/reactor/world.h"
 
 namespace ringhold {
@@ -23,17 +24,19 @@ class PasswordFile {
   Result<void> start();
   // Checks the file now (SIGHUP).
   void reload();
+  void report_waits(WaitReport& waits) const { report_refused_file(waits, refusal_); }
   std::shared_ptr<const Authenticator> authenticator() const { return authenticator_; }
 
  private:
-  Result<void> read();
+  // Returns whether the file has another content than the one that was in use.
+  Result<bool> read();
+  void check();
 
-  World world_;
   std::string path_;
   std::shared_ptr<Authenticator> authenticator_ = std::make_shared<Authenticator>();  // shared with all loops
-  std::string stamp_;  // Disk::file_stamp of the content in use
-  std::unique_ptr<Timer> debounce_;
-  std::unique_ptr<FileWatch> watch_;
+  std::string digest_;                                                                // of the content in use
+  std::string refusal_;  // why the file on disk is not in use; empty if it is
+  WatchedFiles file_;
 };
 
 }  // namespace ringhold

@@ -1,12 +1,15 @@
 #include "common/tls/certificate.h"
 
+#include <arpa/inet.h>
 #include <fmt/format.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
 #include <algorithm>
+#include <array>
 #include <ctime>
+#include <memory>
 
 #include "common/base/sha256.h"
 #include "common/base/text.h"
@@ -93,6 +96,10 @@ std::string issuer_text(const X509* certificate) {
   return text_of(X509_get_issuer_name(certificate));
 }
 
+std::int64_t not_before(const X509* certificate) {
+  return unix_seconds(X509_get0_notBefore(certificate));
+}
+
 std::int64_t not_after(const X509* certificate) {
   return unix_seconds(X509_get0_notAfter(certificate));
 }
@@ -104,12 +111,53 @@ std::string date_text(std::int64_t unix_seconds) {
   return fmt::format("{:04}-{:02}-{:02}", date.tm_year + 1900, date.tm_mon + 1, date.tm_mday);
 }
 
+std::string utc_time_text(std::int64_t unix_seconds) {
+  constexpr std::int64_t kDay = 86400;
+  const std::int64_t of_day = (unix_seconds % kDay + kDay) % kDay;
+  return fmt::format("{} {:02}:{:02}:{:02} UTC", date_text(unix_seconds), of_day / 3600, of_day / 60 % 60,
+                     of_day % 60);
+}
+
+std::vector<std::string> certificate_hosts(const X509* certificate) {
+  const std::unique_ptr<GENERAL_NAMES, OpenSslFree<GENERAL_NAMES_free>> names(
+      static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)));
+  std::vector<std::string> hosts;
+  for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i) {
+    int type = 0;
+    const void* value = GENERAL_NAME_get0_value(sk_GENERAL_NAME_value(names.get(), i), &type);
+    if (type != GEN_DNS && type != GEN_IPADD) continue;
+    const unsigned char* bytes = ASN1_STRING_get0_data(static_cast<const ASN1_STRING*>(value));
+    const auto size = static_cast<std::size_t>(ASN1_STRING_length(static_cast<const ASN1_STRING*>(value)));
+    if (type == GEN_DNS) {
+      hosts.push_back(printable({reinterpret_cast<const char*>(bytes), size}));
+    } else if (size == sizeof(in_addr) || size == sizeof(in6_addr)) {
+      std::array<char, INET6_ADDRSTRLEN> text{};
+      hosts.emplace_back(
+          inet_ntop(size == sizeof(in_addr) ? AF_INET : AF_INET6, bytes, text.data(), text.size()));
+    }
+  }
+  return hosts;
+}
+
+bool is_valid_for_host(X509* certificate, const std::string& host) {
+  constexpr int kNoIpAddress = -2;
+  int found = X509_check_ip_asc(certificate, host.c_str(), 0);
+  if (found == kNoIpAddress) {
+    found =
+        X509_check_host(certificate, host.c_str(), host.size(),
+                        X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS | X509_CHECK_FLAG_NEVER_CHECK_SUBJECT, nullptr);
+  }
+  ERR_clear_error();
+  return found == 1;
+}
+
 std::string invalid_now(const X509* certificate) {
   const ASN1_TIME* first = X509_get0_notBefore(certificate);
   const ASN1_TIME* last = X509_get0_notAfter(certificate);
-  if (X509_cmp_current_time(last) <= 0) return fmt::format("expired on {}", date_text(unix_seconds(last)));
+  if (X509_cmp_current_time(last) <= 0)
+    return fmt::format("expired on {}", utc_time_text(unix_seconds(last)));
   if (X509_cmp_current_time(first) >= 0) {
-    return fmt::format("is not valid before {}", date_text(unix_seconds(first)));
+    return fmt::format("is not valid before {}", utc_time_text(unix_seconds(first)));
   }
   return {};
 }

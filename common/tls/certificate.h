@@ -25,11 +25,18 @@ std::string certificate_key_hash(const X509* certificate);
 std::string subject_text(const X509* certificate);
 std::string issuer_text(const X509* certificate);
 // Seconds since the Unix epoch.
+std::int64_t not_before(const X509* certificate);
 std::int64_t not_after(const X509* certificate);
-// Empty if the certificate is valid now, else "expired on 2026-01-31" or "is not valid before 2026-01-31".
+// Empty if the certificate is valid now, else "expired on TIME" or "is not valid before TIME".
 std::string invalid_now(const X509* certificate);
 // "2026-01-31" (UTC).
 std::string date_text(std::int64_t unix_seconds);
+// "2026-01-31 09:30:00 UTC".
+std::string utc_time_text(std::int64_t unix_seconds);
+// The host names and IP addresses of its subjectAltName.
+std::vector<std::string> certificate_hosts(const X509* certificate);
+// Whether a peer that connects to this name or IP address finds it in the certificate.
+bool is_valid_for_host(X509* certificate, const std::string& host);
 
 // All certificates of a PEM text, in order. Errors name `path`: there is no certificate in it, or a damaged
 // one.

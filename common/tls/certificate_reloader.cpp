@@ -11,52 +11,63 @@
 
 namespace ringhold {
 
-CertificateReloader::CertificateReloader(World world, TlsOptions options, TlsContextPtr current, Apply apply)
-    : world_(world), options_(std::move(options)), current_(std::move(current)), apply_(std::move(apply)) {
-  debounce_ = world_.scheduler.make_timer([this] { reload(); });
-  daily_ = world_.scheduler.make_timer([this] { warn_before_end(); });
+CertificateReloader::CertificateReloader(World world, CertificateFiles files, Apply apply)
+    : world_(world),
+      files_(std::move(files)),
+      apply_(std::move(apply)),
+      watched_(world, [this] { check(); }),
+      daily_(world.scheduler.make_timer([this] { warn_before_end(); })) {
   watch();
   warn_before_end();
 }
 
 void CertificateReloader::watch() {
-  for (const std::string& path : {options_.cert_file, options_.key_file, options_.ca_file}) {
+  const TlsOptions& paths = files_.files();
+  for (const std::string& path : {paths.cert_file, paths.key_file, paths.ca_file}) {
     if (path.empty()) continue;
-    auto watch = world_.disk.watch_file(path, [this] { debounce_->start(limits::kFileDebounce); });
-    if (watch) {
-      watches_.push_back(std::move(*watch));
-    } else {
+    if (const Result<void> watch = watched_.watch(path); !watch) {
       log::warn("cannot watch {}: after changing it, restart, or send a server SIGHUP ({})", path,
                 watch.error().message);
     }
   }
+  // The files were loaded before they were watched, and may have changed in between.
+  watched_.retry();
 }
 
 void CertificateReloader::reload() {
-  auto material = TlsContext::read_material(options_);
-  if (material && *material == current_->material()) return;
-  auto context = material ? TlsContext::make(options_, std::move(*material)) : material.error();
-  if (!context) {
-    log::warn("cannot load the certificates on disk, the previous ones stay in use: {}",
-              context.error().message);
-    return;
+  refusal_.clear();  // the operator has asked, so the reason is logged again
+  check();
+}
+
+void CertificateReloader::check() {
+  const TlsContextPtr before = files_.context();
+  if (const Result<void> loaded = files_.load(); !loaded) {
+    // The status cuts a long reason, so its words are fewer than those of the log.
+    const std::string refusal = "new certificates are not in use: " + loaded.error().message;
+    if (std::exchange(refusal_, refusal) != refusal)
+      log::warn("cannot load the certificates on disk, the previous ones stay in use: {}",
+                loaded.error().message);
+    return watched_.retry();
   }
-  current_ = std::move(*context);
-  log::info("certificates reloaded from {}, {} and {}; new connections use them", options_.cert_file,
-            options_.key_file, options_.ca_file);
-  apply_(current_);
+  refusal_.clear();
+  if (files_.context() == before) return;
+  const TlsOptions& paths = files_.files();
+  log::info("certificates reloaded from {}, {} and {}; new connections use them", paths.cert_file,
+            paths.key_file, paths.ca_file);
+  apply_(files_.context());
   warn_before_end();
 }
 
 void CertificateReloader::warn_before_end() {
   daily_->start(std::chrono::hours(24));
   const std::int64_t now = world_.clock.wall_ms() / 1000;
-  for (const CertificateEnd& end : ends_that_matter(current_->ends(), now)) {
+  for (const CertificateEnd& end : ends_that_matter(files_.context()->ends(), now)) {
     const std::int64_t left = end.at - now;
     if (left > std::chrono::seconds(limits::kCertificateWarning).count()) return;
-    const std::string when = left > 0
-                                 ? fmt::format("expires on {}, in {} days", date_text(end.at), left / 86400)
-                                 : fmt::format("expired on {}", date_text(end.at));
+    const std::int64_t days = left / 86400;
+    const std::string when =
+        days > 0 ? fmt::format("expires on {}, in {} days", date_text(end.at), days)
+                 : fmt::format("{} on {}", left > 0 ? "expires" : "expired", utc_time_text(end.at));
     log::warn("the certificate in {} ({}) {}; how to renew it: operations.md, Certificates", end.file,
               end.subject, when);
   }

@@ -1,13 +1,15 @@
-// CertificateReloader: watches the certificate files. When they change, it creates a new TlsContext and
-// passes it on; if they are invalid, it logs why, and the old one stays in use. Logs a warning at the start
-// and once a day when a certificate expires soon.
+// CertificateReloader: watches the certificate files. When they change, it loads them and passes the new
+// TlsContext on. If they are refused, the old one stays in use: it logs why, shows that in `ringhold status`,
+// and tries again every second. Logs a warning at the start and once a day when a certificate expires soon.
 #pragma once
 
 #include <functional>
 #include <memory>
-#include <vector>
+#include <string>
 
+#include "common/reactor/watched_files.h"
 #include "common/reactor/world.h"
+#include "common/tls/certificate_files.h"
 #include "common/tls/tls_context.h"
 
 namespace ringhold {
@@ -17,22 +19,24 @@ class CertificateReloader {
   using Apply = std::function<void(TlsContextPtr)>;
 
   // `apply` gives the new context to every loop's network; it is called on this World's loop.
-  CertificateReloader(World world, TlsOptions options, TlsContextPtr current, Apply apply);
+  // Precondition: `files` has been loaded.
+  CertificateReloader(World world, CertificateFiles files, Apply apply);
 
   // Checks the files now (SIGHUP), and loads them if their content has changed.
   void reload();
+  void report_waits(WaitReport& waits) const { report_refused_file(waits, refusal_); }
 
  private:
   void watch();
+  void check();
   void warn_before_end();
 
   World world_;
-  TlsOptions options_;
-  TlsContextPtr current_;
+  CertificateFiles files_;
   Apply apply_;
-  std::unique_ptr<Timer> debounce_;
+  std::string refusal_;  // why the files on disk are not in use; empty if they are
+  WatchedFiles watched_;
   std::unique_ptr<Timer> daily_;
-  std::vector<std::unique_ptr<FileWatch>> watches_;
 };
 
 }  // namespace ringhold

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdlib>
+#include <ctime>
 #include <filesystem>
 #include <functional>
 #include <string_view>
@@ -16,7 +17,6 @@
 
 #include "common/base/check.h"
 #include "common/base/limits.h"
-#include "common/base/log.h"
 #include "common/disk/files.h"
 #include "common/tls/alpn.h"
 #include "common/tls/certificate.h"
@@ -64,6 +64,8 @@ Result<TlsMaterial> read_pem_files(const TlsOptions& options, Issuer issuer) {
     if (path->empty()) continue;
     auto read = read_whole_file(*path, issuer == Issuer::kRinghold ? kPemBytesMax : kForeignPemBytesMax);
     if (!read) {
+      // New certificates do not help if the file is there and cannot be read.
+      if (std::error_code unknown; std::filesystem::exists(*path, unknown) || unknown) return read.error();
       return with_advice(
           issuer, read.error().message,
           fmt::format("; create certificates with {}, and pass their paths by --cert, --key and --ca",
@@ -93,13 +95,18 @@ Result<Identity> parse_identity(const TlsOptions& options, const TlsMaterial& ma
     return with_advice(issuer,
                        fmt::format("the key in {} does not belong to the certificate in {}", options.key_file,
                                    options.cert_file),
-                       "; delete both, and create new ones with " + make_certs_command());
+                       "; use the key that was created with the first certificate in that file, or delete "
+                       "both and create new ones with " +
+                           make_certs_command());
   }
   if (const std::string why = invalid_now(chain->front().get()); !why.empty()) {
-    return with_advice(
-        issuer, fmt::format("the certificate in {} {}", options.cert_file, why),
-        fmt::format("; delete it and {}, and create new ones with {} (with the same --host as before)",
-                    options.key_file, make_certs_command()));
+    const std::string problem = fmt::format("the certificate in {} {}", options.cert_file, why);
+    if (not_after(chain->front().get()) > std::time(nullptr))
+      return Error{problem + "; wait until then, or correct this machine's clock"};
+    return with_advice(issuer, problem,
+                       fmt::format("; have your CA renew it, or delete it and {}, and create new ones with "
+                                   "{} (with the same --host as before)",
+                                   options.key_file, make_certs_command()));
   }
   identity.chain = std::move(*chain);
   identity.key = std::move(*key);
@@ -249,18 +256,13 @@ Result<TlsContextPtr> TlsContext::load(const TlsOptions& options) {
   return make(options, std::move(*material));
 }
 
-// A certificate from elsewhere is legitimate towards clients, so that other servers will refuse it is a
-// warning, and said of nodes alone.
 void TlsContext::note_ends(const TlsOptions& options, const std::vector<X509Ptr>& shown,
                            const std::vector<X509Ptr>& authorities) {
   OwnChain own;
   if (!shown.empty()) {
     own = check_own_chain(client(), options.cert_file);
-    if (own.refusals.empty() && !own.path.empty())
+    if (own.flaws.empty() && !own.path.empty())
       own_ca_ = std::hash<std::string>()(certificate_key_hash(own.path.back().get()));
-    if (role_ == Role::kNode) {
-      for (const std::string& refusal : own.refusals) log::warn("{}", refusal);
-    }
   }
   const auto note = [&](const std::vector<X509Ptr>& certificates, const std::string& file) {
     for (const X509Ptr& one : certificates) {

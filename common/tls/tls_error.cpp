@@ -93,6 +93,13 @@ std::string take_openssl_errors() {
   return reason_text(first_error());
 }
 
+bool is_unknown_issuer(int code) {
+  return code == X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT || code == X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN ||
+         code == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT ||
+         code == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY ||
+         code == X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE || code == X509_V_ERR_CERT_SIGNATURE_FAILURE;
+}
+
 std::string describe_refusal(X509_STORE_CTX* verification, std::string_view whose, CertificateUse use) {
   X509* shown = X509_STORE_CTX_get0_cert(verification);
   X509* at_fault = X509_STORE_CTX_get_current_cert(verification);
@@ -106,19 +113,14 @@ std::string describe_refusal(X509_STORE_CTX* verification, std::string_view whos
                        is_listed ? ", listed in --ca" : "");
   }
   const int code = X509_STORE_CTX_get_error(verification);
+  if (is_unknown_issuer(code))
+    return fmt::format("{} is signed by a CA that --ca does not list ({})", certificate,
+                       issuer_text(at_fault));
   switch (code) {
     case X509_V_ERR_CERT_HAS_EXPIRED:
       return who + " has expired";
     case X509_V_ERR_CERT_NOT_YET_VALID:
       return who + " is not valid yet";
-    case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
-    case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
-    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
-    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
-    case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
-    case X509_V_ERR_CERT_SIGNATURE_FAILURE:
-      return fmt::format("{} is signed by a CA that --ca does not list ({})", certificate,
-                         issuer_text(at_fault));
     case X509_V_ERR_HOSTNAME_MISMATCH:
     case X509_V_ERR_IP_ADDRESS_MISMATCH:
       return who + " is not valid for the name connected to (its subjectAltName lacks it)";

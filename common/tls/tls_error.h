@@ -16,6 +16,9 @@ std::string take_openssl_errors();
 // The purpose for which a certificate is verified.
 enum class CertificateUse : std::uint8_t { kServer, kClient };
 
+// Whether this X509_V_ERR code means that the chain does not lead to a trusted CA.
+bool is_unknown_issuer(int code);
+
 // Why a certificate chain is refused. Call it in the verification callback. Names the invalid certificate,
 // which may be a CA's. `whose`: for example "the peer's certificate".
 std::string describe_refusal(X509_STORE_CTX* verification, std::string_view whose, CertificateUse use);

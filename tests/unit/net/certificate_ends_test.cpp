@@ -7,7 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "common/tls/own_chain.h"
+#include "common/tls/certificate.h"
+#include "common/tls/certificate_flaws.h"
 #include "tests/unit/net/test_certificates.h"
 
 using namespace ringhold;
@@ -27,7 +28,11 @@ std::string told(const PemPair& identity, const std::string& ca_pem) {
 
 // What a node says of its certificate at its start.
 std::vector<std::string> refusals(const PemPair& identity, const std::string& ca_pem) {
-  return check_own_chain(make_context(identity, ca_pem)->client(), "server.crt").refusals;
+  std::vector<std::string> texts;
+  for (const CertificateFlaw& flaw :
+       find_flaws(*make_context(identity, ca_pem), "server.crt", {.serves = true, .host = "::1"}))
+    texts.push_back(flaw.text);
+  return texts;
 }
 
 }  // namespace
@@ -69,11 +74,18 @@ TEST_CASE("own certificate: what other servers will refuse is known at the start
   CHECK(
       refusals(TestAuthority("foreign").issue({.common_name = "web"}), root.pem()) ==
       Lines{"other servers will not connect to this one: the certificate in server.crt (CN=web) is signed by "
-            "a CA that --ca does not list (CN=foreign)"});
+            "a CA that --ca does not list (CN=foreign); append the intermediate CAs to the certificate, or "
+            "add its CA to --ca"});
   PemPair chained = expired.issue({.common_name = "web"});
   chained.cert += expired.pem();
+  const std::string end = utc_time_text(not_after(parse_certificates(expired.pem(), "")->front().get()));
   CHECK(
       refusals(chained, root.pem()) ==
       Lines{"other servers will not connect to this one: the certificate in server.crt (CN=web) depends on a "
-            "CA whose certificate (CN=intermediate) has expired"});
+            "CA whose certificate (CN=intermediate) has expired (on " +
+            end + "); renew it"});
+}
+
+TEST_CASE("certificate times: they are given to the second, with their zone") {
+  CHECK(utc_time_text(1769851805) == "2026-01-31 09:30:05 UTC");
 }

@@ -130,11 +130,11 @@ namespace {
 struct Reloading {
   Reloading() {
     write(authority.issue({.common_name = "first", .unit = "node"}), authority.pem());
-    auto context = TlsContext::load(options);
-    REQUIRE(context.ok());
-    reactor = std::make_unique<Reactor>(std::make_shared<ProcessResources>(), *context);
+    CertificateFiles files({.files = options});
+    REQUIRE(files.load().ok());
+    reactor = std::make_unique<Reactor>(std::make_shared<ProcessResources>(), files.context());
     reloader =
-        std::make_unique<CertificateReloader>(reactor->world(), options, *context, [this](TlsContextPtr now) {
+        std::make_unique<CertificateReloader>(reactor->world(), std::move(files), [this](TlsContextPtr now) {
           ++reloads;
           reactor->network().use(std::move(now));
         });
@@ -232,7 +232,7 @@ TEST_CASE("reload: a replaced CA holds for new connections, sessions from before
   REQUIRE(r.run_until([&] { return before->received == "hello"; }));  // the ticket came before that
   const TestAuthority other("other CA");
   // Serves with a certificate of the old CA and trusts only the new one; its own ticket must not let it in.
-  r.write(r.authority.issue({.common_name = "first", .unit = "node"}), other.pem());
+  r.dir.write("ca.crt", other.pem());
   REQUIRE(r.run_until([&] { return r.reloads > 0; }));
   const auto after = r.connect();
   CHECK_FALSE(after->connected);

@@ -74,7 +74,7 @@ TEST_CASE("tls files: each failure is named") {
   SUBCASE("a directory") {
     ::unlink(files.dir.path("ca.crt").c_str());
     ::mkdir(files.dir.path("ca.crt").c_str(), 0700);
-    CHECK(files.load().find("ca.crt is not a regular file") == 0);
+    CHECK(files.load() == "ca.crt is not a regular file");
   }
   SUBCASE("empty") {
     files.dir.write("server.crt", "");
@@ -93,8 +93,8 @@ TEST_CASE("tls files: each failure is named") {
   SUBCASE("somebody else's key") {
     files.dir.write("server.key", files.authority.issue({}).key);
     CHECK(files.load() ==
-          "the key in server.key does not belong to the certificate in server.crt; delete both, and create "
-          "new ones with " +
+          "the key in server.key does not belong to the certificate in server.crt; use the key that was "
+          "created with the first certificate in that file, or delete both and create new ones with " +
               make_certs_command());
   }
   SUBCASE("expired") {
@@ -109,6 +109,7 @@ TEST_CASE("tls files: each failure is named") {
     files.dir.write("server.crt", young.cert);
     files.dir.write("server.key", young.key);
     CHECK(files.load().find("the certificate in server.crt is not valid before 20") == 0);
+    CHECK(files.load().ends_with(" UTC; wait until then, or correct this machine's clock"));
   }
   SUBCASE("too large") {
     files.dir.write("ca.crt", std::string((1 << 20) + 1, 'x'));

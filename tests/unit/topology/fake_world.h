@@ -138,6 +138,7 @@ class FakeDisk final : public Disk {
   std::string file_stamp(const std::string& path) override { return std::to_string(saves_[path]); }
   Result<std::string> read_file(const std::string& path, std::size_t bytes_max) override {
     ++reads;
+    if (!has_descriptors) return Error{path + " cannot be read: Too many open files"};
     const auto file = files_.find(path);
     if (file == files_.end()) return Error{path + " does not exist"};
     if (file->second.size() > bytes_max) return Error{path + " is too large"};
@@ -166,6 +167,7 @@ class FakeDisk final : public Disk {
   bool watched(const std::string& path) const { return watches_.count(path) == 1; }
 
   bool watchable = true;
+  bool has_descriptors = true;
   int reads = 0;
 
  private:

@@ -159,6 +159,20 @@ TEST_CASE_FIXTURE(WatchFixture,
   CHECK(watch.in_form_of_file("{\n}\n") == "{\n}\n");
 }
 
+TEST_CASE_FIXTURE(WatchFixture, "servers watch: a file that cannot be read is tried again until it can") {
+  REQUIRE(watch.start().ok());
+  fake.disk.has_descriptors = false;
+  fake.disk.write(kPath, kTwo);
+  fake.scheduler.advance(std::chrono::seconds(10));
+  CHECK(take() == Reports{"cluster/servers.json cannot be read: Too many open files" + kStays});
+  fake.disk.has_descriptors = true;
+  fake.scheduler.advance(WatchedFiles::kRetryPause);
+  CHECK(take() == Reports{"2"});
+  const int reads = fake.disk.reads;
+  fake.scheduler.advance(std::chrono::seconds(10));
+  CHECK(fake.disk.reads == reads);
+}
+
 TEST_CASE("servers watch: nothing is called after its end") {
   FakeWorld fake;
   fake.disk.write(kPath, kOne);
