@@ -4,6 +4,7 @@ import shutil
 import time
 
 from harness import certs, workspace
+from harness.authority import Authority
 from harness.case import case
 from harness.cluster import standalone
 from harness.keyspace import ask, send
@@ -21,16 +22,19 @@ def following(node, archive, *flags):
 
 @case(timeout=90)
 def new_connections_use_a_changed_certificate():
-    """The new one has the role client, which shows that it is used. Being refused for good ends the process."""
+    """One with too low a role is not taken. The next one is revoked, which shows that it is used. Being refused for good ends the process."""
     own = certs.CertSet(shutil.copytree(certs.good().folder, workspace.new_folder("certs"), dirs_exist_ok=True))
     with standalone("--data-dir", "data") as server, Relay(server) as relay:
         relay.certs = own
         archiver = following(relay, workspace.new_folder("archive"), "--give-up-after", "1s")
         shutil.copy(own.cert("client"), own.cert("admin"))
         shutil.copy(own.key("client"), own.key("admin"))
+        archiver.wait_log("the previous ones stay in use: .*needs the role admin")
+        Authority.of().issue(role="admin").install(own, "admin")
         archiver.wait_log("certificates reloaded")
+        assert server.ringhold("revoke", own.cert("admin"), who="admin").returncode == 0
         relay.cut()
-        expect_words(archiver.report(1, timeout=20)["error"], "role admin", "Giving up")
+        expect_words(archiver.report(1, timeout=20)["error"], "revoked", "Giving up")
 
 
 @case(timeout=240, full_only=True)
