@@ -2,10 +2,10 @@
 // the log, so that all replicas delete the same ones, one batch of keys at a time.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <set>
-#include <string>
+#include <string_view>
 
 #include "dataserver/replica/replica.h"
 
@@ -24,10 +24,8 @@ class LoggedEviction final : private ReplicaClient {
   void on_end(std::uint64_t tag, CommandEnd end, std::string_view text, const Stamp& stamp) override;
 
   Store& store_;
-  bool under_way_ = false;
-  // The keys of the command.
-  Database database_;
-  std::set<std::string, std::less<>> evicted_;
+  std::size_t under_way_ = 0;   // commands: one for each database of the batch
+  std::set<NamedKey> evicted_;  // their keys
 };
 
 }  // namespace ringhold

@@ -14,6 +14,7 @@
 #include "dataserver/replica/client_stamps.h"
 #include "dataserver/replica/kept_read_limits.h"
 #include "dataserver/replica/replicated_store.h"
+#include "dataserver/replica/victim_commands.h"
 #include "dataserver/scripts/long_work.h"
 
 namespace ringhold {
@@ -257,19 +258,16 @@ void ReplicatedStore::evict_ahead(const BatchHead& head, std::optional<Database>
     const std::vector<NamedKey> keys = store_.pick_victims(log_time_, memory.used(store_) - memory.bytes_max,
                                                            limits::kEvictKeysPerSlice, *memory.evictable);
     if (keys.empty()) return;
-    const Database database = keys.front().database;  // others have their turn next
-    std::vector<std::string_view> args = {"unlink"};
-    for (const NamedKey& key : keys) {
-      if (key.database == database) args.emplace_back(key.name);
-    }
-    const ByteBuffer encoded = encoded_arguments(args);
-    const BatchCommand unlink{.arguments = encoded.view(), .database = database};
     const std::uint64_t before = store_.size();
-    ahead_->touch(command_row(CommandId::kUnlink), args, database);
-    is_evicting_ = true;
-    run(head, unlink, seed_of_next(head, log), nullptr, {});
-    is_evicting_ = false;
-    log.add(unlink);
+    for (const auto& [database, args] : unlink_commands(keys)) {
+      const ByteBuffer encoded = encoded_arguments(args);
+      const BatchCommand unlink{.arguments = encoded.view(), .database = database};
+      ahead_->touch(command_row(CommandId::kUnlink), args, database);
+      is_evicting_ = true;
+      run(head, unlink, seed_of_next(head, log), nullptr, {});
+      is_evicting_ = false;
+      log.add(unlink);
+    }
     if (store_.size() == before) return;  // their slots are being handed over
     store_.count_evicted(before - store_.size());
   }

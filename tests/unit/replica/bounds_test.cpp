@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "common/resp/reply_parser.h"
+#include "dataserver/store/strings.h"
 #include "tests/unit/replica/two_replicas.h"
 #include "tests/unit/shrunk_limit.h"
 
@@ -93,6 +94,22 @@ TEST_CASE_FIXTURE(BoundedShard, "bounds: with eviction, keys go between the comm
   leader->leads = true;
   const std::string at_follower = follower->replies.front();
   CHECK(apply_one({"LRANGE", "l", "0", "-1"}) == at_follower);
+  CHECK(agree());
+}
+
+TEST_CASE_FIXTURE(BoundedShard,
+                  "bounds: eviction makes room at once when its victims are in many databases") {
+  for (Store* store : {&leader->store, &follower->store}) {
+    for (int i = 0; i < 3000; ++i) {
+      store->select({static_cast<std::uint8_t>(1 + i % kWholeDatabases)});
+      strings::set(*store, std::to_string(i), std::string(1000, 'x'), {}, 1);
+    }
+    store->select({});
+  }
+  leader->memory = {kBound, Evictable{}};
+  CHECK(run_ahead({{"SET", "new", "value"}}).front() == "+OK\r\n");
+  CHECK(leader->store.live_bytes() < kBound + 1000);
+  CHECK(follower->store.whole_figures() == leader->store.whole_figures());
   CHECK(agree());
 }
 
