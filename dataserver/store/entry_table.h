@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <string_view>
 
 #include "dataserver/store/counted_heap.h"
@@ -48,6 +49,7 @@ class EntryTable {
   Bucket* first() const { return table_.first(); }
   Bucket* first_from(HashOrder order, std::uint64_t seed) const;
   Bucket* next(const Bucket* bucket) const { return table_.next(bucket); }
+  std::span<Bucket> read_ahead_tags(TagRange tags) const { return table_.read_ahead_tags(tags); }
   // The entry with `index` entries before it. Precondition: index < count().
   Bucket* nth(std::size_t index) const;
 

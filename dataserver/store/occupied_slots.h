@@ -1,12 +1,14 @@
 // OccupiedSlots: which slots of a store have keys, and how many keys lie before a slot. Without it, SCAN and
-// RANDOMKEY would look at 16,384 tables to find a few keys.
+// RANDOMKEY would look at 16,384 tables to find a few keys. Eviction draws its samples by these counts.
 #pragma once
 
 #include <algorithm>
 #include <array>
 #include <bit>
 #include <cstdint>
+#include <numeric>
 
+#include "common/base/database.h"
 #include "common/base/slot.h"
 
 namespace ringhold {
@@ -51,6 +53,16 @@ class OccupiedSlots {
       index -= keys_in(one);
     }
   }
+  // The same among the keys of several databases, which are numbered one database after the other.
+  template <typename KeysIn>
+  std::uint32_t locate(DatabaseSet databases, std::uint64_t& index, KeysIn&& keys_in) const {
+    for (std::uint64_t left = databases.bits();; left &= left - 1) {
+      const Database database{static_cast<std::uint8_t>(std::countr_zero(left))};
+      const std::uint64_t keys = keys_of(database);
+      if (index < keys) return locate(database, index, keys_in);
+      index -= keys;
+    }
+  }
 
  private:
   static constexpr std::uint32_t kGroupSlots = 64;
@@ -60,6 +72,10 @@ class OccupiedSlots {
     std::uint64_t keys = 0;
   };
   static std::uint64_t bit_of(Slot slot) { return std::uint64_t{1} << (slot.value % kGroupSlots); }
+  std::uint64_t keys_of(Database database) const {
+    if (database.is_whole()) return blocks_[first_slot(database) / kBlockSlots];
+    return std::accumulate(blocks_.begin(), blocks_.begin() + kSlotCount / kBlockSlots, std::uint64_t{0});
+  }
 
   std::array<Group, kAllSlots / kGroupSlots> groups_{};
   std::array<std::uint64_t, kAllSlots / kBlockSlots> blocks_{};  // their numbers of keys

@@ -4,6 +4,7 @@
 
 #include "common/base/bug.h"
 #include "common/base/check.h"
+#include "dataserver/store/eviction_sampler.h"
 #include "dataserver/store/large_string.h"
 
 namespace ringhold {
@@ -63,6 +64,10 @@ void Store::count_deadline(const HashedKey& key, UnixMs before, UnixMs after) {
       ++deadlines->count;
       deadlines->sum += static_cast<std::uint64_t>(after);
     }
+  }
+  if (with_deadlines_ != nullptr) {
+    if (before == kNoDeadline) with_deadlines_->add(slot, 1);
+    if (after == kNoDeadline) with_deadlines_->remove(slot, 1, deadlines_[slot.value].count == 0);
   }
   lower_earliest(key, after);
 }
@@ -272,8 +277,10 @@ void Store::count_slot(Slot slot, std::int64_t sign) {
   size_ += factor * keys.table.count();
   if (sign > 0) {
     occupied_.add(slot, keys.table.count());
+    if (with_deadlines_ != nullptr) with_deadlines_->add(slot, deadlines.count);
   } else {
     occupied_.remove(slot, keys.table.count(), /*is_empty_now=*/true);
+    if (with_deadlines_ != nullptr) with_deadlines_->remove(slot, deadlines.count, /*is_empty_now=*/true);
     ranges_.forget(slot);
   }
   all_deadlines_.count += factor * deadlines.count;

@@ -54,6 +54,8 @@
 
 namespace ringhold {
 
+class EvictionSampler;
+
 // Up to where small collections stay packed; Redis's parameters of the same names (CONFIG SET).
 struct EncodingLimits {
   std::uint32_t list_bytes = 8 * limits::kKiB;  // list-max-listpack-size -2; also of a node of a long list
@@ -338,7 +340,8 @@ class Store {
   // rank that had to go; 0 if all that may be evicted were not enough. Precondition: live_bytes() >
   // bytes_max.
   std::uint64_t evict_exactly(UnixMs now, std::uint64_t bytes_max, EvictionPolicy policy);
-  // The key with the highest rank goes first; nullopt: the policy may not evict this one.
+  // The key with the highest rank goes first; nullopt: the policy may not evict this one. Keys that the
+  // policy does not tell apart are ranked by their hash.
   std::optional<std::uint64_t> rank_of(Slot slot, const Entry& entry, UnixMs now, EvictionPolicy policy);
   // Keys that evict_slice would remove to free `bytes`; they stay.
   std::vector<NamedKey> pick_victims(UnixMs now, std::uint64_t bytes, std::size_t keys_max,
@@ -447,6 +450,7 @@ class Store {
 
  private:
   friend class Compactor;
+  friend class EvictionSampler;
   static constexpr UnixMs kNever = std::numeric_limits<UnixMs>::max();
   struct SlotKeys {
     EntryTable table;
@@ -585,10 +589,9 @@ class Store {
   bool next_due_slot(UnixMs now);
   [[gnu::noinline, gnu::cold]] Place count_use(Place place, UnixMs now);
   std::uint64_t evictable_by_database(Evictable which) const;
-  bool may_evict_from(std::uint32_t slot, Evictable which) const;
-  void sample_for_eviction(UnixMs now, Evictable which, EvictionPool& pool);
-  // The next that is to go, where it still stands and was not used since it was met; none: look at others.
-  std::optional<std::pair<HashedKey, Place>> take_victim(UnixMs now, Evictable which);
+  EvictionSampler& sampler_for(Evictable which);
+  // Like occupied_, but it counts only keys with a deadline. It is kept up from the first call on.
+  [[gnu::noinline]] const OccupiedSlots& slots_with_deadlines();
   void sweep_range(UnixMs now, std::size_t budget, ExpirySlice& slice);
   void end_range(UnixMs now);
   // Of the selected database.
@@ -613,7 +616,8 @@ class Store {
   // The bound that the current range will have when it has been swept: of what is left, and what is new.
   UnixMs earliest_left_ = kNever;
   bool active_expiry_ = true;
-  std::map<std::optional<Database>, EvictionPool> eviction_pools_;  // by Evictable::database
+  std::map<std::optional<Database>, std::unique_ptr<EvictionSampler>> samplers_;  // by Evictable::database
+  std::unique_ptr<OccupiedSlots> with_deadlines_;  // null until slots_with_deadlines() is called
   TenantTable tenants_;
   DatabaseSet spared_;
   DatabaseSet counted_;

@@ -1,41 +1,15 @@
 // The part of Store that makes room. See eviction.h.
 #include <algorithm>
+#include <memory>
 #include <queue>
 #include <set>
 #include <utility>
 
-#include "common/base/bug.h"
+#include "dataserver/store/eviction_rank.h"
+#include "dataserver/store/eviction_sampler.h"
 #include "dataserver/store/store.h"
 
 namespace ringhold {
-
-namespace {
-
-bool may_evict(const Entry& entry, Evictable which) {
-  return evicts_any_key(which.policy) || entry.has_deadline();
-}
-
-// The key with the highest rank goes first.
-std::uint64_t eviction_rank(const Entry& entry, EvictionPolicy policy, UnixMs now, RandomSequence& chance) {
-  const auto idle = static_cast<std::uint64_t>(entry.idle_ms(now));
-  switch (policy) {
-    case EvictionPolicy::kAllKeysLru:
-    case EvictionPolicy::kVolatileLru:
-      return broken(Bug::kNewestEvicted) ? ~idle : idle;
-    case EvictionPolicy::kAllKeysLfu:
-    case EvictionPolicy::kVolatileLfu:
-      return ~std::uint64_t{entry.frequency(now)} << 48U | idle;
-    case EvictionPolicy::kVolatileTtl:
-      return ~static_cast<std::uint64_t>(entry.deadline());
-    case EvictionPolicy::kAllKeysRandom:
-    case EvictionPolicy::kVolatileRandom:
-    case EvictionPolicy::kNone:
-      break;
-  }
-  return chance.next();
-}
-
-}  // namespace
 
 // The shard may evict a tenant's keys only if the tenant would give up any of them, too.
 void Store::set_tenants(TenantTable tenants) {
@@ -86,83 +60,47 @@ std::uint64_t Store::evictable_by_database(Evictable which) const {
   return count;
 }
 
-bool Store::may_evict_from(std::uint32_t slot, Evictable which) const {
-  if (evicts_any_key(which.policy) ? slots_[slot].table.empty() : deadlines_[slot].count == 0) return false;
-  const Slot own{static_cast<std::uint16_t>(slot)};
-  return !stopped_.contains(own) && (which.database || !spared().has(database_of(own)));
-}
-
-// Offers the next keys of the sweep to the pool.
-void Store::sample_for_eviction(UnixMs now, Evictable which, EvictionPool& pool) {
-  const std::uint32_t first = which.database ? first_slot(*which.database) : 0;
-  const std::size_t end = which.database ? end_slot(*which.database) : slots_.size();
-  std::size_t met = 0;
-  std::size_t looks = 0;
-  const auto is_enough = [&] { return met >= EvictionPool::kSamples || looks >= EvictionPool::kLooks; };
-  for (std::uint32_t slots = 0; !is_enough() && slots <= end - first; ++slots) {
-    ScanPosition& at = pool.sweep;
-    if (at.slot < first || at.slot >= end) at = {first, 0};
-    if (!may_evict_from(at.slot, which)) {
-      at = at.next_slot();
-      continue;
-    }
-    const EntryTable& table = slots_[at.slot].table;
-    const std::uint64_t seed = seed_of(at.slot);
-    auto* bucket = table.first_from(at.order(), seed);
-    for (; bucket != nullptr && !is_enough(); bucket = table.next(bucket), ++looks) {
-      const Entry& entry = *EntryTable::entry_of(*bucket);
-      if (!may_evict(entry, which)) continue;
-      ++met;
-      pool.offer({eviction_rank(entry, which.policy, now, chance_), entry.last_used(), at.slot,
-                  EntryTable::order_of(*bucket, seed)});
-    }
-    if (bucket != nullptr) {
-      const ScanPosition next = ScanPosition::of(at.slot, EntryTable::order_of(*bucket, seed));
-      // Keys that share a position are met again rather than passed over, unless that would never end.
-      at = next == at ? ScanPosition{at.slot, at.hash + 1} : next;
-    } else {
-      at = at.next_slot();
-    }
+const OccupiedSlots& Store::slots_with_deadlines() {
+  if (with_deadlines_ == nullptr) {
+    with_deadlines_ = std::make_unique<OccupiedSlots>();
+    for (std::size_t slot = 0; slot < deadlines_.size(); ++slot)
+      with_deadlines_->add(Slot{static_cast<std::uint16_t>(slot)}, deadlines_[slot].count);
   }
+  return *with_deadlines_;
 }
 
-std::optional<std::pair<HashedKey, Place>> Store::take_victim(UnixMs now, Evictable which) {
-  age_keys(now);
-  EvictionPool& pool = eviction_pools_[which.database];
-  if (std::exchange(pool.policy, which.policy) != which.policy) pool.clear();
-  sample_for_eviction(now, which, pool);
-  const auto victim = pool.take();
-  if (!victim || !may_evict_from(victim->slot, which)) return std::nullopt;
-  const std::uint64_t seed = seed_of(victim->slot);
-  auto* bucket = slots_[victim->slot].table.first_from(victim->order, seed);
-  if (bucket == nullptr || EntryTable::order_of(*bucket, seed) != victim->order) return std::nullopt;
-  Entry* entry = EntryTable::entry_of(*bucket);
-  if (entry->last_used() != victim->last_used || !may_evict(*entry, which)) return std::nullopt;
-  const Slot slot{static_cast<std::uint16_t>(victim->slot)};
-  return std::pair(HashedKey{entry->key(), slot, victim->order}, Place{entry, bucket});
+EvictionSampler& Store::sampler_for(Evictable which) {
+  std::unique_ptr<EvictionSampler>& sampler = samplers_[which.database];
+  if (sampler == nullptr || sampler->policy() != which.policy)
+    sampler = std::make_unique<EvictionSampler>(*this, which);
+  return *sampler;
 }
 
 std::size_t Store::evict_slice(UnixMs now, std::uint64_t bytes_max, std::size_t keys_max, Evictable which) {
+  if (live_bytes(which) <= bytes_max) return 0;
+  age_keys(now);
+  EvictionSampler& sampler = sampler_for(which);
+  EvictionSampler::Slice slice{now, EvictionSampler::looks_for(keys_max)};
   std::size_t evicted = 0;
-  // Where candidates turn out to be gone, or in use again, others take their place.
-  std::size_t tries = keys_max + EvictionPool::kSize;
-  while (live_bytes(which) > bytes_max && evicted < keys_max && evictable(which) > 0 && tries-- > 0) {
-    const auto victim = take_victim(now, which);
-    if (!victim) continue;
-    erase(victim->first, victim->second, KeyEvent::kEvicted);
-    ++evicted;
+  for (; evicted < keys_max && live_bytes(which) > bytes_max; ++evicted) {
+    const auto victim = sampler.next_victim(slice);
+    if (!victim) break;
+    erase(victim->key, victim->place, KeyEvent::kEvicted);
   }
   stats_.evicted += evicted;
   return evicted;
 }
 
+// Backups keep idle times in whole seconds, so many keys are tied. Without the hash, the order of the slots
+// would decide among them.
 std::optional<std::uint64_t> Store::rank_of(Slot slot, const Entry& entry, UnixMs now,
                                             EvictionPolicy policy) {
-  const Evictable which{policy};
-  if (policy == EvictionPolicy::kNone || is_loading() || !may_evict(entry, which) ||
-      !may_evict_from(slot.value, which))
+  constexpr unsigned kHashBits = 64 - kEvictionRankBits;
+  if (policy == EvictionPolicy::kNone || is_loading() || !may_evict(entry, policy) ||
+      stopped_.contains(slot) || spared().has(database_of(slot)))
     return std::nullopt;
-  return eviction_rank(entry, policy, now, chance_);
+  const std::uint64_t hash = HashOrder::of(entry.key(), seed(slot)).value % (1U << kHashBits);
+  return eviction_rank(entry, policy, now, chance_) << kHashBits | hash;
 }
 
 std::uint64_t Store::evict_exactly(UnixMs now, std::uint64_t bytes_max, EvictionPolicy policy) {
@@ -197,22 +135,18 @@ std::uint64_t Store::evict_exactly(UnixMs now, std::uint64_t bytes_max, Eviction
 
 std::vector<NamedKey> Store::pick_victims(UnixMs now, std::uint64_t bytes, std::size_t keys_max,
                                           Evictable which) {
-  std::vector<NamedKey> keys;
+  age_keys(now);
+  EvictionSampler& sampler = sampler_for(which);
   std::set<const Entry*> picked;
-  std::size_t repeats = 0;
-  std::uint64_t found = 0;
-  std::size_t tries = keys_max + EvictionPool::kSize;
+  EvictionSampler::Slice slice{now, EvictionSampler::looks_for(keys_max), &picked};
   keys_max = std::min(keys_max, evictable(which));
-  while (found < bytes && keys.size() < keys_max && tries-- > 0) {
-    const auto victim = take_victim(now, which);
-    if (!victim) continue;
-    // Where few keys may go, the sweep comes round to those that it has picked.
-    if (!picked.insert(victim->second.entry).second) {
-      if (++repeats > EvictionPool::kSize) break;
-      continue;
-    }
-    found += entry_bytes(*victim->second.entry);
-    keys.push_back({database_of(victim->first.slot), std::string(victim->first.bytes)});
+  std::vector<NamedKey> keys;
+  for (std::uint64_t found = 0; found < bytes && keys.size() < keys_max;) {
+    const auto victim = sampler.next_victim(slice);
+    if (!victim) break;
+    picked.insert(victim->place.entry);
+    found += entry_bytes(*victim->place.entry);
+    keys.push_back({database_of(victim->key.slot), std::string(victim->key.bytes)});
   }
   return keys;
 }

@@ -31,6 +31,19 @@ TagTable::Bucket* TagTable::first_from(std::uint64_t tag) const {
   return bucket;
 }
 
+std::span<TagTable::Bucket> TagTable::read_ahead_tags(TagRange tags) const {
+  const auto [first, end] = tags;
+  if (count_ == 0 || first == end) return {};
+  Bucket* const stop = buckets_ + size_;
+  Bucket* begin = buckets_ + home(first);
+  while (begin != stop && *begin < first << kAddressBits) ++begin;
+  // Adding 1 turns an empty bucket into 0, so that one comparison passes over those, too.
+  const Bucket greatest = (end - 1) << kAddressBits | kAddressMask;
+  Bucket* at = begin;
+  for (; at != stop && *at + 1 <= greatest; ++at) __builtin_prefetch(item_of(*at));
+  return {begin, at};
+}
+
 void* TagTable::nth_between(std::uint64_t low, std::uint64_t high, std::size_t index) const {
   const Bucket least = low << kAddressBits;
   const Bucket greatest = high << kAddressBits | (kAddressMask - 1);

@@ -24,6 +24,12 @@
 
 namespace ringhold {
 
+// From the first tag up to, but not including, the end.
+struct TagRange {
+  std::uint64_t first = 0;
+  std::uint64_t end = 0;
+};
+
 class TagTable {
  public:
   using Bucket = std::uint64_t;
@@ -97,6 +103,9 @@ class TagTable {
   }
   // The first with this tag or a greater one.
   Bucket* first_from(std::uint64_t tag) const;
+  // The buckets of the items with these tags, with empty ones among them. The items are requested from memory
+  // together, since the caller is about to read them.
+  std::span<Bucket> read_ahead_tags(TagRange tags) const;
   // Among the items with tags from `low` to `high`, the one that has `index` others before it, or null.
   void* nth_between(std::uint64_t low, std::uint64_t high, std::size_t index) const;
   Bucket* next(const Bucket* bucket) const {
