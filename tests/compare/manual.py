@@ -1,6 +1,6 @@
 """The figures that the manual quotes. --manual measures the rows that these tables name, and --pages writes the tables.
 
-Every ratio is Ringhold's cost divided by the other system's. A table of CPU time also shows requests a second and p99."""
+Every ratio but a hit ratio is Ringhold's cost divided by the other system's. A table of CPU time also shows requests a second and p99."""
 
 from dataclasses import dataclass
 
@@ -71,6 +71,14 @@ TABLES = {
             Line("idle connection", "idle.direct", "bytes_per_connection"),
         ),
         BOTH,
+    ),
+    "hits": Table(
+        "hit ratio",
+        (
+            Line("Zipf 0.99 over 200,000 keys", "hits.zipf", "hit_share"),
+            Line("a working set in one database, write-once keys in another", "hits.databases", "hit_share"),
+            Line("a working set with one `{tag}`, beside write-once keys", "hits.tag", "hit_share"),
+        ),
     ),
 }
 

@@ -37,7 +37,8 @@ def tables(document):
                 raise ValueError(f"the manual needs at least {manual.ROUNDS_MIN} rounds, and {line.row} has fewer")
             if line.metric == "cpu_us" and "load_share" not in rows[line.row][OURS]["metrics"]:
                 raise ValueError(f"the throughput and p99 of {line.row} include handshakes; measure with --manual")
-    made = {name: (speeds if table.lines[0].metric == "cpu_us" else figures)(table, rows) for name, table in manual.TABLES.items()}
+    forms = {"cpu_us": speeds, "hit_share": hit_ratios}
+    made = {name: forms.get(table.lines[0].metric, figures)(table, rows) for name, table in manual.TABLES.items()}
     return {**made, "headlines": headlines(rows, document["settings"]), "run": circumstances(document)}
 
 
@@ -49,6 +50,18 @@ def figures(table, rows):
         factor, unit = manual.UNITS[line.metric]
         costs = [rows[line.row][name]["metrics"][line.metric]["median"] * factor for name in (OURS, *table.peers)]
         body.append([line.label, *(rounded(cost, 3) + unit for cost in costs), *(ratio(rows, line, peer) for peer in table.peers)])
+    return markdown(head, body)
+
+
+def hit_ratios(table, rows):
+    """Each system is followed by an exact LRU list with as many keys as that system held."""
+    head = [title(table)]
+    for name in ("Ringhold", *(manual.NAMES[peer] for peer in table.peers)):
+        head += [name, f"exact LRU with {name}'s number of keys"]
+    body = []
+    for line in table.lines:
+        systems = [rows[line.row][name]["metrics"] for name in (OURS, *table.peers)]
+        body.append([line.label, *(f"{metrics[metric]['median']:.1f}%" for metrics in systems for metric in ("hit_share", "exact_hit_share"))])
     return markdown(head, body)
 
 

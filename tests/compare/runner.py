@@ -13,6 +13,7 @@ import rows_crowds
 import rows_documents
 import rows_durable
 import rows_handshakes
+import rows_hits
 import rows_memory
 import rows_messages
 import rows_mixed
@@ -30,7 +31,7 @@ from rows import BEFORE, OURS, Group
 
 
 def all_groups():
-    kinds = (rows_cluster, rows_speed, rows_types, rows_applications, rows_messages, rows_clients, rows_memory, rows_handshakes)
+    kinds = (rows_cluster, rows_speed, rows_types, rows_applications, rows_messages, rows_clients, rows_memory, rows_hits, rows_handshakes)
     kinds += (rows_documents, rows_mixed, rows_across, rows_crowds, rows_surge, rows_programs, rows_backup, rows_transfer, rows_resize, rows_durable)
     return [group for kind in kinds for group in kind.groups()]
 
