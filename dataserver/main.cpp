@@ -163,6 +163,10 @@ Result<void> serve(const Flags& flags) {
   options.max_memory = budget.keys_bytes;
   options.script_memory = budget.script_bytes;
   options.tenant_script_time = std::min(flags.tenant_script_time, std::chrono::milliseconds(INT32_MAX));
+  options.report_file_waits = [&certificates, &passwords](WaitReport& waits) {
+    certificates.report_waits(waits);
+    passwords.report_waits(waits);
+  };
   DataServer server(reactor.world(), std::move(options));
   Result<void> outcome;
   if (flags.is_once()) outcome = Error{"interrupted by a signal"};

@@ -186,6 +186,7 @@ class DataServer::Impl final : private AcceptHandler,
     // A server that has just started may not know the clocks of the others yet.
     if (durable_ != nullptr && shard_.leads()) shard_.clock().check_skew();
     if (cache_ != nullptr) cache_->follow_clock(migrator_.sends_keys());
+    if (backups_ != nullptr) backups_->tick();
     coordinator_.tick();
     shard_.locks().tick();
     migrator_.tick();
@@ -212,6 +213,7 @@ class DataServer::Impl final : private AcceptHandler,
     process_.pause.report_waits(waits_, world_.clock.turn_time());
     process_.links.report_waits(waits_);
     users_.report_waits(waits_);
+    if (options_.report_file_waits) options_.report_file_waits(waits_);
     forwarder_.router().report_waits(waits_);
     shard_.work().report_waits(waits_);
     authority_.report_waits(waits_);
@@ -365,8 +367,7 @@ class DataServer::Impl final : private AcceptHandler,
     archive_.release_all();
     if (events_ != nullptr && options_.is_durable()) return events_->finish(std::move(done));
     housekeeping_.stop_expiry();
-    backup_job() != nullptr && backups_->is_outdated() ? backups_->finish(done)
-                                                       : world_.scheduler.defer(std::move(done));
+    backup_job() != nullptr ? backups_->finish(done) : world_.scheduler.defer(std::move(done));
   }
 
   World world_;

@@ -129,7 +129,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} could not write its last backup."
           description: Its log says why. Mostly the disk is full, or the folder is not writable.
-          runbook_url: https://{{ with query "ringhold_build_info{kind='proxy'}" }}{{ . | first | label "instance" }}{{ end }}/docs/operations#backups-of-caches
+          runbook_url: https://{{ with query "ringhold_build_info{kind='proxy'}" }}{{ . | first | label "instance" }}{{ end }}/docs/caches#save-the-keys
 
       - alert: RingholdBackupOld
         expr: >-
@@ -140,7 +140,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has changed, and its last backup is {{ $value | humanizeDuration }} old."
           description: Its log says whether backups fail or take that long. With --backup-interval above an hour, raise the limit of this alert.
-          runbook_url: https://{{ with query "ringhold_build_info{kind='proxy'}" }}{{ . | first | label "instance" }}{{ end }}/docs/operations#backups-of-caches
+          runbook_url: https://{{ with query "ringhold_build_info{kind='proxy'}" }}{{ . | first | label "instance" }}{{ end }}/docs/caches#save-the-keys
 
       # --- Backups of the cluster (ringhold backup) ---
       - alert: RingholdArchiveStale

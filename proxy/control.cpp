@@ -33,7 +33,8 @@ Control::Control(World world, ControlOptions options)
                   [this](const acl::UserSetPtr& users, bool are_first) {
                     if (on_users) on_users(users, are_first);
                   },
-              .events = events_.get()}),
+              .events = events_.get(),
+              .shows_warning = true}),
       reconciler_(world_.rng, file_.basis()),
       edits_(world_, file_, reconciler_, topology_,
              [this](const ServersFile& file) {
@@ -278,7 +279,7 @@ void Control::send(const control::EditRequest& request) {
                             format_servers_file({.servers = request.specs, .revision = request.revision}),
                             request.founders, request.ask,
                             /*payload=*/{}, request.caches, request.change.forgotten, request.change.pace,
-                            request.know_databases, founds_with_users ? users : ""});
+                            request.know_databases, founds_with_users ? users : "", request.absent_caches});
   link.flush();
 }
 

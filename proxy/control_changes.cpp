@@ -77,8 +77,7 @@ void Control::forget(const ClusterChange& change, ChangeDone done) {
   const Shard* shard = topology.find_shard(change.shard);
   if (shard == nullptr) return done(Error{fmt::format("no such shard: '{}'", change.shard)});
   // No edit of the file can remove an authority that has no leader.
-  const bool is_lost_authority =
-      shard->name == topology.authority && shard->is_durable() && !has_leader(*shard);
+  const bool is_lost_authority = shard->name == topology.authority && !has_leader(*shard);
   if (!shard->leaves && !is_lost_authority)
     return done(Error{fmt::format("remove shard '{}' from servers.json first", change.shard)});
   const std::uint32_t slots = topology.slots_of(change.shard);
@@ -88,8 +87,9 @@ void Control::forget(const ClusterChange& change, ChangeDone done) {
   const std::string count =
       keys ? fmt::format("; it had {} keys when it was last heard of", *keys) : std::string();
   const std::string_view rescue =
-      is_lost_authority ? ". If one of its replicas still has its directory, --force-new-group keeps the keys"
-                        : "";
+      is_lost_authority && shard->is_durable()
+          ? ". If one of its replicas still has its directory, --force-new-group keeps the keys"
+          : "";
   done(Error{
       fmt::format("shard '{0}' still has {1} slots{3}{2}. Forgetting it loses all their keys for good; to "
                   "do that, run CLUSTER FORGET {0} {1}{4}",
@@ -122,7 +122,7 @@ void Control::note_left_shards(const Topology& before, const Topology& now) {
   std::erase_if(left_, is_back);
   std::erase_if(given_up_, is_back);
   for (const Shard& shard : before.shards) {
-    const bool may_be_forgotten = shard.name == before.authority && shard.is_durable() && !has_leader(shard);
+    const bool may_be_forgotten = shard.name == before.authority && !has_leader(shard);
     if ((!shard.leaves && !may_be_forgotten) || now.find_shard(shard.name) != nullptr) continue;
     std::vector<std::string> replicas;
     for (const Address& address : shard.replicas) replicas.push_back(address.text());

@@ -14,9 +14,31 @@ namespace ringhold::control {
 
 namespace {
 
+// `cache` is one of those that bring keys. The proxy has asked the server with the newest backup.
+Decision found_on_caches(const Decider& decider, const EditMessage& edit, const ServersFile& file,
+                         const ShardFounder& cache, Rng& rng) {
+  const Topology* origin = cache.shard.is_none() ? nullptr : decider.origin.get();
+  Result<Topology> first = found_topology_on_caches(file, rng, edit.founders, origin);
+  // The answer is not final, because the cure is to start a server again.
+  if (!first) return Answer{EditStatus::kNotAuthority, first.error().message};
+  const Shard* own = first->find_shard_at(decider.self.address);
+  if (own == nullptr || (!cache.shard.is_none() && own->id != decider.self.cached)) {
+    return Answer{
+        EditStatus::kNotAuthority,
+        fmt::format("{} cannot create the cluster; is --advertise right?", decider.self.address.text())};
+  }
+  first->authority = own->name;
+  name_founders(*first, edit.founders);
+  if (first->users.empty()) set_users(*first, edit.first_users);
+  return Found{std::move(*first)};
+}
+
 Decision found(const Decider& decider, const EditMessage& edit, const ServersFile& file, Rng& rng) {
   if (std::string twins = shards_of_one_founder(edit.founders); !twins.empty())
     return Answer{EditStatus::kRefused, std::move(twins)};
+  for (const ShardFounder& founder : edit.founders) {
+    if (founder.replica.is_none()) return found_on_caches(decider, edit, file, founder, rng);
+  }
   Topology topology = found_topology(file, rng, edit.know_databases);
   name_founders(topology, edit.founders);
   if (edit.know_databases) set_users(topology, edit.first_users);
@@ -33,9 +55,9 @@ Decision found(const Decider& decider, const EditMessage& edit, const ServersFil
 
 // The shard that replaces an authority that `next` removes. Empty if `next` keeps the authority, as it does
 // with a durable one that has slots.
-std::string successor_of(const Topology& current, const Topology& next) {
+std::string successor_of(const EditMessage& edit, const Topology& current, const Topology& next) {
   if (next.find_shard(current.authority) != nullptr) return {};
-  if (current.find_shard(current.authority)->is_durable()) {
+  if (current.find_shard(current.authority)->is_durable() || edit.forgotten == current.authority) {
     const Shard* successor = successor_of_lost_authority(current);
     return successor == nullptr ? std::string() : successor->name;
   }
@@ -46,9 +68,17 @@ std::string successor_of(const Topology& current, const Topology& next) {
 }
 
 // A durable shard is identified by its log, because its address in the topology may be wrong, which only the
-// shard itself can correct. A cache is identified by its address.
+// shard itself can correct. A cache is identified by its address, unless it has the keys of another shard.
 bool belongs_to(const Decider& decider, const Shard& shard) {
-  return shard.is_durable() ? decider.self.shard == shard.id : shard.replicas.front() == decider.self.address;
+  if (shard.is_durable()) return decider.self.shard == shard.id;
+  return shard.replicas.front() == decider.self.address &&
+         (decider.self.cached.is_none() || decider.self.cached == shard.id);
+}
+
+// Whether this server has started from the backup of that cache, and `next` lists the cache at its address.
+bool has_moved_here(const Decider& decider, const Topology& next, const Shard& shard) {
+  const Shard* listed = next.find_shard_at(decider.self.address);
+  return decider.self.cached == shard.id && listed != nullptr && listed->id == shard.id;
 }
 
 // A shard that was listed at another shard's server now has its own server, which may create it.
@@ -84,13 +114,14 @@ std::string why_not_kept(const Topology& current, const Topology& next,
 // Why this server cannot decide the next topology after `current`; nullopt if it can.
 std::optional<Answer> why_not_decided(const Decider& decider, const EditMessage& edit,
                                       const Topology& current, const Topology& next) {
-  const std::string authority = edit.takeover ? successor_of(current, next) : current.authority;
+  const std::string authority = edit.takeover ? successor_of(edit, current, next) : current.authority;
   if (authority.empty()) {
     return Answer{
         EditStatus::kRefused,
         fmt::format("shard '{}' decides the topology, and this edit does not remove it", current.authority)};
   }
-  if (!belongs_to(decider, *current.find_shard(authority))) {
+  const Shard& deciding = *current.find_shard(authority);
+  if (!belongs_to(decider, deciding) && !has_moved_here(decider, next, deciding)) {
     return Answer{EditStatus::kNotAuthority, fmt::format("shard '{}' decides the topology, not {}", authority,
                                                          decider.self.address.text())};
   }
@@ -113,9 +144,9 @@ Decision succeed(const Decider& decider, const EditMessage& edit, const ServersF
   if (std::string why = why_revision_refused(current, file); !why.empty())
     return Answer{EditStatus::kRefused, std::move(why)};
   const bool new_generation = edit.takeover || may_have_forgotten(decider);
-  Result<Topology> edited = edit_topology(
-      current, file, rng, new_generation,
-      {edit.founders, edit.ask == EditAsk::kMovingEdit, edit.caches, edit.forgotten, edit.know_databases});
+  Result<Topology> edited = edit_topology(current, file, rng, new_generation,
+                                          {edit.founders, edit.ask == EditAsk::kMovingEdit, edit.caches,
+                                           edit.forgotten, edit.know_databases, edit.absent_caches});
   if (!edited) return Answer{EditStatus::kRefused, edited.error().message};
   Topology next = std::move(*edited);
   if (std::string why = why_not_kept(current, next, edit.founders); !why.empty())

@@ -22,6 +22,7 @@ struct Decider {
   TopologyPtr topology;      // the one in use; null: none
   TopologyPtr remembered;    // the one restored from its backup, until it is confirmed
   bool has_decided = false;  // since its start
+  TopologyPtr origin = {};   // the one in a cache's backup, even if that lists the cache at another address
 };
 
 // No new topology is made; this is the answer to the edit.

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "cluster/control/part.h"
+#include "common/base/bug.h"
 #include "common/base/limits.h"
 
 namespace ringhold::control {
@@ -12,6 +14,21 @@ namespace {
 
 bool lists(const ShardSpec& spec, const Address& address) {
   return std::find(spec.replicas.begin(), spec.replicas.end(), address) != spec.replicas.end();
+}
+
+// Why a cache that has keys cannot be added for the shard `spec`; empty if it can.
+std::string why_cache_stays_outside(const ServerFacts& server, const Address& address, const ShardSpec& spec,
+                                    const Topology& running) {
+  const Shard* own = server.holds->cache ? running.find_shard(server.holds->cache->shard) : nullptr;
+  if (running.find_shard_at(address) != nullptr || (own != nullptr && own->name == spec.name)) return {};
+  if (own != nullptr) {
+    return fmt::format(
+        "{0} has the keys of shard '{1}': list it as {{\"name\": \"{1}\", \"replicas\": [\"{0}\"]}}; or "
+        "start "
+        "it without its backup file",
+        address.text(), own->name);
+  }
+  return fmt::format("{} {}", address.text(), kCacheHasOutsideKeys);
 }
 
 }  // namespace
@@ -81,13 +98,16 @@ std::string outside_keys_in(const Servers& servers, const std::vector<ShardSpec>
   for (const ShardSpec& spec : specs) {
     for (const Address& address : spec.replicas) {
       const ServerFacts* server = find(servers, address);
-      // A replica without a leader may have been removed, and have only stale keys.
-      if (server == nullptr || server->is_cache() || server->leadership.leader.empty() || !server->holds ||
-          server->holds->keys == 0)
-        continue;
+      if (server == nullptr || !server->has_keys()) continue;
+      if (server->is_cache() && broken(Bug::kFoundingIgnoresKeys)) continue;
       if (running == nullptr) {
         return fmt::format("{} has keys already: list shard '{}' alone first, and then add the others",
                            address.text(), spec.name);
+      }
+      if (server->is_cache()) {
+        if (std::string why = why_cache_stays_outside(*server, address, spec, *running); !why.empty())
+          return why;
+        continue;
       }
       const Shard* shard = running->find_shard(server->holds->shard);
       const bool is_new = shard == nullptr && running->find_shard_at(address) == nullptr;

@@ -15,6 +15,7 @@ Part part_of(const Topology& topology, const Self& self) {
   }
   if (!self.shard.is_none()) return Part::kReplica;
   if (shard->is_durable()) return self.replica == shard->founder ? Part::kFounder : Part::kJoiner;
+  if (!self.cached.is_none() && self.cached != shard->id) return Part::kMisplaced;
   // Only the first server of a cache serves clients, because caches do not replicate.
   return !self.keeps_log && shard->replicas.front() == self.address ? Part::kCache : Part::kSpare;
 }

@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "cluster/control/caches.h"
 #include "common/base/limits.h"
 
 namespace ringhold::control {
@@ -51,9 +52,10 @@ void Reconciler::on(const ServerSaid& event) {
   const ServerFacts before = std::exchange(found->second, event.facts);
   found->second.held = event.facts.holds ? event.facts.holds : before.held;
   const ServerFacts& now = found->second;
-  if (topology_ != nullptr && before.is_up && before.leads &&
-      is_replica_of(before, *topology_->find_shard(topology_->authority)))
-    authority_led_at_ = now_;
+  if (topology_ != nullptr && before.is_up && before.leads) {
+    const Shard& authority = *topology_->find_shard(topology_->authority);
+    if (is_replica_of(before, authority) || holds_cache(&before, authority)) authority_led_at_ = now_;
+  }
   if (!now.is_up) {
     const bool was_asked = before.is_up && under_way_ && under_way_->request.to == event.address;
     if (was_asked) lose_request();

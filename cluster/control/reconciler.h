@@ -79,6 +79,7 @@ struct EditRequest {
   ChangeAsked change = {};               // likewise
   bool know_databases = false;           // likewise
   std::optional<std::uint64_t> revision = {};
+  std::vector<std::string> absent_caches = {};  // of kMovingEdit, as in EditMessage
 };
 
 struct Output {
@@ -174,6 +175,7 @@ class Reconciler {
 
   // Whether the wanted content is an edit that may be applied; if not, it is settled: reconciler_file.cpp.
   bool is_wanted_an_edit();
+  bool is_only_behind(const ServersFile& file) const;
   void settle_difference_at_start();
   void begin_basis();
   void tell_basis_of_wanted();
@@ -185,6 +187,8 @@ class Reconciler {
   bool resolve_wanted();
   bool differs_from_topology(const ServersFile& file) const;
   void pursue_edit();
+  // The server that decides the wanted edit: the authority's leader, or its cache at a new address.
+  const Address& decider_of_wanted() const;
   void pursue_takeover(const Shard& authority, const Address& asked);
   // Whether to wait for a server that the edit adds to identify itself.
   bool is_newcomer_awaited();
@@ -199,7 +203,8 @@ class Reconciler {
   bool is_stopped_by_keys();
   // Whether the edit has to wait, or was refused, because nobody could serve a shard's keys after it.
   bool would_strand_keys();
-  // Reassigns the slots of removed caches that died before they had handed over their keys.
+  // Reassigns the slots of removed caches without a backup file that died before they had handed over their
+  // keys.
   bool pursue_leavers();
   // Whether the file has databases or a revision, and some server does not support that yet.
   bool is_ahead_of_servers();

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/control/caches.h"
 #include "cluster/control/founders.h"
 #include "cluster/control/lost_authority.h"
 #include "cluster/control/reconciler.h"
@@ -46,8 +47,15 @@ bool Reconciler::is_newcomer_awaited() {
 }
 
 ShardNews Reconciler::news(const std::vector<ShardSpec>& next) const {
-  return {founders_of(servers_, topology_->specs(), now_), why_keys_stay(next).empty(),
-          caches_in(servers_, *topology_, now_), /*forgotten=*/{}, know_databases(servers_)};
+  ShardNews known{founders_of(servers_, topology_->specs(), now_),
+                  why_keys_stay(next).empty(),
+                  caches_in(servers_, *topology_, now_),
+                  /*forgotten=*/{},
+                  know_databases(servers_),
+                  absent_caches_in(servers_, *topology_, next, now_)};
+  for (ShardFounder& cache : moved_caches(servers_, *topology_, next))
+    known.founders.push_back(std::move(cache));
+  return known;
 }
 
 Result<Topology> Reconciler::preview(const ServersFile& file) const {
@@ -93,7 +101,7 @@ bool Reconciler::would_strand_keys() {
 bool Reconciler::pursue_leavers() {
   for (const Shard& shard : topology_->shards) {
     const ServerFacts* one = find(servers_, shard.replicas.front());
-    if (!shard.leaves || shard.is_durable() || one == nullptr || one->is_up) continue;
+    if (!shard.leaves || one == nullptr || one->is_up || keeps_keys_on_disk(servers_, shard)) continue;
     const MonoTime::duration down = now_ - one->down_since;
     const bool decided = shard.name == topology_->authority;
     const auto successor = std::find_if(topology_->shards.begin(), topology_->shards.end(),
@@ -162,20 +170,29 @@ void Reconciler::pursue_edit() {
     return wait_for(std::move(why));
   }
   if (is_stopped_by_keys() || would_strand_keys()) return;
-  const Shard& authority = *topology_->find_shard(topology_->authority);
-  const Address& to = leader_or_first(servers_, authority);
-  if (!server(to).is_up) return pursue_takeover(authority, to);
+  const Address& to = decider_of_wanted();
+  if (!server(to).is_up) return pursue_takeover(*topology_->find_shard(topology_->authority), to);
   request_wanted(to, topology_->version);
 }
 
-// Removing a dead authority is safe if it is a cache: it has lost its state, so no decision can conflict.
+const Address& Reconciler::decider_of_wanted() const {
+  const Shard& authority = *topology_->find_shard(topology_->authority);
+  for (const ShardSpec& spec : wanted_->file.servers) {
+    if (spec.name == authority.name && !moved_caches(servers_, *topology_, {spec}).empty())
+      return spec.replicas.front();
+  }
+  return leader_or_first(servers_, authority);
+}
+
+// Removing a dead authority is safe if it is a cache without a backup file: it has lost its state, so no
+// decision can conflict.
 void Reconciler::pursue_takeover(const Shard& authority, const Address& asked) {
   const ServerFacts& dead = server(asked);
   const Address* candidate = takeover_candidate();
   if (candidate != nullptr && now_ - dead.down_since >= limits::kTakeoverAfter && server(*candidate).is_up)
     return request_wanted(*candidate, topology_->version, /*takeover=*/true);
   const std::string advice =
-      authority.is_durable()
+      keeps_keys_on_disk(servers_, authority)
           ? fmt::format("; if it is lost for good: `ringhold cluster forget {}`", authority.name)
           : "";
   wait_for(fmt::format("shard '{}' at {}, which decides the topology, is down ({}){}", authority.name,
@@ -184,8 +201,8 @@ void Reconciler::pursue_takeover(const Shard& authority, const Address& asked) {
 }
 
 const Address* Reconciler::takeover_candidate() const {
-  // A durable shard keeps its decisions even while it has no leader.
-  if (topology_->find_shard(topology_->authority)->is_durable()) return nullptr;
+  // Such a shard keeps its decisions, too, even while it has no leader.
+  if (keeps_keys_on_disk(servers_, *topology_->find_shard(topology_->authority))) return nullptr;
   const Address* first = nullptr;
   for (const ShardSpec& shard : wanted_->file.servers) {
     if (shard.name == topology_->authority) return nullptr;
@@ -200,9 +217,18 @@ void Reconciler::request(const Address& to, TopologyVersion expected, const std:
                          bool takeover, EditAsk ask) {
   under_way_ =
       UnderWay{{next_request_++, to, expected, takeover, specs, founders_of(servers_, specs, now_), ask}};
-  if (ask == EditAsk::kMovingEdit) {
-    if (topology_ != nullptr) under_way_->request.caches = caches_in(servers_, *topology_, now_);
-    under_way_->request.know_databases = know_databases(servers_);
+  EditRequest& made = under_way_->request;
+  std::vector<ShardFounder> caches;
+  if (topology_ != nullptr) {
+    caches = moved_caches(servers_, *topology_, specs);
+  } else if (auto founding = founding_on_caches(servers_, specs)) {
+    caches = std::move(founding->caches);
+  }
+  made.founders.insert(made.founders.end(), caches.begin(), caches.end());
+  if (ask == EditAsk::kMovingEdit) made.know_databases = know_databases(servers_);
+  if (ask == EditAsk::kMovingEdit && topology_ != nullptr) {
+    made.caches = caches_in(servers_, *topology_, now_);
+    made.absent_caches = absent_caches_in(servers_, *topology_, specs, now_);
   }
   out_.request = under_way_->request;
 }
@@ -243,8 +269,7 @@ void Reconciler::on(const ChangeAsked& event) {
   if (topology_ == nullptr) return;
   const Shard& authority = *topology_->find_shard(topology_->authority);
   const Address& to = leader_or_first(servers_, authority);
-  if (event.forgotten == authority.name && authority.is_durable() && !is_led(servers_, authority))
-    return forget_authority(event);
+  if (event.forgotten == authority.name && !is_led(servers_, authority)) return forget_authority(event);
   if (under_way_ || !server(to).is_up || !why_keys_stay(topology_->specs()).empty()) {
     out_.refusal =
         "the authority cannot be reached at the moment, or some servers run a release that cannot move "

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/control/caches.h"
 #include "cluster/control/reconciler.h"
 #include "common/base/bug.h"
 
@@ -44,7 +45,8 @@ bool Reconciler::is_wanted_an_edit() {
     wanted_->file.revision.reset();
   if (!differs_from_topology(file)) {
     settle("");
-  } else if (is_at_start) {
+  } else if (is_at_start &&
+             (is_only_behind(file) || !only_follows_caches(servers_, *topology_, file.servers))) {
     settle_difference_at_start();
   } else if (std::string why = why_revision_refused(*topology_, file); !why.empty()) {
     settle(std::move(why));
@@ -61,11 +63,14 @@ bool Reconciler::is_wanted_an_edit() {
   return false;
 }
 
+bool Reconciler::is_only_behind(const ServersFile& file) const {
+  return (file.revision && *file.revision < topology_->revision) ||
+         (!basis_.is_assumed() && basis_.is_unedited(file));
+}
+
 void Reconciler::settle_difference_at_start() {
   const ServersFile& file = wanted_->file;
-  const bool is_only_behind = (file.revision && *file.revision < topology_->revision) ||
-                              (!basis_.is_assumed() && basis_.is_unedited(file));
-  if (is_only_behind) return settle("");
+  if (is_only_behind(file)) return settle("");
   if (std::string why = why_revision_refused(*topology_, file); !why.empty()) return settle(std::move(why));
   settle(fmt::format(
       "it differed from the running topology {} when this proxy started: {}; to apply it, save "

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/control/caches.h"
 #include "cluster/control/founders.h"
 #include "cluster/control/reconciler.h"
 #include "common/base/limits.h"
@@ -116,7 +117,10 @@ void Reconciler::pursue_founding() {
     pending_ = Pending{"", fmt::format("{}; waiting for {}", why, name_some(missing))};
     return;
   }
-  if (std::string why = why_not_founded(); !why.empty()) return wait_for(std::move(why));
+  if (std::string why = why_not_founded(); !why.empty()) {
+    look_again_in(limits::kTakeoverAfter);  // there is no event when a server's keys are deleted
+    return wait_for(std::move(why));
+  }
   if (is_ahead_of_servers()) return;
   for (const ShardSpec& spec : wanted_->file.servers) {
     const Address& founder = founder_of(servers_, spec);
@@ -129,16 +133,17 @@ void Reconciler::pursue_founding() {
     return wait_for(fmt::format("{} has a replica of shard '{}', which has no leader at the moment",
                                 founder.text(), spec.name));
   }
-  request_wanted(founder_of(servers_, wanted_->file.servers.front()), {});
+  const auto on_caches = founding_on_caches(servers_, wanted_->file.servers);
+  request_wanted(on_caches ? on_caches->founder : founder_of(servers_, wanted_->file.servers.front()), {});
 }
 
 std::string Reconciler::why_not_founded() const {
   const std::vector<ShardSpec>& specs = wanted_->file.servers;
-  for (std::string why : {replicated_caches_in(servers_, specs), mixed_shards_in(servers_, specs),
-                          outside_keys_in(servers_, specs, /*running=*/nullptr)}) {
+  for (std::string why : {replicated_caches_in(servers_, specs), mixed_shards_in(servers_, specs)}) {
     if (!why.empty()) return why;
   }
-  return {};
+  return founding_on_caches(servers_, specs) ? std::string()
+                                             : outside_keys_in(servers_, specs, /*running=*/nullptr);
 }
 
 bool Reconciler::pursue_founders() {

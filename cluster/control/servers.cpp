@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <set>
 
+#include "cluster/control/caches.h"
+#include "common/base/bug.h"
 #include "common/base/limits.h"
 
 namespace ringhold::control {
@@ -129,17 +131,6 @@ bool names_databases(const std::vector<ShardSpec>& specs) {
                      [](const ShardSpec& spec) { return !spec.databases.empty() || !spec.tenants.empty(); });
 }
 
-std::vector<std::string> caches_in(const Servers& servers, const Topology& running, MonoTime now) {
-  std::vector<std::string> caches;
-  for (const Shard& shard : running.shards) {
-    const ServerFacts* server = find(servers, shard.replicas.front());
-    const bool is_there =
-        server != nullptr && (server->is_up || now - server->down_since < limits::kTakeoverAfter);
-    if (!shard.is_durable() && is_there && server->is_cache()) caches.push_back(shard.name);
-  }
-  return caches;
-}
-
 std::string replicated_caches_in(const Servers& servers, const std::vector<ShardSpec>& specs) {
   for (const ShardSpec& spec : specs) {
     if (spec.replicas.size() == 1) continue;
@@ -224,25 +215,45 @@ std::optional<StrandedShard> strand_durable(const Servers& servers, const Shard&
                   shard.name, leader_or_first(servers, shard).text(), fmt::join(unfit, ", "))};
 }
 
-// A cache cannot copy its keys to another server of the same name.
-std::optional<StrandedShard> strand_cache(const Servers& servers, const Shard& shard, const ShardSpec& next) {
+// The keys of a cache get to another server of the same name only in its backup file.
+std::optional<StrandedShard> strand_cache(const Servers& servers, const Topology& running, const Shard& shard,
+                                          const ShardSpec& next) {
   const Address& now = shard.replicas.front();
   const Address& then = next.replicas.front();
   const ServerFacts* present = find(servers, now);
   const ServerFacts* coming = find(servers, then);
-  if (present == nullptr || !present->is_up) return std::nullopt;
-  if (coming == nullptr || !coming->is_up) {
+  const bool is_coming_up = coming != nullptr && coming->is_up;
+  const std::string why_down = coming == nullptr ? "connecting" : coming->why_down;
+  const bool has_file = has_backup_file(servers, shard) && running.serves(shard);
+  if (has_left_its_address(servers, shard)) {
+    if (!has_file || holds_cache(coming, shard) || broken(Bug::kCacheReplacedByEmptyOne)) return std::nullopt;
+    return StrandedShard{fmt::format(
+        "shard '{0}' stays at {1}, because its keys are not at {2} ({3}); start that server with the shard's "
+        "backup file; or, if that is lost, give the entry a new name and run `ringhold cluster forget {0}`",
+        shard.name, now.text(), then.text(), is_coming_up ? "it has not loaded them" : why_down)};
+  }
+  if (present == nullptr || !present->is_up) {
+    if (!has_file) return std::nullopt;
+    return StrandedShard{fmt::format("waiting for {} to identify itself", now.text())};
+  }
+  if (!is_coming_up) {
     return StrandedShard{fmt::format(
         "shard '{}' stays at {}, because no server answers at {} ({}); start that server, or correct its "
         "address",
-        shard.name, now.text(), then.text(), coming == nullptr ? "connecting" : coming->why_down)};
+        shard.name, now.text(), then.text(), why_down)};
   }
+  if (has_file && !present->holds)
+    return StrandedShard{fmt::format("waiting for {} to identify itself", now.text())};
   const std::uint64_t keys = present->holds ? present->holds->keys : 0;
   if (keys == 0 || identity_of(servers, now) == identity_of(servers, then)) return std::nullopt;
+  const std::string other_way =
+      has_file ? fmt::format("or stop {}, start {} with its backup file, and save servers.json again",
+                             now.text(), then.text())
+               : fmt::format("to give them up, stop {} and save the file again", now.text());
   return StrandedShard{
-      fmt::format("shard '{0}' is a cache, and its {1} keys would be lost with its server {2}; to move them "
-                  "to {3}, give that entry a new name; to give them up, stop {2} and save the file again",
-                  shard.name, keys, now.text(), then.text()),
+      fmt::format("shard '{}' is a cache, and its {} keys would be lost with its server {}; to move them "
+                  "to {}, give that entry a new name; {}",
+                  shard.name, keys, now.text(), then.text(), other_way),
       /*may_change=*/false};
 }
 
@@ -261,11 +272,14 @@ std::optional<StrandedShard> find_stranded(const Servers& servers, const Topolog
       const Shard* owner = running.find_shard_at(address);
       return owner != nullptr && owner != shard;
     };
+    const bool may_have_moved =
+        !shard->is_durable() && has_backup_file(servers, *shard) &&
+        (has_left_its_address(servers, *shard) || holds_cache(find(servers, spec.replicas.front()), *shard));
     if (std::all_of(shard->replicas.begin(), shard->replicas.end(), is_kept) ||
-        std::any_of(spec.replicas.begin(), spec.replicas.end(), is_taken))
+        (std::any_of(spec.replicas.begin(), spec.replicas.end(), is_taken) && !may_have_moved))
       continue;
-    auto stranded =
-        shard->is_durable() ? strand_durable(servers, *shard, spec) : strand_cache(servers, *shard, spec);
+    auto stranded = shard->is_durable() ? strand_durable(servers, *shard, spec)
+                                        : strand_cache(servers, running, *shard, spec);
     if (stranded) return stranded;
   }
   return std::nullopt;

@@ -34,17 +34,21 @@ struct ServerFacts {
     Id128 shard;    // the shard whose replica it is; none: no shard yet
     std::uint64_t applied = 0;
     std::uint64_t keys = 0;
-    ReleaseLevel log_level = kFirstLevel;  // what all replicas of its shard support
+    ReleaseLevel log_level = kFirstLevel;    // what all replicas of its shard support
+    std::optional<CacheFigures> cache = {};  // nullopt: it is no cache, or of an earlier release
   };
   std::optional<Holdings> holds;
   // Like `holds`, but the Reconciler keeps the last value while the server is down.
   std::optional<Holdings> held;
 
-  bool is_cache() const { return leadership.term == 0; }
+  // A cache that cannot serve the shard that lists it reports a term, so that it is sent no commands.
+  bool is_cache() const { return leadership.term == 0 || (held && held->cache); }
   // A server with a data directory reports its replica id as soon as that is on disk.
   bool has_introduced_itself() const { return holds && (is_cache() || !holds->replica.is_none()); }
   // A leader that has just been elected does not know yet how many keys its shard has.
   bool knows_keys() const { return holds && (is_cache() || holds->applied > 0); }
+  // A replica without a leader may have been removed, and have only stale keys.
+  bool has_keys() const { return holds && holds->keys > 0 && (is_cache() || !leadership.leader.empty()); }
 };
 
 using Servers = std::map<Address, ServerFacts>;
@@ -74,8 +78,6 @@ bool know_revisions(const Servers& servers, const Topology* running);
 // The same for any level.
 bool support_level(const Servers& servers, const Topology* running, ReleaseLevel level);
 bool names_databases(const std::vector<ShardSpec>& specs);
-// The names of the caches in `running` that are up, or were until a moment ago.
-std::vector<std::string> caches_in(const Servers& servers, const Topology& running, MonoTime now);
 
 // A shard that `next` keeps, but whose keys none of its listed servers could serve.
 struct StrandedShard {

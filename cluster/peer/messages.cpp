@@ -473,7 +473,10 @@ void write_message(ByteBuffer& out, const EditMessage& message) {
   writer.bytes(message.forgotten);
   writer.u8(static_cast<std::uint8_t>(message.pace));
   writer.u8(message.know_databases ? 1 : 0);
-  if (!message.first_users.empty()) writer.bytes(message.first_users);
+  if (!message.first_users.empty() || !message.absent_caches.empty()) writer.bytes(message.first_users);
+  if (message.absent_caches.empty()) return;
+  writer.varint(message.absent_caches.size());
+  for (const std::string& name : message.absent_caches) writer.bytes(name);
 }
 
 bool read_message(std::string_view body, EditMessage& message) {
@@ -499,6 +502,10 @@ bool read_message(std::string_view body, EditMessage& message) {
   if (!read_enum(in, EditMessage::Pace::kResume, message.pace)) return false;
   if (in.left() > 0) message.know_databases = in.u8() != 0;
   if (in.left() > 0) message.first_users = in.bytes();
+  const std::uint64_t absent = in.left() > 0 ? in.varint() : 0;
+  if (absent > limits::kShardsMax) return false;
+  message.absent_caches.resize(absent);
+  for (std::string& name : message.absent_caches) name = in.bytes();
   return in.ok() && message.first_users.size() <= limits::kEncodedUsersBytesMax;
 }
 

@@ -244,6 +244,16 @@ struct SiteFigures {
   bool operator==(const SiteFigures&) const = default;
 };
 
+// What a cache says about its keys, so that no edit of servers.json leaves them behind.
+struct CacheFigures {
+  bool has_backup_file = false;
+  Id128 shard;  // the shard whose keys it holds, at whatever address it runs; none if it has not had a shard
+  // The last topology that it has applied, which may be the one from its backup.
+  Id128 cluster;
+  TopologyVersion version;
+  bool operator==(const CacheFigures&) const = default;
+};
+
 struct PongMessage {
   TopologyVersion version;
   UnixMs log_time = 0;
@@ -292,6 +302,8 @@ struct PongMessage {
   std::uint64_t functions = 0;
   std::uint64_t freeing_bytes = 0;         // the part of `bytes` that waits to be freed
   std::vector<SlotSize> large_slots = {};  // only in a leader's answer to a numbered ping
+  // Sent only with `usage`, and by no release before 0.4.0.
+  std::optional<CacheFigures> cache = {};
 };
 
 struct TopologyMessage {
@@ -397,7 +409,8 @@ struct EditMessage {
   // The authority is dead and the edit removes it: the smallest-named shard that stays decides in its place.
   bool takeover = false;
   std::string_view servers;  // format_servers_file
-  // The founders of new shards: servers with a data directory that the sender has chosen.
+  // The founders of new shards: servers with a data directory that the sender has chosen. Also the caches
+  // that bring their keys to a new address or a new cluster.
   std::vector<ShardFounder> founders;
   EditAsk ask = EditAsk::kEdit;
   std::string_view payload = {};  // of kHandOver, kArrival and kUsers, which have no servers
@@ -406,8 +419,9 @@ struct EditMessage {
   std::string forgotten = {};
   enum class Pace : std::uint8_t { kAsBefore = 0, kPause = 1, kResume = 2 };
   Pace pace = Pace::kAsBefore;
-  bool know_databases = false;   // as in ShardNews
-  std::string first_users = {};  // of a cluster that is founded
+  bool know_databases = false;                  // as in ShardNews
+  std::string first_users = {};                 // of a cluster that is founded
+  std::vector<std::string> absent_caches = {};  // as in ShardNews
 };
 
 enum class EditStatus : std::uint8_t {

@@ -209,6 +209,19 @@ bool read_long_waits(WireReader& in, std::vector<LongWait>& waits) {
   return in.ok();
 }
 
+void write_cache(WireWriter& out, const CacheFigures& cache) {
+  out.u8(1);  // a later release may write 0 here, and more behind it
+  out.u8(cache.has_backup_file ? 1 : 0);
+  out.id(cache.shard);
+  out.id(cache.cluster);
+  write_version(out, cache.version);
+}
+
+std::optional<CacheFigures> read_cache(WireReader& in) {
+  if (in.u8() == 0) return std::nullopt;
+  return CacheFigures{in.u8() != 0, in.id(), in.id(), read_version(in)};
+}
+
 }  // namespace
 
 void write_message(ByteBuffer& out, const PongMessage& message) {
@@ -270,6 +283,7 @@ void write_message(ByteBuffer& out, const PongMessage& message) {
   if (message.usage) write_usage(writer, *message.usage, message.transfers);
   if (message.usage) write_contents(writer, message);
   if (message.usage) write_memory_sizes(writer, message);
+  if (message.usage && message.cache) write_cache(writer, *message.cache);
 }
 
 bool read_message(std::string_view body, PongMessage& message) {
@@ -329,6 +343,7 @@ bool read_message(std::string_view body, PongMessage& message) {
   if (in.left() > 0) message.usage = read_usage(in, message.transfers);
   if (in.left() > 0) read_contents(in, message);
   if (in.left() > 0 && !read_memory_sizes(in, message)) return false;
+  message.cache = in.left() > 0 ? read_cache(in) : std::nullopt;
   return in.ok();
 }
 

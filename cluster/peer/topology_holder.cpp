@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <tuple>
 #include <utility>
 
 #include "common/base/bug.h"
@@ -37,21 +38,27 @@ Result<void> TopologyHolder::offer(const TopologyMessage& message) {
   if (decoded->version != message.version || decoded->cluster != message.cluster) {
     return Error{"the version in a topology message's header differs from the one in its content"};
   }
-  adopt(std::make_shared<const Topology>(std::move(*decoded)), std::string(message.payload));
-  return {};
+  return adopt(std::make_shared<const Topology>(std::move(*decoded)), std::string(message.payload));
 }
 
 void TopologyHolder::offer(TopologyPtr topology) {
   if (!topology || !compatible(topology->cluster) || !is_news(topology->version)) return;
   std::string encoded = encode_topology(*topology);
-  adopt(std::move(topology), std::move(encoded));
+  std::ignore = adopt(std::move(topology), std::move(encoded));  // current() shows the outcome
 }
 
-void TopologyHolder::adopt(TopologyPtr topology, std::string encoded) {
+Result<void> TopologyHolder::adopt(TopologyPtr topology, std::string encoded) {
+  if (current_ == nullptr && admit_first) {
+    const Result<TopologyPtr> admitted = admit_first(topology);
+    if (!admitted) return admitted.error();
+    if (*admitted == nullptr) return {};
+    if (std::exchange(topology, *admitted) != *admitted) encoded = encode_topology(*topology);
+  }
   const TopologyPtr before = std::exchange(current_, std::move(topology));
   remembered_.reset();
   encoded_ = std::move(encoded);
   if (on_change) on_change(before);
+  return {};
 }
 
 }  // namespace ringhold

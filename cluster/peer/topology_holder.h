@@ -45,12 +45,15 @@ class TopologyHolder {
   // Where the topology's servers have been seen.
   Sightings& sightings() { return sightings_; }
 
+  // If set, it is asked about the first topology. It returns the one to adopt, null to go on without one, or
+  // an error for the peer.
+  std::function<Result<TopologyPtr>(TopologyPtr first)> admit_first;
   // Called after each change, with the previous topology (null at first).
   std::function<void(const TopologyPtr& before)> on_change;
 
  private:
   bool is_news(const TopologyVersion& version) const;
-  void adopt(TopologyPtr topology, std::string encoded);
+  Result<void> adopt(TopologyPtr topology, std::string encoded);
 
   TopologyPtr current_;
   TopologyPtr remembered_;

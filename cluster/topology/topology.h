@@ -54,7 +54,7 @@ struct Shard {
   bool is_durable() const { return !founder.is_none(); }
 };
 
-// A server that may create a new shard.
+// A server that may create a new shard; or, without a `replica`, a cache that brings the keys of `shard`.
 struct ShardFounder {
   std::string shard_name;
   Id128 shard;  // the shard whose replica it already is; none if it has no data
@@ -121,6 +121,13 @@ using TopologyPtr = std::shared_ptr<const Topology>;
 // smallest name becomes the authority. `has_databases`: whole databases are assigned to the shards in turn.
 Topology found_topology(const ServersFile& file, Rng& rng, bool has_databases = false);
 
+// The same for caches that have keys already, which are the `founders` without a replica. Their slots and
+// databases stay with them, and are wanted elsewhere where the file says so. `origin` is the last topology of
+// the cluster that their backups are from, and gives the new one its users. If it is null, there is one such
+// cache, and that has all keys. Error: no listed cache has the keys of one of the shards of `origin`.
+Result<Topology> found_topology_on_caches(const ServersFile& file, Rng& rng,
+                                          const std::vector<ShardFounder>& founders, const Topology* origin);
+
 // What the proxy that requests an edit knows about the servers.
 struct ShardNews {
   // Servers with a data directory that have identified themselves. One of them creates a new shard.
@@ -134,19 +141,21 @@ struct ShardNews {
   std::string forgotten;
   // Whether all servers also support whole databases.
   bool know_databases = false;
+  // The names of the caches that are down, and may come back with their keys.
+  std::vector<std::string> absent_caches = {};
 };
 
 // The topology after an edit: shards keep their ids by name, slots move as little as they must
 // (rebalance_slots), epoch + 1. Whole databases go where the file wants them; the others stay as long as
 // their shard, and those of one that leaves go to those that have the fewest. Slots of a shard that keeps a
-// log, or of a cache that is there, stay where they are, and are wanted elsewhere, until their keys have
-// moved; a shard that is no longer listed leaves when it has none. Slots of others change hands at once: of
-// caches that are gone, and of shards that were never founded. If the authority is removed, another shard
-// takes its place: one that has answered or, failing that, later the first one that gets slots. Errors: an
-// address that belongs to a live shard under another name (with advice). An edit that changes nothing returns
-// `current` with its version unchanged; neither the order of shards nor that of a shard's replicas is a
-// change. `new_generation`: the authority is a restarted cache, which cannot know whether it had made another
-// topology with that epoch.
+// log, or of a cache that is there or may come back, stay where they are, and are wanted elsewhere, until
+// their keys have moved; a shard that is no longer listed leaves when it has none. Slots of others change
+// hands at once: of caches that are given up, and of shards that were never founded. If the authority is
+// removed, another shard takes its place: one that has answered or, failing that, later the first one that
+// gets slots. Errors: an address that belongs to a live shard under another name (with advice). An edit that
+// changes nothing returns `current` with its version unchanged; neither the order of shards nor that of a
+// shard's replicas is a change. `new_generation`: the authority is a restarted cache, which cannot know
+// whether it had made another topology with that epoch.
 Result<Topology> edit_topology(const Topology& current, const ServersFile& file, Rng& rng,
                                bool new_generation, const ShardNews& news = {});
 

@@ -80,10 +80,21 @@ std::map<Address, std::string_view> address_holders(const Topology& topology) {
   return holders;
 }
 
+// The cache that brings keys to the shard of that name; null if there is none.
+const ShardFounder* cache_with_keys(const std::vector<ShardFounder>& founders, std::string_view name) {
+  const auto found = std::find_if(founders.begin(), founders.end(), [name](const ShardFounder& founder) {
+    return founder.shard_name == name && founder.replica.is_none();
+  });
+  return found == founders.end() ? nullptr : &*found;
+}
+
 // A server's data belongs to its shard: listing it under another name would silently lose the data.
-Result<void> check_addresses(const Topology& current, const std::vector<ShardSpec>& specs) {
+Result<void> check_addresses(const Topology& current, const std::vector<ShardSpec>& specs,
+                             const ShardNews& news) {
   const std::map<Address, std::string_view> holders = address_holders(current);
   for (const ShardSpec& spec : specs) {
+    // The cache itself has moved, and may have taken the address of another.
+    if (cache_with_keys(news.founders, spec.name) != nullptr) continue;
     for (const Address& address : spec.replicas) {
       const auto holder = holders.find(address);
       if (holder == holders.end() || holder->second == spec.name) continue;
@@ -241,10 +252,12 @@ std::string choose_authority(const Topology& current, const Topology& next, cons
 std::set<std::string_view> keepers_of(const Topology& topology, const ShardNews& news) {
   std::set<std::string_view> keepers;
   for (const Shard& shard : topology.shards) {
-    const bool is_cache = news.keys_can_move &&
-                          std::find(news.caches.begin(), news.caches.end(), shard.name) != news.caches.end();
+    const auto names_it = [&shard](const std::vector<std::string>& names) {
+      return std::find(names.begin(), names.end(), shard.name) != names.end();
+    };
+    const bool is_cache = news.keys_can_move && (names_it(news.caches) || names_it(news.absent_caches));
     const bool is_gone = shard.name == news.forgotten && (shard.leaves || shard.name == topology.authority);
-    if (shard.is_durable() ? !is_never_founded(shard, news.founders) && !is_gone : is_cache)
+    if (!is_gone && (shard.is_durable() ? !is_never_founded(shard, news.founders) : is_cache))
       keepers.insert(shard.name);
   }
   return keepers;
@@ -278,6 +291,29 @@ void drop_empty_leavers(Topology& topology, const std::set<Id128>& ready) {
   if (topology.slots_to_move() == 0) topology.wanted.clear();
 }
 
+// For each unit, the position in `first` of the shard that has had it in `origin`, or kNoOwner.
+Result<std::vector<std::uint16_t>> owners_by_origin(const Topology& first, const Topology& origin) {
+  std::vector<std::uint16_t> position;
+  for (const Shard& shard : origin.shards) {
+    const Shard* holder = first.find_shard(shard.id);
+    position.push_back(holder == nullptr ? kNoOwner
+                                         : static_cast<std::uint16_t>(holder - first.shards.data()));
+    // One backup may become a cluster of its own.
+    if (holder != nullptr || !origin.serves(shard) || first.shards.size() == 1) continue;
+    return Error{
+        fmt::format("the caches have started from the backups of a cluster, but none has the keys of its "
+                    "shard '{}': list a "
+                    "server with that shard's backup file; or, if that is lost, start all servers without "
+                    "their files, and "
+                    "load those with `ringhold restore`",
+                    shard.name)};
+  }
+  std::vector<std::uint16_t> owners = all_owners(origin);
+  for (std::uint16_t& owner : owners) owner = position[owner];
+  owners.resize(std::max(first.units(), origin.units()), kNoOwner);
+  return owners;
+}
+
 }  // namespace
 
 Topology found_topology(const ServersFile& file, Rng& rng, bool has_databases) {
@@ -298,6 +334,39 @@ Topology found_topology(const ServersFile& file, Rng& rng, bool has_databases) {
   return first;
 }
 
+Result<Topology> found_topology_on_caches(const ServersFile& file, Rng& rng,
+                                          const std::vector<ShardFounder>& founders, const Topology* origin) {
+  Topology first = found_topology(file, rng, /*has_databases=*/true);
+  std::vector<std::uint16_t> holders;
+  for (Shard& shard : first.shards) {
+    const ShardFounder* cache = cache_with_keys(founders, shard.name);
+    if (cache == nullptr) continue;
+    holders.push_back(static_cast<std::uint16_t>(&shard - first.shards.data()));
+    // The cache recognises its shard by the id.
+    if (!cache->shard.is_none()) shard.id = cache->shard;
+  }
+  std::vector<std::uint16_t> present(first.units(), kNoOwner);
+  if (origin != nullptr) {
+    Result<std::vector<std::uint16_t>> owners = owners_by_origin(first, *origin);
+    if (!owners) return owners.error();
+    present = std::move(*owners);
+    first.users = origin->users;
+  }
+  // A cache that has run alone may have keys anywhere.
+  if (holders.size() == 1) present.assign(present.size(), holders.front());
+  std::copy_n(present.begin(), kSlotCount, first.slots.begin());
+  first.slots = rebalance_slots(first.slots, ring_shards(first));
+  if (origin != nullptr) first.databases.assign(present.begin() + kSlotCount, present.end());
+  deal_databases(first);
+  const std::vector<std::uint16_t> wanted = all_owners(first);
+  for (std::uint32_t unit = 0; unit < first.units(); ++unit) {
+    if (present[unit] != kNoOwner) first.owner_of_unit(unit) = present[unit];
+  }
+  if (all_owners(first) != wanted) first.wanted = wanted;
+  if (const Result<void> good = check_topology(first); !good) return good.error();
+  return first;
+}
+
 Result<Topology> edit_topology(const Topology& current, const ServersFile& file, Rng& rng,
                                bool new_generation, const ShardNews& news) {
   INVARIANT(!file.servers.empty() && ascending(file.servers));
@@ -311,7 +380,7 @@ Result<Topology> edit_topology(const Topology& current, const ServersFile& file,
     return current;
   if (names_tenants(file.servers) && current.users.empty() && !names_tenants(current.shards))
     return Error{"it names tenants, but the cluster has none: add them first, and save the file again"};
-  if (auto free = check_addresses(current, file.servers); !free) return free.error();
+  if (auto free = check_addresses(current, file.servers, news); !free) return free.error();
   Topology next;
   next.cluster = current.cluster;
   next.version = {current.version.generation + (new_generation ? 1 : 0),

@@ -218,6 +218,17 @@ enum class Bug {
   kJsonHalfApplied,  // a command changes only the first of its matches
   kSpliceNotSent,    // a change of a document that moves does not follow it
   kValueAboveLevel,  // a transaction hands a value to a shard that cannot hold it
+  // Caches with backup files
+  kFoundingIgnoresKeys,  // a cache with keys from outside joins a cluster, and deletes those of other shards
+  kCacheIsItsAddress,    // a cache deletes its keys if a topology does not list its address for their shard
+  kAbsentCacheGivenUp,   // an edit takes the slots of a cache that is down, without their keys
+  kCacheReplacedByEmptyOne,  // an empty server takes the place of a cache whose keys are in its backup file
+  kArrivalNotJournaled,      // keys that have moved to a cache are in no file until its next backup
+  kBackupWithoutArrivals,    // a cache's backup lacks the keys that are arriving
+  kFlushNotJournaled,        // a crash brings the keys of a flushed cache back
+  kFlushAnsweredEarly,       // a cache answers a flush before its journal has it
+  kJournalNotSynced,         // a cache's journal is not synced
+  kDecisionNotJournaled,     // a cache announces a topology that it may forget in a crash
 };
 
 struct BugRow {

@@ -176,6 +176,7 @@ void BackupJob::take_point() {
   header_.log_time = point_;
   header_.hash_seed = store_.options().seed;
   changes_at_start_ = store_.changes();
+  if (options_.on_point) options_.on_point(header_);
 }
 
 BackupKey BackupJob::about_key(const Entry& entry, Database database) const {
@@ -528,6 +529,7 @@ void BackupJob::end(const Result<void>& outcome) {
     figures_.last_success_s = world_.clock.wall_ms() / 1000;
     figures_.bytes = writer_->bytes();
     changes_at_last_ = changes_at_start_;
+    if (options_.on_saved) options_.on_saved();
     log::info("backup {}: {} keys, {} bytes, {} keys copied because they changed meanwhile, {} ms",
               options_.path, keys_, writer_->bytes(), set_aside_keys_,
               std::chrono::duration_cast<std::chrono::milliseconds>(took).count());

@@ -49,6 +49,10 @@ class BackupJob final : private BackupObserver {
     std::string path;
     // Returns the header's information about the server. Software, times and the seed are added here.
     std::function<BackupHeader()> about;
+    // Called at the point in time that the file will show, with the complete header. May be empty.
+    std::function<void(BackupHeader&)> on_point;
+    // Called when that file has replaced the previous one. May be empty.
+    std::function<void()> on_saved;
     std::function<UnixMs()> log_time;
     // Returns the number of commands so far, so that a gentle job pauses only while clients are active. If
     // empty, it always pauses at intervals.

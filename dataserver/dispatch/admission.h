@@ -33,7 +33,7 @@ inline constexpr std::string_view kOtherTenant =
 
 enum class Action : std::uint8_t {
   kRun,        // execute it now
-  kRunScript,  // execute it now, in slices
+  kRunScript,  // execute it now, in slices; the reply may come later
   kLog,        // submit it to the log
   kWait,       // hold it until an element, a message or a replica's acknowledgement arrives
   kArchive,    // answer it from the shard's snapshots and log

@@ -8,10 +8,12 @@
 #include "cluster/peer/messages.h"
 #include "common/base/bug.h"
 #include "common/base/check.h"
+#include "common/command/envelopes.h"
 #include "dataserver/archive/archive_commands.h"
 #include "dataserver/commands/functions.h"
 #include "dataserver/replica/client_stamps.h"
 #include "dataserver/replica/shared_stamps.h"
+#include "dataserver/shard/cache_journal.h"
 
 namespace ringhold {
 
@@ -21,6 +23,7 @@ namespace {
 struct ScriptJob {
   ByteBuffer bytes;
   std::vector<std::string_view> args;
+  Stamp stamp;
   ByteBuffer reply;
 };
 
@@ -51,6 +54,15 @@ std::string_view Dispatcher::encode(const Call& call) {
   if (encoded_.capacity() > kKeptBytes) encoded_.release_if_empty();
   encode_arguments(encoded_, call.args);
   return encoded_.view();
+}
+
+// A flush takes the way of a script, because its reply has to wait.
+Verdict Dispatcher::admit_possible_flush(const Call& call, const AdmissionFacts& facts) {
+  Verdict verdict = ringhold::admit(call, facts);
+  for_each_command(*call.row, call.args, [&verdict](const CommandRow& row, Envelope::Args /*args*/) {
+    if (is_flush(row) && verdict.action == Action::kRun) verdict.action = Action::kRunScript;
+  });
+  return verdict;
 }
 
 Verdict Dispatcher::admit_to_log(Call& call, AdmissionFacts facts) {
@@ -144,16 +156,30 @@ void Dispatcher::run_script(const Call& call, MonoTime now,
   const auto job = std::make_shared<ScriptJob>();  // shared by the work and its end
   encode_arguments(job->bytes, call.args);
   INVARIANT(decode_arguments(job->bytes.view(), job->args));
+  job->stamp = *call.stamp;
   const Call own{.row = call.row,
                  .args = job->args,
                  .database = call.database,
                  .resp = call.resp,
+                 .stamp = is_flush(*call.row) ? &job->stamp : &kUnstamped,
                  .noloop_client = call.noloop_client};
   const auto run = [this, job, own, now] {
     ReplyWriter reply(job->reply, own.resp);
     execute(own, reply, {.now = now});
   };
-  const auto answer = [job, done] { done(job->reply.view()); };
+  const auto answer = [this, job, done, flushes = journal_ != nullptr ? journal_->flushes() : 0] {
+    if (journal_ == nullptr || journal_->flushes() == flushes || broken(Bug::kFlushAnsweredEarly))
+      return done(job->reply.view());
+    journal_->when_synced([this, job, done](const Result<void>& outcome) {
+      if (!outcome && journal_->has_files()) {
+        job->reply.clear();
+        ReplyWriter(job->reply, RespVersion::k2)
+            .error(fmt::format("UNCERTAIN the keys were deleted, but a crash would bring them back: {}",
+                               outcome.error().message));
+      }
+      done(job->reply.view());
+    });
+  };
   if (shard_.work().run(run, answer)) answer();
 }
 

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "common/base/byte_buffer.h"
+#include "common/command/scatter_traits.h"
 #include "dataserver/dispatch/admission.h"
 #include "dataserver/dispatch/backpressure.h"
 #include "dataserver/load/step_runner.h"
@@ -36,6 +37,7 @@ class Dispatcher {
         shard_(shard),
         backpressure_(backpressure),
         archive_(archive),
+        journal_(shard.journal()),
         has_log_(shard.deduplicates()) {}
 
   // Sets the call's keys and slot. The error is Redis's, for arguments that do not say which keys are meant.
@@ -55,6 +57,8 @@ class Dispatcher {
     if (origin.tracking != 0) on_tracked(call, origin);
     if (on_monitored) on_monitored(call, origin);
     AdmissionFacts facts{.is_busy = is_too_busy_for(*call.row), .deduplicates = has_log_};
+    if (journal_ != nullptr && (is_flush(*call.row) || is_transaction(*call.row))) [[unlikely]]
+      return admit_possible_flush(call, facts);
     if (!has_log_ || facts.is_busy) return ringhold::admit(call, facts);
     // A blocking read may enter the log when it is woken: see may_run_now.
     const bool is_judged_later = call.row->has(kBlocking) && call.row->is_read_only();
@@ -73,7 +77,7 @@ class Dispatcher {
     return nullptr;
   }
   // Action::kRunScript. Calls `done` with the reply, during this call or later. The script goes on even if
-  // its session ends.
+  // its session ends. If it has flushed a cache, the reply waits until the journal has the flush.
   void run_script(const Call& call, MonoTime now, const std::function<void(std::string_view reply)>& done);
   // Action::kArchive. Calls `done` with the reply, during this call or later.
   void ask_archive(const Call& call, const std::function<void(std::string_view reply)>& done);
@@ -86,6 +90,7 @@ class Dispatcher {
   void submit_wakeup(const Call& call, ReplicaClient& client, std::uint64_t tag);
 
  private:
+  static Verdict admit_possible_flush(const Call& call, const AdmissionFacts& facts);
   Verdict admit_to_log(Call& call, AdmissionFacts facts);
   bool has_room(const Call& call) { return shard_.memory().has_room(*call.row, call.args, call.database); }
   Growth growth(const Call& call) const {
@@ -99,6 +104,7 @@ class Dispatcher {
   LocalShard& shard_;
   Backpressure& backpressure_;
   ArchiveCommands& archive_;
+  CacheJournal* const journal_;           // null unless this is a cache with a backup file
   const bool has_log_;                    // saves a cache the virtual calls that ask for the log
   std::vector<std::uint32_t> positions_;  // Call::keys
   ByteBuffer encoded_;                    // Call::encoded

@@ -7,7 +7,9 @@
 #include <optional>
 #include <variant>
 
+#include "common/base/bug.h"
 #include "common/base/log.h"
+#include "dataserver/shard/cache_journal.h"
 
 namespace ringhold {
 
@@ -47,7 +49,9 @@ Authority::Authority(const World& world, LocalShard& shard, DurableShard* durabl
       settle_timer_(world.scheduler.make_timer([this] { decide_next(); })) {}
 
 control::Decider Authority::decider() const {
-  return {shard_.identity(), topology_.current(), topology_.remembered(), has_decided_};
+  const CacheIdentity* cache = shard_.cache_identity();
+  return {shard_.identity(), topology_.current(), topology_.remembered(), has_decided_,
+          cache != nullptr ? cache->topology() : nullptr};
 }
 
 bool Authority::leads_its_log() const {
@@ -157,8 +161,12 @@ void Authority::bootstrap(const Topology& topology, const Reply& reply) {
                 is_created ? std::string() : why_not_bootstrapped(shard_, listed));
         });
   }
-  has_decided_ = true;
   topology_.offer(std::make_shared<const Topology>(topology));
+  if (topology_.current() == nullptr) {
+    return reply(EditStatus::kNotAuthority, fmt::format("{} has keys that the new cluster would not keep",
+                                                        shard_.placement().self().text()));
+  }
+  has_decided_ = true;
   log::info("created cluster {} with {} shards", topology_.cluster().hex(), topology.shards.size());
   reply(EditStatus::kApplied, {});
 }
@@ -223,9 +231,21 @@ void Authority::commit(const Topology& next, const Reply& reply) {
                  fmt::format("{} is not the leader of the authority", shard_.placement().self().text()));
   }
   if (durable_ != nullptr) return commit_by_log(next, reply);
-  has_decided_ = true;
-  topology_.offer(std::make_shared<const Topology>(next));
-  reply(EditStatus::kApplied, {});
+  const auto announce = [this, reply, decided = std::make_shared<const Topology>(next)] {
+    has_decided_ = true;
+    topology_.offer(decided);
+    // While the disk was busy, another shard may have taken the place of this one.
+    reply(topology_.current() == decided ? EditStatus::kApplied : EditStatus::kConflict, {});
+  };
+  CacheJournal* journal = shard_.journal();
+  if (journal == nullptr || broken(Bug::kDecisionNotJournaled)) return announce();
+  // After a crash, it must not decide otherwise: a shard may have deleted the keys that it has handed over.
+  is_deciding_ = true;
+  journal->record_decision(next, [this, announce] {
+    is_deciding_ = false;
+    announce();
+    decide_next();
+  });
 }
 
 void Authority::commit_by_log(const Topology& next, const Reply& reply) {

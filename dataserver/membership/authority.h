@@ -4,7 +4,8 @@
 // A durable shard decides through its log: a new topology is an entry, checked by compare-and-set, and is not
 // published before it is committed. So two leaders that do not know of each other cannot commit different
 // decisions. A leader makes one change at a time, based on the one before: edits first, then all hand-overs
-// of slots that were requested meanwhile, together.
+// of slots that were requested meanwhile, together. A cache with a backup file writes each decision to its
+// journal first.
 //
 // The rules are in cluster/control/decision.h.
 #pragma once

@@ -9,6 +9,7 @@
 #include "common/base/limits.h"
 #include "common/resp/error_kinds.h"
 #include "dataserver/replica/entry_codec.h"
+#include "dataserver/shard/cache_journal.h"
 #include "dataserver/shard/formation.h"
 #include "dataserver/shard/limits.h"
 
@@ -42,6 +43,8 @@ std::string SlotImporter::why_not_ready(const Arrival& arrival) {
         "{} is a cache, and cannot take over keys that are kept on disk: start it with --data-dir", self);
   }
   if (shard_.has_lost_directory()) return fmt::format("the data directory of {} was deleted", self);
+  if (const CacheJournal* journal = shard_.journal(); journal != nullptr && !journal->failure().empty())
+    return fmt::format("{} cannot save the keys that would arrive: {}", self, journal->failure());
   const Shard* own = topology->find_shard(shard_.served_shard());
   const raft::Membership* members = shard_.members();
   if (own != nullptr && members != nullptr && !has_voters_for(arrival, *members, *own)) {

@@ -11,10 +11,18 @@
 
 namespace ringhold {
 
+namespace {
+constexpr std::uint8_t kCacheStateHasArrivals = 1;
+}  // namespace
+
 void ShardState::execute_other(const CommandRow& row, CommandContext& context, const Stamp* shared) {
   if (row.id == CommandId::kTransactStep) return apply_transaction_step(*this, context);
-  if (row.routing == Routing::kShard)
-    return loader_.execute(row, context, {moves_.topology().get(), moves_.served(), moves_.unsettled()});
+  if (row.routing == Routing::kShard) {
+    const std::uint64_t changes = store_.changes();
+    loader_.execute(row, context, {moves_.topology().get(), moves_.served(), moves_.unsettled()});
+    if (store_.changes() != changes) ++load_commands_;
+    return;
+  }
   const std::string_view refusal = loader_.restricts() ? loader_.refusal(row, store_.database()) : "";
   if (!refusal.empty()) return context.reply.error(refusal);
   shared == nullptr ? run_handler(row, context) : run_part(row, context, *shared, moves_.served(), records_);
@@ -87,20 +95,27 @@ void ShardState::clear_transfers() {
   claims_ = {};
 }
 
-std::string ShardState::encode_cache_state() const {
-  if (functions_.all().empty() && !has_transfers()) return {};
+std::string ShardState::encode_cache_state(std::optional<UnixMs> log_time) const {
+  const bool has_arrivals = log_time && moves_.has_arrivals() && !broken(Bug::kBackupWithoutArrivals);
+  if (functions_.all().empty() && !has_transfers() && !has_arrivals) return {};
   ByteBuffer out;
   WireWriter writer(out);
   writer.u8(0);
   functions_.write(writer);
   write_transfers(writer);
+  if (has_arrivals) {
+    writer.u8(kCacheStateHasArrivals);
+    moves_.write(writer, *log_time);
+  }
   return std::string(out.view());
 }
 
-bool ShardState::decode_cache_state(std::string_view state) {
+bool ShardState::decode_cache_state(std::string_view state, std::optional<UnixMs> log_time) {
   if (state.empty()) return true;
   WireReader in(state.substr(1));
-  return functions_.read(in) && read_transfers(in) && in.done();
+  if (!functions_.read(in) || !read_transfers(in)) return false;
+  if (in.done()) return true;
+  return in.u8() == kCacheStateHasArrivals && (!log_time || (moves_.read(in, *log_time) && in.done()));
 }
 
 }  // namespace ringhold

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -91,6 +92,8 @@ class ShardState {
   ChangedKeys& changed_keys() { return changed_keys_; }
   FunctionLibraries& functions() { return functions_; }
   ShardLoader& loader() { return loader_; }
+  // How many commands of restores and imports have changed keys in this process. It is not replicated.
+  std::uint64_t load_commands() const { return load_commands_; }
   ArchiveClaims& claims() { return claims_; }
   const ArchiveClaims& claims() const { return claims_; }
 
@@ -102,11 +105,12 @@ class ShardState {
   void clear_transfers();
 
   // What a cache's backup holds beside the keys, in place of a replica's state; empty if there is nothing.
-  std::string encode_cache_state() const;
+  // With `log_time`, that includes the keys that are arriving from other shards.
+  std::string encode_cache_state(std::optional<UnixMs> log_time = std::nullopt) const;
   static bool is_cache_state(std::string_view state) { return state.empty() || state.front() == 0; }
   // Call it before the keys are loaded. False if the bytes are malformed. Precondition:
-  // is_cache_state(state).
-  bool decode_cache_state(std::string_view state);
+  // is_cache_state(state). Without `log_time`, the keys that were arriving are left out.
+  bool decode_cache_state(std::string_view state, std::optional<UnixMs> log_time = std::nullopt);
 
  private:
   void execute_other(const CommandRow& row, CommandContext& context, const Stamp* shared);
@@ -122,6 +126,7 @@ class ShardState {
   SlotLocks locks_{store_};
   UnixMs archive_time_ = std::numeric_limits<UnixMs>::max();
   std::size_t peer_reply_bytes_max_ = 0;
+  std::uint64_t load_commands_ = 0;
   std::vector<std::uint32_t> positions_;  // scratch
 };
 

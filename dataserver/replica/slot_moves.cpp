@@ -124,6 +124,13 @@ void SlotMoves::reset(TopologyPtr topology, const Id128& own) {
   stamps_from_ = 0;
 }
 
+void SlotMoves::forget_topology() {
+  topology_ = nullptr;
+  own_ = nullptr;
+  owned_ = shared_units();
+  set_fence({});
+}
+
 // --- slots that go ---
 
 void SlotMoves::set_fence(const std::optional<Fence>& fence) {
@@ -151,6 +158,13 @@ SlotSet SlotMoves::unsettled() const {
   SlotSet slots = fence_ ? fence_->slots : SlotSet();
   for (const auto& [from, arriving] : arriving_) slots |= arriving.slots;
   return slots;
+}
+
+void SlotMoves::give_up_incomplete() {
+  std::erase_if(arriving_, [this](const auto& item) {
+    if (!item.second.is_whole) drop(item.second.slots);
+    return !item.second.is_whole;
+  });
 }
 
 bool SlotMoves::has(const Arrival& step) const {

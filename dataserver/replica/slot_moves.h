@@ -40,11 +40,16 @@ class SlotMoves {
   // For a cache that has just received its first topology after a start. It may have been handing over slots
   // before, and only the authority knows the outcome: until that is settled, these slots are not served.
   void begin_again();
+  // For a cache that has read its files, and uses no topology yet. The keys that were arriving stay.
+  void forget_topology();
+  // Drops the keys of attempts that have not ended. Their senders begin again.
+  void give_up_incomplete();
 
   // The slots that the shard serves.
   SlotSet served() const { return fence_ ? owned_ & ~fence_->slots : owned_; }
   // The slots that are fenced here, or arriving.
   SlotSet unsettled() const;
+  bool has_arrivals() const { return !arriving_.empty(); }
   const std::optional<Fence>& fence() const { return fence_; }
   // Null if the log has none.
   const TopologyPtr& topology() const { return topology_; }

@@ -13,6 +13,7 @@
 #include "dataserver/session/parameters.h"
 #include "dataserver/session/process_state.h"
 #include "dataserver/session/server_info.h"
+#include "dataserver/shard/cache_identity.h"
 
 namespace ringhold {
 
@@ -370,7 +371,16 @@ void PeerControl::write_pong(PeerConnection& peer, std::uint64_t ping) {
   if (shard_.leads()) pong.functions = shard_.scripts().count_functions(shard_.state().functions());
   pong.freeing_bytes = store.freeing_bytes();
   if (ping != 0 && shard_.leads() && peer.level >= kLevelOfBalance) pong.large_slots = largest_slots(store);
-  if (!pong.large_slots.empty() && !pong.usage) pong.usage.emplace();  // they are sent only with it
+  if (const CacheIdentity* cache = shard_.cache_identity();
+      cache != nullptr && peer.level >= kLevelOfEvents) {
+    pong.cache = {.has_backup_file = shard_.journal() != nullptr, .shard = cache->shard()};
+    if (const TopologyPtr& applied = cache->topology(); applied != nullptr) {
+      pong.cache->cluster = applied->cluster;
+      pong.cache->version = applied->version;
+    }
+  }
+  // These two are sent only with the usage.
+  if ((!pong.large_slots.empty() || pong.cache) && !pong.usage) pong.usage.emplace();
   pong.ping = ping;
   if (ping != 0) pong.resident_bytes = options_.probe->usage().resident_bytes;
   write_message(peer.stream->output(), pong);

@@ -16,6 +16,7 @@ void ShutdownCommand::execute(const ShutdownOptions& options, const ShutdownDone
   if (!options.nosave && shard_.work().is_long()) return done(Error{std::string(kBusy)});
   waiting_.push_back(done);
   is_forced_ = is_forced_ || options.force;
+  if (options.nosave && file_ != nullptr) file_->journal().discard_flushes();
   if (options.nosave) return stop(/*discards=*/true);
   shard_.set_shutting_down(file_ != nullptr);
   if (!options.save && (file_ == nullptr || !file_->is_outdated())) return stop(/*discards=*/false);

@@ -7,6 +7,7 @@
 
 #include "common/base/log.h"
 #include "dataserver/backup/restore.h"
+#include "dataserver/shard/limits.h"
 #include "dataserver/store/time_step.h"
 
 namespace ringhold {
@@ -33,23 +34,53 @@ constexpr const char* kStopsWithoutSaving = "the server is stopping without a sa
 
 Result<void> CacheBackups::restore(std::function<std::uint64_t()> commands) {
   if (const Result<void> locked = lock(); !locked) return locked.error();
-  if (!world_.disk.file_exists(options_.backup_file)) {
+  std::optional<BackupHeader> backup;
+  if (world_.disk.file_exists(options_.backup_file)) {
+    Result<BackupHeader> read = read_file();
+    if (!read) return read.error();
+    backup = std::move(*read);
+  } else {
     log::info("{} does not exist yet: starting empty", options_.backup_file);
-  } else if (const Result<void> read = read_file(); !read) {
-    return read.error();
   }
+  if (const Result<void> replayed = replay_journal(backup ? &*backup : nullptr); !replayed)
+    return replayed.error();
   BackupJob::Options options;
   options.path = options_.backup_file;
-  options.about = [this] { return cache_backup_header(shard_); };
+  options.about = [this] { return header_of_file(); };
+  options.on_point = [this](BackupHeader& header) {
+    journal_.on_backup_point(header);
+    saved_load_commands_ = shard_.state().load_commands();
+    is_due_ = false;
+  };
+  options.on_saved = [this] { journal_.on_backup_saved(); };
   options.log_time = [this] { return shard_.log_time(); };
   options.served = std::move(commands);
-  options.is_settled = [this] { return !shard_.work().is_busy(); };
+  options.is_settled = [this] { return !shard_.work().is_busy() && !journal_.is_deciding(); };
   options.check_header = [](const BackupHeader& written) -> Result<void> {
     const Result<TopologyPtr> topology = topology_in(written);
     return topology ? Result<void>() : topology.error();
   };
   job_ = std::make_unique<BackupJob>(world_, shard_.store(), std::move(options));
   job_->on_room = [this] { shard_.observers().notify(&ShardObserver::on_capacity); };
+  if (journal_.bytes() > 0) shard_.store().note_change();
+  return {};
+}
+
+Result<void> CacheBackups::replay_journal(const BackupHeader* backup) {
+  Store& store = shard_.store();
+  const std::uint64_t keys = store.size();
+  Result<void> replayed = journal_.replay(backup, [this, &store] {
+    while (shard_.memory().needs_eviction() && shard_.evict()) {
+    }
+    while (store.free_slice(limits::kFreeSliceEntries)) {
+    }
+  });
+  if (!replayed) return replayed;
+  if (store.size() != keys) {
+    log::info("{}: {} keys after the flushes and the moves of slots in its journal", options_.backup_file,
+              store.size());
+  }
+  shard_.state().moves().forget_topology();
   return {};
 }
 
@@ -75,13 +106,15 @@ Result<void> CacheBackups::lock() {
 
 // Before the keys: it says which of them may be evicted, and by which time they expire.
 Result<void> CacheBackups::take_header(const BackupHeader& header) {
-  if (ShardState::is_cache_state(header.snapshot) && !shard_.state().decode_cache_state(header.snapshot))
-    return Error{"its state is invalid"};
   const Result<TopologyPtr> topology = topology_in(header);
   if (!topology) return topology.error();
-  remembered_ = *topology;
-  // Tenants may have been dropped since.
-  if (remembered_ != nullptr) shard_.store().set_tenants(TenantTable::of_users(remembered_->users));
+  const Shard* own = *topology == nullptr ? nullptr : (*topology)->find_shard(header.shard);
+  identity_.restore(*topology, own != nullptr ? own->id : Id128{});
+  // This also sets the tenants, some of which may have been dropped since.
+  shard_.state().moves().reset(identity_.topology(), identity_.shard());
+  if (ShardState::is_cache_state(header.snapshot) &&
+      !shard_.state().decode_cache_state(header.snapshot, header.log_time))
+    return Error{"its state is invalid"};
   // If the file is from the future, one of the two clocks is wrong: see ClockSteps.
   const UnixMs now = world_.clock.wall_ms();
   if (header.log_time > now + limits::kClockSkewMax.count())
@@ -89,7 +122,7 @@ Result<void> CacheBackups::take_header(const BackupHeader& header) {
   return {};
 }
 
-Result<void> CacheBackups::read_file() {
+Result<BackupHeader> CacheBackups::read_file() {
   const std::string& path = options_.backup_file;
   const MonoTime started = world_.clock.now();
   MonoTime logged_at = world_.clock.now();
@@ -128,18 +161,49 @@ Result<void> CacheBackups::read_file() {
   store.count_evicted(evicted);
   if (evicted > 0)
     log::warn("{}: {} keys were evicted, because they do not fit into --max-memory", path, evicted);
-  return {};
+  return summary->header;
 }
 
 void CacheBackups::begin() {
-  const TopologyPtr remembered = std::exchange(remembered_, nullptr);
-  if (remembered != nullptr && shard_.placement().remember(remembered)) backed_up_ = remembered->version;
+  if (const TopologyPtr topology = identity_.topology(); topology != nullptr) {
+    const Shard* listed = topology->find_shard_at(shard_.placement().self());
+    // Earlier releases have not always written the shard's name.
+    if (identity_.shard().is_none() && listed != nullptr) identity_.restore(topology, listed->id);
+    shard_.placement().remember(topology, identity_.shard());
+  }
   if (options_.backup_interval.count() <= 0) return;
   timer_ = world_.scheduler.make_timer([this] {
-    if (is_outdated()) job_->start(BackupJob::Pace::kGentle, {});
+    is_due_ = is_outdated() && !job_->running();
+    tick();
     timer_->start(options_.backup_interval);
   });
   timer_->start(options_.backup_interval);
+}
+
+bool CacheBackups::is_due_early() const {
+  const std::uint64_t journal_bytes_max = 2 * shard_.store().live_bytes() + limits::kJournalSlackBytes;
+  if (!journal_.failure().empty() || journal_.bytes() > journal_bytes_max) return true;
+  if (options_.backup_interval.count() <= 0 || shard_.state().loader().restricts()) return false;
+  const bool has_file = was_read_ || job_->figures().done > 0;
+  const bool has_loaded_keys = shard_.state().load_commands() != saved_load_commands_;
+  if (!journal_.has_arrived_keys() && !has_loaded_keys && (has_file || journal_.bytes() == 0)) return false;
+  // One backup at the end of a move is enough.
+  const TopologyPtr& topology = identity_.topology();
+  return topology == nullptr || topology->wanted.empty() || topology->paused;
+}
+
+void CacheBackups::tick() {
+  const MonoTime now = world_.clock.turn_time();
+  if (is_closed_ || job_->running() || (!is_due_ && (now < rests_until_ || !is_due_early()))) return;
+  if (shard_.state().moves().hidden_bytes() > limits::kArrivingBytesToWaitFor && journal_.failure().empty())
+    return;
+  is_due_ = false;
+  job_->start(BackupJob::Pace::kGentle, [this, now](const Result<void>& outcome) {
+    const MonoTime end = world_.clock.turn_time();
+    rests_until_ =
+        end + std::max<MonoTime::duration>(limits::kEarlyBackupRestFactor * (end - now),
+                                           outcome ? limits::kEarlyBackupPause : limits::kFailedBackupPause);
+  });
 }
 
 bool CacheBackups::is_outdated() {
@@ -156,10 +220,19 @@ void CacheBackups::close() {
   job_->cancel(Error{kStopsWithoutSaving});
 }
 
-// A new topology counts as a change, so that the next backup has it.
-void CacheBackups::on_topology_changed() {
-  const TopologyVersion version = shard_.placement().topology().version();
-  if (std::exchange(backed_up_, version) != version) shard_.store().note_change();
+BackupHeader CacheBackups::header_of_file() {
+  SlotMoves& moves = shard_.state().moves();
+  if (moves.hidden_bytes() > limits::kArrivingBytesInBackupMax) moves.give_up_incomplete();
+  BackupHeader header;
+  header.shard = options_.name;
+  header.snapshot = shard_.state().encode_cache_state(shard_.log_time());
+  if (const TopologyPtr& topology = identity_.topology(); topology != nullptr) {
+    const Shard* own = topology->find_shard(identity_.shard());
+    header.shard = own != nullptr ? own->name : std::string();
+    header.cluster = topology->cluster;
+    header.topology = encode_topology(*topology);
+  }
+  return header;
 }
 
 BackupHeader cache_backup_header(LocalShard& shard) {
@@ -176,6 +249,7 @@ BackupHeader cache_backup_header(LocalShard& shard) {
 BackupState CacheBackups::state() const {
   BackupState state = job_->figures();
   if (state.done == 0 && state.failure.empty()) state.failure = lock_failure_;
+  if (state.failure.empty()) state.failure = journal_.failure();
   state.keys_loaded = keys_loaded_;
   state.keys_expired = keys_expired_;
   return state;
@@ -207,15 +281,20 @@ void CacheBackups::report_waits(WaitReport& waits) const {
     waits.add(WaitName("snapshot"), *awaited_since_, "SAVE waits for the backup that is being written");
 }
 
-// A backup in progress shows an earlier moment, and a disk that is full for a moment gets another chance.
 void CacheBackups::finish(const std::function<void()>& done) {
+  if (is_outdated()) return save_last(done);
+  journal_.when_synced([done](const Result<void>& /*outcome*/) { done(); });
+}
+
+// A backup in progress shows an earlier moment, and a disk that is full for a moment gets another chance.
+void CacheBackups::save_last(const std::function<void()>& done) {
   job_->start(BackupJob::Pace::kHurry, [this, done](const Result<void>& outcome) {
     if (job_->figures().changes_since == 0) {
       done();
     } else if (outcome.ok()) {
-      finish(done);
+      save_last(done);
     } else if (--attempts_left_ > 0) {
-      retry_timer_ = world_.scheduler.make_timer([this, done] { finish(done); });
+      retry_timer_ = world_.scheduler.make_timer([this, done] { save_last(done); });
       retry_timer_->start(limits::kLastBackupPause);
     } else {
       log::error("the final backup failed: {} changes are lost", job_->figures().changes_since);

@@ -11,7 +11,9 @@ namespace ringhold {
 
 CacheShard::CacheShard(const World& world, const DataServerOptions& options)
     : LocalShard(world, options), started_at_(world.clock.wall_ms()) {
-  if (!options.backup_file.empty()) backups_ = std::make_unique<CacheBackups>(world, options, *this);
+  if (!options.backup_file.empty())
+    backups_ = std::make_unique<CacheBackups>(world, options, *this, identity_);
+  placement_.topology().admit_first = [this](TopologyPtr first) { return identity_.admit(std::move(first)); };
 }
 
 const Shard* CacheShard::listed_shard() const {
@@ -26,8 +28,8 @@ bool CacheShard::follows() const {
 
 Id128 CacheShard::served_shard() const {
   const Shard* shard = listed_shard();
-  const bool serves =
-      shard != nullptr && !shard->is_durable() && shard->replicas.front() == placement_.self();
+  const bool serves = shard != nullptr && !shard->is_durable() &&
+                      shard->replicas.front() == placement_.self() && shard->id == identity_.shard();
   return serves ? shard->id : Id128{};
 }
 
@@ -52,7 +54,11 @@ void CacheShard::propose(std::string payload, bool /*is_barrier*/, const Proposa
   work_.when_idle([this, payload = std::move(payload), done] {
     state_.apply_move(payload);
     placement_.update_ownership();
-    world_.scheduler.defer([done] { done(true); });
+    const std::optional<Arrival> step = backups_ != nullptr ? decode_arrival(payload) : std::nullopt;
+    if (!step || !state_.moves().has(*step)) return world_.scheduler.defer([done] { done(true); });
+    // The other shard deletes its keys once it has been told that they have arrived.
+    journal()->record_arrival(payload);
+    journal()->when_synced([done](const Result<void>& outcome) { done(outcome.ok()); });
   });
 }
 
@@ -90,11 +96,10 @@ void CacheShard::follow_clock(bool sends_keys) {
 void CacheShard::adopt_topology(const TopologyPtr& before) {
   before_jump_.reset();  // it does not see the keys that come with a slot
   const std::uint64_t keys = store_.size();
-  state_.apply_topology(placement_.topology().current(), served_shard());
+  identity_.follow(placement_.topology().current());
   if (before == nullptr) state_.moves().begin_again();
   if (store_.size() < keys)
     log::info("deleted {} keys whose slots belong to other shards", keys - store_.size());
-  if (backups_ != nullptr) backups_->on_topology_changed();
   LocalShard::adopt_topology(before);
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "dataserver/shard/cache_backups.h"
+#include "dataserver/shard/cache_identity.h"
 #include "dataserver/shard/clock_steps.h"
 #include "dataserver/shard/local_shard.h"
 #include "dataserver/store/earlier_deadlines.h"
@@ -13,6 +14,8 @@ class CacheShard final : public LocalShard {
   CacheShard(const World& world, const DataServerOptions& options);
 
   CacheBackups* backups() override { return backups_.get(); }
+  const CacheIdentity* cache_identity() const override { return &identity_; }
+  CacheJournal* journal() override { return backups_ != nullptr ? &backups_->journal() : nullptr; }
 
   bool leads() const override { return !placement_.is_misplaced(); }
   bool follows() const override;
@@ -21,7 +24,7 @@ class CacheShard final : public LocalShard {
   }
   // A cache leads for all its life, and its next life begins later.
   std::uint64_t serving_term() const override { return static_cast<std::uint64_t>(started_at_); }
-  control::Self identity() const override { return {placement_.self(), false, {}, {}}; }
+  control::Self identity() const override { return {placement_.self(), false, {}, {}, identity_.shard()}; }
   Id128 served_shard() const override;
 
   std::unique_ptr<ReplySource> execute(const Call& call, ReplyWriter& reply, const Caller& caller) override;
@@ -56,6 +59,7 @@ class CacheShard final : public LocalShard {
   const UnixMs started_at_;
   ClockSteps steps_;
   std::optional<EarlierDeadlines> before_jump_;
+  CacheIdentity identity_{options_, state_, placement_};
   std::unique_ptr<CacheBackups> backups_;  // null without --backup
 };
 

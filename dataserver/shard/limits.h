@@ -22,6 +22,18 @@ inline constexpr auto kClockBehindPatience = std::chrono::seconds(10);
 inline constexpr auto kEarlierDeadlinesTime = std::chrono::hours(24);
 inline constexpr std::size_t kEarlierDeadlinesMax = 200'000;
 
+// After a move or a restore, a cache writes a backup ahead of its interval. It then rests for so
+// many times the duration of that backup, and at least for the pause.
+inline constexpr int kEarlyBackupRestFactor = 9;
+inline constexpr auto kEarlyBackupPause = std::chrono::seconds(1);
+inline constexpr auto kFailedBackupPause = std::chrono::seconds(5);
+// A backup replaces a journal that exceeds twice the memory of the keys by this much.
+inline constexpr std::uint64_t kJournalSlackBytes = 64 * kMiB;
+// A backup copies the keys that are arriving from other shards within one turn. Above the first size, a
+// backup that nobody has asked for waits until they have arrived. Above the second, their move begins again.
+inline constexpr std::uint64_t kArrivingBytesToWaitFor = 64 * kMiB;
+inline constexpr std::uint64_t kArrivingBytesInBackupMax = kGiB;
+
 // Compaction works for so long, and then pauses so many times as long. Together with jemalloc's thread, which
 // returns the pages, that is less than a tenth of a core.
 inline constexpr auto kCompactionTimePerTurn = std::chrono::milliseconds(1);

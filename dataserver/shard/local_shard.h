@@ -45,6 +45,9 @@ struct Caller {
   MonoTime now{};  // read after the command came; none: when this turn began
 };
 
+class CacheIdentity;
+class CacheJournal;
+
 class LocalShard {
  public:
   virtual ~LocalShard() = default;
@@ -61,6 +64,10 @@ class LocalShard {
   ShardObservers& observers() { return observers_; }
   // Null if this server makes none.
   virtual ShardBackups* backups() = 0;
+  // Null unless it is a cache.
+  virtual const CacheIdentity* cache_identity() const { return nullptr; }
+  // Null unless it is a cache with a backup file.
+  virtual CacheJournal* journal() { return nullptr; }
   // The log time at the beginning of this turn.
   UnixMs log_time() { return clock_.turn_time(); }
 

@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -16,6 +17,8 @@
 #include "common/process/process_probe.h"
 
 namespace ringhold {
+
+class WaitReport;
 
 // How a replica ensures that reads are not stale.
 enum class Reads : std::uint8_t {
@@ -62,6 +65,8 @@ struct DataServerOptions {
   bool keeps_events = false;          // see cluster/events/README.md
   std::shared_ptr<const Authenticator> authenticator = std::make_shared<Authenticator>();
   std::shared_ptr<const ProcessProbe> probe = std::make_shared<FixedProcessProbe>();
+  // Adds the refused files that the program watches itself. May be null.
+  std::function<void(WaitReport&)> report_file_waits;
 
   bool is_durable() const { return !data_dir.empty(); }
 };

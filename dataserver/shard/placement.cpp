@@ -25,18 +25,23 @@ void Placement::confirm() {
   if (!std::exchange(is_confirmed_, true)) observers_.notify(&ShardObserver::on_capacity);
 }
 
-bool Placement::remember(TopologyPtr remembered) {
-  const Shard* shard = remembered->find_shard_at(self_);
+void Placement::remember(TopologyPtr remembered, const Id128& own) {
+  const Shard* shard = remembered->find_shard(own);
   if (shard == nullptr) {
-    log::warn("ignoring topology {} from the backup, which does not list {}; is --advertise right?",
-              remembered->version.text(), self_.text());
-    return false;
+    return log::warn("ignoring topology {} from the backup, which does not list {}; is --advertise right?",
+                     remembered->version.text(), self_.text());
+  }
+  if (shard != remembered->find_shard_at(self_)) {
+    return log::warn(
+        "the backup has the keys of shard '{0}' at {1}; if that shard has moved here, change its address to "
+        "{2} "
+        "in servers.json; if not, is --advertise right?",
+        shard->name, shard->replicas.front().text(), self_.text());
   }
   log::info("topology {} from the backup: shard '{}'; serving no slots until the topology is confirmed",
             remembered->version.text(), shard->name);
   ownership_.wait_for_topology();
   topology_.remember(std::move(remembered));
-  return true;
 }
 
 bool Placement::on_topology_changed(const control::Self& identity) {
@@ -75,6 +80,12 @@ void Placement::log_topology(const control::Self& identity) {
         "shard '{}' is durable, but this server was started without a data directory and serves nothing: "
         "start it with --data-dir",
         own->name);
+  } else if (const Shard* cached = now.find_shard(identity.cached); cached != nullptr && cached != own) {
+    log::error(
+        "the topology lists this server for shard '{}', but it holds the keys of shard '{}' and serves "
+        "nothing: "
+        "correct the addresses in servers.json, or restart it with the right backup file",
+        own->name, cached->name);
   } else if (part == control::Part::kMisplaced) {
     log::error(
         "the topology lists this server for shard '{}', but it holds the data of another shard and serves "

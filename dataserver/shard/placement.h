@@ -54,9 +54,10 @@ class Placement {
   bool is_confirmed() const { return is_confirmed_; }
   void confirm();
 
-  // Takes the topology from a backup. No slot is served until others confirm it or show a newer one. False if
-  // it does not list this server. Precondition: there is no topology.
-  bool remember(TopologyPtr remembered);
+  // Takes the topology from a backup of the shard `own`. No slot is served until others confirm it or show a
+  // newer one. It is not taken if it lists the shard elsewhere, because a copy of a backup would then lead a
+  // new proxy into the cluster of the original. Precondition: there is no topology.
+  void remember(TopologyPtr remembered, const Id128& own);
   // Call it when the topology has changed. True if trouble() has changed.
   bool on_topology_changed(const control::Self& identity);
   // Likewise. `before` is the previous one, or null.

@@ -9,6 +9,7 @@ import shutil
 import signal
 import socket
 import subprocess
+import threading
 import time
 from pathlib import Path
 
@@ -16,6 +17,7 @@ from harness import workspace
 from harness.case import case
 from harness.certs import CertSet
 from harness.cluster import Node
+from harness.keyspace import ask, send
 from harness.processes import run
 from harness.wait import eventually
 
@@ -192,6 +194,68 @@ def caches_stay_caches():
         assert [path.name for path in (place.folder / "data").glob("*.rh")] == ["a.rh"]
         place.up()
         assert place.node().redis_cli("GET", "k").stdout == "v\n"
+
+
+class Traffic(threading.Thread):
+    """Writes and reads keys of its own until it is told to end. Errors are expected while servers are down."""
+
+    def __init__(self, node):
+        super().__init__(daemon=True)
+        self.node, self.ends, self.served = node, threading.Event(), 0
+
+    def run(self):
+        for number in range(10**7):
+            if self.ends.is_set():
+                return
+            try:
+                send(self.node, *(command for at in range(50) for command in (("SET", f"busy:{at}", number), ("GET", f"busy:{at}"))))
+                self.served += 1
+            except (AssertionError, OSError, EOFError):
+                self.ends.wait(0.05)
+
+    def wait_served(self):
+        before = self.served
+        eventually(lambda: self.served > before + 1, "the traffic is served", 30)
+
+
+@case(timeout=150)
+def caches_keep_every_saved_key_through_a_resize_new_ports_and_a_crash():
+    keys = {f"key:{number}": str(number).encode() for number in range(20000)}
+    with Place(servers=12) as place:
+        place.up("--cache")
+        node, servers_file = place.node(), place.folder / "servers.json"
+
+        def expect_keys():
+            assert eventually(lambda: send(node, ("MGET", *keys)), "the keys can be read", 30, 0.2) == [list(keys.values())]
+            traffic.wait_served()
+
+        def script(*arguments):
+            result = place.script(*arguments)
+            assert result.returncode == 0, result
+
+        send(node, *(("SET", *pair) for pair in keys.items()))
+        for port in range(place.port + 1, place.port + 4):
+            assert node.redis_cli("-p", str(port), "SAVE").stdout == "OK\n"
+        traffic = Traffic(node)
+        traffic.start()
+        traffic.wait_served()
+        script("add")
+        eventually(lambda: [shard["slots"] for shard in json.loads(ask(node, "CLUSTER", "STATUS"))["shards"]] == [4096] * 4, "the move", 30)
+        for name in "abcd":
+            script("kill", name)
+        listed = json.loads(servers_file.read_text())
+        for port, shard in enumerate(listed["servers"], place.port + 6):
+            script("start", shard["name"], "--port", str(port))
+            shard["replicas"] = [f"127.0.0.1:{port}"]
+        servers_file.write_text(json.dumps(listed))
+        expect_keys()
+        for name in "abcd":
+            script("kill", name)
+        script("down")
+        place.up()
+        expect_keys()
+        traffic.ends.set()
+        traffic.join(70)
 
 
 @case(timeout=90)

@@ -247,7 +247,7 @@ def expect_nothing_in_status(cluster):
     eventually(lambda: cluster.proxy.ringhold("status", "--check").returncode == 0, "nothing needs attention", 15, 0.3)
 
 
-@case(slow=True, variants={"proxy": lambda cluster: cluster.proxy})
+@case(slow=True, variants={"proxy": lambda cluster: cluster.proxy, "dataserver": lambda cluster: cluster["a"]})
 def refused_certificates_and_passwords_are_shown_in_the_status(choose):
     certs, passwords = own_certs(), private_file("passwords", "")
     flags = ("--password-file", passwords)

@@ -30,6 +30,7 @@ SCENARIOS = {
     "cluster": PLAIN,
     **dict.fromkeys(("upgrades", "clocks", "edits", "resize", "direct", "founding", "addresses"), HASTY),
     "balance": Seeds(per_case=20, standard=4, all=100, sanitize=1),
+    "caches": Seeds(per_case=50, standard=100, all=2000, sanitize=5),
     "applications": Seeds(per_case=25, standard=25, all=300, sanitize=2),  # 0.4 s a seed
     "transfer": Seeds(per_case=20, standard=40, all=1000, sanitize=8),  # 0.4 s a seed
     **dict.fromkeys(("outages", "tenants", "tracking", "users"), Seeds(per_case=20, standard=20, all=400, sanitize=5)),

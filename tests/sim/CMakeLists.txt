@@ -8,7 +8,7 @@ ringhold_library(rh_sim_world
 
 ringhold_library(rh_sim_check
   SOURCES
-    check/commit_clock.cpp check/crowd_history.cpp check/endings.cpp check/item_list.cpp check/key_history.cpp check/key_model.cpp check/linearizability.cpp check/list_model.cpp check/locks.cpp check/serializability.cpp
+    check/commit_clock.cpp check/crowd_history.cpp check/endings.cpp check/item_list.cpp check/key_history.cpp check/key_ledger.cpp check/key_model.cpp check/linearizability.cpp check/list_model.cpp check/locks.cpp check/serializability.cpp
     check/operation.cpp check/own_keys.cpp check/progress.cpp check/raft_entries.cpp check/raft_invariants.cpp check/raft_invariants_commit.cpp
     check/raft_invariants_log.cpp check/raft_members.cpp check/raft_terms.cpp
   LINKS rh_base PkgConfig::xxhash
@@ -54,6 +54,11 @@ ringhold_library(rh_sim_clients
   LINKS rh_sim_transfer
   CODE cold)
 
+ringhold_library(rh_sim_caches
+  SOURCES caches/cache_site.cpp caches/run_caches.cpp
+  LINKS rh_sim_transfer
+  CODE cold)
+
 ringhold_library(rh_sim_crowds
   SOURCES
     crowds/burst.cpp crowds/burst_client.cpp crowds/crowd_archive.cpp crowds/crowd_judge.cpp crowds/heavy_commands.cpp crowds/request_draw.cpp
@@ -75,7 +80,7 @@ target_link_libraries(ringhold_counted_allocation PRIVATE ringhold_flags)
 target_link_options(ringhold_counted_allocation INTERFACE "LINKER:--wrap=malloc,--wrap=realloc,--wrap=posix_memalign,--wrap=free,--wrap=mmap,--wrap=mremap,--wrap=munmap")
 
 add_executable(ringhold-sim main.cpp)
-target_link_libraries(ringhold-sim PRIVATE rh_sim_crowds rh_sim_clients rh_sim_transfer rh_sim_scenario rh_sim_raft rh_cli ringhold_counted_allocation ringhold_malloc)
+target_link_libraries(ringhold-sim PRIVATE rh_sim_caches rh_sim_crowds rh_sim_clients rh_sim_transfer rh_sim_scenario rh_sim_raft rh_cli ringhold_counted_allocation ringhold_malloc)
 ringhold_fast_build(cold ringhold-sim)
 foreach(scenario store raft cluster replicas resize everything)
   add_test(NAME sim-${scenario} COMMAND ringhold-sim --scenario ${scenario} --seeds 1..5 WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
@@ -83,5 +88,5 @@ endforeach()
 
 # The same with the canaries of common/base/bug.h in it.
 add_executable(ringhold-sim-broken EXCLUDE_FROM_ALL main.cpp)
-target_link_libraries(ringhold-sim-broken PRIVATE rh_sim_crowds_broken rh_sim_clients_broken rh_sim_transfer_broken rh_sim_scenario_broken rh_sim_raft_broken rh_cli_broken ringhold_counted_allocation ringhold_malloc)
+target_link_libraries(ringhold-sim-broken PRIVATE rh_sim_caches_broken rh_sim_crowds_broken rh_sim_clients_broken rh_sim_transfer_broken rh_sim_scenario_broken rh_sim_raft_broken rh_cli_broken ringhold_counted_allocation ringhold_malloc)
 ringhold_fast_build(cold ringhold-sim-broken)

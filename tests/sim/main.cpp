@@ -20,6 +20,7 @@
 #include "common/base/limits.h"
 #include "common/base/text.h"
 #include "common/cli/command_line.h"
+#include "tests/sim/caches/run_caches.h"
 #include "tests/sim/clients/scenarios.h"
 #include "tests/sim/crowds/run_crowds.h"
 #include "tests/sim/raft/run_raft.h"
@@ -36,7 +37,7 @@ struct Scenario {
 };
 
 // In the order in which "all" runs them.
-constexpr std::array<Scenario, 26> kScenarios = {{{"store", run_store_seed},
+constexpr std::array<Scenario, 27> kScenarios = {{{"store", run_store_seed},
                                                   {"cluster", run_cluster_seed},
                                                   {"replicas", run_replicas_seed},
                                                   {"direct", run_direct_seed},
@@ -56,6 +57,7 @@ constexpr std::array<Scenario, 26> kScenarios = {{{"store", run_store_seed},
                                                   {"crowds", run_crowds_seed},
                                                   {"transfer", run_transfer_seed},
                                                   {"balance", run_balance_seed},
+                                                  {"caches", run_caches_seed},
                                                   {"outages", run_outages_seed},
                                                   {"disks", run_disks_seed},
                                                   {"tenants", run_tenants_seed},
@@ -177,6 +179,7 @@ void declare(CommandLine& line, Options& options) {
       "transfer (backups, restores and "
       "imports), outages (refused writes whose replies are lost), disks (the same on full disks), "
       "balance (a full shard gets a smaller weight), "
+      "caches (with backup files, through edits, crashes and new addresses), "
       "tenants (kept apart), tracking (clients that cache), users (rights that are withdrawn), "
       "store "
       "(one store and its backups), raft (the replicas of a shard by themselves), "

@@ -58,4 +58,5 @@ async function showManual() {
 
 // Copies of an earlier alerts.yml link to this section. The proxy cannot redirect it: it never sees a fragment.
 if ((location.pathname + location.hash).endsWith('/operations#resize')) history.replaceState(null, '', 'resizing');
+if ((location.pathname + location.hash).endsWith('/operations#backups-of-caches')) history.replaceState(null, '', 'caches#save-the-keys');
 showManual();

@@ -114,7 +114,7 @@ SimCluster::~SimCluster() {
 
 void SimCluster::start(SimServer& server) {
   SimLoop& loop = server.process->add_loop("main");
-  const bool named = plan_.proxies > 0;
+  const bool named = plan_.proxies > 0 && server.is_named;
   server.is_ready = false;
   ownership_.started(server.name, server.address, named);
   server.process->after_turn = [this, &server, &loop,
@@ -137,6 +137,7 @@ void SimCluster::start(SimServer& server) {
       options.max_memory = plan_.max_memory;
       options.eviction = plan_.eviction;
       if (plan_.backups) options.backup_file = kBackupFile;
+      options.backup_interval = plan_.backup_interval;
       if (plan_.replicas > 0) {
         options.data_dir = "data";
         if (plan_.measures_disks) options.probe = std::make_shared<SimDiskProbe>(server.process->files());

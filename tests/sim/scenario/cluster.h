@@ -36,6 +36,7 @@ struct SimServer {
   SimProcess* process = nullptr;
   std::string join;                // --join: of one without a proxy
   bool bootstrap = false;          // --bootstrap
+  bool is_named = true;            // --name, if there are proxies
   bool is_ready = false;           // it has said so
   ReleaseLevel level = kOwnLevel;  // of the release that it runs from its next start on
   std::unique_ptr<DataServer> program;

@@ -68,8 +68,8 @@ struct Plan {
   std::uint64_t direct_percent = 20;  // clients that use data servers directly
   bool short_form = false;
   bool has_names = false;  // data servers are listed by host name
-  bool backups =
-      false;  // data servers restore what they held; the checks of histories do not know of that yet
+  bool backups = false;    // caches have backup files; only the scenario `caches` accounts for their keys
+  std::chrono::milliseconds backup_interval = DataServerOptions().backup_interval;
   std::int64_t duration_ms = 3000;
   std::int64_t edit_interval_ms = 0;  // mean pause between two edits of servers.json; zero: none
   // They come at bad moments, several at once, and the proxies' files differ for seconds.

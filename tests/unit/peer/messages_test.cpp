@@ -87,6 +87,26 @@ TEST_CASE("messages: the cluster's events come with a digest, or without") {
   }
 }
 
+TEST_CASE("messages: what caches say of their keys, and which of them are absent") {
+  PongMessage pong;
+  pong.usage.emplace();
+  pong.cache = {.has_backup_file = true, .shard = {1, 2}, .cluster = {3, 4}, .version = {5, Epoch{6}}};
+  ByteBuffer out;
+  write_message(out, pong);
+  PongMessage read_pong;
+  REQUIRE(read_message(body_of(out, PeerMessage::kPong), read_pong));
+  CHECK(read_pong.cache == pong.cache);
+
+  EditMessage edit;
+  edit.ask = EditAsk::kMovingEdit;
+  edit.absent_caches = {"b", "c"};
+  out.clear();
+  write_message(out, edit);
+  EditMessage read_edit;
+  REQUIRE(read_message(body_of(out, PeerMessage::kEdit), read_edit));
+  CHECK(read_edit.absent_caches == edit.absent_caches);
+}
+
 TEST_CASE("messages: a pong has at most 16 large slots, all of database 0") {
   const auto arrives = [](std::size_t count, std::uint16_t slot) {
     PongMessage sent;

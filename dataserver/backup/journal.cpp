@@ -1,0 +1,195 @@
+#include "dataserver/backup/journal.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <utility>
+
+#include "common/base/bug.h"
+#include "common/base/log.h"
+#include "common/base/text.h"
+
+namespace ringhold {
+
+namespace {
+
+// How long one write of the journal may take. The reply to a flush waits for it.
+constexpr std::chrono::seconds kJournalPatience{10};
+// The backups that a segment names. Only a series of failed backups reaches this, and of those only the
+// latest can have replaced FILE.
+constexpr std::size_t kJournalBackupsMax = 16;
+
+}  // namespace
+
+Journal::Journal(const World& world, const std::string& backup_file)
+    : world_(world),
+      prefix_(world.disk.follow_links(backup_file) + kJournalSuffix),
+      patience_timer_(world.scheduler.make_timer([this] {
+        fail(Error{fmt::format("the disk has not written {} within {} s", batches_.front().path,
+                               kJournalPatience.count())});
+      })) {
+  const std::size_t slash = prefix_.rfind('/');
+  directory_ = slash == std::string::npos ? "." : prefix_.substr(0, std::max<std::size_t>(slash, 1));
+}
+
+Result<void> Journal::open(const BackupHeader* backup, const TakeJournalRecord& take) {
+  backups_ = {backup == nullptr ? BackupId{} : id_of_backup(*backup)};
+  // A directory that is missing is reported when the first backup fails.
+  const Result<PathInfo> directory = world_.disk.inspect_path(directory_);
+  if (!directory || directory->kind != PathInfo::Kind::kDirectory) return {};
+  const Result<std::vector<std::string>> names = world_.disk.list_directory(directory_);
+  if (!names) return names.error();
+  const std::string stem = prefix_.substr(prefix_.rfind('/') + 1);
+  std::map<std::uint64_t, std::string> paths;
+  for (const std::string& name : *names) {
+    if (!name.starts_with(stem)) continue;
+    if (const auto number = parse_int64(name.substr(stem.size())); number && *number > 0)
+      paths[static_cast<std::uint64_t>(*number)] = prefix_ + name.substr(stem.size());
+  }
+  for (const auto& [number, path] : paths) {
+    next_number_ = number + 1;
+    const Result<std::optional<Segment>> read = read_segment(path, take);
+    if (!read) return read.error();
+    const std::optional<Segment>& segment = *read;
+    segment ? segments_.push_back(*segment) : remove(path);
+  }
+  has_files_ = backup != nullptr || !segments_.empty();
+  return {};
+}
+
+Result<void> Journal::read_again(const TakeJournalRecord& take) {
+  for (const Segment& segment : segments_) {
+    if (const auto read = read_segment(segment.path, take); !read) return read.error();
+  }
+  return {};
+}
+
+Result<std::optional<Journal::Segment>> Journal::read_segment(const std::string& path,
+                                                              const TakeJournalRecord& take) {
+  Result<std::unique_ptr<ReadableFile>> file = world_.disk.open_file(path);
+  if (!file) return file.error();
+  const Result<bool> continues = read_journal_segment(**file, backups_.front(), take);
+  if (continues) return *continues ? std::optional(Segment{path, (*file)->size()}) : std::nullopt;
+  return Error{
+      fmt::format("the journal {} cannot be used: {}; to go on, move it away: keys that were flushed since "
+                  "the last backup then "
+                  "come back, and keys that have arrived from other shards are missing",
+                  path, continues.error().message)};
+}
+
+std::uint64_t Journal::bytes() const {
+  std::uint64_t sum = 0;
+  for (const Segment& segment : segments_) sum += segment.bytes;
+  return sum;
+}
+
+void Journal::append(std::string_view record) {
+  if (drops_records_) return;
+  if (!std::exchange(has_new_segment_, true)) {
+    segments_.push_back({prefix_ + std::to_string(next_number_++)});
+    batches_.push_back({segments_.back().path, encode_journal_head(backups_)});
+    if (batches_.size() == 1) world_.scheduler.defer(writes_.wrap([this] { write_next(); }));
+  } else if (batches_.empty()) {
+    batches_.push_back({segments_.back().path, std::nullopt});
+    world_.scheduler.defer(writes_.wrap([this] { write_next(); }));
+  } else if (batches_.size() == 1 && patience_timer_->active()) {
+    batches_.push_back({segments_.back().path, std::nullopt});
+  }
+  batches_.back().records.emplace_back(record);
+  segments_.back().bytes += record.size();
+}
+
+void Journal::when_synced(Done done) {
+  if (failure_.empty() && !batches_.empty()) return batches_.back().waiting.push_back(std::move(done));
+  const Result<void> outcome = failure_.empty() ? Result<void>() : Error{failure_};
+  world_.scheduler.defer(guard_.wrap([done = std::move(done), outcome] { done(outcome); }));
+}
+
+// --- the disk ---
+
+DiskDone Journal::then(std::function<void()> next) {
+  return writes_.wrap([this, next = std::move(next)](const Result<void>& outcome) {
+    outcome ? next() : fail(outcome.error());
+  });
+}
+
+void Journal::write_next() {
+  if (batches_.empty()) return;
+  patience_timer_->start(kJournalPatience);
+  if (!batches_.front().head) return write_batch();
+  world_.disk.create_file(batches_.front().path,
+                          writes_.wrap([this](Result<std::unique_ptr<WritableFile>> file) {
+                            if (!file) return fail(file.error());
+                            file_ = std::move(*file);
+                            offset_ = 0;
+                            has_files_ = true;
+                            write_batch();
+                          }));
+}
+
+void Journal::write_batch() {
+  Batch& batch = batches_.front();
+  if (batch.head) batch.records.insert(batch.records.begin(), *batch.head);
+  std::string frame = encode_journal_frame(offset_, std::exchange(batch.records, {}));
+  offset_ += frame.size();
+  const auto sync_name = [this] {
+    batches_.front().head ? world_.disk.sync_directory(directory_, then([this] { on_written(); }))
+                          : on_written();
+  };
+  file_->append(std::move(frame), then([this, sync_name] {
+                  broken(Bug::kJournalNotSynced) ? on_written() : file_->sync(then(sync_name));
+                }));
+}
+
+void Journal::on_written() {
+  patience_timer_->stop();
+  const Batch batch = std::move(batches_.front());
+  batches_.pop_front();
+  // A backup has made the segment obsolete while it was being created.
+  const auto is_its = [&batch](const Segment& segment) { return segment.path == batch.path; };
+  if (std::none_of(segments_.begin(), segments_.end(), is_its)) remove(batch.path);
+  write_next();
+  for (const Done& done : batch.waiting) done({});
+}
+
+void Journal::fail(const Error& why) {
+  log::error("{}; until a backup succeeds, no slots can move here, and a crash may undo a flush",
+             why.message);
+  failure_ = why.message;
+  drops_records_ = true;
+  writes_ = Guard();
+  patience_timer_->stop();
+  file_.reset();
+  for (const Batch& batch : std::exchange(batches_, {})) {
+    for (const Done& done : batch.waiting) done(why);
+  }
+}
+
+// A segment that stays does no harm, because it does not name the present backup.
+void Journal::remove(const std::string& path) {
+  world_.disk.remove_file(path, [](const Result<void>& /*outcome*/) {});
+}
+
+// --- backups ---
+
+void Journal::on_backup_point(BackupHeader& header) {
+  while (std::find(backups_.begin(), backups_.end(), id_of_backup(header)) != backups_.end())
+    ++header.created_ms;
+  if (backups_.size() == kJournalBackupsMax) backups_.erase(backups_.begin() + 1);
+  backups_.push_back(id_of_backup(header));
+  has_new_segment_ = drops_records_ = false;
+}
+
+void Journal::on_backup_saved() {
+  backups_ = {backups_.back()};
+  has_files_ = true;
+  const auto obsolete_end = has_new_segment_ ? segments_.end() - 1 : segments_.end();
+  for (auto segment = segments_.begin(); segment != obsolete_end; ++segment) remove(segment->path);
+  segments_.erase(segments_.begin(), obsolete_end);
+  if (!has_new_segment_ && batches_.empty()) file_.reset();  // an open file would keep its space
+  if (!drops_records_) failure_.clear();
+}
+
+}  // namespace ringhold

@@ -1,0 +1,41 @@
+// The format of a journal's segments, which README.md describes. A segment is a series of frames, and each
+// frame is synced before the next one is written. So a crash can tear only the last frame.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "common/base/result.h"
+#include "common/reactor/disk.h"
+#include "dataserver/backup/backup_records.h"
+
+namespace ringhold {
+
+// A segment's path is that of the backup file, this suffix, and a number.
+inline constexpr const char* kJournalSuffix = ".journal-";
+
+// Tells the backups of one file apart. The default stands for a file that does not exist.
+struct BackupId {
+  std::uint64_t hash_seed = 0;
+  std::uint64_t created_ms = 0;
+  bool operator==(const BackupId&) const = default;
+};
+inline BackupId id_of_backup(const BackupHeader& header) {
+  return {header.hash_seed, header.created_ms};
+}
+
+// The first record of a segment, which names the backups that the segment continues.
+std::string encode_journal_head(const std::vector<BackupId>& backups);
+// A frame that will stand at `offset` of its segment.
+std::string encode_journal_frame(std::uint64_t offset, const std::vector<std::string>& records);
+
+// Returns false if the record is malformed.
+using TakeJournalRecord = std::function<bool(std::string_view record)>;
+// Passes the segment's records to `take` if the segment continues `backup`, and returns whether it does. A
+// torn last frame is left out. Errors say at which byte the segment is damaged.
+Result<bool> read_journal_segment(ReadableFile& file, const BackupId& backup, const TakeJournalRecord& take);
+
+}  // namespace ringhold

@@ -1,0 +1,161 @@
+#include "dataserver/shard/cache_journal.h"
+
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "cluster/peer/messages.h"
+#include "common/base/bug.h"
+#include "common/base/byte_buffer.h"
+#include "common/wire/codec.h"
+
+namespace ringhold {
+
+namespace {
+
+// These values are written to disk, so do not renumber them.
+enum class JournalRecord : std::uint8_t {
+  kTopology = 1,
+  kDecision = 2,
+  kArrival = 3,
+  kFlush = 4,
+  kDiscard = 5
+};
+
+template <typename WriteFields>
+void append_record(Journal& journal, JournalRecord kind, const WriteFields& write_fields) {
+  ByteBuffer record;
+  WireWriter out(record);
+  out.u8(static_cast<std::uint8_t>(kind));
+  write_fields(out);
+  journal.append(record.view());
+}
+
+// Null if the bytes are malformed.
+TopologyPtr read_recorded_topology(WireReader& in) {
+  Result<Topology> topology = decode_topology(in.bytes());
+  return topology ? std::make_shared<const Topology>(std::move(*topology)) : nullptr;
+}
+
+}  // namespace
+
+CacheJournal::~CacheJournal() {
+  state_.store().set_flush_witness(nullptr);
+  identity_.on_apply = nullptr;
+}
+
+// --- at the start ---
+
+Result<void> CacheJournal::replay(const BackupHeader* backup, const std::function<void()>& make_room) {
+  Replay replay;
+  Result<void> read = journal_.open(backup, [&replay](std::string_view record) {
+    if (WireReader in(record); in.u8() == static_cast<std::uint8_t>(JournalRecord::kDiscard))
+      replay.discarded.insert(in.u64());
+    return true;
+  });
+  if (!read) return read;
+  read = journal_.read_again([&](std::string_view record) {
+    const bool is_valid = apply(record, replay);
+    make_room();
+    return is_valid;
+  });
+  if (!read) return read;
+  // Others may have acted on the decision.
+  if (replay.decided != nullptr) identity_.apply(replay.decided, identity_.shard());
+  identity_.on_apply = [this](const Topology& topology, const Id128& shard) {
+    record_topology(topology, shard);
+  };
+  state_.store().set_flush_witness(this);
+  return {};
+}
+
+bool CacheJournal::apply(std::string_view record, Replay& replay) {
+  TopologyPtr& decided = replay.decided;
+  WireReader in(record);
+  switch (static_cast<JournalRecord>(in.u8())) {
+    case JournalRecord::kTopology: {
+      const Id128 shard = in.id();
+      const TopologyPtr topology = read_recorded_topology(in);
+      if (topology == nullptr) return false;
+      identity_.apply(topology, shard);
+      if (decided != nullptr && topology->version >= decided->version) decided = nullptr;
+      return in.done();
+    }
+    case JournalRecord::kDecision:
+      decided = read_recorded_topology(in);
+      return decided != nullptr && in.done();
+    case JournalRecord::kArrival:
+      state_.apply_move(in.bytes());
+      has_arrived_keys_ = true;
+      return in.done();
+    case JournalRecord::kFlush:
+      if (replay.discarded.contains(in.u64())) return true;
+      for_each_unit(read_slots(in), [&store = state_.store()](std::uint32_t unit) {
+        for_each_slot_of(unit, [&store](Slot slot) {
+          if (store.slot_size(slot) > 0) store.drop_slot(slot);
+        });
+      });
+      return in.done();
+    case JournalRecord::kDiscard:
+      return true;
+  }
+  return false;
+}
+
+// --- recording ---
+
+void CacheJournal::record_topology(const Topology& topology, const Id128& shard) {
+  const TopologyPtr& last = identity_.topology();
+  if (last != nullptr && last->cluster == topology.cluster && last->version == topology.version &&
+      shard == identity_.shard())
+    return;
+  flushed_.reset();  // the topology may bring slots with keys
+  append_record(journal_, JournalRecord::kTopology, [&](WireWriter& out) {
+    out.id(shard);
+    out.bytes(encode_topology(topology));
+  });
+  state_.store().note_change();
+}
+
+void CacheJournal::record_decision(const Topology& next, const std::function<void()>& done) {
+  append_record(journal_, JournalRecord::kDecision,
+                [&next](WireWriter& out) { out.bytes(encode_topology(next)); });
+  is_deciding_ = true;
+  journal_.when_synced([this, done](const Result<void>& /*outcome*/) {
+    is_deciding_ = false;
+    done();
+  });
+}
+
+void CacheJournal::record_arrival(std::string_view payload) {
+  if (broken(Bug::kArrivalNotJournaled)) return;
+  append_record(journal_, JournalRecord::kArrival, [payload](WireWriter& out) { out.bytes(payload); });
+  has_arrived_keys_ = true;
+  state_.store().note_change();
+}
+
+void CacheJournal::before_flush(DatabaseSet databases) {
+  if (broken(Bug::kFlushNotJournaled)) return;
+  ++flushes_;
+  SlotSet units = units_of(databases);
+  if (part.spared != nullptr) units &= ~*part.spared;
+  if ((units & ~flushed_).none()) return;
+  flushed_ |= units;
+  append_record(journal_, JournalRecord::kFlush, [&](WireWriter& out) {
+    out.u64(process());
+    write_slots(out, units);
+  });
+}
+
+void CacheJournal::discard_flushes() {
+  if (flushes_ == 0 || journal_.bytes() == 0) return;
+  append_record(journal_, JournalRecord::kDiscard, [this](WireWriter& out) { out.u64(process()); });
+}
+
+void CacheJournal::on_backup_point(BackupHeader& header) {
+  journal_.on_backup_point(header);
+  flushed_.reset();
+  has_arrived_keys_ = false;
+}
+
+}  // namespace ringhold

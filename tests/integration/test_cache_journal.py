@@ -1,0 +1,159 @@
+"""What a cache with a backup file must not lose in a crash: keys that have arrived from other shards, flushes, and users."""
+
+import shutil
+
+from harness import workspace
+from harness.caches import Caches
+from harness.case import case
+from harness.cluster import dataserver
+from harness.keyspace import ask, send
+from harness.processes import run
+from harness.wait import eventually
+
+NO_INTERVAL = ("--backup-interval", "0")
+FLUSHES = {
+    "flushall": (0, [("FLUSHALL",)], (0, 1, 2)),
+    "flushdb": (0, [("FLUSHDB", "ASYNC")], (0,)),
+    "transaction": (1, [("MULTI",), ("FLUSHDB",), ("EXEC",)], (1,)),
+    "script": (2, [("EVAL", "return redis.call('FLUSHDB')", 0)], (2,)),
+}
+
+
+def journals(cluster, name):
+    return sorted(cluster.folder.glob(f"{name}.rh.journal-*"))
+
+
+def lone_cache_with_a_flush():
+    """Database 0 was flushed after the backup, and database 1 was not."""
+    cluster = Caches(1, *NO_INTERVAL)
+    server = cluster.readdress("a", is_named=False)
+    server.start()
+    cluster.fill_databases(via=server)
+    send(server, ("SAVE",), ("FLUSHDB",))
+    return cluster, server
+
+
+def sizes(server):
+    return [ask(server, "DBSIZE", database=database) for database in (0, 1)]
+
+
+@case(variants={"added": "abc", "removed": "a"})
+def moved_keys_survive_a_crash_of_all(names):
+    with Caches(2, *NO_INTERVAL, spare=1) as cluster:
+        cluster.fill_databases()
+        cluster.save()
+        cluster.write(cluster.entries(*names))
+        cluster.wait_shards(names)
+        cluster.crash_all()
+        for name in names:
+            cluster[name].start()
+        cluster.proxy.start()
+        cluster.expect_keys()
+
+
+@case()
+def a_backup_follows_a_move_and_replaces_the_journal():
+    with Caches(1, spare=1) as cluster:
+        cluster.fill_databases()
+        cluster.write(cluster.entries("b"))
+        cluster.wait_shards("b")
+        eventually(lambda: cluster.file("b").exists() and not journals(cluster, "b"), "the backup has all")
+        assert " 900, " in run([workspace.DATASERVER, "--check-backup", cluster.file("b")]).stdout
+
+
+@case(variants=FLUSHES)
+def flushed_keys_stay_away_after_a_crash(flush):
+    database, commands, flushed = flush
+    with Caches(2) as cluster:
+        cluster.fill_databases()
+        cluster.save()
+        send(cluster.proxy, *commands, database=database)
+        cluster.crash_all()
+        cluster.keys.update({number: {} for number in flushed})
+        cluster.start_all()
+        cluster.expect_keys()
+
+
+@case()
+def a_flush_survives_two_crashes_and_spares_later_saved_keys():
+    _, server = lone_cache_with_a_flush()
+    for _ in range(2):
+        server.kill()
+        server.start()
+        assert sizes(server) == [0, 300]
+    send(server, ("SET", "later", "v"), ("SAVE",))
+    server.kill()
+    server.start()
+    assert sizes(server) == [1, 300]
+
+
+@case()
+def a_journal_does_not_apply_to_another_backup():
+    cluster, server = lone_cache_with_a_flush()
+    older = shutil.copy(cluster.file("a"), cluster.folder / "older")
+    send(server, ("SAVE",))
+    send(server, ("FLUSHALL",))
+    server.kill()
+    shutil.copy(older, cluster.file("a"))
+    server.start()
+    assert sizes(server) == [300, 300]
+    eventually(lambda: not journals(cluster, "a"), "the journal is removed")
+
+
+@case()
+def a_damaged_journal_prevents_the_start():
+    cluster, server = lone_cache_with_a_flush()
+    send(server, ("FLUSHDB",), database=2)
+    server.kill()
+    (journal,) = journals(cluster, "a")
+    content = bytearray(journal.read_bytes())
+    content[100] ^= 1
+    journal.write_bytes(content)
+    result = run(server.command)
+    assert result.returncode == 1 and f"{journal} cannot be used: it is damaged at byte 0" in result.stderr, result
+    journal.unlink()
+    server.start()
+    assert sizes(server) == [300, 300]
+
+
+@case(slow=True)
+def a_cache_that_cannot_write_takes_no_slots_and_says_so_of_a_flush():
+    with Caches(2) as cluster:
+        cluster.fill_databases()
+        eventually(lambda: cluster.save() or not journals(cluster, "b"), "the backup has all")
+        obstacles = [cluster.folder / name for name in ("b.rh.new", *(f"b.rh.journal-{number}" for number in range(1, 20)))]
+        for obstacle in obstacles:
+            obstacle.mkdir()
+        assert str(ask(cluster["b"], "FLUSHALL")).startswith("UNCERTAIN the keys were deleted, but a crash would bring them back")
+        cluster.fill_databases()
+        cluster.write(cluster.entries("b"))
+        eventually(lambda: "cannot save the keys that would arrive" in cluster.status_text(), "the status says why")
+        assert cluster.slots()["a"] == 8192
+        for obstacle in obstacles:
+            obstacle.rmdir()
+        cluster.wait_shards("b")
+        cluster.expect_keys()
+
+
+@case()
+def a_deleted_user_stays_away_after_a_crash_of_all():
+    with Caches(1, *NO_INTERVAL) as cluster:
+        admin = cluster.proxy.redis("admin")
+        admin.execute_command("ACL", "SETUSER", "ada", "on", ">a-long-enough-password")
+        cluster.save()
+        admin.execute_command("ACL", "DELUSER", "ada")
+        cluster.crash_all()
+        cluster.start_all()
+        cluster.wait_serving()
+        assert cluster.proxy.redis("admin").execute_command("ACL", "USERS") == ["default"]
+
+
+@case()
+def files_of_the_first_format_open():
+    """The backup was written while database 1 was arriving. Its journal has the end of that move, all of the move of
+    database 3, and a flush of database 2."""
+    folder = shutil.copytree(workspace.ROOT / "tests/golden/backups/journal-1", workspace.new_folder("golden") / "files")
+    server = dataserver("b", "--backup", str(folder / "b.rh"), shard=False)
+    server.start()
+    assert [ask(server, "DBSIZE", database=database) for database in (1, 2, 3)] == [20, 0, 20]
+    assert ask(server, "GET", "key:7", database=1) == b"1:7"
