@@ -145,7 +145,9 @@ Result<void> serve(const Flags& flags) {
   give_memory_back_aside();
   // Nobody connects to a process that does one job and ends.
   const std::string host = flags.is_once() ? "" : flags.advertise.value_or(flags.addr).host;
-  CertificateFiles tls({.files = flags.tls, .needs = {.serves = true, .role = Role::kNode, .host = host}});
+  CertificateFiles tls({.files = flags.tls,
+                        .needs = {.serves = true, .role = Role::kNode, .host = host},
+                        .holds_warnings = true});
   if (Result<void> loaded = tls.load(); !loaded) return loaded;
 
   const auto certificate_ends = std::make_shared<CertificateEnds>(tls.context()->ends());
@@ -196,6 +198,7 @@ Result<void> serve(const Flags& flags) {
     announce_ready(*address);
   });
   if (!address) return address.error();
+  certificates.release_warnings();
 
   const SignalWatch reloads(reactor.loop(), SignalWatch::Kind::kReload, [&](int /*signal*/) {
     certificates.reload();

@@ -56,9 +56,9 @@ ReplicaStatus Control::replica_status(const Address& address) const {
   status.role = server->leads ? "leader" : "follower";
   status.state = "up";
   status.term = server->leadership.term;
-  if (server->is_cache()) return status;
   if (const std::string& trouble = server->leadership.trouble; !trouble.empty())
     return {address.text(), "unknown", "down: " + trouble};
+  if (server->is_cache()) return status;
   if (!server->holds) return {address.text(), "unknown", "connecting"};
   status.match = server->holds->applied;
   if (const auto own = servers_.find(address); own != servers_.end() && own->second.pong) {

@@ -137,7 +137,8 @@ Result<void> serve(const Flags& flags) {
   CertificateFiles tls(
       {.files = flags.tls,
        .needs = {.serves = true, .role = Role::kNode, .host = flags.advertise.value_or(flags.addr).host},
-       .check = [&flags](const TlsContext& context) { return check_role(context, flags.tls.cert_file); }});
+       .check = [&flags](const TlsContext& context) { return check_role(context, flags.tls.cert_file); },
+       .holds_warnings = true});
   if (Result<void> loaded = tls.load(); !loaded) return loaded;
   const std::uint64_t buffer_bytes =
       flags.buffer_memory.value_or(memory_budget(ServerKind::kProxy, flags.cgroup.memory_bytes).buffer_bytes);
@@ -172,6 +173,7 @@ Result<void> serve(const Flags& flags) {
   Proxy proxy(control.world(), std::move(worlds), std::move(options));
   const auto address = proxy.start();
   if (!address) return address.error();
+  certificates.release_warnings();
 
   const SignalWatch reloads(control.loop(), SignalWatch::Kind::kReload, [&](int /*signal*/) {
     certificates.reload();

@@ -218,7 +218,7 @@ void write_cache(WireWriter& out, const CacheFigures& cache) {
 }
 
 std::optional<CacheFigures> read_cache(WireReader& in) {
-  if (in.u8() == 0) return std::nullopt;
+  if (in.u8() != 1) return std::nullopt;
   return CacheFigures{in.u8() != 0, in.id(), in.id(), read_version(in)};
 }
 

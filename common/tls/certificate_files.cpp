@@ -18,6 +18,15 @@ CertificateFiles::CertificateFiles(Options options) : options_(std::move(options
   if (!options_.warn) options_.warn = [](const std::string& text) { log::warn("{}", text); };
 }
 
+void CertificateFiles::warn(const std::string& text) {
+  options_.holds_warnings ? held_warnings_.push_back(text) : options_.warn(text);
+}
+
+void CertificateFiles::release_warnings() {
+  options_.holds_warnings = false;
+  for (const std::string& text : std::exchange(held_warnings_, {})) warn(text);
+}
+
 Result<void> CertificateFiles::load() {
   Result<TlsMaterial> material = TlsContext::read_material(options_.files);
   if (!material) return material.error();
@@ -44,21 +53,21 @@ Result<void> CertificateFiles::take(const TlsMaterial& material) {
         .present = present, .next = flaws, .is_same_certificate = material.cert == context_->material().cert};
     if (const CertificateFlaw* flaw = reason_to_keep(change, options_.needs)) return Error{flaw->text};
   }
-  for (const CertificateFlaw& flaw : flaws) options_.warn(flaw.text);
+  for (const CertificateFlaw& flaw : flaws) warn(flaw.text);
   if (context_ != nullptr && options_.needs.serves) warn_of_lost_hosts(**next);
   context_ = *next;
   return {};
 }
 
 // Clients and servers.json may use any name of the previous certificate, and this process cannot know which.
-void CertificateFiles::warn_of_lost_hosts(const TlsContext& next) const {
+void CertificateFiles::warn_of_lost_hosts(const TlsContext& next) {
   X509* certificate = SSL_CTX_get0_certificate(next.client());
   if (certificate == nullptr) return;
   std::vector<std::string> lost = certificate_hosts(SSL_CTX_get0_certificate(context_->client()));
   std::erase_if(lost,
                 [certificate](const std::string& host) { return is_valid_for_host(certificate, host); });
   if (lost.empty()) return;
-  options_.warn(fmt::format(
+  warn(fmt::format(
       "the certificate in {} is no longer valid for {}: whoever connects to such a name will refuse it",
       options_.files.cert_file, fmt::join(lost, ", ")));
 }

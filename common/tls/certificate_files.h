@@ -9,6 +9,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "common/base/result.h"
 #include "common/tls/certificate_flaws.h"
@@ -25,6 +26,8 @@ class CertificateFiles {
     std::function<Result<void>(const TlsContext&)> check = nullptr;
     // Gets the warnings about files that are loaded all the same. Null: they go to the log.
     std::function<void(const std::string&)> warn = nullptr;
+    // Warnings wait for release_warnings(), so that a start that fails for another reason says only that.
+    bool holds_warnings = false;
   };
 
   explicit CertificateFiles(Options options);
@@ -32,6 +35,7 @@ class CertificateFiles {
   // Reads the files, and replaces context() if their content is new. After an error, context() is unchanged.
   // A call that finds the same content as the call before costs little more than reading it.
   Result<void> load();
+  void release_warnings();
   // Null until load() has succeeded.
   const TlsContextPtr& context() const { return context_; }
   const TlsOptions& files() const { return options_.files; }
@@ -46,12 +50,14 @@ class CertificateFiles {
   };
 
   Result<void> take(const TlsMaterial& material);
-  void warn_of_lost_hosts(const TlsContext& next) const;
+  void warn(const std::string& text);
+  void warn_of_lost_hosts(const TlsContext& next);
   std::int64_t next_date(const TlsMaterial& material, std::int64_t now_s) const;
 
   Options options_;
   TlsContextPtr context_;
   std::optional<Refusal> refusal_;
+  std::vector<std::string> held_warnings_;
 };
 
 }  // namespace ringhold

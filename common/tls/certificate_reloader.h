@@ -24,6 +24,8 @@ class CertificateReloader {
 
   // Checks the files now (SIGHUP), and loads them if their content has changed.
   void reload();
+  // See CertificateFiles::Options::holds_warnings.
+  void release_warnings() { files_.release_warnings(); }
   void report_waits(WaitReport& waits) const { report_refused_file(waits, refusal_); }
 
  private:

@@ -167,9 +167,20 @@ void Journal::fail(const Error& why) {
   }
 }
 
-// A segment that stays does no harm, because it does not name the present backup.
+// A failure is ignored: a segment that stays does not name the present backup.
 void Journal::remove(const std::string& path) {
-  world_.disk.remove_file(path, [](const Result<void>& /*outcome*/) {});
+  ++removals_;
+  const DiskDone on_synced = guard_.wrap([this](const Result<void>& /*outcome*/) {
+    if (--removals_ == 0 && on_removed_) std::exchange(on_removed_, nullptr)();
+  });
+  world_.disk.remove_file(path, guard_.wrap([this, on_synced](const Result<void>& /*outcome*/) {
+    world_.disk.sync_directory(directory_, on_synced);
+  }));
+}
+
+void Journal::when_removed(std::function<void()> done) {
+  if (removals_ == 0) return done();
+  on_removed_ = std::move(done);
 }
 
 // --- backups ---

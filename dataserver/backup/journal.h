@@ -48,6 +48,9 @@ class Journal {
   // The backup of the last point has replaced FILE.
   void on_backup_saved();
 
+  // Calls `done` when the obsolete segments are removed, which may be at once.
+  void when_removed(std::function<void()> done);
+
   // Why records were dropped since the last complete backup; empty if none was.
   const std::string& failure() const { return failure_; }
   // Whether a start would find a backup or a segment.
@@ -89,6 +92,8 @@ class Journal {
   std::unique_ptr<WritableFile> file_;
   std::uint64_t offset_ = 0;  // in file_
   bool has_files_ = false;
+  std::size_t removals_ = 0;  // in progress
+  std::function<void()> on_removed_;
   std::string failure_;
   bool drops_records_ = false;  // from a failure until the next backup point
   std::unique_ptr<Timer> patience_timer_;

@@ -282,8 +282,7 @@ void CacheBackups::report_waits(WaitReport& waits) const {
 }
 
 void CacheBackups::finish(const std::function<void()>& done) {
-  if (is_outdated()) return save_last(done);
-  journal_.when_synced([done](const Result<void>& /*outcome*/) { done(); });
+  is_outdated() ? save_last([this, done] { journal_.finish(done); }) : journal_.finish(done);
 }
 
 // A backup in progress shows an earlier moment, and a disk that is full for a moment gets another chance.

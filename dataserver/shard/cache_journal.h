@@ -36,6 +36,10 @@ class CacheJournal final : private FlushWitness {
   // Whether a decision is recorded but not applied yet. A backup would not have it.
   bool is_deciding() const { return is_deciding_; }
   void when_synced(Journal::Done done) { journal_.when_synced(std::move(done)); }
+  // Calls `done` in a later callback, when nothing is left to write or to remove.
+  void finish(const std::function<void()>& done) {
+    when_synced([this, done](const Result<void>& /*outcome*/) { journal_.when_removed(done); });
+  }
   // For SHUTDOWN NOSAVE, which discards this process's unsaved writes: the next start leaves out its flushes.
   void discard_flushes();
   // The number of flushes since the start.

@@ -94,7 +94,7 @@ class Bank::Clerk final : public Talker {
   // What somebody has read is there for good, whoever asks next.
   void check_counter(std::int64_t value, std::int64_t least) {
     bank_.seen_ = std::max(bank_.seen_, value);
-    // Exempt by docs/guarantees.md: "the keys come back from the last backup, if there is one"
+    // Exempt by docs/caches.md: "A crash loses only the writes since the last backup"
     if (bank_.options_.is_durable && (value < least || value > bank_.most())) {
       bank_.options_.complain(
           fmt::format("the counter is {}, after {} to {} transactions", value, least, bank_.most()));

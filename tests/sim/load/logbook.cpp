@@ -210,7 +210,7 @@ void Logbook::stop() {
 }
 
 void Logbook::check() {
-  // Exempt by docs/guarantees.md: "the keys come back from the last backup, if there is one"
+  // Exempt by docs/caches.md: "A crash loses only the writes since the last backup"
   if (!options_.is_durable) return;
   for (const auto& reader : readers_) reader->check();
   for (const auto& [id, entry] : entries_) {

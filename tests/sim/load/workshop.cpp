@@ -213,7 +213,7 @@ void Workshop::lose(std::size_t queue) {
 
 // The latest job has the fewest who may have taken it along.
 void Workshop::check() {
-  // Exempt by docs/guarantees.md: "the keys come back from the last backup, if there is one"
+  // Exempt by docs/caches.md: "A crash loses only the writes since the last backup"
   if (!options_.is_durable) return;
   std::vector<Loss> losses = losses_;
   for (auto job = jobs_.rbegin(); job != jobs_.rend(); ++job) {
