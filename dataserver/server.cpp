@@ -272,7 +272,7 @@ class DataServer::Impl final : private AcceptHandler,
     if (listener_ == nullptr) return drop_stream(world_.scheduler, std::move(stream));
     const std::uint64_t id = next_id_++;
     const PeerSession::Parts parts{shard_, dispatcher_,  backpressure_, blocked_, channels_,
-                                   acks_,  coordinator_, control_,      process_};
+                                   acks_,  coordinator_, control_,      process_, publisher_};
     peers_[id] = std::make_unique<PeerSession>(id, std::move(stream), world_, parts,
                                                [this, id] { remove_later(peers_, id); });
     peers_[id]->resume();
@@ -414,7 +414,7 @@ class DataServer::Impl final : private AcceptHandler,
   KeyTracking tracking_{world_.scheduler, shard_, channels_,
                         [this](std::uint64_t link, std::string_view keys) { invalidate(link, keys); }};
   CommandMonitor monitor_{world_, shard_, channels_, dispatcher_};
-  Publisher publisher_{forwarder_};
+  Publisher publisher_{world_, forwarder_, options_.deadline};
   Coordinator coordinator_{world_, shard_, forwarder_.router()};
   const std::unique_ptr<Joiner> joiner_ =
       durable_ != nullptr ? std::make_unique<Joiner>(world_, options_, *durable_) : nullptr;

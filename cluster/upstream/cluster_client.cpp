@@ -240,11 +240,22 @@ void ClusterClient::subscribe(std::uint64_t id, ChannelKind kind, std::string_vi
                               SubscriptionHandler& handler) {
   if (subscriptions_ == nullptr)
     subscriptions_ = std::make_unique<RemoteSubscriptions>(router_, client_.id, handler);
-  subscriptions_->begin(id, kind, name, client_.tenant_id, client_.channel_database());
+  const auto begin = [this, id, kind, name = std::string(name)] {
+    subscriptions_->begin(id, kind, name, client_.tenant_id, client_.channel_database());
+  };
+  if (!is_counted(kind, name)) return begin();
+  if (counted_ == nullptr) counted_ = std::make_unique<CountedSubscriptions>(router_, client_.id);
+  counted_->begin(id, {kind, client_.database, std::string(name)}, client_.tenant_id, begin);
+}
+
+bool ClusterClient::is_counted(ChannelKind kind, std::string_view name) const {
+  return client_.database.is_whole() && client_.database != client_.channel_database() &&
+         !router_.is_alone() && !RemoteSubscriptions::is_everywhere(kind, name);
 }
 
 void ClusterClient::unsubscribe(std::uint64_t id, SubscriptionHandler& handler) {
-  subscriptions_ != nullptr ? subscriptions_->end(id) : handler.on_subscription_changed(id, {});
+  if (subscriptions_ == nullptr) return handler.on_subscription_changed(id, {});
+  counted_ != nullptr ? counted_->end(id, [this, id] { subscriptions_->end(id); }) : subscriptions_->end(id);
 }
 
 void ClusterClient::open_feed(std::uint64_t id, ChannelKind kind, std::string_view name,
@@ -267,7 +278,8 @@ std::size_t ClusterClient::bytes_to_subscribe(ChannelKind kind, Args names) cons
   const std::size_t shards = router_.topology() == nullptr ? 1 : router_.topology()->shards.size();
   std::size_t bytes = 0;
   for (const std::string_view name : names) {
-    bytes += (RemoteSubscriptions::is_everywhere(kind, name) ? shards : 1) *
+    const std::size_t of_channel = is_counted(kind, name) ? 2 : 1;
+    bytes += (RemoteSubscriptions::is_everywhere(kind, name) ? shards : of_channel) *
              RemoteSubscriptions::bytes_for(1, name.size() + kOtherWordsBytes);
   }
   return bytes;
@@ -275,6 +287,7 @@ std::size_t ClusterClient::bytes_to_subscribe(ChannelKind kind, Args names) cons
 
 std::size_t ClusterClient::subscribed_bytes() const {
   std::size_t bytes = subscriptions_ != nullptr ? subscriptions_->held_bytes() : 0;
+  if (counted_ != nullptr) bytes += counted_->held_bytes();
   for (const auto& [kind, feed] : feeds_) bytes += feed.held_bytes();
   return bytes;
 }
@@ -300,6 +313,7 @@ void ClusterClient::on_rights_lost() {
 
 void ClusterClient::close() {
   wait_.reset();
+  counted_.reset();
   subscriptions_.reset();
   feeds_.clear();
   abandon();

@@ -6,6 +6,7 @@
 
 #include "cluster/upstream/abandoned_waits.h"
 #include "cluster/upstream/client_pipeline.h"
+#include "cluster/upstream/counted_subscriptions.h"
 #include "cluster/upstream/remote_subscriptions.h"
 #include "cluster/upstream/spread_wait.h"
 #include "cluster/upstream/wait_command.h"
@@ -77,6 +78,8 @@ class ClusterClient : public Upstream, private ReplySink {
   ReplyStream& replies() const { return replies_; }
 
  private:
+  // Whether the shard of the selected database has to know the subscription, too.
+  bool is_counted(ChannelKind kind, std::string_view name) const;
   static bool may_follow_unsent(const CommandRow& row) {
     if (row.routing == Routing::kKeys || row.routing == Routing::kSplit) return !row.has(kBlocking);
     return row.group == CommandGroup::kTransactions || row.id == CommandId::kPing ||
@@ -110,6 +113,7 @@ class ClusterClient : public Upstream, private ReplySink {
   std::unique_ptr<SpreadWait> spread_;                  // the current one
   std::unique_ptr<WaitCommand> wait_;                   // the current WAIT
   std::unique_ptr<RemoteSubscriptions> subscriptions_;  // null until the first subscription
+  std::unique_ptr<CountedSubscriptions> counted_;       // null until one is_counted()
   std::map<ChannelKind, RemoteSubscriptions> feeds_;
 };
 

@@ -340,6 +340,16 @@ constexpr std::array kBugs = {
     BugRow{Bug::kJournalNotSynced, "journal-not-synced", "a cache's journal is not synced"},
     BugRow{Bug::kDecisionNotJournaled, "decision-not-journaled",
            "a cache announces a topology that it may forget in a crash"},
+    BugRow{Bug::kPartsAtOwnTimes, "parts-at-own-times",
+           "each part of a transaction runs at the time of its own lock"},
+    BugRow{Bug::kScriptWakesLate, "script-wakes-late",
+           "the wake-ups for a script's pushes follow the commands behind it"},
+    BugRow{Bug::kSubscribersUncounted, "subscribers-uncounted",
+           "a script does not count the subscribers that use its database"},
+    BugRow{Bug::kReplyBeforeMessage, "reply-before-message",
+           "a script is answered before its messages are delivered"},
+    BugRow{Bug::kUndeclaredKeyOverlooked, "undeclared-key-overlooked",
+           "a group overlooks a script's write to a key that it has not declared"},
 };
 }  // namespace
 

@@ -229,6 +229,11 @@ enum class Bug {
   kFlushAnsweredEarly,       // a cache answers a flush before its journal has it
   kJournalNotSynced,         // a cache's journal is not synced
   kDecisionNotJournaled,     // a cache announces a topology that it may forget in a crash
+  kPartsAtOwnTimes,          // each part of a transaction runs at the time of its own lock
+  kScriptWakesLate,          // the wake-ups for a script's pushes follow the commands behind it
+  kSubscribersUncounted,     // a script does not count the subscribers that use its database
+  kReplyBeforeMessage,       // a script is answered before its messages are delivered
+  kUndeclaredKeyOverlooked,  // a group overlooks a script's write to a key that it has not declared
 };
 
 struct BugRow {

@@ -39,6 +39,8 @@
 //      a follower queues the chunks of a snapshot
 //      a shard of a cluster refuses a transaction with a command on all keys of database 0
 //      groups of transactions: outcomes with several members, group parts; the status kQueued
+//  16  the parts of a transaction across shards name the time at which they run; a LOCK's answer says when
+//      watched keys expire
 //
 // Servers are upgraded one at a time, and a replica cannot skip an entry that it does not understand. So a
 // release that writes something new raises kOwnLevel by one, and describes it above. It writes it to a log
@@ -108,7 +110,8 @@ inline constexpr ReleaseLevel kLevelOfJsonFilters = 15;
 inline constexpr ReleaseLevel kLevelOfShardOffers = 15;
 inline constexpr ReleaseLevel kLevelOfRedis74Results = 15;
 inline constexpr ReleaseLevel kLevelOfKeyspaceCheck = 15;
+inline constexpr ReleaseLevel kLevelOfCommonTime = 16;
 
-inline constexpr ReleaseLevel kOwnLevel = 15;
+inline constexpr ReleaseLevel kOwnLevel = 16;
 
 }  // namespace ringhold

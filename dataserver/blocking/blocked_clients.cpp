@@ -13,6 +13,7 @@
 #include "common/command/wait_time.h"
 #include "common/session/outcome.h"
 #include "dataserver/blocking/stream_waits.h"
+#include "dataserver/replica/slot_writes.h"
 #include "dataserver/replica/transaction_limits.h"
 #include "dataserver/store/lists.h"
 #include "dataserver/store/zset_view.h"
@@ -209,7 +210,7 @@ void BlockedClients::on_ready(const HashedKey& key) {
   if (std::exchange(serves_soon_, true)) return;
   world_.scheduler.defer(guard_.wrap([this] {
     serves_soon_ = false;
-    if (!shard_.is_paused()) serve_ready_keys();
+    if (!shard_.is_paused() && !shard_.is_running_ahead()) serve_ready_keys();
   }));
 }
 
@@ -408,8 +409,15 @@ void BlockedClients::execute(Id id, const std::vector<std::string_view>& args) {
   // Until then the client can ask again for the result.
   stamp.deadline = shard_.log_time() + std::chrono::milliseconds(limits::kTurnKnownFor).count();
   call.stamp = &stamp;
+  // The element is in the store already, as after a transaction across shards. No read may see it there.
+  if (is_serving_ && !row.is_read_only() && !shard_.is_running_ahead()) call.sender = kAllSenders;
   dispatcher_.submit_wakeup(call, *this, id);
   wake_after(row, args, database);
+}
+
+// The elements that it has taken are gone from the store, so later ones of the same batch are for others.
+void BlockedClients::on_ran_ahead(Id id, std::string_view reply) {
+  if (!is_nothing(reply)) queues_.release_claims(id);
 }
 
 void BlockedClients::on_end(Id id, CommandEnd end, std::string_view text, const Stamp& /*stamp*/) {

@@ -11,7 +11,7 @@
 //
 // The client that has waited longest comes first. If it is known beforehand which keys a command adds
 // elements to (effects.h), the wake-ups follow it in the log immediately, so no other client sees the
-// elements. Otherwise they follow after its execution.
+// elements. The same holds for a script, whose wake-ups are inserted into its batch when it has run.
 //
 // A client whose keys are in several slots waits by OFFERs (common/command/offers.h). Its wake-up
 // takes nothing: it tells the client, and claims the element until the OFFER ends.
@@ -110,6 +110,7 @@ class BlockedClients final : public HeldRequests,
 
   void on_ready(const HashedKey& key) override;
   void on_flush() override;
+  void on_ran_ahead(Id id, std::string_view reply) override;
   void on_end(Id id, CommandEnd end, std::string_view text, const Stamp& stamp) override;
 
   Id enqueue(const WaitingCommand& command, const HeldRequest& held, HeldRequestHandler& handler,

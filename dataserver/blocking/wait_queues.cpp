@@ -106,13 +106,20 @@ std::optional<WaitQueues::Id> WaitQueues::next_woken() {
   return id;
 }
 
+void WaitQueues::release_claims(Id id) {
+  Client& client = clients_.at(id);
+  if (std::exchange(client.has_released_claims, true)) return;
+  for (const Membership& membership : client.memberships) --membership.queue->second.claims;
+}
+
 void WaitQueues::requeue(Id id) {
   Client& client = clients_.at(id);
+  const bool has_claims = !std::exchange(client.has_released_claims, false);
   client.is_woken = false;
   for (const std::size_t first = client.waits_in; client.waits_in < client.names.size(); ++client.waits_in) {
     Membership& membership = client.memberships[client.waits_in];
     Queue& queue = membership.queue->second;
-    if (!client.chooses || client.waits_in == first) --queue.claims;
+    if (has_claims && (!client.chooses || client.waits_in == first)) --queue.claims;
     membership.place =
         queue.waiting.emplace_hint(queue.waiting.begin(), std::pair(client.since, id), client.waits_in);
   }

@@ -61,6 +61,8 @@ class WaitQueues {
   // Returns each woken client once, in the order of their wake-ups.
   std::optional<Id> next_woken();
   bool has_next_woken() const { return !woken_.empty(); }
+  // A woken client stays so, but claims no elements any more. Not for a chooser.
+  void release_claims(Id id);
   // Ends a wake-up. Precondition: next_woken() has returned the id.
   void requeue(Id id);
   // The index in queues_of(id) of a woken chooser's queue; 0 for other woken clients.
@@ -96,6 +98,7 @@ class WaitQueues {
     std::size_t waits_in = 0;                  // how many of them, from the first on
     bool chooses = false;
     bool is_woken = false;
+    bool has_released_claims = false;
   };
   bool enter(Id id, Client& client, const QueueName& name);
   void leave(const Membership& membership);

@@ -24,6 +24,7 @@ class FunctionLibraries;
 class ScriptRunner;
 struct SentMessage;
 class Store;
+class SubscriberCounter;
 
 // What a command may cost. The commands within a transaction or script have the bounds of the whole.
 struct CostBounds {
@@ -67,6 +68,8 @@ struct CommandContext {
   CommandWrites* writes = nullptr;
   // Collects the messages that transactions and scripts publish; null: another replica sends them.
   std::vector<SentMessage>* messages = nullptr;
+  // For the replies to those PUBLISH commands; null: they count nobody.
+  const SubscriberCounter* subscribers = nullptr;
   CostBounds bounds = {};
   // Can hand on the arguments' memory; may be null.
   BytesOwner* owner = nullptr;

@@ -2,7 +2,9 @@
 
 #include <string>
 
+#include "common/base/text.h"
 #include "common/command/effects.h"
+#include "common/command/envelopes.h"
 #include "common/command/lookup_error.h"
 #include "dataserver/commands/bounded_reply.h"
 #include "dataserver/commands/command_events.h"
@@ -32,7 +34,11 @@ void publish_later(const CommandRow& row, CommandContext& context) {
                       std::string(context.args[1]), std::string(context.args[2]),
                       before + sizeof(SentMessage) + context.args[1].size() + context.args[2].size(),
                       context.store.tenant(), context.store.tenants().home_of(context.store.database())});
-  context.reply.integer(0);
+  const std::size_t receivers =
+      context.subscribers == nullptr
+          ? 0
+          : context.subscribers->count_receivers(messages.back(), context.store.database());
+  context.reply.integer(static_cast<std::int64_t>(receivers));
 }
 
 bool is_refused_at_ceiling(const CommandRow& row, const CommandContext& context, std::uint64_t paid_bytes) {
@@ -53,6 +59,18 @@ void run_and_record(const CommandRow& row, CommandContext& context) {
 }
 
 }  // namespace
+
+// Every transaction comes this way, so its commands are not looked up.
+bool is_publishing_transaction(const CommandRow& row, std::span<const std::string_view> args) {
+  if (!is_transaction(row)) return false;
+  Envelope envelope(row, args);
+  for (Envelope::Args command; envelope.next(command);) {
+    if (command.size() == 3 &&
+        (equals_ignore_case(command[0], "publish") || equals_ignore_case(command[0], "spublish")))
+      return true;
+  }
+  return false;
+}
 
 bool run_nested(const CommandRow& row, CommandContext& context, std::uint64_t paid_bytes) {
   switch (row.id) {

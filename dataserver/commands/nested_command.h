@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string_view>
 
 #include "common/command/command_table.h"
@@ -12,6 +13,9 @@ namespace ringhold {
 // Executes the command in `context` and writes one reply. False, without a reply, if the command is not
 // allowed there. It is refused if it adds to a store that is more than `paid_bytes` above its ceiling.
 bool run_nested(const CommandRow& row, CommandContext& context, std::uint64_t paid_bytes = 0);
+
+// Whether it is a transaction with a PUBLISH or SPUBLISH among its commands.
+bool is_publishing_transaction(const CommandRow& row, std::span<const std::string_view> args);
 
 // Whether the reply is this error.
 inline bool is_error(std::string_view reply, std::string_view error) {

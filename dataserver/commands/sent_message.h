@@ -17,4 +17,11 @@ struct SentMessage {
   Database home = {};  // see ChannelName
 };
 
+class SubscriberCounter {
+ public:
+  virtual ~SubscriberCounter() = default;
+  // The clients of which this server knows that they will get a message that is published in `database`.
+  virtual std::size_t count_receivers(const SentMessage& message, Database database) const = 0;
+};
+
 }  // namespace ringhold

@@ -179,6 +179,7 @@ void transact(CommandContext& context) {
                        .functions = context.functions,
                        .writes = context.writes,
                        .messages = context.messages,
+                       .subscribers = context.subscribers,
                        .bounds = context.bounds};
     // Others may have selected theirs while a script was running.
     context.store.select(database);

@@ -107,6 +107,21 @@ bool ChannelRegistry::has_no_receiver(const ChannelName& name) const {
   return has_none;
 }
 
+// If the channel is another shard's, this server knows only the matching patterns, and the subscribers that
+// have selected the publisher's database (cluster/upstream/counted_subscriptions.h).
+std::size_t ChannelRegistry::count_receivers(const SentMessage& message, Database database) const {
+  std::size_t receivers = 0;
+  const auto add = [&receivers](const Subscribers& subscribers) {
+    for (const Group& group : subscribers.groups) receivers += group.requests.size();
+  };
+  ChannelName name{message.kind, message.home, message.channel};
+  for_each_match(name, add);
+  if (names_.contains(name) || broken(Bug::kSubscribersUncounted)) return receivers;
+  name.home = database;
+  if (const auto counted = names_.find(name); counted != names_.end()) add(counted->second);
+  return receivers;
+}
+
 std::size_t ChannelRegistry::send(const ChannelName& name, std::string_view text) {
   std::size_t count = 0;
   for_each_match(name,

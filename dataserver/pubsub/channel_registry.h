@@ -22,14 +22,20 @@
 #include "common/base/guard.h"
 #include "common/command/command_table.h"
 #include "common/resp/reply_writer.h"
+#include "dataserver/commands/sent_message.h"
 #include "dataserver/dispatch/held_requests.h"
 #include "dataserver/shard/local_shard.h"
 
 namespace ringhold {
 
-class ChannelRegistry final : public HeldRequests, public ShardObserver {
+class ChannelRegistry final : public HeldRequests, public ShardObserver, private SubscriberCounter {
  public:
-  ChannelRegistry(const World& world, LocalShard& shard) : world_(world), shard_(shard) {}
+  ChannelRegistry(const World& world, LocalShard& shard) : world_(world), shard_(shard) {
+    shard_.state().set_subscribers(this);
+  }
+  ~ChannelRegistry() override { shard_.state().set_subscribers(nullptr); }
+  ChannelRegistry(const ChannelRegistry&) = delete;
+  ChannelRegistry& operator=(const ChannelRegistry&) = delete;
 
   // Subscribes: the command is LISTEN or LISTEN_EVERYWHERE.
   void add(const HeldRequest& held, HeldRequestHandler& handler, std::uint64_t request) override;
@@ -84,6 +90,7 @@ class ChannelRegistry final : public HeldRequests, public ShardObserver {
   };
   using Request = std::pair<HeldRequestHandler*, std::uint64_t>;
 
+  std::size_t count_receivers(const SentMessage& message, Database database) const override;
   template <typename Visit>
   void for_each_match(const ChannelName& name, Visit&& visit) const;
   std::size_t deliver(const Subscribers& subscribers, std::string_view channel, std::string_view text) const;

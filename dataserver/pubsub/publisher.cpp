@@ -1,8 +1,27 @@
 #include "dataserver/pubsub/publisher.h"
 
+#include <algorithm>
+#include <utility>
+
+#include "common/base/bug.h"
+#include "common/base/limits.h"
 #include "common/base/log.h"
 
 namespace ringhold {
+
+namespace {
+// A channel whose shard is down must not fail the script that publishes to it. This is a little longer than a
+// new leader holds messages back.
+constexpr std::chrono::milliseconds kReplyHoldTimeMax{250};
+// Further replies do not wait for their messages.
+constexpr std::size_t kHeldScriptRepliesBytesMax = 4 * limits::kMiB;
+}  // namespace
+
+Publisher::Publisher(const World& world, Forwarder& forwarder, std::chrono::milliseconds deadline)
+    : world_(world),
+      forwarder_(forwarder),
+      hold_time_max_(std::min(kReplyHoldTimeMax, deadline / 4)),
+      timer_(world.scheduler.make_timer([this] { release_replies(); })) {}
 
 void Publisher::on_messages(const std::vector<SentMessage>& messages) {
   forwarder_.reach_itself();
@@ -17,8 +36,48 @@ void Publisher::on_messages(const std::vector<SentMessage>& messages) {
     const char kind[] = {static_cast<char>(message.kind), '\0'};
     const std::string_view args[] = {row.name, message.channel, kind, message.text};
     pipeline_->set_tenant(message.tenant);
-    pipeline_->submit({.row = row, .args = args, .database = message.home}, *this, 0);
+    unanswered_.emplace_hint(unanswered_.end(), ++last_message_, world_.clock.turn_time());
+    pipeline_->submit({.row = row, .args = args, .database = message.home}, *this, last_message_);
   }
+}
+
+// A command's messages are sent in the turn in which it ends. While an older message is overdue, they would
+// probably wait behind it.
+bool Publisher::is_worth_holding(std::string_view reply) const {
+  const MonoTime now = world_.clock.turn_time();
+  return unanswered_.rbegin()->second == now && now - unanswered_.begin()->second < hold_time_max_ &&
+         held_bytes_ + reply.size() <= kHeldScriptRepliesBytesMax && !broken(Bug::kReplyBeforeMessage);
+}
+
+void Publisher::hold(std::string_view reply, SendReply send) {
+  held_.push_back(
+      {last_message_, world_.clock.turn_time() + hold_time_max_, std::string(reply), std::move(send)});
+  held_bytes_ += sizeof(HeldReply) + reply.size();
+  if (!timer_->active()) timer_->start(hold_time_max_);
+}
+
+void Publisher::release_replies() {
+  const MonoTime now = world_.clock.turn_time();
+  const Guard::Watch life = guard_.watch();
+  while (!held_.empty()) {
+    const bool is_delivered = unanswered_.empty() || unanswered_.begin()->first > held_.front().last_message;
+    if (!is_delivered && now < held_.front().until) return timer_->start(held_.front().until - now);
+    const HeldReply first = std::move(held_.front());
+    held_.pop_front();
+    held_bytes_ -= sizeof(HeldReply) + first.reply.size();
+    first.send(first.reply);
+    if (life.expired()) return;
+  }
+}
+
+// This may be called while a command is writing its own reply.
+void Publisher::on_reply(std::uint64_t tag, const TypedReply& /*reply*/, std::string_view /*arguments*/) {
+  unanswered_.erase(tag);
+  if (held_.empty() || std::exchange(releases_soon_, true)) return;
+  world_.scheduler.defer(guard_.wrap([this] {
+    releases_soon_ = false;
+    release_replies();
+  }));
 }
 
 }  // namespace ringhold

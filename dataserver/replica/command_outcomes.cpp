@@ -29,6 +29,7 @@ void CommandOutcomes::end(PendingCommand& pending, CommandEnd end, std::string_v
 
 // Clients may submit more commands, or be destroyed, during these callbacks.
 void CommandOutcomes::report() {
+  rounds_.before();
   reports_soon_ = false;
   reporting_.swap(ends_);
   ByteBuffer texts = std::exchange(texts_, {});
@@ -55,7 +56,7 @@ void CommandOutcomes::report() {
   if (reporting_.capacity() > kEndsKept) reporting_ = std::vector<End>();
   texts.clear();
   if (texts_.empty() && texts.capacity() <= limits::kEntryPayloadBytes) texts_ = std::move(texts);
-  reported_();
+  rounds_.after();
 }
 
 void CommandOutcomes::forget(const ReplicaClient& client) {

@@ -35,6 +35,8 @@ class ReplicaClient {
   virtual ~ReplicaClient() = default;
   // `text` is valid during the call only. `stamp` is the command's, for kMoved.
   virtual void on_end(std::uint64_t tag, CommandEnd end, std::string_view text, const Stamp& stamp) = 0;
+  // The leader has executed the command ahead of its log, so its keys show the effect before on_end().
+  virtual void on_ran_ahead(std::uint64_t /*tag*/, std::string_view /*reply*/) {}
 };
 
 struct ReplicaCommand {
@@ -59,9 +61,12 @@ struct PendingCommand {
 
 class CommandOutcomes {
  public:
-  // `reported` is called after each round of callbacks to clients.
-  CommandOutcomes(const World& world, std::function<void()> reported)
-      : world_(world), reported_(std::move(reported)) {}
+  // These two are called before and after each round of callbacks to clients.
+  struct Rounds {
+    std::function<void()> before;
+    std::function<void()> after;
+  };
+  CommandOutcomes(const World& world, Rounds rounds) : world_(world), rounds_(std::move(rounds)) {}
 
   PendingCommand begin(const ReplicaCommand& command, ReplicaClient& client, std::uint64_t tag) {
     PendingCommand pending{&client, tag, world_.clock.turn_time(), command.sender, {}, command.noloop_client};
@@ -94,7 +99,7 @@ class CommandOutcomes {
   void report();
 
   World world_;
-  std::function<void()> reported_;
+  Rounds rounds_;
   SlotWrites writes_;
   std::vector<End> ends_;  // outcomes to be reported
   std::vector<End> reporting_;

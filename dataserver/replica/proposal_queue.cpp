@@ -9,6 +9,7 @@
 #include "common/base/check.h"
 #include "common/base/limits.h"
 #include "dataserver/commands/script_runner.h"
+#include "dataserver/replica/running_batch.h"
 #include "dataserver/scripts/long_work.h"
 
 namespace ringhold {
@@ -48,12 +49,15 @@ ProposalQueue::ProposalQueue(const World& world, Means means)
       outcomes_(means.outcomes),
       scripts_(means.scripts),
       next_log_time_(std::move(means.next_log_time)),
+      on_command_ran_(std::move(means.on_ran_ahead)),
       deadline_(means.deadline),
       retry_timer_(world.scheduler.make_timer([this] { pump(); })) {}
 
 // --- into the queue ---
 
 void ProposalQueue::submit(const ReplicaCommand& command, ReplicaClient& client, std::uint64_t tag) {
+  if (inserting_ != nullptr) [[unlikely]]
+    return insert(command, client, tag);
   if (open_ == nullptr) open_ = &begin_batch(queued_.end());
   Proposal& batch = *open_;
   batch.writer.add(command.command);
@@ -287,11 +291,31 @@ void ProposalQueue::run_ahead(Proposal& batch) {
   const auto in_log = std::make_shared<std::string>();  // shared by the work and its end
   const auto run = [this, in_log, payload = batch.payload, term = batch.term] {
     const MonoTime began = world_.clock.tick();
-    *in_log = state_.run_ahead(*payload, term);
+    RunningBatch running(*payload);
+    running.after_command = [this, &running](std::size_t position, std::string_view reply) {
+      after_command(running, position, reply);
+    };
+    *in_log = state_.run_ahead(running, term);
+    if (running.has_insertions())
+      queued_.front().payload = raft::make_payload(running.payload(state_.log_level()));
     driver_.count_work_ahead(world_.clock.tick() - began - state_.unlogged_time_ahead());
   };
   const auto ran = guard_.wrap([this, in_log] { on_ran_ahead(std::move(*in_log)); });
   if (scripts_.work->run(run, ran)) ran();
+}
+
+void ProposalQueue::after_command(RunningBatch& running, std::size_t position, std::string_view reply) {
+  const PendingCommand& command = queued_.front().commands[position];
+  if (command.client != nullptr) command.client->on_ran_ahead(command.tag, reply);
+  inserting_ = broken(Bug::kScriptWakesLate) ? nullptr : &running;
+  on_command_ran_();
+  inserting_ = nullptr;
+}
+
+void ProposalQueue::insert(const ReplicaCommand& command, ReplicaClient& client, std::uint64_t tag) {
+  std::vector<PendingCommand>& commands = queued_.front().commands;
+  const auto position = static_cast<std::ptrdiff_t>(inserting_->insert(command.command));
+  commands.insert(commands.begin() + position, outcomes_.begin(command, client, tag));
 }
 
 void ProposalQueue::on_ran_ahead(std::string in_log) {
@@ -301,6 +325,11 @@ void ProposalQueue::on_ran_ahead(std::string in_log) {
   const std::size_t executed = state_.commands_ahead();
   if (state_.is_spoiled()) state_.give_up_ahead();
   batch.is_running = false;
+  // Keys may have become ready while a script that was then ended had paused.
+  if (cancelled)
+    world_.scheduler.defer(guard_.wrap([this] {
+      if (!is_running_ahead()) on_command_ran_();
+    }));
   if (!leads() || core()->term() != batch.term) {
     state_.take_back_ahead();
     PendingCommand script = cancelled ? std::exchange(batch.commands[executed - 1], {}) : PendingCommand{};

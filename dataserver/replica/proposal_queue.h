@@ -42,6 +42,7 @@ class ProposalQueue {
     CommandOutcomes& outcomes;
     const ScriptMeans& scripts;
     std::function<UnixMs()> next_log_time;
+    std::function<void()> on_ran_ahead;  // see ReplicaOwner
     std::chrono::milliseconds deadline;  // how long anything waits for a majority
   };
   ProposalQueue(const World& world, Means means);
@@ -85,6 +86,7 @@ class ProposalQueue {
   bool has_batch() const;
   // Whether batches are being committed, but more slowly than commands arrive.
   bool has_backlog() const { return leads() && world_.clock.turn_time() < backlog_until_; }
+  bool will_run_ahead() const { return open_ != nullptr && open_->runs_ahead; }
   bool is_running_ahead() const { return !queued_.empty() && queued_.front().is_running; }
   // Of all that is not applied yet.
   std::size_t bytes() const { return bytes_ + (open_ == nullptr ? 0 : open_->writer.bytes()); }
@@ -134,6 +136,8 @@ class ProposalQueue {
   void record_commit(const Proposal& batch);
 
   void run_ahead(Proposal& batch);
+  void after_command(RunningBatch& running, std::size_t position, std::string_view reply);
+  void insert(const ReplicaCommand& command, ReplicaClient& client, std::uint64_t tag);
   void on_ran_ahead(std::string in_log);
   void record_waiting() const;
   void put_back(Proposal& batch, std::size_t executed);
@@ -152,15 +156,17 @@ class ProposalQueue {
   CommandOutcomes& outcomes_;
   const ScriptMeans& scripts_;
   std::function<UnixMs()> next_log_time_;
+  std::function<void()> on_command_ran_;
   std::chrono::milliseconds deadline_;
 
-  Proposals queued_;                // only the first may be running, or be proposed in part
-  Proposals proposed_;              // with all their parts, and not applied yet
-  Proposal* open_ = nullptr;        // the batch in queued_ that takes new commands
-  std::size_t bytes_ = 0;           // of both lists, except open_
-  std::size_t proposed_bytes_ = 0;  // of the parts that the driver has
-  Proposal* taking_ = nullptr;      // the batch that is being applied, whose replies are arriving
-  std::size_t taken_ = 0;           // of them
+  Proposals queued_;                   // only the first may be running, or be proposed in part
+  Proposals proposed_;                 // with all their parts, and not applied yet
+  Proposal* open_ = nullptr;           // the batch in queued_ that takes new commands
+  std::size_t bytes_ = 0;              // of both lists, except open_
+  std::size_t proposed_bytes_ = 0;     // of the parts that the driver has
+  Proposal* taking_ = nullptr;         // the batch that is being applied, whose replies are arriving
+  std::size_t taken_ = 0;              // of them
+  RunningBatch* inserting_ = nullptr;  // not null between two of its commands: submit() adds to it
 
   BatchPace pace_;
   std::unique_ptr<Timer> retry_timer_;  // for obstacles whose end no callback reports

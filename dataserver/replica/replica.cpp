@@ -20,9 +20,9 @@ Replica::Replica(const World& world, ShardState& state, ReplicaOptions options, 
       owner_(owner),
       state_(world, state, static_cast<ReplyTaker&>(*this), options_.driver.level, options_.scripts),
       driver_(world, options_.driver, state_, static_cast<raft_io::DriverHandler&>(*this)),
-      outcomes_(world, [this] { note_room(); }),
+      outcomes_(world, {.before = [this] { send_messages(); }, .after = [this] { note_room(); }}),
       queue_(world, {driver_, state_, outcomes_, options_.scripts, [&owner] { return owner.next_log_time(); },
-                     options_.deadline}) {}
+                     [&owner] { owner.on_ran_ahead(); }, options_.deadline}) {}
 
 Replica::~Replica() = default;
 
@@ -59,7 +59,7 @@ bool Replica::may_read(MonoTime fresh_now) const {
 }
 
 bool Replica::reads_by_log(std::uint64_t sender, std::optional<Slot> slot) const {
-  return state_.is_ahead_at(slot) ||
+  return state_.is_ahead_at(slot) || outcomes_.writes().concern(kAllSenders, slot) ||
          (!broken(Bug::kReadOvertakesWrite) && outcomes_.writes().concern(sender, slot));
 }
 
@@ -100,7 +100,13 @@ void Replica::take_back(const BatchCommand& command) {
 
 // In the middle of a step of the driver.
 void Replica::take_messages(const std::vector<SentMessage>& messages) {
-  world_.scheduler.defer(guard_.wrap([this, messages] { owner_.on_messages(messages); }));
+  if (messages_.empty()) world_.scheduler.defer(guard_.wrap([this] { send_messages(); }));
+  messages_.insert(messages_.end(), messages.begin(), messages.end());
+}
+
+// No reply is reported before the messages of its command.
+void Replica::send_messages() {
+  if (!messages_.empty()) owner_.on_messages(std::exchange(messages_, {}));
 }
 
 void Replica::on_topology(std::string_view encoded) {

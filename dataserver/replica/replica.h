@@ -49,6 +49,8 @@ class ReplicaOwner {
   virtual void on_replica_room() = 0;
   // Messages that were published by transactions and scripts of this replica's clients.
   virtual void on_messages(const std::vector<SentMessage>& /*messages*/) {}
+  // A command has run ahead of the log. What is submitted during this call runs right behind it.
+  virtual void on_ran_ahead() {}
   // The replica has stopped with an error; the process should end.
   virtual void on_replica_fault(const std::string& why) = 0;
 };
@@ -143,6 +145,9 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
     INVARIANT(leads());
     queue_.submit(command, client, tag);
   }
+  // Whether the command that was submitted last will run ahead of the log; and whether a batch is doing so.
+  bool will_run_ahead() const { return queue_.will_run_ahead(); }
+  bool is_running_ahead() const { return queue_.is_running_ahead(); }
   // `client` is about to be destroyed: no callbacks follow.
   void forget(const ReplicaClient& client);
   // Whether too many writes are in progress to accept another one.
@@ -218,6 +223,7 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
   void rebuild_state();
   bool has_expired_anything(UnixMs now);
   void note_room();
+  void send_messages();
 
   World world_;
   Store& store_;
@@ -229,6 +235,7 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
   FlushKeeper flushes_{world_.clock, driver_, options_.disk};
   CommandOutcomes outcomes_;
   ProposalQueue queue_;
+  std::vector<SentMessage> messages_;  // committed, and not handed to the owner yet
 
   ReleaseLevel raising_to_ = kFirstLevel;  // the level in an entry that is being proposed
   // Calls of save(), with their times, that wait until this replica has caught up.

@@ -292,6 +292,8 @@ bool ReplicatedStore::run(const BatchHead& head, const BatchCommand& command, st
   context.scripts = lead.writes == nullptr && !lead.is_kept_read ? nullptr : scripts_.runner;
   context.writes = lead.writes;
   context.messages = taker == nullptr ? nullptr : &messages_;
+  // Only the leader knows the subscribers, so it counts them only where the log gets its reply.
+  if (lead.writes != nullptr) context.subscribers = state_.subscribers();
   context.bounds.memory_ceiling = lead.memory_ceiling;
   context.bounds.quota_ceiling = lead.quota_ceiling;
   context.bounds.logged_reply_bytes_max = head.reply_bytes_max;

@@ -38,6 +38,7 @@ namespace ringhold {
 class BatchAhead;
 class CommandWrites;
 class LongWork;
+class RunningBatch;
 class ScriptRunner;
 
 // Receives the outcomes of a batch's commands, one after the other.
@@ -129,6 +130,7 @@ class ReplicatedStore final : public raft_io::StateMachine {
 
   // Executes a batch of this replica's clients after everything in the log, and returns the payload to
   // propose for it. It may take long: see LongWork. Precondition: !is_ahead().
+  std::string run_ahead(RunningBatch& batch, raft::Term term);
   std::string run_ahead(std::string_view payload, raft::Term term);
   // How many of the batch's commands that was: it stops when they have written or replied much. Precondition:
   // is_ahead().

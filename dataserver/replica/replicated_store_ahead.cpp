@@ -14,6 +14,7 @@
 #include "dataserver/replica/client_stamps.h"
 #include "dataserver/replica/kept_read_limits.h"
 #include "dataserver/replica/replicated_store.h"
+#include "dataserver/replica/running_batch.h"
 #include "dataserver/replica/victim_commands.h"
 #include "dataserver/scripts/long_work.h"
 
@@ -32,8 +33,12 @@ bool ReplicatedStore::may_change(raft::Term term, bool is_urgent) {
 }
 
 std::string ReplicatedStore::run_ahead(std::string_view payload, raft::Term term) {
+  RunningBatch batch(payload);
+  return run_ahead(batch, term);
+}
+
+std::string ReplicatedStore::run_ahead(RunningBatch& batch, raft::Term term) {
   INVARIANT(ahead_ == nullptr);
-  BatchReader batch(payload);
   const BatchHead& head = batch.head();
   ahead_ = std::make_unique<BatchAhead>(head.origin, term);
   BatchAhead& ahead = *ahead_;
@@ -51,10 +56,10 @@ std::string ReplicatedStore::run_ahead(std::string_view payload, raft::Term term
     if (command.session_kind == SessionKind::kClient) mark_order_ahead(head, command, log);
     ahead.count_command();
     if (ahead.is_last_cancelled()) break;
+    if (batch.after_command) batch.after_command(ahead.commands() - 1, ahead.reply());
     if (log.bytes() + ahead.held_bytes() >= limits::kReplicaCommandBytesMax) break;
   }
   store_.set_value_bytes_max(own_value_bytes_max);
-  INVARIANT(batch.ok());
   std::string in_log = log.take();
   if (ahead.is_spoiled()) ahead.set_spoiled(!redo_ahead(in_log));
   return in_log;
@@ -94,8 +99,8 @@ std::uint64_t seed_of_next(const BatchHead& head, const BatchWriter& log) {
 }  // namespace
 
 // Where the leader has decided something that replicas cannot, the log gets the outcome instead of the
-// command: for scripts, for transactions of which a part may be refused, and for what was refused for lack of
-// memory.
+// command: for scripts, for transactions that publish or of which a part may be refused, and for what was
+// refused for lack of memory.
 void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command, BatchWriter& log) {
   std::vector<std::string_view> args;
   INVARIANT(decode_arguments(command.arguments, args));
@@ -132,7 +137,8 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
   const auto may_pass_ceiling = [&](const MemoryBound& bound) {
     return growth.is_costly || (growth.adds && bound.is_above_ceiling(store_, growth.extra_bytes));
   };
-  if (runs_scripts(row) || (is_transaction(row) && (may_pass_ceiling(memory) || may_pass_ceiling(quota))))
+  if (runs_scripts(row) || is_publishing_transaction(row, args) ||
+      (is_transaction(row) && (may_pass_ceiling(memory) || may_pass_ceiling(quota))))
     lead.writes = &writes;
   // Nothing may be refused within a transaction that enters the log as it is.
   if (lead.writes != nullptr || !is_transaction(row)) {

@@ -81,6 +81,10 @@ class ShardState {
   std::size_t peer_reply_bytes_max() const { return peer_reply_bytes_max_; }
   void set_peer_reply_bytes_max(std::size_t bytes) { peer_reply_bytes_max_ = bytes; }
 
+  // The subscriptions at this server, which are not replicated either; null if it has no channels.
+  const SubscriberCounter* subscribers() const { return subscribers_; }
+  void set_subscribers(const SubscriberCounter* subscribers) { subscribers_ = subscribers; }
+
   Store& store() const { return store_; }
   SlotMoves& moves() { return moves_; }
   const SlotMoves& moves() const { return moves_; }
@@ -126,6 +130,7 @@ class ShardState {
   SlotLocks locks_{store_};
   UnixMs archive_time_ = std::numeric_limits<UnixMs>::max();
   std::size_t peer_reply_bytes_max_ = 0;
+  const SubscriberCounter* subscribers_ = nullptr;
   std::uint64_t load_commands_ = 0;
   std::vector<std::uint32_t> positions_;  // scratch
 };

@@ -15,6 +15,9 @@
 
 namespace ringhold {
 
+// The sender of a write that the reads of all clients must follow.
+inline constexpr std::uint64_t kAllSenders = UINT32_MAX;
+
 class SlotWrites {
  public:
   void begin(std::uint64_t sender, const TouchedSlots& slots) {

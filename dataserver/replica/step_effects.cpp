@@ -53,7 +53,7 @@ class StepEffects {
   // A lock with another token comes from a LOCK that was repeated after the part had been executed.
   StepAnswer apply(const UnlockStep& step) {
     for (const std::uint64_t token : step.forgotten) locks_.drop_reply(token);
-    if (is_early(step.not_before)) return {StepVerdict::kEarly};
+    if (is_early(step.not_before) || has_early_part(step)) return {StepVerdict::kEarly};
     const std::shared_ptr<const SlotLock> lock = locks_.unlock(step.attempt);
     if (step.token == 0) return {StepVerdict::kDone};
     const bool is_due = lock != nullptr && lock->token == step.token;
@@ -90,6 +90,14 @@ class StepEffects {
   }
 
   bool is_early(UnixMs not_before) const { return state_.archive_time() < not_before; }
+
+  bool has_early_part(const UnlockStep& step) const {
+    const auto held = locks_.locks().find(step.attempt);
+    if (held == locks_.locks().end() || held->second->token != step.token) return false;
+    return std::ranges::any_of(parts_in(step.work), [&](std::string_view part) {
+      return is_part_early(part, *held->second, context_.store, context_.now);
+    });
+  }
 
   std::string_view refusal_by_load(const LockStep& step) const {
     const CommandRow& like = command_row(step.only_reads ? CommandId::kTransactRo : CommandId::kTransact);

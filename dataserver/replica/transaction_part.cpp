@@ -7,11 +7,13 @@
 #include "dataserver/commands/command_cost.h"
 #include "dataserver/commands/command_events.h"
 #include "dataserver/commands/nested_command.h"
+#include "dataserver/store/field_deadlines.h"
 
 namespace ringhold {
 namespace {
 
 constexpr unsigned kHasReplyShares = 128;
+constexpr unsigned kHasOwnTime = 64;
 
 enum class PartWrite : std::uint8_t { kCommand = 0, kValue = 1, kStoreEvent = 2, kNamedEvent = 3 };
 
@@ -19,6 +21,48 @@ void write_arguments(WireWriter& out, CommandArguments command) {
   ByteBuffer encoded;
   if (!command.empty()) encode_arguments(encoded, command);
   out.bytes(encoded.view());
+}
+
+struct PartHead {
+  std::uint64_t seed = 0;
+  RespVersion resp = RespVersion::k2;
+  std::uint64_t reply_shares = 1;
+  UnixMs time = 0;
+  std::string_view transaction;  // its encoded arguments; empty if there is none
+};
+
+PartHead read_part_head(WireReader& in, const SlotLock& lock) {
+  PartHead head{.seed = in.u64(), .time = lock.time};
+  const unsigned flags = in.u8();
+  if ((flags & ~(kHasReplyShares | kHasOwnTime)) == 3) head.resp = RespVersion::k3;
+  if ((flags & kHasReplyShares) != 0) head.reply_shares = in.varint();
+  if ((flags & kHasOwnTime) != 0) head.time += static_cast<std::uint32_t>(in.varint());
+  head.transaction = in.bytes();
+  return head;
+}
+
+void add_keys_of_command(std::string_view encoded, std::vector<std::string_view>& keys) {
+  std::vector<std::string_view> args;
+  const CommandRow* row = decode_arguments(encoded, args) && !args.empty() ? find_command_row(args) : nullptr;
+  if (row == nullptr) return;
+  std::vector<std::uint32_t> positions;
+  for_each_command(*row, args, [&](const CommandRow& inner, CommandArguments command) {
+    if (!key_positions(inner, command, positions)) return;
+    for (const std::uint32_t at : positions) keys.push_back(command[at]);
+  });
+}
+
+// `in` stands behind the head.
+std::vector<std::string_view> keys_of_part(const PartHead& head, WireReader& in) {
+  std::vector<std::string_view> keys;
+  if (!head.transaction.empty()) add_keys_of_command(head.transaction, keys);
+  while (in.left() > 0) {
+    const auto kind = static_cast<PartWrite>(in.u8());
+    kind == PartWrite::kCommand ? add_keys_of_command(in.bytes(), keys) : keys.push_back(in.bytes());
+    if (kind == PartWrite::kStoreEvent || kind == PartWrite::kNamedEvent) in.u8();
+    if (kind == PartWrite::kValue || kind == PartWrite::kNamedEvent) in.bytes();
+  }
+  return keys;
 }
 
 // Executes the writes of a part. `context` is that of the whole part.
@@ -136,43 +180,63 @@ void ShareWriter::add_event(std::string_view name, KeyEventClass which, std::str
 }
 
 std::string ShareWriter::encode(const BareTransaction& commands, RespVersion resp, std::uint64_t seed,
-                                std::size_t reply_shares) const {
+                                std::size_t reply_shares, std::uint64_t after_lock_ms) const {
   if (commands.empty() && writes_.empty()) return {};
   ByteBuffer head;
   WireWriter out(head);
   out.u64(seed);
-  out.u8(static_cast<std::uint8_t>(static_cast<unsigned>(resp) | (reply_shares > 1 ? kHasReplyShares : 0)));
+  out.u8(static_cast<std::uint8_t>(static_cast<unsigned>(resp) | (reply_shares > 1 ? kHasReplyShares : 0) |
+                                   (after_lock_ms > 0 ? kHasOwnTime : 0)));
   if (reply_shares > 1) out.varint(reply_shares);
+  if (after_lock_ms > 0) out.varint(after_lock_ms);
   write_arguments(out, commands.empty() ? CommandArguments() : commands.arguments());
   return std::string(head.view()).append(writes_.view());
+}
+
+UnixMs next_expiry(Store& store, std::string_view key, UnixMs now) {
+  const Entry* entry = store.peek(store.hash(key, {}));
+  if (entry == nullptr || entry->is_due(now)) return kNoDeadline;
+  return earlier_deadline(entry->deadline(), entry->has_field_deadlines()
+                                                 ? FieldDeadlines(*entry).first_after(now)
+                                                 : kNoDeadline);
+}
+
+bool is_part_early(std::string_view part, const SlotLock& lock, Store& store, UnixMs now) {
+  WireReader in(part);
+  const PartHead head = read_part_head(in, lock);
+  if (head.time <= std::max(now, lock.time)) return false;
+  return std::ranges::any_of(keys_of_part(head, in), [&](std::string_view key) {
+    return has_passed(next_expiry(store, key, now), head.time);
+  });
 }
 
 std::string execute_part(std::string_view part, const SlotLock& lock, Store& store, SlotLocks& locks,
                          std::size_t logged_reply_bytes_max) {
   WireReader in(part);
-  const std::uint64_t seed = in.u64();
+  const PartHead head = read_part_head(in, lock);
   ByteBuffer replies;
-  const unsigned resp = in.u8();
-  const std::uint64_t reply_shares = (resp & kHasReplyShares) != 0 ? in.varint() : 1;
-  ReplyWriter reply(replies, (resp & ~kHasReplyShares) == 3 ? RespVersion::k3 : RespVersion::k2);
-  const std::string_view encoded = in.bytes();
+  ReplyWriter reply(replies, head.resp);
   std::vector<std::string_view> args;
-  if (encoded.empty() || !decode_arguments(encoded, args)) args.clear();
+  if (head.transaction.empty() || !decode_arguments(head.transaction, args)) args.clear();
   CommandContext context{.args = args,
                          .reply = reply,
                          .store = store,
-                         .now = lock.time,
-                         .seed = seed,
+                         .now = head.time,
+                         .seed = head.seed,
                          .clustered = true,
                          .bounds = {.logged_reply_bytes_max = logged_reply_bytes_max}};
-  if (reply_shares > 1)
+  if (head.reply_shares > 1)
     context.bounds.logged_reply_bytes_max =
-        std::max(reply_bytes_bound(context) / reply_shares, limits::kSmallReplyBytes);
+        std::max(reply_bytes_bound(context) / head.reply_shares, limits::kSmallReplyBytes);
   const std::uint64_t own_value_bytes_max = store.options().value_bytes_max;
   store.set_value_bytes_max(lock.value_bytes_max);
+  // The part's time may be ahead of the log's. That removes no key early: see is_part_early().
+  const UnixMs kept_after = store.kept_after();
+  if (head.time > lock.time) store.keep_due_after(std::max(kept_after, head.time));
   PartWrites(context, locks).run(in);
   store.select({});
   args.empty() ? reply.array(0) : run_handler(command_row(CommandId::kTransact), context);
+  store.keep_due_after(kept_after);
   store.set_value_bytes_max(own_value_bytes_max);
   return std::string(replies.view());
 }

@@ -1,6 +1,7 @@
 // The part of a transaction across shards that one shard executes when it unlocks.
 //
 //   part   u64 seed | u8 RESP version | if 128 is added to that: varint reply shares
+//          | if 64 is added: varint milliseconds from the time of the lock to the time of the part
 //          | bytes: the arguments of a TRANSACT, or nothing | write ... to the end
 //   write  u8 0 | bytes arguments                    a command that the home has run on its copy of the key
 //          u8 1 | bytes key | bytes KeyBundle        the key's new value; without one, the key is gone
@@ -54,15 +55,22 @@ class ShareWriter {
   std::size_t bytes() const { return writes_.size(); }
 
   // Empty if there is nothing to do. The replies of `commands` get one in `reply_shares` of the usual bound;
-  // more than one share needs kLevelOfExactCopies.
+  // more than one share needs kLevelOfExactCopies. A time after that of the lock needs kLevelOfCommonTime.
   std::string encode(const BareTransaction& commands, RespVersion resp, std::uint64_t seed,
-                     std::size_t reply_shares = 1) const;
+                     std::size_t reply_shares = 1, std::uint64_t after_lock_ms = 0) const;
 
  private:
   ByteBuffer writes_;
 };
 
-// Executes a part at the time of its lock, which has just been removed, and returns the replies of its
+// The first time after `now` at which a key of database 0, or one of its fields, expires; or kNoDeadline.
+UnixMs next_expiry(Store& store, std::string_view key, UnixMs now);
+
+// Whether the part would make one of its keys expire early, because its time comes from a clock that is ahead
+// of `now`. All replicas give the same answer.
+bool is_part_early(std::string_view part, const SlotLock& lock, Store& store, UnixMs now);
+
+// Executes a part at its time, just after its lock has been removed, and returns the replies of its
 // TRANSACT as an array. Nothing in it is refused for lack of memory. `logged_reply_bytes_max`: see
 // CostBounds.
 std::string execute_part(std::string_view part, const SlotLock& lock, Store& store, SlotLocks& locks,

@@ -346,6 +346,9 @@ void write_step(WireWriter& out, const StepAnswer& answer) {
   out.varint(answer.answered_after_ms);
   out.varint(answer.took_ms);
   write_group_answer(out, answer);
+  if (answer.level < kLevelOfCommonTime) return;
+  out.varint(answer.watched_expiries.size());
+  for (const UnixMs time : answer.watched_expiries) write_time(out, time + 1);  // -1 stands for none
 }
 
 bool read_step(WireReader& in, StepAnswer& answer) {
@@ -366,7 +369,13 @@ bool read_step(WireReader& in, StepAnswer& answer) {
   answer.reserved_bytes = in.varint();
   answer.answered_after_ms = in.varint();
   answer.took_ms = in.varint();
-  return read_group_answer(in, answer);
+  if (!read_group_answer(in, answer)) return false;
+  if (answer.level < kLevelOfCommonTime) return true;
+  for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
+    if (!read_time(in, answer.watched_expiries.emplace_back())) return false;
+    --answer.watched_expiries.back();
+  }
+  return in.ok();
 }
 
 void reply_with_answer(ReplyWriter& reply, const StepAnswer& answer) {

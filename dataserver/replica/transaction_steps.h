@@ -48,7 +48,7 @@ struct SlotLock {
   LockClaim claim;
   // A LOCK that comes again after its UNLOCK gets another token, so that no part is executed twice. Never 0.
   std::uint64_t token = 0;
-  UnixMs time = 0;  // at which its part is executed
+  UnixMs time = 0;  // at which it was taken
   std::uint64_t value_bytes_max = 0;
 };
 
@@ -149,7 +149,7 @@ enum class StepVerdict : std::uint8_t {
   kChanged,    // LOCK: a watched key has changed
   kTaken,      // LOCK: another attempt has a slot. COMMIT: another has the stamp. ASK, COPY: not over
   kNotServed,  // a slot is not this shard's, or is being handed over
-  kEarly,      // the log has not reached `not_before`
+  kEarly,      // the log has not reached `not_before`, or the time of a part: see is_part_early
   kTooLarge,   // LOCK: locked, but the copies are too large; `text` is the largest key. RESERVE: no room
   kRepeated,   // COMMIT: the stamp has a reply already, which is `text`
   kTooLate,    // COMMIT: the stamp's deadline has passed
@@ -203,6 +203,9 @@ struct StepAnswer {
   std::vector<MeasuredKey> sizes;
   std::uint64_t reply_room_bytes = 0;  // for the replies of all members
   std::vector<CopySize> copy_sizes;    // for each key to be copied
+
+  // From kLevelOfCommonTime on: next_expiry() of each watched key. Empty if none of them expires.
+  std::vector<UnixMs> watched_expiries;
 };
 
 void write_step(WireWriter& out, const SlotLock& lock);

@@ -99,12 +99,13 @@ bool ScriptCalls::execute(const CommandLookup& found, std::span<const std::strin
   CommandContext one{.args = args,
                      .reply = reply,
                      .store = context_.store,
-                     .now = row.id == CommandId::kTime && now_ ? running_time() : context_.now,
+                     .now = row.id == CommandId::kTime && now_ ? time_to_tell() : context_.now,
                      .seed = context_.seed.split(),
                      .clustered = context_.clustered,
                      .in_script = true,
                      .writes = context_.writes,
                      .messages = context_.messages,
+                     .subscribers = context_.subscribers,
                      .bounds = context_.bounds};
   if (!run_nested(row, one)) return refuse(kNotAllowed);
   if (is_flush(row) && is_flush_option(args.subspan(1)) && hooks_.on_flush) hooks_.on_flush(row, database_);
@@ -126,15 +127,16 @@ acl::Denial ScriptCalls::check(const CommandRow& row, std::span<const std::strin
              : acl::Denial{acl::Denial::Reason::kCommand, 0, row.name};
 }
 
-// Another one may be on another shard: that is told to whoever uses its keys.
-// On copies, it goes on from the latest of the shards' times, so that a date which the script computes from
-// it is early at none of them.
-UnixMs ScriptCalls::running_time() {
+// TIME stands still, like the time by which keys expire. But a script that asks again and again is waiting
+// for the clock, and would never end. On copies, the time of the script may be ahead of this server's clock.
+UnixMs ScriptCalls::time_to_tell() {
+  constexpr std::uint64_t kCallsWithStillTime = 100;
   const UnixMs own = now_();
-  if (copies_of(context_) != nullptr && own + time_ahead_ < context_.now) time_ahead_ = context_.now - own;
-  return own + time_ahead_;
+  time_ahead_ = std::max(time_ahead_, context_.now - own);
+  return ++time_calls_ <= kCallsWithStillTime ? context_.now : own + time_ahead_;
 }
 
+// Another database may be on another shard: that is told to whoever uses its keys.
 void ScriptCalls::select(std::string_view number, ReplyWriter& reply) {
   const auto wanted = parse_int64(number);
   if (!wanted) return reply.error("ERR value is not an integer or out of range");

@@ -38,7 +38,7 @@ class ScriptCalls final : public lua::ScriptHost {
     std::optional<Slot> slot;  // of the keys that it has named; none: it has named none
     acl::UserPtr user;         // null: its caller may do everything
   };
-  // `context`: of the command that runs the script. Keys expire by its time; `now` is what TIME tells.
+  // `context`: of the command that runs the script. Keys expire by its time; `now` is the running clock.
   ScriptCalls(CommandContext& context, Rights rights, const std::function<UnixMs()>& now, const Hooks& hooks);
 
   void call(std::span<const std::string_view> args, ReplyWriter& reply) override;
@@ -55,7 +55,7 @@ class ScriptCalls final : public lua::ScriptHost {
   bool execute(const CommandLookup& found, std::span<const std::string_view> args, ReplyWriter& reply);
   void report_error_unless_in(std::string_view reply);
   acl::Denial check(const CommandRow& row, std::span<const std::string_view> args) const;
-  UnixMs running_time();
+  UnixMs time_to_tell();
   void select(std::string_view number, ReplyWriter& reply);
   // Why it may not be executed; empty: it may.
   std::string_view refused(const CommandRow& row, std::span<const std::string_view> args);
@@ -68,6 +68,7 @@ class ScriptCalls final : public lua::ScriptHost {
   Database database_;
   bool is_at_home_ = true;  // false: the script has selected another one
   UnixMs time_ahead_ = 0;   // of this server's clock
+  std::uint64_t time_calls_ = 0;
   bool has_written_ = false;
   std::string last_error_;                   // the start of it; empty once it is reported
   std::vector<std::string_view> rewritten_;  // the full form of a short form

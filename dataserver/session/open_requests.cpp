@@ -19,7 +19,7 @@ OpenRequests::Handle OpenRequests::add(const CommandMessage& message, const Call
   const Handle handle = free_.empty() ? table_.size() : free_.back();
   free_.empty() ? void(table_.emplace_back()) : free_.pop_back();
   table_[handle] = {message.request, message.client, call.row, world_.clock.turn_time(),
-                    message.version, message.tenant, stage};
+                    message.version, message.tenant, stage,    message.tracking != 0};
   if (is_reply_owed(table_[handle])) ++owed_;
   if (stage != Stage::kRunning) waiting_[message.request] = handle;
   return handle;

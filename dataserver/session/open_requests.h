@@ -38,6 +38,7 @@ struct OpenRequest {
   TopologyVersion version;
   TenantId tenant = kNoTenant;
   Stage stage = Stage::kFree;
+  bool is_tracked = false;     // its client caches what it reads
   bool is_evicted = false;     // it is being cancelled for lack of memory
   std::unique_ptr<Copy> copy;  // null unless it will be resumed
 };

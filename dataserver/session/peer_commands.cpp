@@ -8,7 +8,9 @@
 #include "common/resp/memory_errors.h"
 #include "common/session/outcome.h"
 #include "dataserver/blocking/stream_waits.h"
+#include "dataserver/commands/nested_command.h"
 #include "dataserver/pubsub/channel_registry.h"
+#include "dataserver/pubsub/publisher.h"
 #include "dataserver/session/merged_replies.h"
 #include "dataserver/session/peer_session.h"
 #include "dataserver/transactions/coordinator.h"
@@ -40,6 +42,12 @@ ReplyStatus status_of(CommandEnd end) {
           .sender = peer_.link ^ message.client,
           .encoded = message.arguments,
           .noloop_client = message.client | kWithoutNoloop};
+}
+
+[[gnu::always_inline]] inline void PeerSession::finish_executed(std::uint64_t handle,
+                                                                std::string_view reply) {
+  parts_.publisher.must_hold(reply) ? finish_after_messages(handle, reply)
+                                    : requests_.finish(handle, ReplyStatus::kDone, reply);
 }
 
 // `row` is null if the command is unknown.
@@ -76,6 +84,9 @@ void PeerSession::handle_command(const PeerCommand& command, const CommandRow* r
   }
   switch (verdict.action) {
     case Action::kRun:
+      // Such a transaction takes the way of a script, because its reply has to wait.
+      if (is_transaction(*call.row) && is_publishing_transaction(*call.row, call.args)) [[unlikely]]
+        return dispatcher_.run_script(call, timer_.read_at(), reply_later(message, call));
       if (call.row->id != CommandId::kSendMessage) return answer(message.request, call);
       if (!requests_.await_time(message, call, parts_.channels.settled_at())) publish(message.request, call);
       return;
@@ -118,7 +129,8 @@ void PeerSession::begin_atomic(const CommandMessage& message, Call& call) {
   if (verdict.action == Action::kRefuse) return write_error(message, verdict.error);
   const auto done = [this, handle = requests_.start(message, call)](ReplyStatus status,
                                                                     std::string_view reply) {
-    if (!peer_.is_gone) requests_.finish(handle, status, reply);
+    if (peer_.is_gone) return;
+    status == ReplyStatus::kDone ? finish_executed(handle, reply) : requests_.finish(handle, status, reply);
   };
   const LockGate& gate = shard_.locks();
   const std::chrono::milliseconds extra = extra_time_after_queue(message.waited);
@@ -198,8 +210,19 @@ void PeerSession::hold(const CommandMessage& message, const Call& call, bool is_
 std::function<void(std::string_view)> PeerSession::reply_later(const CommandMessage& message,
                                                                const Call& call) {
   return peer_.guard.wrap([this, handle = requests_.start(message, call)](std::string_view reply) {
-    if (!peer_.is_gone) requests_.finish(handle, ReplyStatus::kDone, reply);
+    if (!peer_.is_gone) finish_executed(handle, reply);
   });
+}
+
+// The reply to a tracked command never waits: an invalidation of what it has read would overtake it.
+void PeerSession::finish_after_messages(std::uint64_t handle, std::string_view reply) {
+  const OpenRequest& request = requests_[handle];
+  const CommandRow& row = *request.row;
+  if (request.is_tracked || (!runs_scripts(row) && !is_transaction(row) && !is_atomic(row)))
+    return requests_.finish(handle, ReplyStatus::kDone, reply);
+  parts_.publisher.hold(reply, peer_.guard.wrap([this, handle](std::string_view held) {
+    if (!peer_.is_gone) requests_.finish(handle, ReplyStatus::kDone, held);
+  }));
 }
 
 void PeerSession::on_end(std::uint64_t handle, CommandEnd end, std::string_view text,
@@ -209,7 +232,7 @@ void PeerSession::on_end(std::uint64_t handle, CommandEnd end, std::string_view 
   if (row.routing == Routing::kScatter && row.is_read_only() && !has_keys_of(requests_[handle].version))
     return requests_.finish(handle, ReplyStatus::kNotOwner, {});
   // The log has ordered a SCAN after its client's writes, but its reply lacks what a proxy needs for merging.
-  is_merged_by_keys(row) ? requests_.resume(handle) : requests_.finish(handle, ReplyStatus::kDone, text);
+  is_merged_by_keys(row) ? requests_.resume(handle) : finish_executed(handle, text);
 }
 
 // Whether the command can block, and end with nil, without having seen its keys. It cannot if it only looks

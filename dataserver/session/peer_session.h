@@ -26,6 +26,7 @@ namespace ringhold {
 class BlockedClients;
 class ChannelRegistry;
 class Coordinator;
+class Publisher;
 
 class PeerSession final : private StreamHandler,
                           private BytesOwner,
@@ -44,6 +45,7 @@ class PeerSession final : private StreamHandler,
     Coordinator& coordinator;
     PeerControl& control;
     ProcessState& process;
+    Publisher& publisher;
   };
 
   // `closed` is called once, from one of the session's callbacks: destroy the session later.
@@ -117,6 +119,9 @@ class PeerSession final : private StreamHandler,
   void hold(const CommandMessage& message, const Call& call, bool is_announced);
   bool may_time_out_unseen(const Call& call);
   std::function<void(std::string_view)> reply_later(const CommandMessage& message, const Call& call);
+  // Answers a request that was executed, after the messages that it may have published.
+  void finish_executed(std::uint64_t handle, std::string_view reply);
+  void finish_after_messages(std::uint64_t handle, std::string_view reply);
   void on_end(std::uint64_t handle, CommandEnd end, std::string_view text, const Stamp& stamp) override;
   void on_wait_ended(std::uint64_t request, ReplyStatus status, std::string_view reply) override {
     requests_.finish_held(request, status, reply);

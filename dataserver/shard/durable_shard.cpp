@@ -86,6 +86,9 @@ class DurableShard::Owner final : public ReplicaOwner, public ShardBackups {
   void on_messages(const std::vector<SentMessage>& messages) override {
     observers_.notify(&ShardObserver::on_messages, messages);
   }
+  void on_ran_ahead() override {
+    if (observers_.commands != nullptr) observers_.commands->on_executed();
+  }
   void on_replica_fault(const std::string& why) override { shard_.fail(why); }
 
   // Acknowledged writes are on the disk anyway; a snapshot shortens the log.
@@ -217,7 +220,9 @@ bool DurableShard::needs_log(const Call& call) {
 void DurableShard::submit(const ReplicaCommand& command, const Call* call, ReplicaClient& client,
                           std::uint64_t tag) {
   replica_->submit(command, client, tag);
-  if (call != nullptr && observers_.commands != nullptr) observers_.commands->on_submitted(*call);
+  // Behind a script, a client that is woken in advance could not get what the script pushes.
+  if (call != nullptr && observers_.commands != nullptr && !replica_->will_run_ahead())
+    observers_.commands->on_submitted(*call);
 }
 
 void DurableShard::propose(std::string payload, bool is_barrier, const ProposalDone& done) {

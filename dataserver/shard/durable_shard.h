@@ -58,6 +58,7 @@ class DurableShard final : public LocalShard {
 
   std::unique_ptr<ReplySource> execute(const Call& call, ReplyWriter& reply, const Caller& caller) override;
   bool needs_log(const Call& call) override;
+  bool is_running_ahead() const override { return replica_ != nullptr && replica_->is_running_ahead(); }
   void submit(const ReplicaCommand& command, const Call* call, ReplicaClient& client,
               std::uint64_t tag) override;
   void forget(const ReplicaClient& client) override {

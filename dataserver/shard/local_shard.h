@@ -132,6 +132,8 @@ class LocalShard {
   virtual std::uint64_t noloop_client() const { return noloop_client_; }
   // Whether a write that is dispatched now would run in the middle of a script.
   virtual bool is_paused() const { return false; }
+  // Whether a batch is running ahead of the log. Then the CommandObserver is told when its command has ended.
+  virtual bool is_running_ahead() const { return false; }
 
   // --- reads: `fresh_now` was read from the clock after the request had arrived ---
   // Whether a read of the slot (nullopt: of several) would overtake or reveal a write that is in flight.
@@ -179,6 +181,7 @@ class LocalShard {
     context.clustered = placement_.is_sharded(call.database);
     context.scripts = &scripts_;
     context.messages = &messages;
+    context.subscribers = state_.subscribers();
     context.bounds.memory_ceiling = MemoryBound{memory_.bytes_max(), {}}.ceiling();
     if (call.database.is_for_tenants())
       context.bounds.quota_ceiling = quota_of(store_, call.database).ceiling();

@@ -41,9 +41,9 @@ class ShardObserver {
 class CommandObserver {
  public:
   virtual ~CommandObserver() = default;
-  // The command has its place in the log.
+  // The command has its place in the log, and will not run ahead of it.
   virtual void on_submitted(const Call& call) = 0;
-  // A cache has executed a command.
+  // A cache has executed a command, or a leader has done so ahead of its log.
   virtual void on_executed() = 0;
 };
 

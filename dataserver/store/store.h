@@ -180,6 +180,7 @@ class Store {
   // On a replica the log's time decides, and the clock by which it answers reads is ahead of that: a key
   // whose deadline is later than `log_time` may be absent for a read, but stays. At first none stays.
   void keep_due_after(UnixMs log_time) { kept_after_ = log_time; }
+  UnixMs kept_after() const { return kept_after_; }
   // Due keys of these units stay, too: they are being handed over, and expire at whoever has them afterwards.
   void keep_due_in(const std::bitset<kUnitCount>& units);
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/base/bug.h"
 #include "dataserver/backup/apply_edits.h"
 #include "dataserver/backup/field_items.h"
 #include "dataserver/backup/stream_items.h"
@@ -26,6 +27,23 @@ std::int64_t clock_shift_ms(const ClockOffset& from, const ClockOffset& to) {
   if (least > limits::kSameClockMax.count() || most < -limits::kSameClockMax.count()) return most;
   // The clocks may agree, and then a date must stay as it is. But a slow answer can hide a difference.
   return std::max<std::int64_t>(most - limits::kClockSkewMax.count(), 0);
+}
+
+// Between clocks that differ, the last lock is placed as early as the round trips allow. So a key that is
+// alive at one shard is still alive after its deadline has been shifted to another.
+void set_common_time(std::span<LockGrant> grants) {
+  const auto is_granted = [](const LockGrant& grant) { return grant.verdict == StepVerdict::kDone; };
+  const auto is_older = [&](const LockGrant& grant) {
+    return is_granted(grant) && grant.level < kLevelOfCommonTime;
+  };
+  if (std::ranges::any_of(grants, is_older) || broken(Bug::kPartsAtOwnTimes)) return;
+  for (LockGrant& own : grants) {
+    for (const LockGrant& other : grants) {
+      if (&other == &own || !is_granted(own) || !is_granted(other)) continue;
+      const UnixMs time = other.lock_time - clock_shift_ms(own.clock, other.clock);
+      if (time > own.run_time()) own.runs_after_ms = static_cast<std::uint64_t>(time - own.lock_time);
+    }
+  }
 }
 
 // At time 0, so that nothing expires meanwhile.

@@ -21,8 +21,12 @@ struct ClockOffset {
 // The answer to a LOCK, with what its round trip has shown.
 struct LockGrant : StepAnswer {
   ClockOffset clock;
-  bool lacks_copies = false;      // they have to be fetched, and `copy_sizes` is complete
-  std::uint64_t freed_bytes = 0;  // see CopyPlan
+  bool lacks_copies = false;        // they have to be fetched, and `copy_sizes` is complete
+  std::uint64_t freed_bytes = 0;    // see CopyPlan
+  std::uint64_t runs_after_ms = 0;  // see set_common_time
+
+  // The time at which the transaction runs, by this shard's clock.
+  UnixMs run_time() const { return lock_time + static_cast<UnixMs>(runs_after_ms); }
 };
 
 // The grants of the shards that one transaction names, in the order of its shares.
@@ -36,6 +40,10 @@ ClockOffset clock_offset_of(const StepAnswer& grant, const RoundTrip& trip);
 
 // What to add to a deadline at the shard `from`, so that it comes no earlier at the shard `to`.
 std::int64_t clock_shift_ms(const ClockOffset& from, const ClockOffset& to);
+
+// Makes all shards that have granted their locks run at one time: that of the last lock. If one of them is
+// below kLevelOfCommonTime, each runs at the time of its own lock.
+void set_common_time(std::span<LockGrant> grants);
 
 // Adds to the deadlines of a key and its fields, and to the times of a stream's consumers, as a move does.
 Result<void> shift_times_of(Store& store, std::string_view key, std::int64_t later_ms);

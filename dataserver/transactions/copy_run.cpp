@@ -64,7 +64,7 @@ CopyRun::CopyRun(const Means& means, const TransactionPlan& plan, LockGrants gra
     : means_(means), store_(means.scratch), plan_(plan), grants_(grants), writes_(writes) {
   for (const TransactionPlan::Share& share : plan.shares)
     keys_.insert(share.copied.begin(), share.copied.end());
-  latest_ = std::ranges::max(grants, {}, &StepAnswer::lock_time)->lock_time;
+  latest_ = std::ranges::max(grants, {}, &LockGrant::run_time)->run_time();
 }
 
 CopyRun::~CopyRun() {
@@ -96,6 +96,7 @@ Result<std::string> CopyRun::execute(RespVersion resp, std::vector<SentMessage>&
                          .functions = means_.functions,
                          .writes = &writes,
                          .messages = &messages,
+                         .subscribers = means_.subscribers,
                          .bounds = {.memory_ceiling = ceiling_}};
   run_handler(command_row(CommandId::kTransact), context);
   if (writes.is_cancelled()) return Error{writes.error()};
@@ -103,8 +104,8 @@ Result<std::string> CopyRun::execute(RespVersion resp, std::vector<SentMessage>&
   return std::string(replies.view());
 }
 
-// The command goes by the clock of its first key, which is the source of a RENAME or a COPY. It runs at the
-// earliest of its locks, when all of its copies are alive.
+// The command goes by the clock of its first key, which is the source of a RENAME or a COPY. Where the
+// shifted times of its shards differ, it runs at the earliest, and finds the copies as their owners would.
 CopyRun::Shifts CopyRun::prepare(const CommandRow& row, std::span<const std::uint32_t> keys,
                                  CommandContext& context) {
   const CommandArguments args = context.args;
@@ -119,7 +120,9 @@ CopyRun::Shifts CopyRun::prepare(const CommandRow& row, std::span<const std::uin
     const std::int64_t later_ms =
         &grant == &first || keeps_dates ? 0 : clock_shift_ms(first.clock, grant.clock);
     if (later_ms != 0) shifts[args[at]] = later_ms;
-    context.now = std::min(context.now, grant.lock_time - later_ms);
+    context.now = std::min(context.now, grant.run_time() - later_ms);
+    if (keys.size() > 1)
+      store_.find(store_.hash(args[at]), grant.run_time(), Use::kLook);  // removes what is due
     value_bytes_max = std::min(value_bytes_max, grant.value_bytes_max);
     level = std::min(level, grant.level);
   }
@@ -135,7 +138,7 @@ void CopyRun::shift_times(const Shifts& shifts, std::int64_t sign) {
     if (const Result<void> shifted = shift_times_of(store_, key, sign * later_ms); !shifted)
       fail("ERR a copy cannot be read, and nothing was written: " + shifted.error().message);
     if (const Place place = store_.find(store_.hash(key), 0, Use::kLook))
-      place.entry->touch(grant_of(key).lock_time);
+      place.entry->touch(grant_of(key).run_time());
   }
 }
 
@@ -202,7 +205,7 @@ void CopyRun::record_values(const CommandRow& row, CommandArguments args) {
   for (const auto& [key, bytes_before] : changed_) {
     const Entry* entry = store_.peek(store_.hash(key));
     ShareWrites& writes = writes_of(key);
-    writes.writer.add_value(key, entry, grant_of(key).lock_time);
+    writes.writer.add_value(key, entry, grant_of(key).run_time());
     writes.needs.needs_room = writes.needs.needs_room || (needs_room && entry != nullptr);
   }
   for (const Event& event : events_) {

@@ -1,9 +1,9 @@
 // CopyRun: executes the commands of a transaction that run at its home, on copies of their keys, and records
 // what the owners of these keys have to do.
 //
-// A command on one key runs at the time of that key's lock, so its owner comes to the same result by
-// executing it again. Of commands on several keys, and of those that pick at random, the owners get the new
-// values. Each copy has its times by its owner's clock, except while a command on several keys runs.
+// A command on one key runs at the transaction's time by its owner's clock, so its owner comes to the same
+// result by executing it again. Of commands on several keys, and of those that pick at random, the owners get
+// the new values. Each copy has its times by its owner's clock, except while a command on several keys runs.
 #pragma once
 
 #include <map>
@@ -35,6 +35,7 @@ class CopyRun final : public KeyCopies, private KeyEventQueue, private Rng {
     Rng& rng;
     ScriptRunner* scripts = nullptr;
     FunctionLibraries* functions = nullptr;
+    const SubscriberCounter* subscribers = nullptr;
   };
 
   // `grants` and `writes` have one element for each share. All references outlive it.
@@ -89,7 +90,7 @@ class CopyRun final : public KeyCopies, private KeyEventQueue, private Rng {
   LockGrants grants_;
   std::span<ShareWrites> writes_;
   std::set<std::string_view, std::less<>> keys_;
-  UnixMs latest_ = 0;          // of the locks
+  UnixMs latest_ = 0;          // of the shards' run times
   std::uint64_t ceiling_ = 0;  // of the store
   std::string error_;
   bool is_in_handler_ = false;

@@ -138,9 +138,9 @@ Result<TransactionDecision> decide_transaction(const TransactionPlan& plan, Lock
     const LockGrant& grant = *grants[share];
     const auto growth = static_cast<std::uint64_t>(writes[share].peak_growth);
     writes[share].needs.bytes += growth - std::min(growth, grant.freed_bytes);
-    const std::string& work = decision.work.emplace_back(
-        writes[share].writer.encode(plan.shares[share].commands, resp, means.rng.next(),
-                                    grant.level >= kLevelOfExactCopies ? reply_shares : 1));
+    const std::string& work = decision.work.emplace_back(writes[share].writer.encode(
+        plan.shares[share].commands, resp, means.rng.next(),
+        grant.level >= kLevelOfExactCopies ? reply_shares : 1, grant.runs_after_ms));
     if (const Result<void> fits = check_part(*plan.row, writes[share].needs, work.size(), grant); !fits)
       return fits.error();
     decision.needs.push_back(writes[share].needs);

@@ -8,6 +8,7 @@
 #include "dataserver/backup/key_pieces.h"
 #include "dataserver/commands/command_events.h"
 #include "dataserver/replica/transaction_limits.h"
+#include "dataserver/replica/transaction_part.h"
 #include "dataserver/store/collection.h"
 #include "dataserver/store/stream_value.h"
 #include "dataserver/transactions/copy_source.h"
@@ -28,11 +29,19 @@ MeasuredKey measure_entry(const Entry* entry) {
   return {bytes, bytes / std::max<std::size_t>(has_elements ? entry->collection()->size() : 1, 1)};
 }
 
+std::vector<UnixMs> expiries_of_watched(Store& store, const std::vector<std::string>& watched, UnixMs now) {
+  std::vector<UnixMs> times;
+  for (std::size_t i = 0; i < watched.size(); i += 2) times.push_back(next_expiry(store, watched[i], now));
+  if (std::ranges::all_of(times, [](UnixMs time) { return time == kNoDeadline; })) times.clear();
+  return times;
+}
+
 }  // namespace
 
 void GrantReader::read(const LockRequest& request, StepAnswer& grant) {
   Store& store = shard_.store();
   if (request.is_for_group) compare_watched(request.step.watched, grant);
+  grant.watched_expiries = expiries_of_watched(store, request.step.watched, grant.lock_time);
   for (const std::string& key : request.measured)
     grant.sizes.push_back(measure_entry(store.peek(store.hash(key, {}))));
   std::size_t probed_bytes = 0;

@@ -191,7 +191,8 @@ void GroupAttempt::decide() {
   phase_ = Phase::kDeciding;
   if (home_.scratch == nullptr) home_.scratch = make_store_for_copies();
   const std::shared_ptr<Store> scratch = fetched_ != nullptr ? fetched_ : home_.scratch;
-  const CopyRun::Means means{*scratch, home_.world.rng, &shard_.scripts(), &shard_.state().functions()};
+  const CopyRun::Means means{*scratch, home_.world.rng, &shard_.scripts(), &shard_.state().functions(),
+                             shard_.state().subscribers()};
   const auto work = [decision = decision_, scratch, means, &clock = home_.world.clock] {
     decision->decide(means, clock);
   };

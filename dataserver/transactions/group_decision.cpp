@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "common/session/outcome.h"
 #include "dataserver/backup/key_pieces.h"
 #include "dataserver/replica/group_part.h"
 #include "dataserver/replica/transaction_limits.h"
@@ -16,15 +17,21 @@ GroupDecision::GroupDecision(std::shared_ptr<const GroupPlan> plan, std::vector<
       members_(plan_->members.size()),
       totals_(grants_.size()),
       bytes_max_(bytes_max) {
+  set_common_time(grants_);
   for (std::size_t member = 1; member < members_.size(); ++member) {
     if (plan_->plan_of(member).reads_at_lock()) last_reader_ = member;
   }
 }
 
 void GroupDecision::decide(const CopyRun::Means& means, const Clock& clock) {
+  const std::vector<bool> watches_expired_key = find_expired_watches();
   for (std::size_t member = 0; member < members_.size() && !is_full(); ++member) {
     const TransactionPlan& plan = plan_->plan_of(member);
     if (members_[member].fate == Fate::kAbsent || writes_.conflicts_with(plan)) continue;
+    if (watches_expired_key[member]) {
+      accept_with_nil(member);
+      continue;
+    }
     if (plan.runs_at_home() && !may_run(means, clock)) continue;
     if (plan.runs_at_home() && !load_error_.empty()) {
       members_[member] = {Fate::kRefused, load_error_};
@@ -40,6 +47,30 @@ bool GroupDecision::is_full() const {
   return bytes_ >= bytes_max_ || std::ranges::any_of(totals_, [this](const Total& total) {
            return total.growth_bytes >= bytes_max_;
          });
+}
+
+// --- WATCH ---
+
+// A shard compares the watched keys at the time of its own lock, and the transaction may run later.
+std::vector<bool> GroupDecision::find_expired_watches() const {
+  std::vector<bool> has_expired(members_.size());
+  for (std::size_t share = 0; share < grants_.size(); ++share) {
+    const std::vector<UnixMs>& expiries = grants_[share].watched_expiries;
+    const std::vector<std::size_t>& watchers = plan_->shares[share].watchers;
+    for (std::size_t key = 0; key < std::min(expiries.size(), watchers.size()); ++key) {
+      if (has_passed(expiries[key], grants_[share].run_time())) has_expired[watchers[key]] = true;
+    }
+  }
+  return has_expired;
+}
+
+void GroupDecision::accept_with_nil(std::size_t member) {
+  const GroupPlan::Member& planned = plan_->members[member];
+  TransactionDecision decision;
+  add_text_to_shape(decision.reply_shape, timeout_reply(planned.command->resp));
+  decision.work.resize(planned.shares.size());
+  decision.needs.resize(planned.shares.size());
+  accept(member, std::move(decision), std::vector<std::uint64_t>(planned.shares.size()));
 }
 
 // --- copies ---
@@ -160,19 +191,29 @@ void GroupDecision::accept(std::size_t member, TransactionDecision decision,
 
 void GroupDecision::grow_measured_keys(std::size_t member, const TransactionDecision& decision) {
   const TransactionPlan& plan = plan_->plan_of(member);
+  const auto size_of = [&](std::string_view key) {
+    const std::size_t share = plan_->members[member].shares[plan.share_of(key)];
+    const std::size_t position = plan_->shares[share].measured.position_of(key);
+    return position < grants_[share].sizes.size() ? &grants_[share].sizes[position] : nullptr;
+  };
+  for (const std::string_view key : plan.written_keys(/*on_copies=*/true)) {
+    MeasuredKey* size = size_of(key);
+    if (size == nullptr) continue;
+    // The growth of copies is known only for each shard, so any key may have got all of it.
+    size->bytes += decision.needs[plan.share_of(key)].bytes;
+    size->element_bytes = std::max(size->element_bytes, decision.needs[plan.share_of(key)].bytes);
+  }
   for (const TransactionPlan::Command& command : plan.commands) {
-    if (command.row->is_read_only() && !is_script(*command.row)) continue;
+    if (command.row->is_read_only() || is_script(*command.row)) continue;
     std::uint64_t argument_bytes = 0;
     for (std::size_t i = 2; i < command.args.size(); ++i) argument_bytes += command.args[i].size();
     const CommandId id = command.row->id;
     for (const std::string_view key : command.keys) {
-      const std::size_t own = plan.share_of(key);
-      const std::size_t share = plan_->members[member].shares[own];
-      const std::size_t position = plan_->shares[share].measured.position_of(key);
-      if (position >= grants_[share].sizes.size()) continue;
-      const ShareNeeds& needs = decision.needs[own];
-      const std::uint64_t added = command.runs_at_home ? needs.bytes : argument_bytes;
-      MeasuredKey& size = grants_[share].sizes[position];
+      MeasuredKey* const measured = size_of(key);
+      if (measured == nullptr) continue;
+      const ShareNeeds& needs = decision.needs[plan.share_of(key)];
+      const std::uint64_t added = command.runs_at_home ? 0 : argument_bytes;
+      MeasuredKey& size = *measured;
       size.bytes += added;
       // A string is one element. A command with an offset may add far more than its arguments.
       if (id == CommandId::kSetrange || command.row->group == CommandGroup::kBitmap)

@@ -56,6 +56,9 @@ class GroupDecision {
   };
 
   bool is_full() const;
+  // For each member, whether a key that it watches expires between its lock and the time of the group.
+  std::vector<bool> find_expired_watches() const;
+  void accept_with_nil(std::size_t member);
   // Loads the copies for the first member that needs them. False if no more members are to run.
   bool may_run(const CopyRun::Means& means, const Clock& clock);
   void drop_copies(Store& scratch);

@@ -20,11 +20,8 @@ void GroupWrites::add(const TransactionPlan& plan) {
     moved_.emplace(move->target, move->element);
     return;
   }
-  for (const TransactionPlan::Command& command : plan.commands) {
-    if (command.row->is_read_only() && !is_script(*command.row)) continue;
-    for (const std::string_view key : command.keys)
-      keys_[key].changes |= command.runs_at_home ? kOnCopy : kByPart;
-  }
+  for (const std::string_view key : plan.written_keys(/*on_copies=*/true)) keys_[key].changes |= kOnCopy;
+  for (const std::string_view key : plan.written_keys(/*on_copies=*/false)) keys_[key].changes |= kByPart;
 }
 
 bool GroupWrites::is_changed(std::string_view key, unsigned harmless) const {

@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "common/base/bug.h"
 #include "common/command/effects.h"
 #include "dataserver/replica/transaction_limits.h"
 #include "dataserver/transactions/reply_shape.h"
@@ -156,6 +157,20 @@ void ShareNeeds::add(const CommandRow& row, CommandArguments args) {
 std::size_t TransactionPlan::share_of(std::string_view key) const {
   const auto found = std::ranges::lower_bound(shares, topology->owner(slot_of(key)).id, {}, &Share::shard);
   return static_cast<std::size_t>(found - shares.begin());
+}
+
+std::vector<std::string_view> TransactionPlan::written_keys(bool on_copies) const {
+  std::vector<std::string_view> keys;
+  bool has_script = false;
+  for (const Command& command : commands) {
+    has_script = has_script || is_script(*command.row);
+    if (command.runs_at_home == on_copies && (!command.row->is_read_only() || is_script(*command.row)))
+      keys.insert(keys.end(), command.keys.begin(), command.keys.end());
+  }
+  if (!on_copies || !has_script || broken(Bug::kUndeclaredKeyOverlooked)) return keys;
+  keys.clear();
+  for (const Share& share : shares) keys.insert(keys.end(), share.copied.begin(), share.copied.end());
+  return keys;
 }
 
 bool TransactionPlan::has_copies() const {

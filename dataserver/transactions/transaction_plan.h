@@ -56,6 +56,9 @@ struct TransactionPlan {
 
   // The position in `shares` of the key's owner.
   std::size_t share_of(std::string_view key) const;
+  // The keys that may be written on copies, or else by parts; some may be listed twice. A script can reach
+  // every key that its transaction copies, also one that it has not declared.
+  std::vector<std::string_view> written_keys(bool on_copies) const;
   bool has_copies() const;
   bool runs_at_home() const;
   // Whether its decision depends on keys as they were at the LOCK: by copies, probes or WATCH.

@@ -88,9 +88,9 @@ def only_a_message_without_receivers_skips_the_link(make):
                 pipeline = [unheard, (command, "news", 1), unheard, script, unheard, (command, "news", 3)]
                 speaker.send(b"".join(encode(*words) for words in pipeline))
                 replies = [speaker.reply() for _ in pipeline]
-                assert replies[:3] + replies[4:] == [0, 1, 0, 0, 1], replies
+                assert replies == [0, 1, 0, 1, 0, 1], replies
                 heard = [listener.reply()[-1] for _ in range(3)]
-                assert heard in ([b"1", b"2", b"3"], [b"1", b"3", b"2"]), heard  # a script's message follows its commit
+                assert heard == [b"1", b"2", b"3"], heard
                 listener.command(prefix + "UNSUBSCRIBE")
 
 

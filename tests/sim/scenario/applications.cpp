@@ -1,5 +1,7 @@
 #include "tests/sim/scenario/applications.h"
 
+#include "tests/sim/scenario/script_drill.h"
+
 namespace ringhold::sim {
 
 Applications::Applications(SimWorld& world, const SimCluster& cluster, const Plan& plan)
@@ -58,6 +60,8 @@ void Applications::finish() {
     radio_.reset();
     lines_.clear();
   });
+  const std::string wrong = ScriptDrill(world_, loop_, proxies_).check_all();
+  if (!wrong.empty()) complain_(wrong);
 }
 
 }  // namespace ringhold::sim

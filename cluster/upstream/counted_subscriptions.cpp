@@ -1,0 +1,66 @@
+#include "cluster/upstream/counted_subscriptions.h"
+
+#include <chrono>
+#include <utility>
+
+#include "cluster/upstream/remote_subscriptions.h"
+#include "cluster/upstream/router.h"
+#include "common/command/command_table.h"
+
+namespace ringhold {
+
+namespace {
+// Longer than a round trip between regions, and far shorter than a client's time-out.
+constexpr std::chrono::milliseconds kCountedSubscriptionWait{250};
+}  // namespace
+
+CountedSubscriptions::CountedSubscriptions(Router& router, std::uint64_t client)
+    : sender_(router, client), timer_(router.world().scheduler.make_timer([this] { stop_awaiting_all(); })) {}
+
+void CountedSubscriptions::begin(std::uint64_t id, const ChannelName& name, TenantId tenant, Done done) {
+  active_.insert(id);
+  await_answer(id, std::move(done));
+  const char kind[] = {static_cast<char>(name.kind), '\0'};
+  const CommandRow& row = command_row(CommandId::kListen);
+  const std::string_view args[] = {row.name, name.text, kind};
+  sender_.set_tenant(tenant);
+  sender_.submit({.row = row, .args = args, .database = name.home, .keeps_retrying = true}, *this, id);
+}
+
+void CountedSubscriptions::end(std::uint64_t id, Done done) {
+  if (active_.erase(id) == 0) return done();
+  await_answer(id, std::move(done));
+  sender_.end_wait(id);
+}
+
+std::size_t CountedSubscriptions::held_bytes() const {
+  return RemoteSubscriptions::bytes_for(sender_.backlog().requests, sender_.backlog().argument_bytes);
+}
+
+void CountedSubscriptions::await_answer(std::uint64_t id, Done done) {
+  if (awaited_.empty()) timer_->start(kCountedSubscriptionWait);
+  awaited_[id] = std::move(done);
+}
+
+void CountedSubscriptions::stop_awaiting(std::uint64_t id) {
+  if (const auto awaited = awaited_.extract(id)) awaited.mapped()();
+}
+
+void CountedSubscriptions::stop_awaiting_all() {
+  const Guard::Watch life = guard_.watch();
+  for (const auto& [id, done] : std::exchange(awaited_, {})) {
+    if (!life.expired()) done();
+  }
+}
+
+void CountedSubscriptions::on_waiting(std::uint64_t id) {
+  if (active_.contains(id)) stop_awaiting(id);
+}
+
+void CountedSubscriptions::on_reply(std::uint64_t id, const TypedReply& /*reply*/,
+                                    std::string_view /*arguments*/) {
+  active_.erase(id);
+  stop_awaiting(id);
+}
+
+}  // namespace ringhold

@@ -1,0 +1,54 @@
+// CountedSubscriptions: tells the shard of an unsharded database which channels one of its clients listens
+// to.
+//
+// A script runs at the shard of its database, and its PUBLISH must report the subscribers at once, although
+// the channel may be another shard's. So each channel is registered a second time, under the database's
+// number. No message is ever sent to that registration: it is only counted.
+//
+// Part of a ClusterClient.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string_view>
+
+#include "cluster/upstream/sender.h"
+#include "common/base/channel_kind.h"
+#include "common/base/guard.h"
+#include "common/reactor/world.h"
+
+namespace ringhold {
+
+class CountedSubscriptions final : private ReplySink {
+ public:
+  // Called once, perhaps at once: when the shard has answered, or has been silent for a moment. A
+  // subscription needs only its channel's shard.
+  using Done = std::function<void()>;
+
+  // `router` outlives this object.
+  CountedSubscriptions(Router& router, std::uint64_t client);
+
+  // `name.home` is the database that the client has selected.
+  void begin(std::uint64_t id, const ChannelName& name, TenantId tenant, Done done);
+  void end(std::uint64_t id, Done done);
+  std::size_t held_bytes() const;
+
+ private:
+  void await_answer(std::uint64_t id, Done done);
+  void stop_awaiting(std::uint64_t id);
+  void stop_awaiting_all();
+  void on_waiting(std::uint64_t id) override;
+  void on_reply(std::uint64_t id, const TypedReply& reply, std::string_view arguments) override;
+
+  Sender sender_;
+  std::set<std::uint64_t> active_;
+  std::map<std::uint64_t, Done> awaited_;
+  std::unique_ptr<Timer> timer_;
+  Guard guard_;
+};
+
+}  // namespace ringhold
