@@ -5,6 +5,7 @@
 #include <mutex>
 #include <utility>
 
+#include "cluster/upstream/lagging_shards.h"
 #include "cluster/upstream/script_texts.h"
 #include "common/base/check.h"
 #include "common/base/log.h"
@@ -32,8 +33,8 @@ class Proxy::Impl final : private WorkerHost {
       // Each worker has its share of the connections, and at least one.
       const std::uint32_t conns =
           std::max(1U, options_.conns / count + (i < options_.conns % count ? 1U : 0U));
-      workers_.push_back(
-          std::make_unique<Worker>(worker_worlds[i], Worker::Place{i, count, conns}, options_, host));
+      workers_.push_back(std::make_unique<Worker>(
+          worker_worlds[i], Worker::Place{i, count, conns, &lagging_shards_}, options_, host));
     }
     control_.on_figures = [this](const StoreFigures& figures) {
       const std::scoped_lock lock(figures_mutex_);
@@ -307,6 +308,7 @@ class Proxy::Impl final : private WorkerHost {
   ProcessFacts facts_;
   Control control_;
   ScriptTexts scripts_;
+  LaggingShards lagging_shards_;
   AclLog acl_log_;
   TenantMeters tenant_meters_;
   Pause pause_;

@@ -92,6 +92,7 @@ class Worker final : private SessionOwner {
     std::uint32_t index = 0;
     std::uint32_t count = 1;
     std::uint32_t conns = 1;
+    LaggingShards* lagging_shards = nullptr;  // shared by all workers, and outlives them
   };
 
   Worker(World world, Place place, const ProxyOptions& options, WorkerHost& host);

@@ -46,7 +46,9 @@ inline constexpr auto kSilentKeyPause = std::chrono::milliseconds(50);
 // fails once its late attempts have taken so many deadlines in all; by default, that is more than any one
 // attempt gets. Smaller requests cross even 2 Mbit/s in time, and are late only behind others.
 inline constexpr std::size_t kLargeRequestBytes = 256 * kKiB;
-inline constexpr int kWastedDeadlinesMax = 10;
+inline constexpr int kWastedDeadlinesMax = 60;
+// Its retry gets twice the time of the late attempt, but at most this: 16 MB cross 1.5 Mbit/s in that time.
+inline constexpr std::chrono::milliseconds kLargeRetryTimeMax{100'000};
 
 // A refused PutBack is retried with doubling pauses for an hour, so an operator can make room on a full
 // shard.

@@ -16,6 +16,15 @@ namespace ringhold {
 namespace {
 
 constexpr std::chrono::milliseconds kSightingLookInterval{200};
+// TCP doubles its pause with each lost packet, so on a full network a connection may be silent for this long.
+constexpr std::chrono::seconds kStarvedSilenceMax{30};
+
+// Whether the input begins with a frame of replies or messages, which may be incomplete.
+bool begins_with_data(std::string_view input) {
+  if (input.size() < kFrameHeaderBytes) return false;
+  const auto type = static_cast<PeerMessage>(input[kFrameHeaderBytes - 1]);
+  return type == PeerMessage::kReply || type == PeerMessage::kReplies || type == PeerMessage::kEvent;
+}
 
 }  // namespace
 
@@ -98,7 +107,8 @@ void PeerLink::on_timer() {
   if (unsent_now < std::exchange(unsent_before_, unsent_now)) heard_at_ = now;
   const auto silence = now - heard_at_;
   // A server that has died at this very moment says nothing more, and nothing is sent that would show it.
-  if (silence > (state_ == State::kUp ? limits::kPeerSilenceMax : limits::kConnectTimeout)) {
+  if (silence > (state_ == State::kUp ? limits::kPeerSilenceMax : limits::kConnectTimeout) &&
+      (!up() || silence > kStarvedSilenceMax || !handler_.is_network_full())) {
     fail(fmt::format("no answer for {} ms",
                      std::chrono::duration_cast<std::chrono::milliseconds>(silence).count()));
     return;
@@ -110,12 +120,16 @@ void PeerLink::on_timer() {
 void PeerLink::ping(std::uint64_t number) {
   pinged_version_ = topology_.version();
   write_message(output(), PingMessage{pinged_version_, number});
+  lag_.record_ping();
   flush();
 }
 
 void PeerLink::on_input() {
   heard_at_ = world_.clock.turn_time();
+  if (begins_with_data(stream_->input().view())) lag_.record_data(heard_at_);
   take_frames();
+  if (stream_ == nullptr) return;
+  begins_with_data(stream_->input().view()) ? lag_.record_data(heard_at_) : lag_.record_pause();
 }
 
 void PeerLink::take_frames() {
@@ -232,8 +246,12 @@ Result<void> PeerLink::handle(const Frame& frame) {
       is_busy_ = pong.is_busy;
       refuses_keys_ = pong.refuses_keys;
       refuses_data_ = pong.refuses_data;
-      note_log_time(pong.log_time);
-      topology_.sightings().record(pong.site.sightings, world_.clock.turn_time());
+      // A pong that has queued shows an old time, by which new commands would be too late from the start.
+      const MonoTime now = world_.clock.turn_time();
+      const UnixMs delay_max = lag_.is_lagging(now) ? lag_.pong_delay_max().count() : 0;
+      note_log_time(pong.log_time + std::clamp<UnixMs>(log_time() - pong.log_time, 0, delay_max));
+      lag_.record_pong(now);
+      topology_.sightings().record(pong.site.sightings, now);
       // One that has come since the last ping may be on its way there by another link.
       if (pong.version < pinged_version_) show_topology();
       handler_.on_link_pong(*this, pong);
@@ -241,6 +259,7 @@ Result<void> PeerLink::handle(const Frame& frame) {
   } else if (type == PeerMessage::kBusySignal) {
     understood = true;
     busy_until_ = world_.clock.turn_time() + limits::kBusyRemembered;
+    if (unsent() > 0) lag_.record_slow_upload(world_.clock.turn_time());
   } else if (type == PeerMessage::kLeader) {
     LeaderMessage leader;
     if ((understood = read_message(frame.body, leader)) && leader != leadership_) {
@@ -390,6 +409,7 @@ void PeerLink::go_down(const std::string& reason) {
   if (!was_up && !ip_.empty()) failed_ip_ = ip_;
   state_ = State::kDown;
   gate_.reset();
+  lag_ = {};
   refuses_keys_ = refuses_data_ = false;
   retired_ = std::move(stream_);
   if (was_up) down_since_ = world_.clock.turn_time();

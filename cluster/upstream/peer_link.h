@@ -20,6 +20,7 @@
 #include "cluster/peer/messages.h"
 #include "cluster/peer/reply_frames.h"
 #include "cluster/peer/topology_holder.h"
+#include "cluster/upstream/link_lag.h"
 #include "common/reactor/world.h"
 #include "common/wire/frame.h"
 
@@ -52,6 +53,8 @@ class PeerLinkHandler {
   virtual void on_link_leader(PeerLink& /*link*/) {}
   // Called after the callbacks for a batch of received messages, and when unsent() may have shrunk.
   virtual void on_link_drained(PeerLink& /*link*/) {}
+  // Whether other links to the server are full, so that a silent link may only be starved.
+  virtual bool is_network_full() const { return false; }
 };
 
 struct PeerLinkOptions {
@@ -124,8 +127,9 @@ class PeerLink final : private StreamHandler {
   std::size_t unsent() const { return stream_ ? stream_->unsent() : 0; }
   // Whether a large message is being received, and has made progress a moment ago.
   bool receiving() const;
+  const LinkLag& lag() const { return lag_; }
   // An estimate of the server's log time now: never ahead of it by more than the clocks drift between two
-  // pongs.
+  // pongs, or than the link lags.
   UnixMs log_time() const;
   // Asks the server for its figures now, and not only at the next interval: see on_link_pong.
   void ask_figures(std::uint64_t ping_number = 0) {
@@ -201,6 +205,7 @@ class PeerLink final : private StreamHandler {
   MonoTime busy_until_{};
   bool refuses_keys_ = false;
   bool refuses_data_ = false;
+  LinkLag lag_;
   MonoTime heard_at_{};
   MonoTime looked_at_{};           // when silence was last checked
   std::size_t unsent_before_ = 0;  // at the last ping

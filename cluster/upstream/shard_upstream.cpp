@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "cluster/upstream/lagging_shards.h"
 #include "cluster/upstream/limits.h"
 #include "cluster/upstream/router.h"
 #include "cluster/upstream/script_texts.h"
@@ -201,10 +202,18 @@ bool ShardUpstream::is_queue_moving(const Lane& lane, const UpstreamRequest& req
           lane.slow_reply_sent_at < request.attempt.sent_at + half);
 }
 
+bool ShardUpstream::has_lagged_within(std::chrono::microseconds time) const {
+  const LaggingShards* all = options_.lagging_shards;
+  return world_.clock.turn_time() < (all != nullptr ? all->lagged_at(shard_.name) : lagged_at_) + time;
+}
+
 // The router finds the request under its old deadline, and then enters the new one.
 void ShardUpstream::renew_deadline(UpstreamRequest& request) const {
-  const MonoTime renewed = world_.clock.turn_time() + options_.deadline + request.transfer_time() +
-                           extra_time_after_queue(request.delivery.late_ms);
+  const std::chrono::milliseconds late(request.delivery.late_ms);
+  const auto extra = request.arguments.size() > limits::kLargeRequestBytes
+                         ? std::min(2 * late, limits::kLargeRetryTimeMax)
+                         : extra_time_after_queue(request.delivery.late_ms);
+  const MonoTime renewed = world_.clock.turn_time() + options_.deadline + request.transfer_time() + extra;
   request.delivery.deadline = std::max(request.delivery.deadline, renewed);
 }
 
@@ -212,7 +221,7 @@ void ShardUpstream::record_late_attempt(const Lane& lane, UpstreamRequest& reque
   const auto latency = world_.clock.turn_time() - request.attempt.sent_at;
   const auto ms = static_cast<std::uint32_t>(latency / std::chrono::milliseconds(1));
   if (request.arguments.size() > limits::kLargeRequestBytes) request.delivery.wasted_ms += ms;
-  if (!is_busy() && !lane.link->is_busy() && !is_queue_moving(lane, request)) return;
+  if (!is_busy() && !lane.link->is_busy() && !is_queue_moving(lane, request) && !is_network_full()) return;
   // Its deadline may have passed too recently to be extended. Other kinds also come back from a stuck lock.
   if (!request.may_wait() && request.row->id != CommandId::kTransactStep) {
     request.delivery.late_ms = ms;
@@ -263,8 +272,11 @@ bool ShardUpstream::is_serving(const UpstreamRequest& request) const {
                               world_.clock.turn_time() - link.answered_at() < limits::kDeadAfter;
   const bool is_in_flight = request.place == RequestPlace::kInFlight;
   if (is_busy() || (is_in_flight && may_be_running)) return true;
-  return (is_in_flight || request.place == RequestPlace::kBlocked) &&
-         (link.receiving() || is_queue_moving(lane, request));
+  if (request.place == RequestPlace::kParked) return is_open(lane) && is_network_full();
+  if (!is_in_flight && request.place != RequestPlace::kBlocked) return false;
+  if (link.receiving() || is_queue_moving(lane, request)) return true;
+  // A blocked command waits for the reply to its EndWait, which has left much later than the command.
+  return is_network_full() && (!is_in_flight || link.lag().may_hold_reply(request.attempt.sent_at));
 }
 
 bool ShardUpstream::refuse_if_unfit(const Lane& lane, UpstreamRequest& request) {
@@ -517,6 +529,10 @@ void ShardUpstream::on_link_up(PeerLink& link) {
 
 // These requests have only waited for their turn, which does not count towards their deadlines.
 void ShardUpstream::on_link_drained(PeerLink& link) {
+  if (link.lag().lagged_at() > lagged_at_) [[unlikely]] {
+    lagged_at_ = link.lag().lagged_at();
+    if (options_.lagging_shards != nullptr) options_.lagging_shards->record(shard_.name, lagged_at_);
+  }
   if (Lane* lane = lane_of(link)) send_parked(*lane, /*renews_deadlines=*/true);
 }
 

@@ -33,6 +33,7 @@
 
 namespace ringhold {
 
+class LaggingShards;
 class Router;
 class ScriptTexts;
 class WaitReport;
@@ -71,7 +72,8 @@ struct RouterOptions {
   bool lazy = false;                         // connect to a shard only at the first request for it
   ScriptTexts* scripts = nullptr;            // outlives the router; null: scripts are not sent to servers
   std::chrono::milliseconds spare_links_within{0};  // the time over which their handshakes are spread
-  std::size_t tracking_tables = 2;  // of the whole process; a data server has one more, for its shard
+  std::size_t tracking_tables = 2;          // of the whole process; a data server has one more, for its shard
+  LaggingShards* lagging_shards = nullptr;  // outlives the router; null: the process has only this loop
 };
 
 class ShardUpstream final : private PeerLinkHandler {
@@ -185,6 +187,10 @@ class ShardUpstream final : private PeerLinkHandler {
   bool may_write(Lane& lane, const UpstreamRequest& request) const;
   // Whether the request is in a long queue, whose replies are arriving.
   bool is_queue_moving(const Lane& lane, const UpstreamRequest& request) const;
+  // Whether any link of this process to the shard has lagged within that time.
+  bool has_lagged_within(std::chrono::microseconds time) const;
+  // A lagging link's neighbours may be silent for as long as any link may.
+  bool is_network_full() const override { return has_lagged_within(limits::kPeerSilenceMax); }
   void renew_deadline(UpstreamRequest& request) const;
   // Gives the request and the parked ones more time if a queue has made it too late.
   void record_late_attempt(const Lane& lane, UpstreamRequest& request) const;
@@ -243,6 +249,7 @@ class ShardUpstream final : private PeerLinkHandler {
   std::uint64_t term_ = 0;      // the latest term with a known leader; 0: a cache, or nothing reported yet
   ReleaseLevel log_level_ = kFirstLevel;  // the highest that a replica has reported
   MonoTime no_chains_until_{};
+  MonoTime lagged_at_ = MonoTime::min();  // the latest of its lanes
   std::vector<Lane> lanes_;
   std::vector<std::unique_ptr<PeerLink>> watchers_;  // by replica; none for a shard of one
   std::size_t pending_ = 0;

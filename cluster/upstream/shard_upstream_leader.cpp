@@ -114,7 +114,8 @@ void ShardUpstream::on_link_pong(PeerLink& link, const PongMessage& pong) {
   const PeerLink* straight = watcher_of(leader_);
   const bool is_blocked = lanes_.front().link->heard_at() < silent_since &&
                           (straight == nullptr || straight->heard_at() < silent_since);
-  if (!is_blocked || link.leadership().leader != leader_.text()) return;
+  if (!is_blocked || has_lagged_within(limits::kDetourAfter) || link.leadership().leader != leader_.text())
+    return;
   log::info("{} does not answer this process, but answers {}: relaying commands through that replica",
             describe(), link.address().text());
   connect_lanes(link.address(), "the leader cannot be reached directly");

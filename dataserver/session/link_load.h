@@ -5,8 +5,11 @@
 // Unsent output does not count. The sender sees replies arrive, and a flood of messages may never end.
 #pragma once
 
+#include <algorithm>
 #include <bitset>
 #include <utility>
+
+#include "common/base/limits.h"
 
 namespace ringhold {
 
@@ -19,14 +22,23 @@ class LinkLoad {
 
   void record_input() { has_received_ = true; }
   void record_tick(const Sample& now) {
-    const bool is_receiving = std::exchange(has_received_, false) && now.has_input;
+    // On a slow link, several ticks pass between two TLS records of one request.
+    const bool has_received = std::exchange(has_received_, false);
+    if (has_received && had_input_) patient_ticks_ = kPatientTicks;
+    patient_ticks_ = now.has_input ? std::max(patient_ticks_ - 1, 0) : 0;
+    had_input_ = now.has_input;
+    const bool is_receiving = now.has_input && (has_received || patient_ticks_ > 0);
     occupied_ <<= 1;
     occupied_[0] = is_receiving || now.awaits_memory;
   }
   bool is_saturated() const { return occupied_.count() >= occupied_.size() / 2; }
 
  private:
+  static constexpr int kPatientTicks = limits::kTransferPatience / limits::kHousekeepingInterval;
+
   std::bitset<8> occupied_;  // at the last ticks
+  int patient_ticks_ = 0;    // for how long an incomplete request still counts as arriving
+  bool had_input_ = false;   // at the last tick
   bool has_received_ = false;
 };
 

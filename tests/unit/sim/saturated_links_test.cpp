@@ -2,9 +2,12 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <array>
 
+#include "cluster/upstream/lagging_shards.h"
 #include "dataserver/session/link_load.h"
 #include "tests/unit/sim/cluster_fixture.h"
+#include "tests/unit/sim/upstream_fixture.h"
 
 namespace ringhold::sim {
 namespace {
@@ -61,6 +64,36 @@ void check_that_all_are_served(bool writes) {
   }
 }
 
+// One shard behind a proxy. After slow_down(), their link delivers one TLS record at a time.
+struct ThinLink : ClusterWorld {
+  explicit ThinLink(std::uint32_t replicas)
+      : ClusterWorld(Plan{.servers = 1,
+                          .replicas = replicas,
+                          .snapshot_log_bytes = 1U << 30U,
+                          .spares = 0,
+                          .moves_slots = true}) {
+    sim.run_for(seconds(3));
+  }
+
+  void slow_down(std::size_t bytes_per_second) {
+    sim.fabric().set_weather_of(
+        proxy(), Weather{.window_bytes = 16 * limits::kKiB, .bytes_per_second = bytes_per_second});
+  }
+  // Each second, a neighbour sends an INCR, and a worker a BLPOP that times out. None of them may fail.
+  void check_neighbours(int rounds) {
+    std::vector<RespClient*> counters;
+    std::vector<RespClient*> workers;
+    for (int round = 0; round < rounds; ++round) {
+      send(*counters.emplace_back(&connect()), {"INCR", fmt::format("n{}", round)});
+      send(*workers.emplace_back(&connect()), {"BLPOP", "jobs", "0.5"});
+      sim.run_for(seconds(1));
+    }
+    sim.run_for(seconds(90));
+    for (const RespClient* one : counters) CHECK(fmt::to_string(fmt::join(one->replies, "")) == ":1\r\n");
+    for (const RespClient* one : workers) CHECK(fmt::to_string(fmt::join(one->replies, "")) == "*-1\r\n");
+  }
+};
+
 int saturated_ticks(int ticks, LinkLoad& load, const LinkLoad::Sample& sample) {
   int count = 0;
   for (; ticks > 0; --ticks) {
@@ -80,6 +113,87 @@ TEST_CASE("saturated links: nobody gets an error behind large requests") {
   check_that_all_are_served(/*writes=*/true);
 }
 
+TEST_CASE("saturated links: nobody gets an error behind a reply of any size that takes seconds") {
+  for (const std::uint32_t replicas : {0U, 3U}) {
+    for (const std::size_t bytes : {100 * limits::kKiB, 900 * limits::kKiB, 3 * limits::kMiB}) {
+      CAPTURE(replicas);
+      CAPTURE(bytes);
+      ThinLink w(replicas);
+      REQUIRE(w.ask(w.connect(), {"SET", "large", std::string(bytes, 'v')}) == "+OK\r\n");
+      const std::array readers{&w.connect(), &w.connect(), &w.connect()};
+      w.slow_down(bytes / 4);
+      for (RespClient* reader : readers) w.send(*reader, {"GET", "large"});
+      w.check_neighbours(10);
+      for (const RespClient* reader : readers) {
+        REQUIRE(reader->replies.size() == 1);
+        CHECK(reader->replies.front().substr(0, 60).starts_with(fmt::format("${}\r\n", bytes)));
+      }
+    }
+  }
+}
+
+TEST_CASE("saturated links: nobody gets an error behind a request of any size that takes seconds") {
+  for (const std::uint32_t replicas : {0U, 3U}) {
+    for (const std::size_t bytes : {100 * limits::kKiB, 900 * limits::kKiB, 3 * limits::kMiB}) {
+      CAPTURE(replicas);
+      CAPTURE(bytes);
+      ThinLink w(replicas);
+      RespClient& writer = w.connect();
+      w.slow_down(bytes / 4);
+      w.send(writer, {"SET", "large", std::string(bytes, 'v')});
+      w.check_neighbours(12);
+      CHECK(fmt::to_string(fmt::join(writer.replies, "")) == "+OK\r\n");
+    }
+  }
+}
+
+TEST_CASE("saturated links: nobody gets an error behind published messages") {
+  constexpr std::size_t kMessages = 600;
+  for (const std::uint32_t replicas : {0U, 3U}) {
+    CAPTURE(replicas);
+    ThinLink w(replicas);
+    RespClient& subscriber = w.connect();
+    RespClient& publisher = w.connect();
+    w.ask(subscriber, {"SUBSCRIBE", "news"});
+    w.slow_down(100 * limits::kKiB);
+    w.send(publisher,
+           {"EVAL", "for i = 1, ARGV[1] do redis.call('PUBLISH', 'news', string.rep('x', 1000)) end", "1",
+            "news", std::to_string(kMessages)});
+    w.check_neighbours(6);
+    CHECK(subscriber.replies.size() == 1 + kMessages);
+  }
+}
+
+TEST_CASE("saturated links: while a link of another thread lags, a command waits, but not for ever") {
+  LaggingShards lagging;
+  RouterWorld w(RouterOptions{.caller = "test", .lagging_shards = &lagging});
+  const auto client = w.new_client();
+  const auto pass_with_lag = [&](int ticks) {
+    for (; ticks > 0; --ticks) {
+      lagging.record("a", w.proxy_loop.world().clock.now());
+      w.pass(seconds(1));
+    }
+  };
+  w.submit(*client, {"SET", "k", "v"}, 1);
+  SUBCASE("its own link is starved, and recovers") {
+    w.shard().answers_pings = false;
+    pass_with_lag(20);
+    REQUIRE(w.replies.text.empty());
+    w.shard().answer(w.shard().commands.at(0).request, "+OK\r\n");
+    w.pass(milliseconds(5));
+    CHECK(w.replies.text[1] == "+OK\r\n");
+  }
+  SUBCASE("its own link is dead") {
+    w.shard().answers_pings = false;
+    pass_with_lag(32);
+    CHECK(w.replies.text[1].starts_with("-UNCERTAIN"));
+  }
+  SUBCASE("pongs show that the reply is not on the link") {
+    pass_with_lag(5);
+    CHECK(w.replies.text[1].starts_with("-UNCERTAIN"));
+  }
+}
+
 TEST_CASE("saturated links: the wait ends when the server stops") {
   SaturatedLink w(0, 420 * limits::kKiB, /*writes=*/false);
   w.sim.run_for(milliseconds(2500));
@@ -95,7 +209,7 @@ TEST_CASE("saturated links: a write that needs more than its deadline to travel 
   CHECK(fmt::to_string(fmt::join(w.crowd.front()->replies, "")) == "+OK\r\n");
 }
 
-TEST_CASE("saturated links: a write that can never arrive in time is refused, and frees the link") {
+TEST_CASE("saturated links: a large write may take many deadlines, and is refused only after minutes") {
   std::vector<std::string> write{"SET", "large", std::string(14 * limits::kMiB, 'v')};
   std::uint32_t replicas = 3;
   SUBCASE("on a durable shard") {}
@@ -105,18 +219,24 @@ TEST_CASE("saturated links: a write that can never arrive in time is refused, an
   SUBCASE("across shards") {
     write = {"MSETNX", "large", std::string(14 * limits::kMiB, 'v'), "a", "1", "b", "2", "c", "3", "d", "4"};
   }
-  ClusterWorld w(Plan{
-      .servers = 2, .replicas = replicas, .snapshot_log_bytes = 1U << 30U, .spares = 0, .moves_slots = true});
-  RespClient& client = w.connect();
-  w.sim.run_for(seconds(3));
-  w.sim.fabric().set_weather_of(
-      w.proxy(), Weather{.window_bytes = 256 * limits::kKiB, .bytes_per_second = limits::kMiB});
-  w.send(client, write);
-  w.sim.run_for(seconds(50));
-  REQUIRE(client.replies.size() == 1);
-  CAPTURE(client.replies.front());
-  CHECK(client.replies.front().starts_with("-CLUSTERDOWN"));
-  CHECK(w.ask(client, {"EXISTS", "large"}) == ":0\r\n");
+  for (const bool is_hopeless : {false, true}) {
+    CAPTURE(is_hopeless);
+    ClusterWorld w(Plan{.servers = 2,
+                        .replicas = replicas,
+                        .snapshot_log_bytes = 1U << 30U,
+                        .spares = 0,
+                        .moves_slots = true});
+    RespClient& client = w.connect();
+    w.sim.run_for(seconds(3));
+    w.sim.fabric().set_weather_of(w.proxy(),
+                                  Weather{.window_bytes = 64 * limits::kKiB,
+                                          .bytes_per_second = is_hopeless ? limits::kMiB / 8 : limits::kMiB});
+    w.send(client, write);
+    REQUIRE(w.sim.run_until([&client] { return !client.replies.empty(); }, seconds(400)));
+    CAPTURE(client.replies.front());
+    CHECK(client.replies.front().starts_with("-CLUSTERDOWN") == is_hopeless);
+    CHECK(w.ask(client, {"EXISTS", "large"}) == (is_hopeless ? ":0\r\n" : ":1\r\n"));
+  }
 }
 
 TEST_CASE("saturated links: a crowd of transactions across shards gets through") {
@@ -147,6 +267,15 @@ TEST_CASE("saturated links: a sender that has stopped within a frame gets no sig
   LinkLoad load;
   load.record_input();
   CHECK(saturated_ticks(100, load, {.has_input = true}) == 0);
+}
+
+TEST_CASE("saturated links: a request that arrives in pieces is signalled until 2 s after the last one") {
+  LinkLoad load;
+  load.record_input();
+  CHECK(saturated_ticks(10, load, {.has_input = true}) == 0);
+  load.record_input();
+  CHECK(saturated_ticks(15, load, {.has_input = true}) == 12);
+  CHECK(saturated_ticks(100, load, {.has_input = true}) == 8);
 }
 
 TEST_CASE("saturated links: a wait for memory is signalled only if it lasts") {
