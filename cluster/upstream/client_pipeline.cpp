@@ -1,8 +1,11 @@
 #include "cluster/upstream/client_pipeline.h"
 
+#include <algorithm>
+
 #include "cluster/peer/messages.h"
 #include "cluster/upstream/limits.h"
 #include "cluster/upstream/may_publish.h"
+#include "cluster/upstream/pushes.h"
 #include "cluster/upstream/router.h"
 #include "common/base/bug.h"
 
@@ -64,7 +67,8 @@ template <typename Append>
   start(request);
 }
 
-// A command's deadline runs while it waits for a route, but not while it waits for its turn.
+// A command's deadline runs while it waits for a route, but not while it waits for its turn. That wait
+// is limited by fail_if_overdue().
 [[gnu::flatten]] bool ClientPipeline::holds(UpstreamRequest& request) {
   const Order::Command command{*request.row, request.origin.order, request.target.slot, &request,
                                request.may_begin_run && passes_at_once()};
@@ -77,6 +81,8 @@ template <typename Append>
 
 void ClientPipeline::send_wave(std::span<UpstreamRequest* const> requests) {
   Wave wave;
+  wave.has_push = std::ranges::any_of(
+      requests, [this](const UpstreamRequest* request) { return order().is_ordered_push(*request->row); });
   for (const UpstreamRequest* request = backlog_.first; request != nullptr; request = request->next) {
     if (!request->has_left()) continue;
     wave.add_write(*request);
@@ -116,7 +122,19 @@ void ClientPipeline::send_or_hold(UpstreamRequest& request, bool is_kept) {
     if (backlog_.outcome_checks > 0) wave_->has_ended = true;
     return;
   }
-  (verdict == Order::Verdict::kSetAside ? wave_->has_message_aside : wave_->has_ended) = true;
+  // A message or a push that is set aside holds up no other shard, and leaves when the writes before it end.
+  const bool only_follows_writes =
+      verdict == Order::Verdict::kSetAside && (request.is_message() || is_push(*request.row));
+  if (!only_follows_writes && fail_if_overdue(request)) return;
+  if (verdict == Order::Verdict::kHold) {
+    wave_->has_ended = true;
+  } else if (request.is_message()) {
+    wave_->has_message_aside = true;
+  } else {
+    has_set_aside_ = true;
+    wave_->units_aside.add(request);
+    wave_->add_write(request);
+  }
   hold_again(request);
   request.delivery.is_paused = request.delivery.is_paused || order().waits_for_barrier(command);
 }
@@ -147,6 +165,30 @@ void ClientPipeline::send(UpstreamRequest& request, bool is_chained) {
 void ClientPipeline::hold_again(UpstreamRequest& request) {
   if (request.delivery.retries == 0) request.delivery.is_paused = true;
   move(request, RequestPlace::kHeld);
+}
+
+// Each held command gets a whole deadline when it leaves, so a pipeline on a locked slot would take a
+// deadline for each of its commands. Therefore held commands are overdue while their client's commands keep
+// timing out. An overdue command still leaves if it can, but it does not wait for a further timeout. A
+// blocking command is the last one of its pipeline, and has a limit of its own.
+bool ClientPipeline::fail_if_overdue(UpstreamRequest& request) {
+  if (!keeps_timing_out() || request.may_wait() || broken(Bug::kHeldWithoutDeadline)) return false;
+  MonoTime next_timeout = MonoTime::max();
+  for (const UpstreamRequest* other = backlog_.first; other != nullptr; other = other->next) {
+    const ShardUpstream* upstream = other->attempt.upstream;
+    if (other->has_left() && (upstream == nullptr || !upstream->is_busy()))
+      next_timeout = std::min(next_timeout, other->delivery.deadline);
+  }
+  if (next_timeout == MonoTime::max()) return false;
+  const auto unused = router_.deadline() - router_.deadline() / limits::kOverdueDeadlineDivisor;
+  const MonoTime due = std::max(next_timeout - unused, extended_deadline());
+  if (due > router_.world().clock.turn_time()) {
+    router_.shorten_deadline(request, due);
+    return false;
+  }
+  router_.handle(request, DeliveryEvent::kHeldTooLong,
+                 "the command has waited too long behind earlier commands of its connection, which time out");
+  return true;
 }
 
 // --- chains ---
@@ -217,6 +259,9 @@ bool Order::orders_transactions() {
 }
 bool Order::orders_messages() {
   return !broken(Bug::kMessageOvertakesWrite);
+}
+bool Order::orders_pushes() {
+  return !broken(Bug::kPushOvertakesWrite);
 }
 bool Order::orders_reads() {
   return !broken(Bug::kWriteOvertakesRead);

@@ -26,6 +26,9 @@ inline constexpr std::size_t kChainCommandsMin = 2;
 inline constexpr std::chrono::seconds kChainPauseForFullDisk{10};
 // A client whose pipeline has needed a chain is expected to need one again, for this many waves.
 inline constexpr int kGatheredWaves = 4;
+// A held command that is overdue fails once an earlier command has used this share of its deadline. A shard
+// that works answers sooner, so the command fails only if it is still held behind one that does not.
+inline constexpr int kOverdueDeadlineDivisor = 4;
 // The smallest SendWindow. With ten links, commands of 20 ms each still meet the default deadline.
 inline constexpr std::size_t kSendWindowMin = 8;
 // Clients change to an unused link when theirs has a backlog, and bring all their commands at once.

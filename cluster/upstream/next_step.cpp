@@ -186,6 +186,7 @@ NextStep next_step(Delivery& delivery, DeliveryEvent event, const Circumstances&
       return on_client_timeout(delivery, at);
     case DeliveryEvent::kDeadline:
       return on_deadline(delivery, at);
+    case DeliveryEvent::kHeldTooLong:
     case DeliveryEvent::kShardGone:
     case DeliveryEvent::kUnreachable:
       break;

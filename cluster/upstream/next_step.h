@@ -29,6 +29,7 @@ enum class DeliveryEvent : std::uint8_t {
   kForbidden,      // its client has lost the rights for it
   // Time has passed.
   kClientTimeout,  // the client of a blocking command wants an answer now
+  kHeldTooLong,    // it has been held behind commands that time out: see ClientPipeline::fail_if_overdue
   kDeadline,
 };
 

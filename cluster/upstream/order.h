@@ -16,6 +16,9 @@
 //    retried, the read would see the write. A wave avoids this wait by having the shard keep the read's
 //    reply. That begins a chain: each command is executed only if the reply before it was kept.
 // 6. A chain is in flight, and the command cannot join it. If a reply is not kept, the rest is retried.
+// 7. It is a push (pushes.h), and an earlier write of another slot is unanswered: the worker that takes the
+//    element must be able to read that write. The push is set aside like a message, and so are the later
+//    commands of its slot. Commands on other slots pass them. A whole database counts as one slot here.
 #pragma once
 
 #include "cluster/upstream/backlog.h"
@@ -27,6 +30,7 @@ namespace ringhold {
 struct RouteState {
   std::uint64_t changes = 0;    // counts new topologies and new leaders
   bool retries_writes = false;  // some shard is durable
+  bool has_one_shard = false;
 };
 
 class Order {
@@ -58,6 +62,13 @@ class Order {
     if (follows_message && !command.may_pass_messages) return Verdict::kHold;
     // Likewise, XREAD … $ must not return its own client's entries.
     if (command.row.id == CommandId::kXreadWait && waits_for_write(command)) return Verdict::kHold;
+    // Rule 7. A blocking command passes no push, since its client may leave while it waits.
+    if (wave_ != nullptr && !wave_->units_aside.empty()) {
+      if (command.row.has(kBlocking)) return Verdict::kHold;
+      if (wave_->units_aside.meets(*command.request))
+        return command.request->is_plain() ? Verdict::kSetAside : Verdict::kHold;
+    }
+    if (is_ordered_push(command.row) && push_waits(command)) return Verdict::kSetAside;
     // Rule 5. A read in a chain waits too: its kept reply must not be older than an earlier read's retry.
     const bool is_chained = needs_chain(command);
     if ((is_chained || !command.row.is_read_only()) && waits_for_read(command)) return Verdict::kHold;
@@ -83,6 +94,7 @@ class Order {
   static bool orders_transactions();
   static bool orders_messages();
   static bool orders_reads();
+  static bool orders_pushes();
 
   bool waits_for_barrier(const Command& command) const {
     return backlog_.barriers > 0 && has_barriers() && backlog_.any_of([&](const UpstreamRequest& other) {
@@ -92,6 +104,8 @@ class Order {
   }
   // Whether rule 5 applies.
   bool protects_reads() const { return route_.retries_writes && orders_reads(); }
+  // Whether rule 7 applies.
+  bool is_ordered_push(const CommandRow& row) const { return !route_.has_one_shard && is_push(row); }
 
  private:
   // A command for all shards conflicts with any other, unless both read. A transaction across shards
@@ -112,6 +126,16 @@ class Order {
     if (wave_ != nullptr) return wave_->oldest_write < command.order;
     return backlog_.any_of(
         [](const UpstreamRequest& other) { return other.has_left() && other.has_writes(); });
+  }
+
+  // A new push is held without a look at the slots of earlier writes. The next wave decides exactly.
+  [[gnu::noinline]] bool push_waits(const Command& command) const {
+    if (!orders_pushes()) return false;
+    if (wave_ != nullptr) return wave_->awaited_writes.has_one_before(command.order, command.slot);
+    return backlog_.any_of([database = database_of(command.slot)](const UpstreamRequest& other) {
+      return other.has_left() && other.holds_back_pushes() &&
+             !(database.is_whole() && other.context.database == database);
+    });
   }
 
   bool waits_for_read(const Command& command) const {

@@ -149,6 +149,7 @@ struct UpstreamRequest : RequestState {
   std::size_t commands() const { return is_run() ? run.commands().size() : 1; }
   bool has_reads() const { return row->is_read_only() || run.has_reads(); }
   bool has_writes() const { return row->is_write() || run.has_writes(); }
+  bool holds_back_pushes() const { return is_run() ? run.holds_back_pushes() : is_awaited_by_pushes(*row); }
   bool is_message() const { return row->id == CommandId::kSendMessage; }
   bool is_plain() const { return is_plain_on_keys(*row) && shard.empty(); }
   bool is_queued() const { return place == RequestPlace::kHeld || place == RequestPlace::kRetry; }

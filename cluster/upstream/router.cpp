@@ -87,6 +87,7 @@ void Router::on_topology_changed() {
 void Router::sync_upstreams() {
   by_index_.clear();
   if (topology() == nullptr) return;
+  route_.has_one_shard = topology()->shards.size() == 1;
   // Before the first topology, clients only wait.
   const bool has_clients = !upstreams_.empty() && figures_.requests > 0;
   decltype(upstreams_) wanted;
@@ -248,6 +249,12 @@ void Router::inherit(UpstreamRequest& request, const Delivery& whole) {
   request.delivery.deadline = whole.deadline;
   add_deadline(request);
   arm_deadline_timer();
+}
+
+void Router::shorten_deadline(UpstreamRequest& request, MonoTime at) {
+  if (at >= request.delivery.deadline) return;
+  request.delivery.deadline = at;
+  watch_deadline(request);
 }
 
 void Router::watch_deadline(UpstreamRequest& request) {

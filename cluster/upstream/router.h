@@ -97,6 +97,8 @@ class Router {
             CommandOutcome outcome = CommandOutcome::kNotExecuted, ErrorKind kind = ErrorKind::kOther);
   // Fails a request to a shard that is no longer in the topology.
   void fail_without_shard(UpstreamRequest& request);
+  // Moves the request's deadline to `at`, if that is earlier.
+  void shorten_deadline(UpstreamRequest& request, MonoTime at);
   // Frees the request, and drops its reply.
   void cancel(UpstreamRequest& request);
   void forget_sender(Sender& sender);
@@ -128,7 +130,10 @@ class Router {
   void on_request_parked(UpstreamRequest& request);
   void on_request_unparked(UpstreamRequest& request);
   // The leader or its term has changed: new requests must not overtake those that were sent before.
-  void on_leader_changed() { route_ = {route_.changes + 1, /*retries_writes=*/true}; }
+  void on_leader_changed() {
+    ++route_.changes;
+    route_.retries_writes = true;
+  }
   // A connection that had tracked reads is gone.
   void on_tracking_lost(const ShardUpstream& upstream);
 
@@ -159,6 +164,7 @@ class Router {
   // Takes the request from the pool, or the queue for a topology, that has it.
   void withdraw(UpstreamRequest& request);
   void complete(UpstreamRequest& request, const TypedReply& reply);
+  void record_if_timed_out(const UpstreamRequest& request, const TypedReply& reply) const;
   Stamps& stamps_for(const std::string& shard);
   const std::string& shard_of(const Stamps& stamps) const;
   void release_retries();

@@ -136,8 +136,19 @@ void Router::requeue(UpstreamRequest& request) {
   if (!release_timer_->active()) release_timer_->start(limits::kRetryPause);
 }
 
+// A shard may give up a little before the deadline.
+[[gnu::noinline]] void Router::record_if_timed_out(const UpstreamRequest& request,
+                                                   const TypedReply& reply) const {
+  const bool has_failed =
+      reply.error == ErrorKind::kShardUnavailable || reply.outcome == CommandOutcome::kUnknown;
+  if (has_failed && !request.delivery.is_paused &&
+      world_.clock.turn_time() - request.delivery.began_at >= options_.deadline / 2)
+    request.origin.sender->record_timeout();
+}
+
 void Router::complete(UpstreamRequest& request, const TypedReply& reply) {
   Sender& sender = *request.origin.sender;
+  if (reply.outcome != CommandOutcome::kExecuted) record_if_timed_out(request, reply);
   sender.remove(request);
   request.origin.sink->on_reply(request.origin.tag, reply, request.arguments.view());
   free_request(request);
@@ -342,6 +353,9 @@ void Router::expire_requests() {
 void Router::expire(UpstreamRequest& request) {
   if (request.place == RequestPlace::kHeld && !request.may_wait() && longest_held() == nullptr)
     longest_held_ = {request.delivery.began_at, &request, request.id};
+  // A held command is judged anew at each of its deadlines, so its end depends on no other event.
+  if (request.place == RequestPlace::kHeld && !broken(Bug::kHeldCommandForgotten))
+    request.origin.sender->release_soon();
   const ShardUpstream* upstream =
       request.attempt.upstream != nullptr ? request.attempt.upstream : upstream_of(request.target.slot);
   Circumstances circumstances = circumstances_of(request);

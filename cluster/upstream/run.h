@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "cluster/upstream/pushes.h"
 #include "common/base/ids.h"
 #include "common/command/command_table.h"
 
@@ -38,6 +39,7 @@ class Run {
   std::size_t unanswered() const { return unanswered_; }
   bool has_reads() const { return has_reads_; }
   bool has_writes() const { return has_writes_; }
+  bool holds_back_pushes() const { return holds_back_pushes_; }
   // The part of the request's arguments that belongs to one command.
   std::string_view arguments_of(std::size_t index, std::string_view all) const {
     const std::size_t start = index == 0 ? 0 : commands_[index - 1].end;
@@ -48,6 +50,7 @@ class Run {
     commands_.push_back(command);
     ++unanswered_;
     if (!command.row->has(kPubSub)) (command.row->is_read_only() ? has_reads_ : has_writes_) = true;
+    if (!holds_back_pushes_) holds_back_pushes_ = is_awaited_by_pushes(*command.row);
   }
   void mark_answered(std::size_t first, std::size_t count) {
     for (RunCommand& command : std::span(commands_).subspan(first, count)) command.is_answered = true;
@@ -58,7 +61,7 @@ class Run {
     commands_.clear();
     if (commands_.capacity() > kCommandsKept) commands_.shrink_to_fit();
     unanswered_ = 0;
-    has_reads_ = has_writes_ = false;
+    has_reads_ = has_writes_ = holds_back_pushes_ = false;
   }
 
  private:
@@ -66,6 +69,7 @@ class Run {
   std::size_t unanswered_ = 0;
   bool has_reads_ = false;
   bool has_writes_ = false;
+  bool holds_back_pushes_ = false;
 };
 
 }  // namespace ringhold

@@ -3,6 +3,7 @@
 #include <xxhash.h>
 
 #include <algorithm>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -34,6 +35,18 @@ bool is_concerned(const Topology& topology, const Shard& shard, Database databas
     has_any = has_any || &topology.shards[topology.owner_of_unit(unit_of(one))] == &shard;
   });
   return has_any;
+}
+
+// The channels or the key that a command for all shards is about; empty if it may concern any.
+std::span<const std::string_view> names_of_scatter(const CommandRow& row,
+                                                   std::span<const std::string_view> args) {
+  if (row.id == CommandId::kPubsubNumsub || row.id == CommandId::kPubsubShardnumsub) return args.subspan(2);
+  const bool lists_channels =
+      row.id == CommandId::kPubsubChannels || row.id == CommandId::kPubsubShardchannels;
+  if (!lists_channels && row.id != CommandId::kKeys) return {};
+  const std::size_t pattern = lists_channels ? 2 : 1;
+  if (pattern >= args.size() || args[pattern].find_first_of("*?[\\") != std::string_view::npos) return {};
+  return args.subspan(pattern, 1);
 }
 
 // SCAN … COUNT n asks for n elements in all, so each of N shards is asked for its share of them.
@@ -109,12 +122,18 @@ void Scatter::split(Router& router, UpstreamRequest& request, std::span<const st
 void Scatter::by_shard(Router& router, UpstreamRequest& request, std::span<const std::string_view> args) {
   const TopologyPtr topology = router.topology();
   const Slot home{static_cast<std::uint16_t>(first_slot(request.context.database))};
-  const Shard* only =
-      is_of_one_shard(*request.row, request.context.database) ? &topology->owner(home) : nullptr;
+  // If there are any, no other shard is asked, so no other can fail the command.
+  std::set<const Shard*> owners;
+  if (is_of_one_shard(*request.row, request.context.database)) {
+    owners.insert(&topology->owner(home));
+  } else if (request.shard.empty()) {
+    for (const std::string_view name : names_of_scatter(*request.row, args))
+      owners.insert(&topology->owner(slot_of(name)));
+  }
   std::vector<std::string> shards;
   for (const Shard& shard : topology->shards) {
     // A new one may not even be there yet: it has no keys, and nobody waits for it.
-    const bool is_asked = only != nullptr         ? only == &shard
+    const bool is_asked = !owners.empty()         ? owners.contains(&shard)
                           : request.shard.empty() ? is_concerned(*topology, shard, request.context.database)
                                                   : request.shard == shard.name;
     if (is_asked) shards.push_back(shard.name);

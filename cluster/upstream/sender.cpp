@@ -173,6 +173,7 @@ RecentEffects::Command Sender::scope_of(const UpstreamRequest& request) const {
 }
 
 void Sender::become_idle() {
+  has_set_aside_ = false;
   if (std::exchange(is_busy_, false)) router_.lanes().remove_busy(lane_);
 }
 
@@ -188,6 +189,18 @@ bool Sender::fail_if_forbidden(UpstreamRequest& request) {
   const NextStep step = router_.handle(request, DeliveryEvent::kForbidden, "this connection has lost rights");
   if (step == NextStep::kPassError) router_.fail(request, why);
   return step != NextStep::kContinue;
+}
+
+void Sender::record_timeout() {
+  const MonoTime now = router_.world().clock.turn_time();
+  if (now > last_timeout_at_ + 2 * router_.deadline()) first_timeout_at_ = now;
+  last_timeout_at_ = now;
+}
+
+// Commands that have left together time out together, which is no series.
+bool Sender::keeps_timing_out() const {
+  return last_timeout_at_ - first_timeout_at_ >= router_.deadline() / 2 &&
+         router_.world().clock.turn_time() < last_timeout_at_ + router_.deadline();
 }
 
 // --- blocking commands ---
@@ -234,7 +247,7 @@ void Sender::cancel_all_but_waits() {
   stand_ins_.clear();
   backlog_.outcome_checks = 0;
   // The retry of a wait may have been held behind those commands.
-  if (!std::exchange(releases_soon_, true)) router_.release_soon(*this);
+  release_soon();
 }
 
 // --- the queue ---
@@ -244,7 +257,7 @@ void Sender::cancel_all_but_waits() {
     request.names_unknown_script = names_unknown_script(request, router_.scripts());
     move(request, RequestPlace::kHeld);
     releases_again_ = true;
-    if (!backlog_.is_routing && !std::exchange(releases_soon_, true)) router_.release_soon(*this);
+    if (!backlog_.is_routing) release_soon();
     return;
   }
   backlog_.has_sent_chain = false;
@@ -263,9 +276,13 @@ void Sender::route_all(std::span<UpstreamRequest* const> requests) {
 
 // Further replies may be in the same input: one wave follows them all.
 void Sender::release_now_or_soon() {
+  if (backlog_.queue.empty() && broken(Bug::kHeldCommandForgotten)) return;
   releases_again_ = true;
   if (backlog_.is_routing) return;
-  if (!awaits_replies()) return release();
+  awaits_replies() ? release_soon() : release();
+}
+
+void Sender::release_soon() {
   if (!std::exchange(releases_soon_, true)) router_.release_soon(*this);
 }
 
@@ -276,7 +293,8 @@ bool Sender::may_release() const {
   return !backlog_.queue.empty() && !pauses && may_begin_wave();
 }
 
-// Routing may fail a request at once, and its reply may cause new commands. Those leave in a further wave.
+// Routing may fail a request at once, and its reply may cause new commands. Those leave in a further wave,
+// and so do the commands that this wave has held behind the failed one.
 void Sender::release() {
   releases_soon_ = false;
   if (backlog_.is_routing || !may_release()) return;

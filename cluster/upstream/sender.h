@@ -95,11 +95,16 @@ class Sender {
   // The request has been routed to `upstream`. Returns false if it is held again instead.
   virtual bool on_routed(UpstreamRequest& /*request*/, ShardUpstream& /*upstream*/) { return true; }
   virtual void on_chain_broken() {}
-  // Sends the queued commands that need not wait any more. The first may do so later in this turn.
+  // Sends the queued commands that need not wait any more. The first may do so later in this turn. During a
+  // wave the queue may be empty, since the wave has taken its commands; it then causes a further wave.
   void release_if_clear() {
-    if (!backlog_.queue.empty()) release_now_or_soon();
+    if (!backlog_.queue.empty() || backlog_.is_routing) release_now_or_soon();
   }
   void release();
+  // Has the router call release() when the present callback has returned.
+  void release_soon();
+  // One of its commands has left, and has failed at its deadline.
+  void record_timeout();
   // Returns false if it already waits for allow_retry().
   bool begin_retry_pause() { return !std::exchange(is_in_retry_pause_, true); }
   // Lets retries leave although the route has not changed.
@@ -116,7 +121,7 @@ class Sender {
   void record_effects(const UpstreamRequest& request, std::span<const RunCommand> commands,
                       bool is_first_on_link) {
     // Where nothing earlier is left to overtake, the slots are not worth keeping.
-    if (is_first_on_link && backlog_.retries == 0)
+    if (is_first_on_link && backlog_.retries == 0 && !has_set_aside_)
       return effects_.add({commands.back().order, request.attempt.shard_index, std::nullopt});
     for (const RunCommand& one : commands) effects_.add({one.order, request.attempt.shard_index, one.slot});
   }
@@ -144,11 +149,14 @@ class Sender {
  protected:
   // Routes a new request, or holds it.
   void start(UpstreamRequest& request);
+  // Whether its commands have timed out one after the other, the last of them less than a deadline ago.
+  bool keeps_timing_out() const;
 
   Router& router_;
   Backlog backlog_;
   std::uint64_t next_order_ = 0;
   std::uint32_t lane_ = 0;
+  bool has_set_aside_ = false;  // since it was last idle, so commands may have left out of their order
 
  private:
   // A ClientPipeline overrides these four to keep the order.
@@ -185,6 +193,8 @@ class Sender {
   std::uint64_t checks_below_ = 0;  // an order
   RecentEffects effects_;
   MonoTime extended_deadline_{};
+  MonoTime first_timeout_at_{};  // of the present series
+  MonoTime last_timeout_at_{};
   std::vector<std::uint32_t> key_positions_;  // scratch
   std::vector<std::unique_ptr<ReplySink>> stand_ins_;
 };

@@ -31,8 +31,68 @@ class SlotMask {
   bool has_any_ = false;
 };
 
+// The unit (common/base/slot.h) of all keys of a request, or none if it may have several. Not for runs.
+inline std::optional<std::uint32_t> only_unit_of(const UpstreamRequest& request) {
+  if (request.row->routing == Routing::kScatter) return std::nullopt;
+  if (request.context.database.is_whole()) return unit_of(request.context.database);
+  if (request.target.many_slots) return std::nullopt;
+  return unit_of(request.target.slot);
+}
+
+// The units of some requests.
+class UnitSet {
+ public:
+  bool empty() const { return has_unit_.empty(); }
+  void add(const UpstreamRequest& request) {
+    has_unit_.resize(kUnitCount);
+    if (const auto unit = only_unit_of(request)) return void(has_unit_[*unit] = true);
+    if (request.slots().empty()) has_unit_.assign(kUnitCount, true);
+    for (const Slot slot : request.slots()) has_unit_[unit_of(slot)] = true;
+  }
+  bool meets(const UpstreamRequest& request) const {
+    if (empty()) return false;
+    if (const auto unit = only_unit_of(request)) return has_unit_[*unit];
+    return request.slots().empty() ||
+           std::ranges::any_of(request.slots(), [this](Slot slot) { return has_unit_[unit_of(slot)]; });
+  }
+
+ private:
+  std::vector<bool> has_unit_;
+};
+
+// The unanswered writes that a push waits for. A push keeps its order with the writes of its own unit anyway,
+// so it is enough to know the oldest write, and the oldest one outside that write's unit.
+class AwaitedWrites {
+ public:
+  void add(const UpstreamRequest& request) {
+    if (!request.holds_back_pushes()) return;
+    if (!request.is_run()) add(request.origin.order, only_unit_of(request));
+    for (const RunCommand& command : request.run.commands()) {
+      if (!command.is_answered && is_awaited_by_pushes(*command.row))
+        add(command.order, unit_of(command.slot));
+    }
+  }
+  bool has_one_before(std::uint64_t order, Slot slot) const {
+    return (unit_ == unit_of(slot) ? oldest_elsewhere_ : oldest_) < order;
+  }
+
+ private:
+  void add(std::uint64_t order, std::optional<std::uint32_t> unit) {
+    if (unit != unit_) oldest_elsewhere_ = std::min(oldest_elsewhere_, std::max(order, oldest_));
+    if (order >= oldest_) return;
+    oldest_ = order;
+    unit_ = unit;
+  }
+
+  std::uint64_t oldest_ = UINT64_MAX;
+  std::optional<std::uint32_t> unit_;  // of the oldest write
+  std::uint64_t oldest_elsewhere_ = UINT64_MAX;
+};
+
 struct Wave {
   std::uint64_t oldest_write = UINT64_MAX;  // the order of the oldest unanswered write
+  AwaitedWrites awaited_writes;             // empty unless the wave has a push
+  UnitSet units_aside;                      // of the pushes that were set aside, and the commands behind them
   SlotMask unkept_reads;
   SlotMask chained_slots;
   std::vector<std::pair<const ShardUpstream*, Stamp>>
@@ -41,12 +101,14 @@ struct Wave {
   std::size_t chained = 0;
   std::size_t kept_reads = 0;
   bool has_sent_keys = false;  // and not only messages
+  bool has_push = false;
   bool has_message_aside = false;
   bool has_ended = false;
 
   bool has_chain() const { return !chain_ends.empty(); }
   void add_write(const UpstreamRequest& request) {
     if (request.has_writes()) oldest_write = std::min(oldest_write, request.origin.order);
+    if (has_push) awaited_writes.add(request);
   }
   void add_unkept_reads(const UpstreamRequest& request) {
     if (!request.has_reads() || request.attempt.chain != StampSharing::kNone) return;

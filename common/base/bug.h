@@ -188,6 +188,10 @@ enum class Bug {
   // loads side by side
   kOverlappingJobs,  // a job begins although another one has some of its databases
   kEndOpensAllJobs,  // the end of one job opens the databases of all
+  // held commands
+  kHeldCommandForgotten,  // a command stays held if the one before it has failed within the same wave
+  kHeldWithoutDeadline,   // held commands time out one after the other, however many there are
+  kPushOvertakesWrite,    // a push does not wait for its client's earlier writes on other slots
   // flushes
   kFlushNotLinked,   // a snapshot replaces the one before a flush, although that is not kept yet
   kFlushCutByBatch,  // undoing a flush loses the writes before it in its batch

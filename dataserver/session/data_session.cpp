@@ -6,6 +6,7 @@
 #include <array>
 #include <utility>
 
+#include "cluster/upstream/pushes.h"
 #include "common/base/bug.h"
 #include "common/command/scatter_traits.h"
 #include "dataserver/store/keys_ahead.h"
@@ -84,7 +85,7 @@ bool DataSession::must_wait(const CommandRow& row) {
     return true;
   if (!row.is_for_shards()) return false;
   if (submitted_ > 0 && may_be_forwarded(row)) {
-    has_held_command_ = row.id == CommandId::kSendMessage || row.routing == Routing::kSplit;
+    has_held_command_ = row.id == CommandId::kSendMessage || row.routing == Routing::kSplit || is_push(row);
     return true;
   }
   if (!row.is_read_only() || shard_.may_read(fresh_time())) return false;
@@ -154,13 +155,19 @@ void DataSession::execute_about_server(const CommandRow& row, Args args) {
 
 // A forwarded command could overtake those that the replica has not answered yet. A command may be forwarded
 // because another server leads now, because earlier ones were, or because its keys are on several shards.
-// That cannot be in a whole database, and a client that knows Redis Cluster gets an error then.
+// That cannot be in a whole database, and a client that knows Redis Cluster gets an error then. A push
+// waits for earlier writes on other shards in the pipeline, which does not know those that the replica has.
 bool DataSession::may_be_forwarded(const CommandRow& row) {
   return !shard_.leads() || !nothing_to_overtake() || row.has(kBlocking) ||
          row.group == CommandGroup::kPubsub || row.routing == Routing::kShard ||
-         (row.routing == Routing::kScatter && client().tenant != nullptr) ||
-         (row.routing == Routing::kSplit && placement_.ownership().count() < kSlotCount &&
+         (row.routing == Routing::kScatter && client().tenant != nullptr) || follows_forwarded(row) ||
+         ((row.routing == Routing::kSplit || is_push(row)) && placement_.ownership().count() < kSlotCount &&
           !client().database.is_whole() && !client().knows_cluster);
+}
+
+// Whether the command is a push, and earlier commands of its client are under way to other shards.
+bool DataSession::follows_forwarded(const CommandRow& row) const {
+  return !cluster_.idle() && is_push(row) && !client().knows_cluster;
 }
 
 void DataSession::execute_on_keyspace(const CommandRow& row, Args args) {
@@ -196,8 +203,8 @@ bool DataSession::may_answer_as_follower(const CommandRow& row) const {
 void DataSession::execute_on_keys(const CommandRow& row, Args args) {
   if (cluster_.awaits_topology()) return cluster_.answer_no_topology();
   // Each further command over several keys would wait for another commit. In the pipeline, none does.
-  const bool goes_by_pipeline = std::exchange(has_held_command_, false) && submitted_ == 0 &&
-                                !client().knows_cluster && forwarder_.can_forward();
+  const bool goes_by_pipeline = (std::exchange(has_held_command_, false) || follows_forwarded(row)) &&
+                                submitted_ == 0 && !client().knows_cluster && forwarder_.can_forward();
   Call call = make_call(row, args, client().database);
   // Blocking commands of direct clients go through a link to this server itself, like those of proxies.
   if (row.has(kBlocking)) {

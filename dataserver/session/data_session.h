@@ -77,6 +77,7 @@ class DataSession final : public RespSession, private BytesOwner, private Replic
   bool may_answer_as_follower(const CommandRow& row) const;
   bool nothing_to_overtake();
   bool may_be_forwarded(const CommandRow& row);
+  bool follows_forwarded(const CommandRow& row) const;
   void forward(const CommandRow& row, Args args);
   // Sends a command through the pipeline, behind those that the replica has not answered yet.
   void forward_in_order(const Call& call);

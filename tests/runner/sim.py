@@ -34,6 +34,7 @@ SCENARIOS = {
     "applications": Seeds(per_case=25, standard=25, all=300, sanitize=2),  # 0.4 s a seed
     "transfer": Seeds(per_case=20, standard=40, all=1000, sanitize=8),  # 0.4 s a seed
     **dict.fromkeys(("outages", "tenants", "tracking", "users"), Seeds(per_case=20, standard=20, all=400, sanitize=5)),
+    "replies": Seeds(per_case=20, standard=20, all=400, sanitize=3),
     "disks": Seeds(per_case=20, standard=8, all=200, sanitize=2),
     "everything": Seeds(per_case=30, standard=60, all=3000, sanitize=10),  # 0.3 s a seed
     "across": Seeds(per_case=20, standard=40, all=2000, sanitize=8),  # 0.4 s a seed

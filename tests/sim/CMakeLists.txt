@@ -3,12 +3,12 @@ ringhold_library(rh_sim_world
     world/disk_file.cpp world/event_queue.cpp world/fabric.cpp world/file_faults.cpp world/file_names.cpp world/file_updates.cpp world/files.cpp world/link.cpp world/link_network.cpp world/process.cpp
     world/random.cpp world/sim_file.cpp world/sim_loop.cpp world/sim_network.cpp world/sim_stream.cpp world/sim_timer.cpp
     world/sim_world.cpp world/trace.cpp
-  LINKS rh_reactor PkgConfig::xxhash
+  LINKS rh_sim_check rh_reactor PkgConfig::xxhash
   CODE cold)
 
 ringhold_library(rh_sim_check
   SOURCES
-    check/commit_clock.cpp check/crowd_history.cpp check/endings.cpp check/item_list.cpp check/key_history.cpp check/key_ledger.cpp check/key_model.cpp check/linearizability.cpp check/list_model.cpp check/locks.cpp check/serializability.cpp
+    check/commit_clock.cpp check/conversation.cpp check/crowd_history.cpp check/endings.cpp check/item_list.cpp check/key_history.cpp check/key_ledger.cpp check/key_model.cpp check/linearizability.cpp check/list_model.cpp check/locks.cpp check/serializability.cpp
     check/operation.cpp check/own_keys.cpp check/progress.cpp check/raft_entries.cpp check/raft_invariants.cpp check/raft_invariants_commit.cpp
     check/raft_invariants_log.cpp check/raft_members.cpp check/raft_terms.cpp
   LINKS rh_base PkgConfig::xxhash
@@ -50,7 +50,7 @@ ringhold_library(rh_sim_transfer
   CODE cold)
 
 ringhold_library(rh_sim_clients
-  SOURCES clients/balancing.cpp clients/outages.cpp clients/tenancy.cpp clients/tracking.cpp clients/users.cpp
+  SOURCES clients/balancing.cpp clients/outages.cpp clients/replies.cpp clients/tenancy.cpp clients/tracking.cpp clients/users.cpp
   LINKS rh_sim_transfer
   CODE cold)
 

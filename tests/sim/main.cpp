@@ -37,7 +37,7 @@ struct Scenario {
 };
 
 // In the order in which "all" runs them.
-constexpr std::array<Scenario, 27> kScenarios = {{{"store", run_store_seed},
+constexpr std::array<Scenario, 28> kScenarios = {{{"store", run_store_seed},
                                                   {"cluster", run_cluster_seed},
                                                   {"replicas", run_replicas_seed},
                                                   {"direct", run_direct_seed},
@@ -60,6 +60,7 @@ constexpr std::array<Scenario, 27> kScenarios = {{{"store", run_store_seed},
                                                   {"caches", run_caches_seed},
                                                   {"outages", run_outages_seed},
                                                   {"disks", run_disks_seed},
+                                                  {"replies", run_replies_seed},
                                                   {"tenants", run_tenants_seed},
                                                   {"tracking", run_tracking_seed},
                                                   {"users", run_users_seed},
@@ -178,6 +179,7 @@ void declare(CommandLine& line, Options& options) {
       "zones (everything in three zones, of which one should lead), "
       "transfer (backups, restores and "
       "imports), outages (refused writes whose replies are lost), disks (the same on full disks), "
+      "replies (mixed pipelines while shards are down and slots are locked), "
       "balance (a full shard gets a smaller weight), "
       "caches (with backup files, through edits, crashes and new addresses), "
       "tenants (kept apart), tracking (clients that cache), users (rights that are withdrawn), "

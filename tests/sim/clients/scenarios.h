@@ -9,6 +9,8 @@ namespace ringhold::sim {
 RunResult run_outages_seed(const RunOptions& options);
 // The clients of `outages` on full disks.
 RunResult run_disks_seed(const RunOptions& options);
+// Short mixed pipelines, while slots are locked and shards are down for many deadlines.
+RunResult run_replies_seed(const RunOptions& options);
 RunResult run_tenants_seed(const RunOptions& options);
 RunResult run_tracking_seed(const RunOptions& options);
 RunResult run_users_seed(const RunOptions& options);

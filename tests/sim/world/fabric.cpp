@@ -119,6 +119,14 @@ std::vector<std::string> Fabric::half_open() const {
   return found;
 }
 
+// It causes no event, so it changes nothing of what a seed does.
+void Fabric::check_service(MonoTime now) {
+  constexpr std::chrono::seconds kInterval{1};
+  if (now < next_service_check_) return;
+  next_service_check_ = now + kInterval;
+  for (const auto& link : links_) link->check_service(kInterval);
+}
+
 Result<std::unique_ptr<Listener>> Fabric::listen(SimLoop& loop, const Address& address,
                                                  const ListenOptions& options, AcceptHandler& handler) {
   Address real = address;

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "common/base/limits.h"
+#include "common/reactor/clock.h"
 #include "common/reactor/network.h"
 #include "tests/sim/world/random.h"
 
@@ -76,6 +77,10 @@ class Fabric {
   // Connections of which one end is open and the other has gone long since, as text, for the leak check.
   std::vector<std::string> half_open() const;
 
+  // Called by the world as time passes. Checks each client's connection once a second: see
+  // Link::check_service.
+  void check_service(MonoTime now);
+
   // Called with what a process writes to another one on a connection of the peer protocol, before it is cut
   // up: whole messages.
   std::function<void(const SimProcess& to, std::string_view bytes)> on_peer_output;
@@ -106,6 +111,7 @@ class Fabric {
   std::vector<std::shared_ptr<Link>> links_;  // in order of creation
   std::uint64_t next_link_ = 1;
   std::uint64_t cuts_ = 0;
+  MonoTime next_service_check_{};
   std::uint16_t next_port_ = 20000;
 };
 

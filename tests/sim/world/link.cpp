@@ -50,6 +50,7 @@ void Link::send_output(int side) {
   if (!output.empty()) {
     const auto& listener = world_.fabric().on_peer_output;
     if (listener && protocol_ == Protocol::kPeer) listener(*end(1 - side).process, output.view());
+    if (side == 1 && carries_resp()) conversation_.on_reply_bytes(output.view());
     if (e.pending.empty()) {
       std::swap(e.pending, output);
     } else {
@@ -127,6 +128,7 @@ void Link::receive_data(int side, std::string_view bytes) {
   End& e = end(side);
   e.in_flight -= bytes.size();
   if (e.state == State::kOpen) {
+    if (side == 1 && carries_resp()) conversation_.on_request_bytes(bytes);
     e.received.append(bytes);
     if (!e.read_queued) read(side);
   } else if (!end(1 - side).pending.empty()) {
@@ -281,6 +283,26 @@ bool Link::between(const SimProcess& a, const SimProcess& b) const {
 bool Link::half_open() const {
   const auto gone = [](const End& e) { return e.state == State::kDone || e.state == State::kGone; };
   return (is_live(ends_[0]) && gone(ends_[1])) || (is_live(ends_[1]) && gone(ends_[0]));
+}
+
+// The model of a Redis master is no part of the product, and its replication stream is no conversation.
+bool Link::carries_resp() const {
+  constexpr std::uint16_t kPortOfRedis = 6379;
+  return protocol_ == Protocol::kRedis && to_.port != kPortOfRedis;
+}
+
+// Time does not count while the server is stopped, or while its client does not read.
+void Link::check_service(std::chrono::milliseconds time) {
+  const End& server = ends_[1];
+  if (protocol_ == Protocol::kPeer || server.stream == nullptr || server.process->holds()) return;
+  if (server.state != State::kOpen || !server.ended.empty()) {
+    abandoned_for_ += time;
+    if (abandoned_for_ > Conversation::kSilenceMax)
+      world_.violation(describe() + ": the server has not released it long after its end");
+  } else if (server.pending.empty()) {
+    const std::string why = conversation_.pass(time);
+    if (!why.empty()) world_.violation(describe() + ": " + why);
+  }
 }
 
 bool Link::over() const {

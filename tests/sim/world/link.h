@@ -10,6 +10,7 @@
 #pragma once
 
 #include <array>
+#include <chrono>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -18,6 +19,7 @@
 #include <string_view>
 
 #include "common/reactor/stream.h"
+#include "tests/sim/check/conversation.h"
 #include "tests/sim/world/fabric.h"
 #include "tests/sim/world/random.h"
 #include "tests/sim/world/trace.h"
@@ -55,6 +57,9 @@ class Link : public std::enable_shared_from_this<Link> {
   void release_parked();
   void reset_if_half_dead();
   bool half_open() const;
+  // For a client's connection to a proxy or a data server: `time` has passed, in which the server must have
+  // answered the client's commands, or have released the connection if the client has gone.
+  void check_service(std::chrono::milliseconds time);
   bool over() const;
   std::string describe() const;
 
@@ -90,6 +95,7 @@ class Link : public std::enable_shared_from_this<Link> {
 
   End& end(int side) { return ends_[static_cast<std::size_t>(side)]; }
   const Weather& weather(int to_side);
+  bool carries_resp() const;
   static bool is_live(const End& end);
   static EventKind event_kind(PacketKind kind);
 
@@ -128,6 +134,9 @@ class Link : public std::enable_shared_from_this<Link> {
   Protocol protocol_;
   std::array<End, 2> ends_;
   std::shared_ptr<ListenerState> listener_;
+  Conversation conversation_;
+  std::chrono::milliseconds abandoned_for_{
+      0};                 // since the server's host has learned that the client has gone
   bool counted_ = false;  // in the listener's number of connections
 };
 

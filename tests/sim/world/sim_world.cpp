@@ -85,6 +85,7 @@ void SimWorld::step() {
     violation("time stands still: events beget events at one instant");
   if (trace_.events() > kEventsMax) violation("the run does not come to an end: too many events");
   event.run();
+  fabric_.check_service(now_);
 }
 
 void SimWorld::run_for(std::chrono::microseconds duration) {
