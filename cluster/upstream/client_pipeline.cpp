@@ -46,6 +46,7 @@ template <typename Append>
 // Nearly all commands of a pipeline end here, in a run.
 [[gnu::flatten]] void ClientPipeline::submit_to_slot(const ClientCommand& command, Slot slot, ReplySink& sink,
                                                      std::uint64_t tag) {
+  if (command.row.id == CommandId::kSendMessage) may_have_messages_ = true;
   const bool fits = command.may_join_run && command.stamp.session == 0 && fits_into_run(command.row);
   const auto may_leave = [&] {
     return backlog_.barriers == 0 && gathered_waves_ == 0 &&
@@ -70,11 +71,27 @@ template <typename Append>
 // A command's deadline runs while it waits for a route, but not while it waits for its turn. That wait
 // is limited by fail_if_overdue().
 [[gnu::flatten]] bool ClientPipeline::holds(UpstreamRequest& request) {
-  const Order::Command command{*request.row, request.origin.order, request.target.slot, &request,
-                               request.may_begin_run && passes_at_once()};
+  Order::Command command{*request.row, request.origin.order, request.target.slot, &request,
+                         request.may_begin_run && passes_at_once()};
+  command.may_overtake_message = may_have_messages_ && may_overtake_message(request);
   if (gathered_waves_ == 0 && order().judge(command) == Order::Verdict::kSend) return false;
   request.delivery.is_paused = order().is_route_settled() || order().waits_for_barrier(command);
   return true;
+}
+
+[[gnu::noinline]] bool ClientPipeline::may_overtake_message(const UpstreamRequest& request) {
+  if (!is_transaction(*request.row) && !runs_scripts(*request.row) && !is_atomic(*request.row)) return false;
+  const auto has_message = [](const UpstreamRequest& other) {
+    if (!other.is_run()) return other.is_message();
+    return std::ranges::any_of(other.run.commands(), [](const RunCommand& command) {
+      return !command.is_answered && command.row->id == CommandId::kSendMessage;
+    });
+  };
+  may_have_messages_ = backlog_.any_of(has_message);
+  const auto is_ahead = [&](const UpstreamRequest& other) {
+    return other.has_left() && other.origin.order < request.origin.order && has_message(other);
+  };
+  return may_have_messages_ && backlog_.any_of(is_ahead) && may_publish(request, router_.scripts());
 }
 
 // --- waves ---
@@ -113,6 +130,7 @@ void ClientPipeline::send_or_hold(UpstreamRequest& request, bool is_kept) {
   Order::Command command{*request.row, request.origin.order, request.target.slot, &request};
   command.may_pass_messages =
       wave_->has_message_aside && request.is_plain() && !may_publish(request, router_.scripts());
+  command.may_overtake_message = may_have_messages_ && may_overtake_message(request);
   command.is_kept_read = is_kept || request.is_in_doubt();
   command.fits_chain =
       !wave_->has_chain() || (wave_->chained < chain_commands_max_ && (is_kept || may_be_chained(request)));

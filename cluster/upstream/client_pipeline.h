@@ -42,6 +42,8 @@ class ClientPipeline final : public Sender {
   std::vector<bool> choose_kept_reads(std::span<UpstreamRequest* const> requests,
                                       bool keeps_wide_reads) const;
   bool may_be_chained(const UpstreamRequest& request) const;
+  // See Order::Command.
+  bool may_overtake_message(const UpstreamRequest& request);
   void send_or_hold(UpstreamRequest& request, bool is_kept);
   void send(UpstreamRequest& request, bool is_chained);
   void hold_again(UpstreamRequest& request);
@@ -49,6 +51,7 @@ class ClientPipeline final : public Sender {
   bool fail_if_overdue(UpstreamRequest& request);
 
   const RouteState& route_;
+  bool may_have_messages_ = false;  // false if no PUBLISH is unanswered
   Wave* wave_ = nullptr;            // while one is being sent
   std::size_t last_run_bytes_ = 0;  // the next run gets that much room at once
   std::size_t chain_commands_max_ = limits::kInFlightCommandsMax;

@@ -20,7 +20,7 @@ bool mentions_publish(std::string_view text) {
 }  // namespace
 
 bool may_publish(const UpstreamRequest& request, ScriptTexts* scripts) {
-  if (!is_transaction(*request.row) && !runs_scripts(*request.row)) return false;
+  if (!is_transaction(*request.row) && !runs_scripts(*request.row) && !is_atomic(*request.row)) return false;
   const auto judge = [&](const CommandRow& row, std::span<const std::string_view> args) {
     if (!is_script(row)) return row.has(kPubSub);
     if (row.id == CommandId::kFcall || row.id == CommandId::kFcallRo) return true;

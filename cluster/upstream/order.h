@@ -11,7 +11,8 @@
 // 2. An earlier command is held. Held commands leave together, in a wave, up to the first that must wait.
 // 3. It conflicts with an earlier command, and one of the two is a barrier: it uses more than one link.
 // 4. It is a PUBLISH, and an earlier write is unanswered: a subscriber must be able to read that write. The
-//    message is set aside, and later commands on keys pass it.
+//    message is set aside, and later commands on keys pass it. But a script or transaction that may publish
+//    waits until the message is answered, since its own messages take another way to the channel.
 // 5. It is a write, some shard is durable, and an earlier read of its slot is unanswered: if both were
 //    retried, the read would see the write. A wave avoids this wait by having the shard keep the read's
 //    reply. That begins a chain: each command is executed only if the reply before it was kept.
@@ -43,7 +44,8 @@ class Order {
     const UpstreamRequest* request = nullptr;  // null if it has none yet; then `slot` is its only one
     bool may_pass_messages = false;            // it is on keys, and cannot publish
     bool is_kept_read = false;
-    bool fits_chain = false;  // it can be added to the wave's chain
+    bool may_overtake_message = false;  // it may publish, and an earlier PUBLISH is in flight
+    bool fits_chain = false;            // it can be added to the wave's chain
 
     SlotSpan slots() const { return request != nullptr ? request->slots() : SlotSpan(&slot, 1); }
   };
@@ -59,7 +61,8 @@ class Order {
     const bool follows_message = wave_ != nullptr ? wave_->has_message_aside : backlog_.held_messages > 0;
     if (command.row.id == CommandId::kSendMessage)
       return follows_message || waits_for_write(command) ? Verdict::kSetAside : Verdict::kSend;
-    if (follows_message && !command.may_pass_messages) return Verdict::kHold;
+    if ((follows_message && !command.may_pass_messages) || command.may_overtake_message)
+      return Verdict::kHold;
     // Likewise, XREAD … $ must not return its own client's entries.
     if (command.row.id == CommandId::kXreadWait && waits_for_write(command)) return Verdict::kHold;
     // Rule 7. A blocking command passes no push, since its client may leave while it waits.

@@ -139,6 +139,8 @@ TEST_CASE("waves: a script passes a message only if it cannot publish") {
             script(publishes ? "redis.call('Publish', 'news', 2)" : "return 1")});
     CHECK(w.received() == (publishes ? "a" : "as"));
     w.answer(0);
+    CHECK(w.received() == (publishes ? "a1" : "as1"));
+    w.answer(1);
     CHECK(w.received() == (publishes ? "a1s" : "as1"));
   }
 }
