@@ -300,7 +300,11 @@ void Link::check_service(std::chrono::milliseconds time) {
     if (abandoned_for_ > Conversation::kSilenceMax)
       world_.violation(describe() + ": the server has not released it long after its end");
   } else if (server.pending.empty()) {
-    const std::string why = conversation_.pass(time);
+    // On a network of 1 MB/s or less, large values take minutes, and so may the commands behind them.
+    constexpr int kThinNetworkFactor = 20;
+    const std::uint64_t speed = weather(0).bytes_per_second;
+    const bool is_thin = speed != 0 && speed <= limits::kMiB;
+    const std::string why = conversation_.pass(is_thin ? time / kThinNetworkFactor : time);
     if (!why.empty()) world_.violation(describe() + ": " + why);
   }
 }
