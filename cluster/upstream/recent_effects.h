@@ -3,6 +3,7 @@
 #pragma once
 
 #include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <vector>
@@ -26,10 +27,14 @@ class RecentEffects {
   }
   // For a client that waits for nothing. All its commands so far have an order below `end`.
   void forget_all(std::uint64_t end) {
-    constexpr std::size_t kCommandsKept = 64;
     forgotten_ = end - 1;
     commands_.clear();
     if (commands_.capacity() > kCommandsKept) commands_.shrink_to_fit();
+  }
+
+  // The room that an idle client keeps is a part of its connection, and does not count.
+  std::size_t held_bytes() const {
+    return commands_.capacity() > kCommandsKept ? commands_.capacity() * sizeof(Command) : 0;
   }
 
   bool may_have_overtaken(const Command& late) const {
@@ -40,6 +45,8 @@ class RecentEffects {
   }
 
  private:
+  static constexpr std::size_t kCommandsKept = 64;
+
   [[gnu::noinline]] void forget(std::size_t count) {
     const auto end = commands_.begin() + static_cast<std::ptrdiff_t>(count);
     for (auto one = commands_.begin(); one != end; ++one) forgotten_ = std::max(forgotten_, one->order);

@@ -172,6 +172,10 @@ RecentEffects::Command Sender::scope_of(const UpstreamRequest& request) const {
           has_one_slot ? std::optional(request.target.slot) : std::nullopt};
 }
 
+bool Sender::was_overtaken(const UpstreamRequest& request) const {
+  return effects_.may_have_overtaken(scope_of(request)) && !broken(Bug::kOvertakenCommandRetried);
+}
+
 void Sender::become_idle() {
   has_set_aside_ = false;
   if (std::exchange(is_busy_, false)) router_.lanes().remove_busy(lane_);

@@ -83,7 +83,8 @@ class Sender {
   // Whether some commands are held, or may be held again because their chain breaks.
   bool has_unsent() const { return backlog_.queue.size() > backlog_.retries || backlog_.has_chain(); }
   std::size_t held_bytes() const {
-    return backlog_.argument_bytes + gathered_bytes_ + backlog_.requests * limits::kUpstreamRequestBytes;
+    return backlog_.argument_bytes + gathered_bytes_ + effects_.held_bytes() +
+           backlog_.requests * limits::kUpstreamRequestBytes;
   }
 
   // --- for the router ---
@@ -125,9 +126,7 @@ class Sender {
       return effects_.add({commands.back().order, request.attempt.shard_index, std::nullopt});
     for (const RunCommand& one : commands) effects_.add({one.order, request.attempt.shard_index, one.slot});
   }
-  bool was_overtaken(const UpstreamRequest& request) const {
-    return effects_.may_have_overtaken(scope_of(request));
-  }
+  bool was_overtaken(const UpstreamRequest& request) const;
   // See NextStep::kExtendClient.
   MonoTime extended_deadline() const { return extended_deadline_; }
   void extend_deadline(MonoTime until) { extended_deadline_ = std::max(extended_deadline_, until); }

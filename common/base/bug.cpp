@@ -265,6 +265,8 @@ constexpr std::array kBugs = {
            "a client takes another lane while it has a command in flight"},
     BugRow{Bug::kWakeupNotAcknowledged, "wakeup-not-acknowledged",
            "a proxy does not acknowledge the replies of wake-ups"},
+    BugRow{Bug::kOvertakenCommandRetried, "overtaken-command-retried",
+           "a late command is sent again although a later one has passed it on its slot"},
     BugRow{Bug::kFenceLeftWaiting, "fence-left-waiting",
            "a fence that has waited behind a script is forgotten, and has no deadline"},
     BugRow{Bug::kEntriesPassScript, "entries-pass-script",

@@ -170,14 +170,15 @@ enum class Bug {
   kTenantInheritsKeys,  // a new tenant gets the databases of a removed one
   kNeighbourEvicted,    // a tenant at its quota evicts the keys of others
   // pipelines
-  kRefusalNotLogged,        // a write that was refused before the log is executed after a later one
-  kLockRefusalNotKept,      // the same for a write that met a lock in the log
-  kClientStampOvertaken,    // the same for a write that its client repeats
-  kKeptReadRepeated,        // a kept read that is sent again is executed again
-  kBrokenChainGoesOn,       // a write is executed although the read before it was too large to keep
-  kMessagePassesHeldWrite,  // a message waits only for the writes that were in flight before its wave
-  kLaneChangedInFlight,     // a client takes another lane while it has a command in flight
-  kWakeupNotAcknowledged,   // a proxy does not acknowledge the replies of wake-ups
+  kRefusalNotLogged,         // a write that was refused before the log is executed after a later one
+  kLockRefusalNotKept,       // the same for a write that met a lock in the log
+  kClientStampOvertaken,     // the same for a write that its client repeats
+  kKeptReadRepeated,         // a kept read that is sent again is executed again
+  kBrokenChainGoesOn,        // a write is executed although the read before it was too large to keep
+  kMessagePassesHeldWrite,   // a message waits only for the writes that were in flight before its wave
+  kLaneChangedInFlight,      // a client takes another lane while it has a command in flight
+  kWakeupNotAcknowledged,    // a proxy does not acknowledge the replies of wake-ups
+  kOvertakenCommandRetried,  // a late command is sent again although a later one has passed it on its slot
   // shards that stop
   kFenceLeftWaiting,     // a fence that has waited behind a script is forgotten, and has no deadline
   kEntriesPassScript,    // arriving keys pass a batch that waits to run ahead

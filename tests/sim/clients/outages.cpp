@@ -40,12 +40,19 @@ class Appender {
       : site_(site), loop_(loop), id_(id), style_(style) {}
 
   // Takes the replies that have come, connects if it has to, and perhaps sends one more append.
-  void step(bool may_append) {
+  void step(bool may_append, bool only_pushes = false) {
     site_.world().run_on(loop_, [&] {
       take_replies();
       if (client_ == nullptr || !client_->closed.empty()) connect();
-      if (may_append && appends_.size() - answered_ < kUnansweredAppendsMax) append();
+      if (may_append && appends_.size() - answered_ < kUnansweredAppendsMax) append(only_pushes);
     });
+  }
+  // Its reply is not looked at.
+  void send_large_read(std::size_t bytes) {
+    step(/*may_append=*/false);
+    const std::string key = fmt::format("missing{}", site_.rng().below(100));
+    site_.world().run_on(loop_, [&] { client_->send({"LPOS", key, std::string(bytes, 'x')}); });
+    ++commands_sent_;
   }
   bool is_answered() const { return answered_ == appends_.size(); }
 
@@ -68,13 +75,15 @@ class Appender {
 
   std::string key_at(std::uint64_t tag) const { return fmt::format("{{{}}}list{}", tag, id_); }
 
-  void append() {
+  void append(bool only_pushes) {
     SimRng& rng = site_.rng();
     const std::string number = std::to_string(appends_.size());
     const std::uint64_t tag = rng.below(kOutageTags);
     const std::string key = key_at(tag);
     Append next{.keys = {key}, .commands = {{"RPUSH", key, number}}, .deadline = site_.now() + 30'000};
-    if (style_ == Style::kAcrossShards && !rng.one_in(4)) {
+    if (only_pushes) {
+      // A transaction or a script would hold back the pushes after it.
+    } else if (style_ == Style::kAcrossShards && !rng.one_in(4)) {
       next.keys.push_back(key_at((tag + 1 + rng.below(kOutageTags - 1)) % kOutageTags));
       next.commands = {{"MULTI"}, {"RPUSH", key, number}, {"RPUSH", next.keys.back(), number}, {"EXEC"}};
     } else if (site_.plan().measures_disks && style_ == Style::kPlain && rng.one_in(3)) {
@@ -201,6 +210,7 @@ class OutageDrill {
         site_.rng().one_in(3) ? fill_memory(key) : cut_off_owner(key);
       }
     }
+    if (site_.plan().seed % 8 == 5 && !site_.plan().measures_disks) saturate_links();
     site_.calm();
     for (const UnixMs end = site_.now() + 60'000;
          site_.going() && !std::ranges::all_of(appenders_, &Appender::is_answered);
@@ -273,6 +283,25 @@ class OutageDrill {
       unstall(others, own, site_.rng().one_in(2));
       if (!from_proxies) unstall(own, others, /*loses_bytes=*/false);
     });
+  }
+
+  // Appends queue behind a request that needs a little more than a deadline. The first of them reach their
+  // shard too late, and later ones in time. A retry of the first ones would put their numbers out of order.
+  void saturate_links() {
+    constexpr std::int64_t kBytesPerMs = 50;
+    const Weather thin{.window_bytes = 16 * limits::kKiB, .bytes_per_second = 1000 * kBytesPerMs};
+    Appender& appender = appenders_.front();
+    for (int round = 0; round < 4 && site_.going(); ++round) {
+      site_.run_for_ms(3000, 3000);
+      site_.note("a large request fills a link of a proxy");
+      for (const SimProcess* proxy : proxies_) site_.world().fabric().set_weather_of(*proxy, thin);
+      appender.send_large_read(static_cast<std::size_t>(kBytesPerMs * site_.rng().between(2100, 2400)));
+      for (const UnixMs end = site_.now() + 5000; site_.going() && site_.now() < end;) {
+        site_.run_for_ms(10, 50);
+        appender.step(/*may_append=*/true, /*only_pushes=*/true);
+      }
+      for (const SimProcess* proxy : proxies_) site_.world().fabric().set_weather_of(*proxy, std::nullopt);
+    }
   }
 
   void fill_memory(const std::string& key) {

@@ -30,5 +30,15 @@ TEST_CASE("recent effects: a whole pipeline is remembered, and a forgotten comma
   CHECK_FALSE(effects.may_have_overtaken({5 * depth, 0, Slot{7}}));
 }
 
+TEST_CASE("recent effects: the memory of a pipeline is counted, and is given back when it ends") {
+  RecentEffects effects;
+  const std::uint64_t depth = limits::kInFlightCommandsMax;
+  for (std::uint64_t order = 0; order < 5 * depth; ++order) effects.add({order, 0, Slot{7}});
+  CHECK(effects.held_bytes() >= depth * sizeof(RecentEffects::Command));
+  CHECK(effects.held_bytes() <= 4 * depth * sizeof(RecentEffects::Command));
+  effects.forget_all(5 * depth);
+  CHECK(effects.held_bytes() == 0);
+}
+
 }  // namespace
 }  // namespace ringhold
