@@ -186,7 +186,7 @@ groups:
         annotations:
           summary: Commands on keys of several slots copy the key {{ $labels.key }} each time. They get slower as it grows, and fail at 64 MB.
           description: Give the keys of these commands or scripts one hash tag, or move their program to a database from 1 to 15.
-          runbook_url: https://{{ with query "ringhold_build_info{kind='proxy'}" }}{{ . | first | label "instance" }}{{ end }}/docs/guarantees#keys-of-several-shards
+          runbook_url: https://{{ with query "ringhold_build_info{kind='proxy'}" }}{{ . | first | label "instance" }}{{ end }}/docs/databases#keys-of-several-shards
 
       # --- Edits of the cluster ---
       - alert: RingholdServersFileRefused
@@ -252,7 +252,7 @@ groups:
         annotations:
           summary: Clients of {{ $labels.instance }} do not know whether some of their writes have taken effect.
           description: The connection to a shard broke. Clients got the error UNCERTAIN, and decide whether to write again.
-          runbook_url: https://{{ with query "ringhold_build_info{kind='proxy'}" }}{{ . | first | label "instance" }}{{ end }}/docs/guarantees#writes
+          runbook_url: https://{{ with query "ringhold_build_info{kind='proxy'}" }}{{ . | first | label "instance" }}{{ end }}/docs/guarantees#what-to-do-about-errors
 
       - alert: RingholdConnectionsRejected
         expr: increase(ringhold_connections_rejected_total[10m]) > 0

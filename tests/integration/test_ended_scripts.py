@@ -76,7 +76,7 @@ def script_kill_takes_writes_back_on_a_durable_shard():
             kill(node)
             assert says([client.reply() for _ in range(6)][-1], "EXECABORT")
             # A message may overtake key events, so each of the two has its own end.
-            # Exempt by docs/guarantees.md: "Messages of two channels may overtake each other."
+            # Exempt by docs/queues-and-messages.md: "Messages of two channels may overtake each other."
             assert client.command("INCRBY", "n", 0) == 1 and client.command("PUBLISH", "news", "last") == 1
             heard = [listener.reply()[-2:] for _ in range(4)]
             assert sorted(heard) == [[b"__keyevent@3__:incrby", b"n"]] * 3 + [[b"news", b"last"]]

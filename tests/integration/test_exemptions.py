@@ -1,4 +1,4 @@
-"""A checker excuses only what the manual tells users. Each exemption quotes its sentence, in the form that CONTRIBUTING.md gives."""
+"""A checker excuses only what the manual, or a README beside the code, says. Each exemption quotes its sentence, in the form that CONTRIBUTING.md gives."""
 
 import re
 from pathlib import Path
@@ -6,7 +6,7 @@ from pathlib import Path
 from harness import workspace
 from harness.case import case
 
-MARK = re.compile(r'Exempt by (?:(docs/[\w-]+\.md): "([^"]+)")?')
+MARK = re.compile(r'Exempt by (?:(docs/[\w-]+\.md|(?:common|cluster|dataserver|proxy|client|transfer)/(?:\w+/)*README\.md): "([^"]+)")?')
 WORDS_MIN = 4
 
 
@@ -33,6 +33,9 @@ def each_exemption_quotes_the_manual():
 
 @case()
 def a_wrong_quotation_is_noticed():
-    assert not list(faults_in('  // Exempt by\n  // docs/guarantees.md: "Messages of PUBLISH are\n  // delivered at most once."'))
+    assert not list(faults_in('  // Exempt by\n  // docs/queues-and-messages.md: "Messages of PUBLISH are\n  // delivered at most once."'))
+    assert not list(faults_in('# Exempt by cluster/upstream/README.md: "The way into the cluster"'))
+    for wrong in ('cluster/upstream/README.md: "Replies come in any order"', 'tests/sim/README.md: "Real proxies and data servers"'):
+        assert list(faults_in(f"# Exempt by {wrong}")), wrong
     for wrong in ('docs/guarantees.md: "Replies come in any order"', 'docs/guarantees.md: "Replies"', 'docs/none.md: "a b c d"', "the manual"):
         assert list(faults_in(f"# Exempt by {wrong}")), wrong

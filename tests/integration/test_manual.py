@@ -70,7 +70,9 @@ def can_be_read_without_the_internet():
 def earlier_addresses_lead_to_the_present_pages():
     with Cluster(1) as cluster, Browser(cluster.certs) as page:
         root = f"https://127.0.0.1:{cluster.proxy.port}"
-        for old, new in (("replicas", "replication"), ("differences-from-redis", "redis-compatibility"), ("operations#resize", "resizing")):
+        renamed = {"replicas": "replication", "differences-from-redis": "redis-compatibility"}
+        moved_sections = {"operations#resize": "resizing", "guarantees#keys-of-several-shards": "databases"}
+        for old, new in (renamed | moved_sections).items():
             source = (DOCS / f"{new}.md").read_text()
             title = source.partition("\n")[0].removeprefix("# ")
             page.open(f"{root}/docs/{old}")

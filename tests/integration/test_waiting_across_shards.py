@@ -75,7 +75,7 @@ def the_client_that_has_waited_longest_is_served_first(place):
             waiters[count].send_command(*words)
             wait_blocked(cluster.proxy, count + 1)
         assert client.command("ZADD", c, 1, "of another type") == 1 and client.command("DEL", c) == 1
-        # Exempt by docs/guarantees.md: "just after it was woken in vain"
+        # Exempt by cluster/upstream/README.md: "just after it was woken in vain"
         holds_for(lambda: b"blocked_clients:4" in client.command("INFO", "clients"), "another type ends no wait", 0.5, 0.1)
         for waiter, element, reply in zip(waiters, "1234", ([c.encode(), b"1"], [c.encode(), b"2"], b"3", [c.encode(), [b"4"]])):
             client.command("RPUSH", c, element)

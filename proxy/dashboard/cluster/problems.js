@@ -41,7 +41,7 @@ const WARNINGS = {
   'disk': ['A disk is nearly full', 'replication#on-disk'],
   'wait': ['Something has waited for over 2 s', 'waits#the-waits'],
   'quota': ['A tenant is at its quota', 'metrics#tenants'],
-  'copies': ['Transactions copy a large key', 'guarantees#keys-of-several-shards'],
+  'copies': ['Transactions copy a large key', 'databases#keys-of-several-shards'],
   'users': ['The users need attention', 'users#where-users-are-kept'],
   'move': ['A resize is stuck', 'resizing#questions'],
   'time': ['Keys expire too early', 'replication#clocks'],

@@ -59,4 +59,6 @@ async function showManual() {
 // Copies of an earlier alerts.yml link to this section. The proxy cannot redirect it: it never sees a fragment.
 if ((location.pathname + location.hash).endsWith('/operations#resize')) history.replaceState(null, '', 'resizing');
 if ((location.pathname + location.hash).endsWith('/operations#backups-of-caches')) history.replaceState(null, '', 'caches#save-the-keys');
+if ((location.pathname + location.hash).endsWith('/guarantees#writes')) history.replaceState(null, '', 'guarantees#what-to-do-about-errors');
+if ((location.pathname + location.hash).endsWith('/guarantees#keys-of-several-shards')) history.replaceState(null, '', 'databases#keys-of-several-shards');
 showManual();

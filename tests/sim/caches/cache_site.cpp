@@ -174,7 +174,7 @@ Talker::Replies CacheSite::ask_about(const Address& front, const std::vector<std
   return replies;
 }
 
-// Exempt by docs/guarantees.md: "it may still take effect after later commands of its connection"
+// Exempt by docs/databases.md: "may still take effect after later commands of its connection"
 void CacheSite::wait_out_deadline() {
   world_.run_for(ProxyOptions().deadline + std::chrono::milliseconds(600));
 }

@@ -22,14 +22,13 @@ std::string describe(const LockTry& one) {
 }
 
 // `second` took it when it had been given to `first` for good time: it can have been free by then.
-// Exempt by docs/guarantees.md: "this may be shorter by the difference between the two clocks, at most 500
-// ms"
+// Exempt by docs/replication.md: "may expire earlier by the difference between the two leaders' clocks"
 bool may_follow(const LockTry& first, const LockTry& second, const LockRules& rules) {
   return second.returned >= first.sent + first.time_to_live - rules.early;
 }
 
 // While the client of `refused` waited, `other` may have held it.
-// Exempt by docs/guarantees.md: "A key lives at least as long as its time to live says"
+// Exempt by docs/replication.md: "A key lives at least as long as its time to live says"
 bool may_have_held(const LockTry& other, const LockTry& refused, const LockRules& rules) {
   if (other.outcome == LockTry::Outcome::kRefused || other.sent > refused.returned) return false;
   const MonoTime latest =

@@ -6,7 +6,7 @@
 
 namespace ringhold::sim {
 
-// Exempt by docs/guarantees.md: "while a majority of each shard is up and nothing fails"
+// Exempt by docs/replication.md: "While a majority of each shard is up and nothing fails"
 void ProgressCheck::faults(MonoTime now, bool under_way) {
   if (calm_ == !under_way) return;
   settle(now);

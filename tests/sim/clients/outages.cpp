@@ -116,7 +116,7 @@ class Appender {
       one.claim = one.is_taken_back ? claim_after_deletion(one) : claim_of(one.reply);
       // Exempt by docs/replication.md: "An error says nothing about earlier attempts".
       if (one.was_repeated && one.claim == Claim::kNotExecuted) one.claim = Claim::kUnknown;
-      // Exempt by docs/guarantees.md: "it may still take effect after later commands of its connection".
+      // Exempt by docs/databases.md: "may still take effect after later commands of its connection".
       if (one.claim == Claim::kUnknown && one.keys.size() > 1 && site_.plan().replicas == 0)
         unordered_.insert(answered_);
     }
@@ -140,7 +140,7 @@ class Appender {
     client_->stream = loop_.world().network.connect(address, Protocol::kRedis, *client_);
     commands_sent_ = 0;
     if (style_ != Style::kStamped) {
-      // Exempt by docs/guarantees.md: "Commands of one connection on one slot are executed in the order".
+      // Exempt by docs/guarantees.md: "It may take effect after the commands of a new connection.".
       for (; !is_answered(); ++answered_) unordered_.insert(answered_);
     }
     for (std::size_t number = answered_; number < appends_.size(); ++number) {

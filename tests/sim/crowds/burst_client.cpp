@@ -11,7 +11,7 @@ namespace {
 constexpr UnixMs kCrowdStampTimeMs = 20'000;
 constexpr std::size_t kCrowdPipelineDepth = 3;
 
-// Exempt by docs/guarantees.md: "or 1 s of a script"
+// Exempt by docs/databases.md: "or 1 s of a script"
 bool is_error_of_outage(const std::string& error) {
   return error.starts_with("CLUSTERDOWN") || error.starts_with("UNCERTAIN") ||
          error.find("was ended after") != std::string::npos;
@@ -124,7 +124,7 @@ void BurstClient::record(const CrowdRequest& request, const ReplyValue& reply) {
   const bool is_quiet = request.shape == RequestShape::kQuietWatch;
   if (reply.is_null() && (is_quiet || request.shape == RequestShape::kWatch)) {
     call.end = CrowdCall::End::kNotExecuted;
-    // Exempt by docs/guarantees.md: "once without a change, for example when the key's slot has moved"
+    // Exempt by docs/databases.md: "once without a change, for example when the key's slot has moved"
     if (is_quiet && books_.judge.promises().exact_answers)
       reject(request, "got nil, although its watched key never changes");
     return;

@@ -125,7 +125,8 @@ void MixedClient::end(bool is_settled) {
 bool MixedClient::report(std::span<const Call> calls, const std::optional<Replies>& replies, Caller& caller) {
   bool is_settled = true;
   for (std::size_t i = 0; i < calls.size(); ++i) {
-    // Exempt by docs/guarantees.md: "Cache: the element may be lost, or stay in the second list of BLMOVE"
+    // Exempt by docs/queues-and-messages.md: "A reply is lost between servers, and the shard has not kept
+    // it."
     const bool may_be_repeated = load_.has_caches && calls[i].may_wait() && calls[i].writes() &&
                                  loop_.sim().fabric().cuts() != cuts_at_begin_;
     if (!replies || may_be_repeated) {
@@ -137,7 +138,7 @@ bool MixedClient::report(std::span<const Call> calls, const std::optional<Replie
     // Exempt by docs/client-caching.md: "During an upgrade, tracked reads get CLUSTERDOWN"
     const bool needs_upgrade =
         load_.has_older_servers && reply.text.find("does not support CLIENT TRACKING") != std::string::npos;
-    // Exempt by docs/guarantees.md: "A reply above 16 MB is not kept for that"
+    // Exempt by docs/errors.md: "A reply above 16 MB is not kept for that"
     const auto was_too_large = [&] {
       return is_uncertain(reply) &&
              load_.oracle.measure_lost_reply(calls[i]) > ReplyRecords::reply_kept_max();
@@ -150,9 +151,9 @@ bool MixedClient::report(std::span<const Call> calls, const std::optional<Replie
     if (!is_at_proxy_ && reply.text.starts_with("CROSSSLOT") &&
         (calls[i].row->routing == Routing::kSplit || load_.calls.is_untagged()))
       continue;
-    // Exempt by docs/guarantees.md: "It gets nil if the shard cannot be reached."
+    // Exempt by docs/queues-and-messages.md: "the client gets nil, even if the key has elements"
     if (calls[i].may_wait() && reply.is_null() && !(load_.must_be_available && is_at_proxy_)) continue;
-    // Exempt by docs/guarantees.md: "Those that block skip a key whose shard is down, or silent for 1 s."
+    // Exempt by docs/queues-and-messages.md: "skips a key whose shard is down, or silent for 1 s"
     const bool may_pass_over = calls[i].may_wait() && load_.calls.is_untagged() &&
                                !calls[i].group.database.is_whole() && chooses_among_keys_of(calls[i]) &&
                                !(load_.must_be_available && is_at_proxy_);

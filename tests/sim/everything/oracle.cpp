@@ -66,15 +66,15 @@ bool Oracle::take(const Call& call, const ReplyValue& reply, Connection& connect
     }
   }
   if (call.is_transaction() && !reply.is_error() && !reply.is_null()) check_watched(call, connection);
-  // Exempt by docs/guarantees.md: "It may also do so once without a change"
+  // Exempt by docs/databases.md: "It may also do so once without a change"
   if (call.is_transaction() && reply.is_null() && !connection.has_sent_watch)
     complain_of(call, "its reply is nil, without a WATCH");
   if (entrance_of(*call.row) == Entrance::kFrame)
     connection.has_sent_watch = call.row->id == CommandId::kWatch;
   if (entrance_of(*call.row) == Entrance::kFrame && call.row->id != CommandId::kWatch)
     connection.watched.clear();
-  // Exempt by docs/guarantees.md: "It took effect once, or not at all, or may still do so within moments."
-  // Exempt by docs/guarantees.md: "split commands over several shards may have been executed on some of them"
+  // Exempt by docs/errors.md: "took effect once, or not at all, or may still do so within moments"
+  // Exempt by docs/errors.md: "over several shards may have been executed on some of them"
   const bool has_parts = call.row->routing == Routing::kSplit || call.row->routing == Routing::kScatter;
   if (is_uncertain(reply) || (has_parts && is_refusal(reply))) {
     doubt(call);
@@ -131,7 +131,7 @@ void Oracle::take_result(const Call& call, const ReplyValue& reply, const Contex
 void Oracle::take_refusal(const Call& call, const ReplyValue& reply) {
   ++stats_.refused;
   if (claims_execution(reply)) return take_unseen(call, /*may_be_refused=*/false);
-  // Exempt by docs/guarantees.md: "a script keeps what it wrote before its error"
+  // Exempt by docs/errors.md: "a script keeps what it wrote before its error"
   if (is_script(*call.row) && !claims_no_effect(reply)) mark(call, Uncertainty::kUnknown);
 }
 
@@ -370,7 +370,7 @@ bool Oracle::has_certain_reply(const Call& call) const {
   // The reply shows whether that date had passed by the shard's clock.
   if (call.has_near_date && call.row->group == CommandGroup::kHash) return false;
   if (call.row->gather == Gather::kConcat) return true;
-  // Exempt by docs/guarantees.md: "A flush, KEYS and DBSIZE act on each shard at its own moment"
+  // Exempt by docs/databases.md: "KEYS and DBSIZE act on each shard at a different instant"
   if (call.row->routing == Routing::kScatter) return call.is_exclusive && !has_uncertain_keys(database, "");
   if (call.row->keys.patterns) return !has_uncertain_keys(database, call.group.prefix);
   const bool compares_deadlines = call.has_word("GT") || call.has_word("LT");

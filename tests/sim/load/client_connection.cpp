@@ -124,7 +124,7 @@ void ClientConnection::send(SimCommand command) {
                       waiting.command.shape == ReplyShape::kScan || waiting.command.args[0] == "DBSIZE";
   if (waiting.command.lock_time.count() > 0) record.keys.push_back(waiting.command.first_key());
   // Each key is judged by itself.
-  // Exempt by docs/guarantees.md: "are split by shard, and may see half a transaction"
+  // Exempt by docs/databases.md: "are split by shard, and may see half a transaction"
   for (Operation& op : waiting.command.operations) {
     record.keys.push_back(op.key);
     op.id = run.operations.size();

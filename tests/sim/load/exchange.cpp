@@ -96,11 +96,11 @@ void Trader::send(const std::vector<Command>& commands, const Then& then) {
       ++books_.answers;
       return then(replies);
     }
-    // Exempt by docs/guarantees.md: "16 MB of writes, or 1 s of a script"
+    // Exempt by docs/databases.md: "16 MB of writes, or 1 s of a script"
     const bool is_passing = failure->text.starts_with("CLUSTERDOWN") ||
                             failure->text.starts_with("UNCERTAIN") ||
                             failure->text.find("was ended after a second") != std::string::npos;
-    // Exempt by docs/guarantees.md: "It is the second leader that was lost or replaced"
+    // Exempt by docs/scripts.md: "It is the second leader that was lost or replaced"
     const bool met_two_failovers = failure->text.find("one leader after another") != std::string::npos;
     if ((must_be_available_ && !met_two_failovers) || !is_passing)
       books_.complain(fmt::format("{} got {}", first, failure->text));

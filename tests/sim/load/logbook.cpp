@@ -24,7 +24,7 @@ constexpr int kGroupClerks = 2;
 constexpr int kBookReaders = 2;
 // A waiting reader has reached its server if a write that was sent this much later has been acknowledged.
 // Time alone says nothing: without a leader, the reader and later writes wait together at the proxy.
-// Exempt by docs/guarantees.md: "It gets everything that was added since its command reached a leader."
+// Exempt by cluster/upstream/README.md: "counts from when its command first reaches a leader"
 constexpr auto kTakenUpAfter = seconds(1);
 
 // Of the one stream that a reply is about; none: it is nothing.

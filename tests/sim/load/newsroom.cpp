@@ -31,7 +31,8 @@ class Newsroom::Speaker final : public Talker {
     const std::string number = fmt::format("{}", ++room_.said_);
     ask({{"SET", kPaper, number}, {"PUBLISH", kChannel, number}},
         [this, said = room_.said_](const Replies& replies) {
-          // Exempt by docs/guarantees.md: "PUBLISH returns 0, though some clients may have got the message."
+          // Exempt by docs/queues-and-messages.md: "PUBLISH returns 0, though some clients may have got the
+          // message."
           if (!replies[1].is_error() && number_of(replies[1]) > 0) room_.published_ = said;
           if (!replies[0].is_error()) room_.written_.insert(said);
           room_.check_paper(said);
@@ -57,7 +58,7 @@ class Newsroom::Reader final : public Talker {
     ask({{"GET", kPaper}}, [this, heard](const Replies& replies) {
       if (replies.front().is_error()) return give_up();
       // Exempt by docs/guarantees.md: "It may take effect after the commands of a new connection."
-      // Exempt by docs/guarantees.md: "or may still do so within moments"
+      // Exempt by docs/errors.md: "or may still do so within moments"
       const std::uint64_t read = number_of(replies.front());
       if (read < heard && (read == 0 || room_.written_.contains(read))) room_.missed_.insert(heard);
       room_.check_paper(heard);
@@ -104,7 +105,7 @@ class Newsroom::Listener final : public Talker {
     if (all_heard_.insert(number).second && number < heard_ && room_.abandoned_.contains(number)) return;
     if (number <= heard_)
       room_.options_.complain(fmt::format("news {} were heard after news {}", number, heard_));
-    // Exempt by docs/guarantees.md: "no client gets it twice, and some may miss it"
+    // Exempt by docs/queues-and-messages.md: "no client gets it twice, and some may miss it"
     if (is_complete_ && heard_ > 0 && number != heard_ + 1)
       room_.options_.complain(
           fmt::format("news {} were heard after news {}, and nothing had failed", number, heard_));

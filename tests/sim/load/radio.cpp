@@ -45,7 +45,7 @@ class Radio::Listener final : public Talker {
       : Talker(radio.loop_, std::move(front), seed), radio_(radio), habit_(habit), by_pattern_(by_pattern) {}
 
   // Only the last message must arrive.
-  // Exempt by docs/guarantees.md: "no client gets it twice, and some may miss it"
+  // Exempt by docs/queues-and-messages.md: "no client gets it twice, and some may miss it"
   void check() const {
     if (state_ == State::kIn && sent_before_ < radio_.published_ && heard_ < radio_.published_)
       complain(fmt::format("has heard nothing since message {}, of {}", heard_, radio_.published_));

@@ -41,7 +41,7 @@ class TicketLine::Guest final : public Talker {
         return;
       }
       has_left_ = true;
-      // Exempt by docs/guarantees.md: "the shard is unavailable for more than 15 s"
+      // Exempt by docs/queues-and-messages.md: "the shard is unavailable for more than 15 s"
       if (line_.options_.is_sheltered || line_.seller_ != nullptr || !reply.is_error())
         line_.complain(fmt::format("client {} was answered '{}' while he waited", place_, reply.text));
     });

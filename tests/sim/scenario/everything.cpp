@@ -26,7 +26,7 @@ std::size_t memory_cap(const Plan& plan) {
 
 // Eviction takes any key. A log of the level before keeps that release's faults; its replicas must still
 // agree, and start again.
-// Exempt by docs/guarantees.md: "keys may be evicted at --max-memory"
+// Exempt by docs/operations.md: "A cache evicts keys at the limit"
 // Exempt by docs/operations.md: "work once all servers and proxies run a release that has them"
 bool has_no_certain_keys(const Plan& plan) {
   return plan.eviction != EvictionPolicy::kNone || plan.first_level < kOwnLevel;
