@@ -291,6 +291,7 @@ void ProxyAdminCommands::answer_about_process(const Question& asked, const Worke
       {"upstream_retries", std::to_string(router.retries)},
       {"upstream_deadlines_passed", std::to_string(router.expired)},
       {"upstream_uncertain_writes", std::to_string(router.uncertain)},
+      {"elements_in_doubt", std::to_string(router.lost_elements)},
       {"proxy_memory_rss", std::to_string(worker_.options().probe->usage().resident_bytes)}};
   if (const auto& one_redis = worker_.options().one_redis)
     extra.emplace_back("one_redis_port", std::to_string(one_redis->port));

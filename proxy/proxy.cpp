@@ -97,6 +97,11 @@ class Proxy::Impl final : private WorkerHost {
     for (const auto& worker : workers_) list.push_back(worker->topology());
     return list;
   }
+  std::uint64_t lost_elements() const {
+    std::uint64_t count = 0;
+    for (const auto& worker : workers_) count += worker->router().lost_elements();
+    return count;
+  }
 
  private:
   // The usual size of a set of sentinels. Redisson does not start with fewer than two.
@@ -343,6 +348,10 @@ void Proxy::stop(std::function<void()> done) {
 void Proxy::on_shutdown_request(std::function<void()> callback) {
   impl_->on_shutdown_request(std::move(callback));
 }
+std::uint64_t Proxy::lost_elements() const {
+  return impl_->lost_elements();
+}
+
 std::vector<TopologyPtr> Proxy::topologies() const {
   return impl_->topologies();
 }

@@ -75,6 +75,8 @@ class Proxy {
   // The topologies that the control part and each worker use now, or null. For the simulator, which has all
   // loops on one thread.
   std::vector<TopologyPtr> topologies() const;
+  // Likewise: see Router::report_lost_elements.
+  std::uint64_t lost_elements() const;
 
  private:
   class Impl;

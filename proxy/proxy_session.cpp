@@ -9,8 +9,7 @@ ProxySession::ProxySession(std::uint64_t id, const Address& local, std::unique_p
                            const SessionEnvironment& environment, Worker& worker)
     : RespSession(id, local, std::move(stream), environment),
       worker_(worker),
-      cluster_(worker.world().scheduler, worker.router(), worker.abandoned_waits(), client(), replies(),
-               &worker.host().scripts()) {}
+      cluster_(worker.world().scheduler, worker.router(), client(), replies(), &worker.host().scripts()) {}
 
 // All keys of a whole database are on one shard. While that refuses commands, the proxy answers as it would.
 Refusals ProxySession::refusals() const {

@@ -15,7 +15,6 @@
 #include "cluster/admin/cluster_status.h"
 #include "cluster/events/event_reply.h"
 #include "cluster/peer/topology_holder.h"
-#include "cluster/upstream/abandoned_waits.h"
 #include "cluster/upstream/router.h"
 #include "cluster/users/user_keeper.h"
 #include "common/process/config_table.h"
@@ -126,7 +125,6 @@ class Worker final : private SessionOwner {
   Router& router() { return router_; }
   // Whether a shard's report that it is full may be from before a CONFIG SET that gave it more memory.
   bool has_just_raised_memory() const { return world_.clock.turn_time() < memory_raised_until_; }
-  AbandonedWaits& abandoned_waits() { return abandoned_waits_; }
   ConfigTable& config() { return config_; }
   const UserDirectory& users() const { return users_; }
   const ProxyOptions& options() const { return options_; }
@@ -172,7 +170,6 @@ class Worker final : private SessionOwner {
   WorkerHost& host_;
   TopologyHolder topology_;
   Router router_;
-  AbandonedWaits abandoned_waits_{world_.scheduler};
   UserDirectory users_{*options_.authenticator, host_.acl_log(), host_.tenant_meters()};
   ServerStats stats_;
   Slowlog slowlog_;

@@ -1,48 +1,55 @@
-// AbandonedWaits: commands that wait for an element (BLPOP and similar) whose clients are gone. They are
-// ended, and an element that was already on its way to such a client is put back.
+// AbandonedWaits: owns each blocking pop or move that no client will get the reply of, until it is known that
+// nothing was taken, or the elements are back in their key, or their loss has been logged and counted.
 //
-// A part of a worker or data server, on its router's loop.
+//   the client has gone ─────────▶ the wait is ended ──┬─ nil ─▶ done
+//   the client has got UNCERTAIN ─▶ Inquiry ───────────┤
+//   the reply cannot be written ───────────────────────┴─ elements ─▶ PutBack
+//
+// Owned by the Router.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <span>
-#include <string>
 #include <string_view>
 #include <unordered_map>
-#include <vector>
 
+#include "cluster/upstream/put_back.h"
 #include "cluster/upstream/sender.h"
-#include "common/reactor/scheduler.h"
 
 namespace ringhold {
 
-struct ReplyValue;
+class SpreadWait;
 
 class AbandonedWaits {
  public:
-  // `scheduler` outlives it.
-  explicit AbandonedWaits(Scheduler& scheduler) : scheduler_(scheduler) {}
+  explicit AbandonedWaits(Router& router) : router_(router) {}
   ~AbandonedWaits();
+  AbandonedWaits(const AbandonedWaits&) = delete;
+  AbandonedWaits& operator=(const AbandonedWaits&) = delete;
 
   // Ends what waits in the sender of a client that is gone, and destroys the sender, now or later.
   // `database`: the one that the client had selected.
   void take(std::unique_ptr<Sender> sender, Database database);
-  // Upstream::put_back, through a new `sender`. `done` follows the first attempt, even if that is retried.
-  bool put_back(std::unique_ptr<Sender> sender, Database database, std::span<const std::string_view> command,
-                std::string_view reply, const std::function<void()>& done);
+  // The same for a wait on lists or sorted sets of several slots.
+  void take(std::unique_ptr<Sender> sender, std::unique_ptr<SpreadWait> wait);
+  // Upstream::put_back. `done` follows the first attempt, even if that is retried.
+  bool put_back(const Taker& taker, std::span<const std::string_view> command, std::string_view reply,
+                const std::function<void()>& done = nullptr);
+  // A request that takes elements is ending without its reply. Finds out what it has taken.
+  void inquire(const UpstreamRequest& request);
 
  private:
-  class Abandoned;
-  void destroy(const Abandoned& abandoned);
+  class EndedWait;
+  template <typename Part>
+  Part& keep(std::unique_ptr<Part> part);
+  void destroy(const void* part);
 
-  Scheduler& scheduler_;
+  Router& router_;
   std::size_t retried_bytes_ = 0;  // see PutBack
-  std::unordered_map<const Abandoned*, std::shared_ptr<Abandoned>> abandoned_;
+  // Waits, inquiries and put-backs. The pointers are shared only to hide their types.
+  std::unordered_map<const void*, std::shared_ptr<void>> parts_;
 };
-
-// The command that puts back what this one has taken, at the same end of the list; empty if it has taken
-// nothing, or has moved it to another key.
-std::vector<std::string> command_to_put_back(std::span<const std::string_view> args, const ReplyValue& reply);
 
 }  // namespace ringhold

@@ -82,6 +82,7 @@ void ClusterClient::submit(const CommandRow& row, Args args, const Stamp& stamp,
   const bool has_scripts =
       runs_scripts(row) || row.id == CommandId::kScriptLoad || row.id == CommandId::kScriptFlush;
   if (has_scripts && scripts_ != nullptr) remember_scripts(row, command.args);
+  if (row.has(kBlocking)) was_spread_ = false;
   if (!chooses_among_keys(row) || !spread(command, ticket)) pipeline().submit(command, *this, ticket);
 }
 
@@ -119,6 +120,7 @@ bool ClusterClient::spread(const ClientCommand& command, Ticket ticket) {
 void ClusterClient::begin_spread(const ClientCommand& command, Ticket ticket) {
   if (offers_ == nullptr) offers_ = std::make_unique<Sender>(router_, client_.id);
   offers_->set_tenant(client_.tenant_id);
+  was_spread_ = true;
   const auto done = [this, ticket](std::string_view reply) {
     if (client_.tracking != 0) invalidate_reads(router_.tracked_keys(), spread_->row(), spread_->args());
     scheduler_.destroy_later(std::move(spread_));
@@ -131,6 +133,7 @@ void ClusterClient::begin_spread(const ClientCommand& command, Ticket ticket) {
       SpreadWait::Hooks{.may_begin = [this] { return idle(); },
                         .reserve = [this](std::size_t bytes) { return replies_.reserve_held(bytes); },
                         .waits = [this, ticket] { replies_.on_waiting(ticket); },
+                        .has_left = [this] { return replies_.stream().has_peer_left(); },
                         .done = done});
 }
 
@@ -218,22 +221,25 @@ void ClusterClient::end_wait(Ticket ticket) {
 }
 
 void ClusterClient::leave_wait(Ticket ticket) {
-  spread_ != nullptr ? spread_->leave() : end_wait(ticket);
+  if (spread_ != nullptr) return spread_->leave();
+  wait_ == nullptr&& pipeline_ != nullptr ? pipeline_->leave_wait(ticket) : end_wait(ticket);
 }
 
-// In a pipeline that outlives the client.
 bool ClusterClient::put_back(Args command, std::string_view reply, const std::function<void()>& done) {
-  auto own = std::make_unique<ClientPipeline>(router_, client_.id);
-  own->set_tenant(client_.tenant_id);
-  return abandoned_.put_back(std::move(own), client_.database, command, reply, done);
+  const Sender* sender = was_spread_ ? offers_.get() : pipeline_.get();
+  return sender != nullptr &&
+         router_.abandoned_waits().put_back(Taker::of(*sender, client_.database), command, reply, done);
 }
 
 void ClusterClient::abandon() {
-  if (spread_ == nullptr) return abandoned_.take(std::move(pipeline_), client_.database);
+  AbandonedWaits& abandoned = router_.abandoned_waits();
+  if (spread_ == nullptr) return abandoned.take(std::move(pipeline_), client_.database);
+  pipeline_.reset();
+  if (spread_->row().group != CommandGroup::kStream)
+    return abandoned.take(std::move(offers_), std::move(spread_));
   spread_->withdraw();
   scheduler_.destroy_later(std::move(spread_));
-  pipeline_.reset();
-  abandoned_.take(std::move(offers_), client_.database);
+  abandoned.take(std::move(offers_), client_.database);
 }
 
 void ClusterClient::subscribe(std::uint64_t id, ChannelKind kind, std::string_view name,

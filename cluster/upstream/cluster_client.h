@@ -4,7 +4,6 @@
 // Owned by the client's session, at a proxy or at a data server. Lives on the router's loop.
 #pragma once
 
-#include "cluster/upstream/abandoned_waits.h"
 #include "cluster/upstream/client_pipeline.h"
 #include "cluster/upstream/counted_subscriptions.h"
 #include "cluster/upstream/remote_subscriptions.h"
@@ -19,14 +18,9 @@ class ScriptTexts;
 class ClusterClient : public Upstream, private ReplySink {
  public:
   // `scripts` gets the scripts that the client sends; null at a data server.
-  ClusterClient(Scheduler& scheduler, Router& router, AbandonedWaits& abandoned, const ClientState& client,
-                ReplyStream& replies, ScriptTexts* scripts = nullptr)
-      : scheduler_(scheduler),
-        router_(router),
-        abandoned_(abandoned),
-        client_(client),
-        replies_(replies),
-        scripts_(scripts) {}
+  ClusterClient(Scheduler& scheduler, Router& router, const ClientState& client, ReplyStream& replies,
+                ScriptTexts* scripts = nullptr)
+      : scheduler_(scheduler), router_(router), client_(client), replies_(replies), scripts_(scripts) {}
 
   // Created on first use.
   ClientPipeline& pipeline() {
@@ -104,7 +98,6 @@ class ClusterClient : public Upstream, private ReplySink {
 
   Scheduler& scheduler_;
   Router& router_;
-  AbandonedWaits& abandoned_;
   const ClientState& client_;
   ReplyStream& replies_;
   ScriptTexts* scripts_;
@@ -115,6 +108,7 @@ class ClusterClient : public Upstream, private ReplySink {
   std::unique_ptr<RemoteSubscriptions> subscriptions_;  // null until the first subscription
   std::unique_ptr<CountedSubscriptions> counted_;       // null until one is_counted()
   std::map<ChannelKind, RemoteSubscriptions> feeds_;
+  bool was_spread_ = false;  // the last blocking command
 };
 
 }  // namespace ringhold

@@ -61,5 +61,12 @@ inline constexpr int kPutBackRetriesMax = 128;
 // Each loop keeps this much for such retries, outside --buffer-memory: the small jobs of 15,000 workers.
 inline constexpr std::size_t kPutBackBytesMax = 64 * kMiB;
 inline constexpr std::size_t kPutBackOverheadBytes = 4 * kKiB;
+// Larger put-backs are plain pushes, which no limit of scripts can refuse.
+inline constexpr std::size_t kPutBackScriptItemsMax = 2000;
+inline constexpr std::size_t kPutBackScriptBytesMax = kMiB;
+// A shard keeps the reply to a put-back as long as that to the pop.
+inline constexpr auto kPutBackKnownFor = kTurnKnownFor;
+// Between two attempts to learn what a pop or a put-back has done.
+inline constexpr std::chrono::milliseconds kInquiryPause{250};
 
 }  // namespace ringhold::limits

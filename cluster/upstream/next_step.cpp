@@ -16,8 +16,8 @@
 
 namespace ringhold {
 
-// Whether a command may be retried without a stamp. A blocking command may, although a cache then loses the
-// element that was on its way. TAKE_TURN is excluded, because it also carries plain pops such as LMPOP.
+// Whether a command may be retried without a stamp. A blocking command may: a cache keeps its last reply, or
+// else the router reports the loss. TAKE_TURN is excluded, because it also carries plain pops such as LMPOP.
 bool is_repeatable(const CommandRow& row) {
   return row.is_read_only() || (row.has(kBlocking) && row.id != CommandId::kTakeTurn) ||
          broken(Bug::kRetryNonIdempotent);
@@ -45,6 +45,8 @@ void restart_clock(Delivery& delivery, const Circumstances& at) {
 }
 
 NextStep count_retry(Delivery& delivery, const Circumstances& at, NextStep how = NextStep::kRetry) {
+  // A retry could take an element for nobody. AbandonedWaits asks what the earlier attempts have done.
+  if (delivery.has_left) return delivery.may_have_run ? NextStep::kFailUnknown : NextStep::kReplyNil;
   if (++delivery.retries > limits::kRetriesMax && !keeps_retrying(delivery, at)) return give_up(delivery, at);
   if (at.place == RequestPlace::kBlocked) restart_clock(delivery, at);
   return how;
@@ -63,6 +65,7 @@ NextStep on_link_ended(Delivery& delivery, const Circumstances& at, bool may_hav
     return give_up(delivery, at);
   }
   if (may_have_run) delivery.script.on_lost();
+  if (may_have_run && delivery.takes_elements) delivery.miss_reply(at.now);
   if (may_have_run && at.stamp != StampOwner::kNobody) delivery.may_have_run = true;
   // Only the deadline limits these retries: giving up now would lose a reply that the shard has kept.
   delivery.retries = std::min(delivery.retries, limits::kRetriesMax - 1);
@@ -102,6 +105,8 @@ NextStep on_queued(Delivery& delivery, const Circumstances& at) {
 }
 
 NextStep on_client_timeout(Delivery& delivery, const Circumstances& at) {
+  if (delivery.has_left && at.place != RequestPlace::kInFlight && at.place != RequestPlace::kBlocked)
+    return count_retry(delivery, at);
   if (std::exchange(delivery.is_ending, true)) return NextStep::kContinue;
   restart_clock(delivery, at);
   if (at.place == RequestPlace::kBlocked) return NextStep::kEndWait;
@@ -151,6 +156,7 @@ NextStep next_step(Delivery& delivery, DeliveryEvent event, const Circumstances&
       return count_retry(delivery, at);
     case DeliveryEvent::kNotLeader:
       if (at.stamp != StampOwner::kNobody) delivery.may_have_run = true;  // the next leader may commit it
+      if (delivery.takes_elements) delivery.miss_reply(at.now);
       return count_retry(delivery, at);
     case DeliveryEvent::kTooLate:
       return on_too_late(delivery, at);
@@ -164,6 +170,7 @@ NextStep next_step(Delivery& delivery, DeliveryEvent event, const Circumstances&
       return on_queued(delivery, at);
     case DeliveryEvent::kBlocks:
       delivery.retries = 0;
+      delivery.reply_kept_until = {};
       delivery.may_have_run = true;  // it may get an element at any moment
       return delivery.is_ending ? NextStep::kEndWait : NextStep::kContinue;
     case DeliveryEvent::kGoodbye:

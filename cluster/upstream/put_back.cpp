@@ -3,8 +3,14 @@
 #include <algorithm>
 #include <utility>
 
-#include "common/base/log.h"
+#include "cluster/upstream/router.h"
+#include "common/base/bug.h"
+#include "common/base/slot.h"
 #include "common/base/text.h"
+#include "common/command/envelopes.h"
+#include "common/command/pop_options.h"
+#include "common/command/put_back_script.h"
+#include "common/resp/reply_parser.h"
 
 namespace ringhold {
 
@@ -24,32 +30,137 @@ bool is_temporary_refusal(const TypedReply& reply) {
   }
 }
 
+// What a command has taken, in the terms of put_back_script.h.
+struct Taken {
+  std::vector<std::string> keys;
+  std::string side;
+  std::string rank = "1";
+  std::vector<std::string> items = {};
+};
+
+std::string side_name(bool is_front) {
+  return is_front ? "LEFT" : "RIGHT";
+}
+
+std::optional<Taken> moved_by(const CommandRow& row, std::span<const std::string_view> args,
+                              const ReplyValue& reply) {
+  const Result<PopOptions> pop = parse_pop(row, args);
+  if (!pop || broken(Bug::kMoveNotUndone)) return std::nullopt;
+  return Taken{{std::string(args[1]), std::string(args[2])},
+               side_name(pop->from_front),
+               pop->to_front ? "1" : "-1",
+               {reply.text}};
+}
+
+std::optional<Taken> popped_by(const CommandRow& row, std::span<const std::string_view> args,
+                               const ReplyValue& reply) {
+  const std::vector<ReplyValue>& parts = reply.elements;
+  if (parts.size() < 2) return std::nullopt;
+  const bool is_counted = row.keys.numkeys_at > 0;
+  Taken taken{{parts[0].text}, "ZSET"};
+  if (row.group == CommandGroup::kSortedSet) {
+    if (!is_counted) taken.items = {parts[2].text, parts[1].text};
+    for (const ReplyValue& member : parts[1].elements)
+      taken.items.insert(taken.items.end(), {member.elements[1].text, member.elements[0].text});
+    return taken;
+  }
+  const Result<PopOptions> pop = parse_pop(row, args);
+  if (!pop) return std::nullopt;
+  taken.side = side_name(is_counted ? pop->from_front : row.id == CommandId::kBlpop);
+  if (!is_counted) taken.items = {parts[1].text};
+  for (const ReplyValue& element : parts[1].elements) taken.items.push_back(element.text);
+  return taken;
+}
+
+bool suits_script(const Taken& taken) {
+  std::size_t bytes = 0;
+  for (const std::string& item : taken.items) bytes += item.size();
+  return taken.items.size() <= limits::kPutBackScriptItemsMax && bytes <= limits::kPutBackScriptBytesMax;
+}
+
+// NX: if a member has been added again meanwhile, it keeps its new score.
+std::vector<std::string> plain_push(Taken taken) {
+  std::vector<std::string> command = {taken.side == "LEFT" ? "LPUSH" : "RPUSH", taken.keys.front()};
+  if (taken.side == "ZSET") {
+    command = {"ZADD", taken.keys.front(), "NX"};
+  } else {
+    std::ranges::reverse(taken.items);
+  }
+  std::ranges::move(taken.items, std::back_inserter(command));
+  return command;
+}
+
 }  // namespace
 
-PutBack::PutBack(Scheduler& scheduler, std::size_t& retried_bytes, Sender& sender, Database database,
-                 std::vector<std::string> command, AfterAttempt after_attempt)
-    : retried_bytes_(retried_bytes),
-      sender_(sender),
-      database_(database),
+std::vector<std::string> command_to_put_back(std::span<const std::string_view> args, const ReplyValue& reply,
+                                             std::uint64_t session) {
+  const CommandRow* row = find_command(args).row;
+  if (row != nullptr && row->id == CommandId::kTakeTurn)
+    return command_to_put_back(only_command_in(*row, args), reply, session);
+  if (row == nullptr || reply.is_error() || reply.is_null()) return {};
+  if (row->group != CommandGroup::kList && row->group != CommandGroup::kSortedSet) return {};
+  const bool moves = row->keys.second_flags != 0;
+  std::optional<Taken> taken = moves ? moved_by(*row, args, reply) : popped_by(*row, args, reply);
+  if (!taken) return {};
+  if (!moves && !suits_script(*taken)) return plain_push(std::move(*taken));
+  std::vector<std::string> command = {std::string(command_row(CommandId::kCallScript).name),
+                                      taken->keys.front(), "EVAL", std::string(kPutBackScript),
+                                      std::to_string(taken->keys.size())};
+  std::ranges::move(taken->keys, std::back_inserter(command));
+  command.insert(command.end(),
+                 {std::to_string(session), taken->side, taken->rank, std::to_string(taken->items.size())});
+  std::ranges::move(taken->items, std::back_inserter(command));
+  return command;
+}
+
+PutBack::PutBack(Router& router, std::size_t& retried_bytes, const Taker& taker,
+                 std::vector<std::string> command)
+    : router_(router),
+      retried_bytes_(retried_bytes),
+      sender_(router, taker.client),
+      database_(taker.database),
       command_(std::move(command)),
-      after_attempt_(std::move(after_attempt)),
-      timer_(scheduler.make_timer([this] { send(); })) {}
+      timer_(router.world().scheduler.make_timer([this] { send(); })),
+      stamp_{.session = router.random_session(), .deadline = kDeadlineSetByLink} {
+  sender_.set_tenant(taker.tenant);
+}
 
 PutBack::~PutBack() {
-  if (timer_ != nullptr) log_loss("this process is stopping");
+  if (timer_ != nullptr) report_loss("this process is stopping");
+}
+
+void PutBack::start(AfterAttempt after_attempt) {
+  after_attempt_ = std::move(after_attempt);
+  send();
 }
 
 void PutBack::send() {
+  const ShardUpstream* upstream = router_.upstream_of(slot_of(command_[1], database_));
+  is_stamped_ = recognised_until_ || (upstream != nullptr && upstream->is_durable());
+  // The shard may have kept a refusal as the reply to the last stamp.
+  if (!recognised_until_) stamp_.acknowledged_below = ++stamp_.sequence;
+  sent_at_ = router_.world().clock.turn_time();
   const std::vector<std::string_view> args(command_.begin(), command_.end());
-  sender_.submit({*find_command(args).row, args, RespVersion::k2, Role::kClient, {}, database_}, *this, 0);
+  sender_.submit({*find_command(args).row, args, RespVersion::k2, Role::kClient,
+                  is_stamped_ ? stamp_ : Stamp(), database_},
+                 *this, 0);
 }
 
 void PutBack::on_reply(std::uint64_t /*tag*/, const TypedReply& reply, std::string_view /*arguments*/) {
-  if (is_temporary_refusal(reply) && schedule_retry()) return after_attempt_(/*is_last=*/false);
-  if (reply.is_error()) log_loss(text_of_error(reply.bytes));
+  if (may_retry(reply) && schedule_retry()) return after_attempt_(/*is_last=*/false);
+  if (reply.is_error()) report_loss(text_of_error(reply.bytes));
   retried_bytes_ -= bytes_;
   timer_.reset();
   after_attempt_(/*is_last=*/true);
+}
+
+bool PutBack::may_retry(const TypedReply& reply) {
+  const bool is_unknown = reply.outcome == CommandOutcome::kUnknown;
+  if (is_unknown ? !is_stamped_ : !is_temporary_refusal(reply)) return false;
+  if (is_unknown && !recognised_until_) recognised_until_ = sent_at_ + limits::kPutBackKnownFor;
+  if (!recognised_until_) return true;
+  pause_ = limits::kInquiryPause;
+  return router_.world().clock.turn_time() + pause_ + router_.deadline() < *recognised_until_;
 }
 
 bool PutBack::schedule_retry() {
@@ -58,15 +169,17 @@ bool PutBack::schedule_retry() {
     for (const std::string& word : command_) bytes_ += sizeof(std::string) + word.size();
     retried_bytes_ += bytes_;
   }
-  if (++retries_ > limits::kPutBackRetriesMax || retried_bytes_ > limits::kPutBackBytesMax) return false;
+  if ((++retries_ > limits::kPutBackRetriesMax && !recognised_until_) ||
+      retried_bytes_ > limits::kPutBackBytesMax)
+    return false;
   timer_->start(pause_);
   pause_ = std::min(2 * pause_, limits::kPutBackPauseMax);
   return true;
 }
 
-void PutBack::log_loss(std::string_view why) const {
-  log::error("elements of '{}' may be lost: their client has gone, and putting them back failed: {}",
-             printable(command_[1]), why);
+void PutBack::report_loss(std::string_view why) const {
+  router_.report_lost_elements(command_[1],
+                               "their client has gone, and putting them back failed: " + std::string(why));
 }
 
 }  // namespace ringhold

@@ -10,6 +10,12 @@
 
 namespace ringhold {
 
+std::string first_key_of(const UpstreamRequest& request) {
+  const std::vector<std::string_view> args = sink_arguments(request.arguments.view());
+  std::vector<std::uint32_t> keys;
+  return std::string(key_positions(*request.row, args, keys) && !keys.empty() ? args[keys.front()] : args[1]);
+}
+
 std::vector<std::string_view> sink_arguments(std::string_view arguments) {
   std::vector<std::string_view> args;
   if (!arguments.empty()) INVARIANT(decode_arguments(arguments, args));

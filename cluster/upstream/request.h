@@ -75,6 +75,12 @@ class ReplySink {
 // Decodes the arguments that a ReplySink was given, into views.
 std::vector<std::string_view> sink_arguments(std::string_view arguments);
 
+// Precondition: its command has keys.
+std::string first_key_of(const UpstreamRequest& request);
+
+// As the deadline of a stamp: each attempt gets limits::kPutBackKnownFor, by the time of its shard.
+inline constexpr UnixMs kDeadlineSetByLink = -1;
+
 // Slots in ascending order. Empty stands for all slots.
 using SlotSpan = std::span<const Slot>;
 

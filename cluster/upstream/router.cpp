@@ -156,6 +156,7 @@ void RouterFigures::add(const RouterFigures& other) {
   retries += other.retries;
   expired += other.expired;
   uncertain += other.uncertain;
+  lost_elements += other.lost_elements;
 }
 
 void UpstreamReport::add(const UpstreamReport& other) {

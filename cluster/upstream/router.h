@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "cluster/peer/topology_holder.h"
+#include "cluster/upstream/abandoned_waits.h"
 #include "cluster/upstream/client_pipeline.h"
 #include "cluster/upstream/hot_slots.h"
 #include "cluster/upstream/lane_loads.h"
@@ -27,8 +28,9 @@ namespace ringhold {
 struct RouterFigures {
   std::uint64_t requests = 0;
   std::uint64_t retries = 0;
-  std::uint64_t expired = 0;    // deadlines that passed
-  std::uint64_t uncertain = 0;  // writes whose outcome is unknown
+  std::uint64_t expired = 0;        // deadlines that passed
+  std::uint64_t uncertain = 0;      // writes whose outcome is unknown
+  std::uint64_t lost_elements = 0;  // blocking commands whose elements may be lost
 
   void add(const RouterFigures& other);
 };
@@ -67,10 +69,14 @@ class Router {
   // connection may be in progress.
   bool is_looking_for_leaders() const;
   UpstreamReport report() const;
+  std::uint64_t lost_elements() const { return figures_.lost_elements; }
   void report_waits(WaitReport& waits) const;
   std::chrono::milliseconds deadline() const { return options_.deadline; }
   TrackedKeys& tracked_keys() { return tracked_keys_; }
   World world() const { return world_; }
+  AbandonedWaits& abandoned_waits() { return abandoned_waits_; }
+  // Logs and counts that what a blocking command has taken may be neither at its client nor in its key.
+  void report_lost_elements(std::string_view key, std::string_view why);
 
   // --- for senders and their stand-ins ---
 
@@ -156,6 +162,7 @@ class Router {
   void expire_requests();
   void expire(UpstreamRequest& request);
   void acknowledge_wakeup(const UpstreamRequest& request, std::string_view reply);
+  void hand_over_take(UpstreamRequest& request, const TypedReply& reply);
   void on_answer(UpstreamRequest& request, const TypedReply& reply);
   Circumstances circumstances_of(const UpstreamRequest& request) const;
   NextStep decide(UpstreamRequest& request, DeliveryEvent event, const Circumstances& circumstances);
@@ -213,6 +220,7 @@ class Router {
   RouterFigures figures_;
   std::unique_ptr<WakeupReceipts> receipts_;  // null until the first; uses all the above
   Guard guard_;
+  AbandonedWaits abandoned_waits_{*this};  // last, since its senders use all the above
 };
 
 }  // namespace ringhold

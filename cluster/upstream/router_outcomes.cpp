@@ -9,7 +9,11 @@
 #include "cluster/upstream/scatter.h"
 #include "common/base/bug.h"
 #include "common/base/limits.h"
+#include "common/base/log.h"
+#include "common/base/text.h"
+#include "common/command/envelopes.h"
 #include "common/command/lookup_error.h"
+#include "common/resp/memory_errors.h"
 
 namespace ringhold {
 
@@ -136,6 +140,27 @@ void Router::requeue(UpstreamRequest& request) {
   if (!release_timer_->active()) release_timer_->start(limits::kRetryPause);
 }
 
+void Router::report_lost_elements(std::string_view key, std::string_view why) {
+  ++figures_.lost_elements;
+  log::error("elements of '{}' may be lost: {}", printable(key), why);
+}
+
+// The client of a blocking command gets an error, although elements may have been taken for it.
+void Router::hand_over_take(UpstreamRequest& request, const TypedReply& reply) {
+  if (reply.outcome != CommandOutcome::kUnknown && reply.bytes != reply_too_large(false)) return;
+  if (request.delivery.takes_elements) {
+    abandoned_waits_.inquire(request);
+    return request.origin.sender->end_wait_session();
+  }
+  if (!is_atomic(*request.row)) return;
+  const std::vector<std::string_view> args = sink_arguments(request.arguments.view());
+  const KnownCommand move = without_atomic(*request.row, args);
+  if (move.row != nullptr && move.row->has(kBlocking) && move.row->keys.second_flags != 0)
+    report_lost_elements(move.args[1],
+                         fmt::format("one may have been moved to '{}' for a client that does not know it",
+                                     printable(move.args[2])));
+}
+
 // A shard may give up a little before the deadline.
 [[gnu::noinline]] void Router::record_if_timed_out(const UpstreamRequest& request,
                                                    const TypedReply& reply) const {
@@ -149,6 +174,8 @@ void Router::requeue(UpstreamRequest& request) {
 void Router::complete(UpstreamRequest& request, const TypedReply& reply) {
   Sender& sender = *request.origin.sender;
   if (reply.outcome != CommandOutcome::kExecuted) record_if_timed_out(request, reply);
+  if (reply.is_error()) [[unlikely]]
+    hand_over_take(request, reply);
   sender.remove(request);
   request.origin.sink->on_reply(request.origin.tag, reply, request.arguments.view());
   free_request(request);
@@ -158,7 +185,8 @@ void Router::complete(UpstreamRequest& request, const TypedReply& reply) {
 void Router::fail(UpstreamRequest& request, std::string_view error, CommandOutcome outcome, ErrorKind kind) {
   request.origin.sender->keep_lane();
   withdraw(request);
-  if (outcome == CommandOutcome::kUnknown) ++figures_.uncertain;
+  if (outcome == CommandOutcome::kUnknown && !request.delivery.has_left && !request.delivery.is_inquiry)
+    ++figures_.uncertain;
   // PUBLISH returns the number of receivers. Where that is unknown, 0 is no error.
   if (outcome == CommandOutcome::kUnknown && request.is_message())
     return complete(request, {":0\r\n", outcome});

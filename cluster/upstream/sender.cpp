@@ -6,6 +6,7 @@
 #include "common/base/bug.h"
 #include "common/base/check.h"
 #include "common/base/text.h"
+#include "common/command/envelopes.h"
 #include "common/command/script_names.h"
 
 namespace ringhold {
@@ -136,6 +137,11 @@ void Sender::submit_to_shard(const ClientCommand& command, const std::string& sh
   request.stamp = wait_stamp_;
   waits_[request.origin.tag] = &request;
   Delivery& delivery = request.delivery;
+  const CommandRow* own = command.row.id == CommandId::kTakeTurn
+                              ? find_command_row(only_command_in(command.row, command.args))
+                              : &command.row;
+  delivery.takes_elements = own != nullptr && !command.is_impatient &&
+                            (own->group == CommandGroup::kList || own->group == CommandGroup::kSortedSet);
   if (command.keeps_retrying) delivery.retry_until = MonoTime::max();
   if (command.row.has(kPubSub)) return;
   if (command.row.routing == Routing::kKeys)
@@ -223,6 +229,13 @@ void Sender::on_blocked(UpstreamRequest& request, std::string_view arguments) {
 void Sender::end_wait(std::uint64_t tag) {
   if (const auto found = waits_.find(tag); found != waits_.end())
     router_.handle(*found->second, DeliveryEvent::kClientTimeout);
+}
+
+void Sender::leave_wait(std::uint64_t tag) {
+  const auto found = waits_.find(tag);
+  if (found == waits_.end()) return;
+  found->second->delivery.has_left = found->second->delivery.takes_elements;
+  router_.handle(*found->second, DeliveryEvent::kClientTimeout, "the client has closed its connection");
 }
 
 void Sender::cancel_wait(std::uint64_t tag) {

@@ -64,6 +64,8 @@ class Sender {
 
   // Has a blocking command answered now, with an element or with nil.
   void end_wait(std::uint64_t tag);
+  // The same for a client that has gone: a pop or move is not sent any more.
+  void leave_wait(std::uint64_t tag);
   // Drops a blocking command that takes nothing; no reply follows. Must not be called by a sink.
   void cancel_wait(std::uint64_t tag);
   // Redirects the replies of all blocking commands to `sink`, and returns their tags. If there are any, all
@@ -78,6 +80,10 @@ class Sender {
   }
 
   std::uint64_t client() const { return client_; }
+  TenantId tenant() const { return tenant_; }
+  bool has_waits() const { return !waits_.empty(); }
+  // The session in the stamps of its blocking commands.
+  std::uint64_t wait_session() const { return wait_stamp_.session; }
   const Backlog& backlog() const { return backlog_; }
   bool idle() const { return backlog_.requests == 0; }
   // Whether some commands are held, or may be held again because their chain breaks.
@@ -115,6 +121,8 @@ class Sender {
   }
   // A command has ended without its shard's reply, so its link may still hold it.
   void keep_lane() { keeps_lane_ = true; }
+  // The reply to the last blocking command is still needed, so the next one must not acknowledge it.
+  void end_wait_session() { wait_stamp_ = {}; }
   // Fails a request that check_again() refuses. Returns false if it may be routed.
   bool fail_if_forbidden(UpstreamRequest& request);
   // The request, or these commands of its run, may have taken effect.

@@ -21,6 +21,10 @@ namespace ringhold {
 
 namespace {
 
+// Values of Delivery::reply_keeper. All others stand for one cache.
+constexpr std::uint64_t kKeptByNobody = 0;
+constexpr std::uint64_t kKeptByLog = 1;
+
 // Returns null if the server understands the request. A chain may be retried after its slots have moved to a
 // cache, or to an older release.
 const char* why_too_old(const PeerLink& link, const UpstreamRequest& request) {
@@ -419,6 +423,10 @@ void ShardUpstream::write(Lane& lane, UpstreamRequest& request) {
   // A cache must refuse stamps that were set by a client, because it cannot recognise repeated writes.
   if (message.term == 0 && request.stamps == nullptr && !request.row->is_read_only() && !request.may_wait())
     message.session = request.stamp.session;
+  if (request.stamp.deadline == kDeadlineSetByLink) [[unlikely]]
+    message.deadline = lane.link->log_time() + std::chrono::milliseconds(limits::kPutBackKnownFor).count();
+  if (request.may_wait() && !request.row->is_read_only()) [[unlikely]]
+    stamp_take(lane, request, message);
   if (request.stamp.sharing != StampSharing::kNone) [[unlikely]]
     share_stamp(request, lane.link->peer_level(), message);
   message.arguments = request.arguments.view();
@@ -449,6 +457,28 @@ void ShardUpstream::write(Lane& lane, UpstreamRequest& request) {
                         lane.link->peer_level() >= kLevelOfRuns && out.generation() == generation;
   lane.last_frame = may_grow ? OpenFrame(out, start) : OpenFrame();
   lane.needs_stamps = message.term > 0;
+}
+
+// The replies of durable shards move with their slots. Those of a cache stay in its process.
+std::uint64_t ShardUpstream::reply_keeper(const Lane& lane) const {
+  if (lane.link->leadership().term > 0) return kKeptByLog;
+  return lane.link->peer_level() >= kLevelOfKeptTakes ? std::hash<std::string>()(shard()) | 2U
+                                                      : kKeptByNobody;
+}
+
+void ShardUpstream::stamp_take(const Lane& lane, UpstreamRequest& request, CommandMessage& message) {
+  Delivery& delivery = request.delivery;
+  const std::uint64_t keeper = reply_keeper(lane);
+  if (keeper != kKeptByLog && keeper != kKeptByNobody) {
+    message.session = request.stamp.session;
+    message.sequence = request.stamp.sequence;
+  }
+  const bool is_kept = keeper == std::exchange(delivery.reply_keeper, keeper) && keeper != kKeptByNobody &&
+                       world_.clock.turn_time() <= delivery.reply_kept_until;
+  if (delivery.reply_kept_until == MonoTime() || is_kept) return;
+  delivery.reply_kept_until = {};
+  router_.report_lost_elements(first_key_of(request),
+                               "a reply was lost with its connection, and the shard cannot repeat it");
 }
 
 // The server may have been restarted since a client has sent them.

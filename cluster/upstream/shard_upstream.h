@@ -201,6 +201,10 @@ class ShardUpstream final : private PeerLinkHandler {
   void refuse(UpstreamRequest& request, std::string_view why);
   void note_long_scripts(const Lane& lane) const;
   void write(Lane& lane, UpstreamRequest& request);
+  // Who can repeat the reply to a blocking command that is sent on this lane.
+  std::uint64_t reply_keeper(const Lane& lane) const;
+  // Gives a cache the stamp of a blocking write, and reports if an earlier attempt's reply is out of reach.
+  void stamp_take(const Lane& lane, UpstreamRequest& request, CommandMessage& message);
   void tell_scripts(Lane& lane, const UpstreamRequest& request) const;
   void send_parked(Lane& lane, bool renews_deadlines = false);
   void refuse_if_long_closed(Lane& lane);

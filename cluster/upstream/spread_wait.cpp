@@ -56,7 +56,17 @@ void SpreadWait::end() {
 
 void SpreadWait::leave() {
   if (row_.is_write()) refusal_ = timeout_reply(resp_);
+  if (taking_) sender_.leave_wait(take_tag(*taking_));
   end();
+}
+
+void SpreadWait::leave_to(std::function<void(std::string_view reply)> done) {
+  hooks_ = {.may_begin = [] { return true; },
+            .reserve = [](std::size_t /*bytes*/) { return true; },
+            .waits = [] {},
+            .has_left = [] { return true; },
+            .done = std::move(done)};
+  leave();
 }
 
 void SpreadWait::refuse(std::string_view error) {
@@ -138,7 +148,8 @@ void SpreadWait::serve_first_key() {
   for (std::size_t index = 0; index < keys_.size(); ++index) {
     const Key& key = keys_[index];
     if (key.state == State::kAnswered) return finish(key.reply);
-    if (key.state == State::kOffered) return take(index);
+    if (key.state == State::kOffered)
+      return blocks() && hooks_.has_left() ? finish(timeout_reply(resp_)) : take(index);
     if (key.state == State::kSilent && awaits(index)) return;
   }
   wait_on();

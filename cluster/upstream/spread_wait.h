@@ -34,6 +34,8 @@ class SpreadWait final : private ReplySink {
     std::function<bool(std::size_t bytes)> reserve;
     // No key has anything yet.
     std::function<void()> waits;
+    // Whether the client has closed its connection. Asked just before an element is taken.
+    std::function<bool()> has_left;
     // Called once, in a later callback; destroy the wait later.
     std::function<void(std::string_view reply)> done;
   };
@@ -51,6 +53,8 @@ class SpreadWait final : private ReplySink {
   void end();
   // Like end(), but it takes nothing more.
   void leave();
+  // Like leave(), for a client that is gone: `done` replaces all hooks.
+  void leave_to(std::function<void(std::string_view reply)> done);
   // Takes nothing more. Its reply is this error, unless something has been taken.
   void refuse(std::string_view error);
   // Ends its OFFERs. A take stays in the sender, which must get another sink or be destroyed.

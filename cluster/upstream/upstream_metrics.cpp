@@ -19,6 +19,9 @@ void write_upstream_metrics(MetricsWriter& out, const UpstreamReport& report) {
         report.totals.expired);
   count("ringhold_upstream_uncertain_writes_total", "Writes whose outcome is unknown.",
         report.totals.uncertain);
+  count("ringhold_elements_in_doubt_total",
+        "Blocking commands whose elements may have reached neither their client nor their key.",
+        report.totals.lost_elements);
   out.family("ringhold_shard_request_duration_seconds", Kind::kHistogram,
              "Time from sending a command to the shard until its reply.");
   for (const auto& [shard, figures] : report.shards) out.histogram({{"shard", shard}}, figures.latency);

@@ -358,6 +358,15 @@ constexpr std::array kBugs = {
            "a script is answered before its messages are delivered"},
     BugRow{Bug::kUndeclaredKeyOverlooked, "undeclared-key-overlooked",
            "a group overlooks a script's write to a key that it has not declared"},
+    BugRow{Bug::kRetryPutOff, "retry-put-off",
+           "a retried pop that meets a lock times out without its element"},
+    BugRow{Bug::kUncertainPopForgotten, "uncertain-pop-forgotten",
+           "nobody asks what was taken for a client that got UNCERTAIN"},
+    BugRow{Bug::kCloseUnseen, "close-unseen",
+           "an element is written to a connection that its client has closed"},
+    BugRow{Bug::kElementQueued, "element-queued",
+           "an element that waits behind earlier replies is dropped with them"},
+    BugRow{Bug::kMoveNotUndone, "move-not-undone", "an element stays in the list of a worker that has gone"},
 };
 }  // namespace
 

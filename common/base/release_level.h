@@ -110,6 +110,8 @@ inline constexpr ReleaseLevel kLevelOfJsonFilters = 15;
 inline constexpr ReleaseLevel kLevelOfShardOffers = 15;
 inline constexpr ReleaseLevel kLevelOfRedis74Results = 15;
 inline constexpr ReleaseLevel kLevelOfKeyspaceCheck = 15;
+// A cache accepts the stamp of a blocking command, and repeats its reply.
+inline constexpr ReleaseLevel kLevelOfKeptTakes = 16;
 inline constexpr ReleaseLevel kLevelOfCommonTime = 16;
 
 inline constexpr ReleaseLevel kOwnLevel = 16;

@@ -49,6 +49,7 @@ class HttpStream final : public Stream, private StreamHandler, private ReadAhead
   void count_memory() override;
   void pause_reading() override;
   void resume_reading() override;
+  bool has_peer_left() const override { return outer_->has_peer_left(); }
   void close() override;
   void abort() override { outer_->abort(); }
 

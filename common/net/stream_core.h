@@ -92,6 +92,7 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   void count_memory();
   void pause_reading();
   void resume_reading();
+  bool has_peer_left() const;
   void close();
   void abort(Error why);
   // The owner is being destroyed: closes at once, without callbacks.

@@ -1,5 +1,6 @@
 // Bytes between the kernel, the TLS session and the two buffers of the user.
 #include <fmt/format.h>
+#include <poll.h>
 
 #include <algorithm>
 #include <utility>
@@ -113,6 +114,13 @@ void StreamCore::peer_left(int code) {
     return start_timer(hub_.timeouts().close);
   }
   may_read ? end(why_) : finish(why_);
+}
+
+bool StreamCore::has_peer_left() const {
+  if (state_ != State::kOpen || peer_ended_ || is_half_closed_ || end_pending_ || write_broken_) return true;
+  pollfd watched{.fd = -1, .events = POLLRDHUP, .revents = 0};
+  uv_fileno(reinterpret_cast<const uv_handle_t*>(socket_), &watched.fd);
+  return ::poll(&watched, 1, 0) > 0;
 }
 
 void StreamCore::resume_turn() {

@@ -31,6 +31,7 @@ class UvStream final : public Stream {
   std::size_t unsent() const override { return core_->unsent(); }
   void pause_reading() override { core_->pause_reading(); }
   void resume_reading() override { core_->resume_reading(); }
+  bool has_peer_left() const override { return core_->has_peer_left(); }
   void close() override { core_->close(); }
   void abort() override { core_->abort(Error{"closed by this side"}); }
 

@@ -119,6 +119,9 @@ class Stream {
   // data.
   virtual void pause_reading() = 0;
   virtual void resume_reading() = 0;
+  // Whether the peer's end of the connection has reached this machine, even behind input that has not been
+  // read. It costs a system call.
+  virtual bool has_peer_left() const { return false; }
   // Sends the content of output() and a close notification, then closes. Discards further input. on_closed
   // follows.
   virtual void close() = 0;

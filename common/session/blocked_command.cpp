@@ -2,7 +2,10 @@
 
 #include <fmt/format.h>
 
+#include <utility>
+
 #include "common/acl/user.h"
+#include "common/base/bug.h"
 #include "common/command/wait_time.h"
 #include "common/process/client_names.h"
 
@@ -12,6 +15,7 @@ namespace {
 
 // How long WAIT may take after the end of its client's input: time for a few commits.
 constexpr std::chrono::milliseconds kLastAnswerTime{1000};
+constexpr std::chrono::milliseconds kWatchInterval{100};
 
 }  // namespace
 
@@ -107,12 +111,51 @@ void BlockedCommand::leave(bool may_call_upstream) {
   }));
 }
 
+void BlockedCommand::watch_connection() {
+  if (has_left_ || (watch_timer_ != nullptr && watch_timer_->active()) || broken(Bug::kCloseUnseen)) return;
+  if (watch_timer_ == nullptr) {
+    watch_timer_ = scheduler_.make_timer([this] {
+      if (is_active_)
+        replies_.stream().has_peer_left() ? leave(/*may_call_upstream=*/true) : watch_connection();
+    });
+  }
+  watch_timer_->start(kWatchInterval);
+}
+
+bool BlockedCommand::takes_elements() const {
+  return row_->group == CommandGroup::kList || row_->group == CommandGroup::kSortedSet;
+}
+
+bool BlockedCommand::holds_back(std::string_view reply) {
+  if (!takes_elements() || is_nothing(reply) || reply.starts_with('-') || broken(Bug::kElementQueued))
+    return false;
+  if (!replies_.is_closed() && (has_left_ || replies_.queue().has_passed(ticket_))) return false;
+  held_reply_ = reply;
+  return true;
+}
+
+void BlockedCommand::release_held_reply() {
+  replies_.complete(ticket_, std::exchange(held_reply_, {}));
+}
+
+void BlockedCommand::on_replies() {
+  if (!held_reply_.empty() && replies_.queue().has_passed(ticket_)) release_held_reply();
+}
+
+void BlockedCommand::on_closed() {
+  if (held_reply_.empty()) return;
+  const std::vector<std::string_view> args(args_.begin(), args_.end());
+  backend_.upstream().put_back(args, std::exchange(held_reply_, {}), [] {});
+}
+
 void BlockedCommand::end() {
+  if (!held_reply_.empty()) return release_held_reply();
   has_left_ ? backend_.upstream().leave_wait(ticket_) : backend_.upstream().end_wait(ticket_);
 }
 
 // The connection closes when the element is back, so a client that waits for the end then finds it.
 bool BlockedCommand::put_back(std::string_view reply) {
+  if (args_.empty()) return false;  // it was refused at once
   const auto close = guard_.wrap([this] {
     client_.close_after_reply = true;
     replies_.release();
@@ -124,6 +167,10 @@ bool BlockedCommand::put_back(std::string_view reply) {
 
 std::string_view BlockedCommand::on_reply(Ticket /*ticket*/, std::string_view reply) {
   scheduler_.destroy_later(std::move(timer_));
+  scheduler_.destroy_later(std::move(watch_timer_));
+  // The loop may not have come to the client's socket yet, or may have stopped reading it.
+  if (takes_elements() && !has_left_ && !broken(Bug::kCloseUnseen) && replies_.stream().has_peer_left())
+    has_left_ = is_finishing_ = true;
   const bool is_put_back = has_left_ && put_back(reply);
   args_ = std::vector<std::string>();
   is_active_ = client_.is_waiting = false;

@@ -1,5 +1,8 @@
 // BlockedCommand: a client's blocking command (BLPOP, WAIT, …), its timeout, and the other reasons for it to
 // end. The client's later commands wait for it. Created for the client's first such command.
+//
+// A reply with popped elements stays here until it can be written to a connection that is still open. In all
+// other cases the elements are put back.
 #pragma once
 
 #include "common/base/guard.h"
@@ -30,16 +33,24 @@ class BlockedCommand final : private ReplyFilter {
   // The client sends no more. Like finish(), but an element is put back: TCP does not tell whether the client
   // still reads. `may_call_upstream` is false where a callback of the upstream may be on the stack.
   void leave(bool may_call_upstream);
+  // The connection is not being read, so its end has to be looked for.
+  void watch_connection();
+  // Earlier commands have been answered.
+  void on_replies();
+  void on_closed();
 
  private:
   // The positions in args_ of the keys that it waits for.
   std::vector<std::uint32_t> awaited_keys() const;
   void on_deferred(Ticket ticket) override;
   void on_waiting() override { client_.is_waiting = true; }
+  bool holds_back(std::string_view reply) override;
   std::string_view on_reply(Ticket ticket, std::string_view reply) override;
   void end_after(std::chrono::milliseconds delay);
   void end();
+  bool takes_elements() const;
   bool put_back(std::string_view reply);
+  void release_held_reply();
 
   Scheduler& scheduler_;
   ClientState& client_;
@@ -48,6 +59,8 @@ class BlockedCommand final : private ReplyFilter {
   const CommandRow* row_ = nullptr;  // as the client has sent it
   std::vector<std::string> args_;
   Ticket ticket_{};
+  std::string held_reply_;                // has elements, and waits for earlier replies
+  std::unique_ptr<Timer> watch_timer_;    // see watch_connection()
   std::unique_ptr<Timer> timer_;          // null: no timeout
   std::chrono::milliseconds timeout_{0};  // 0: none
   bool has_left_ = false;                 // leave() was called

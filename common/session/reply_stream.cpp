@@ -35,8 +35,13 @@ std::size_t size_of_pieces(std::span<const std::string_view> pieces) {
 }
 
 void ReplyStream::complete(Ticket ticket, std::string_view reply) {
-  if (closed_) return;
+  if (closed_) {
+    const bool is_waiting = ticket != kPartTicket && !queue_.has_passed(ticket + 1);
+    if (is_waiting && waiting(ticket).filter != nullptr) waiting(ticket).filter->holds_back(reply);
+    return;
+  }
   if (ReplyFilter* filter = waiting(ticket).filter; filter != nullptr) {
+    if (filter->holds_back(reply)) return;
     reply = filter->on_reply(ticket, reply);
     if (ticket == kPartTicket) return;
   }

@@ -25,6 +25,8 @@ class ReplyFilter {
   virtual void on_deferred(Ticket ticket) = 0;
   // The shard has nothing for the command yet, and lets it wait.
   virtual void on_waiting() {}
+  // True: the filter has kept the reply, and completes the ticket later. Also asked after close().
+  virtual bool holds_back(std::string_view /*reply*/) { return false; }
   // Returns the reply for the client, or an empty text if the connection closes without one.
   virtual std::string_view on_reply(Ticket ticket, std::string_view reply) = 0;
 };

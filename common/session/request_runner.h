@@ -47,6 +47,7 @@ class RequestRunner {
   bool follow_tenant();
   // Replies have left the queue.
   void on_replies() {
+    if (blocked_ != nullptr) blocked_->on_replies();
     if (tracker_ != nullptr) tracker_->on_replies();
     if (subscriber_ != nullptr) subscriber_->on_replies();
   }

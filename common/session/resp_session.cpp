@@ -10,6 +10,15 @@
 
 namespace ringhold {
 
+namespace {
+
+// The end of a connection arrives behind all that its client has sent, so that has to be read.
+std::size_t blocked_input_max(const BufferMemory& memory, std::size_t usual) {
+  return memory.is_tight() || broken(Bug::kCloseUnseen) ? limits::kInputWhileWaitingMax : usual;
+}
+
+}  // namespace
+
 RespSession::RespSession(std::uint64_t id, const Address& local, std::unique_ptr<Stream> stream,
                          const SessionEnvironment& environment)
     : environment_(environment),
@@ -137,6 +146,7 @@ void RespSession::on_closed(const Error& why) {
   log::debug("client {} id={} closed: {}", client_.address.text(), client_.id, why.message);
   gone_ = true;
   replies_.close();
+  if (BlockedCommand* blocked = runner_.blocked()) blocked->on_closed();
   on_gone();
   replies_.clear();
   environment_.owner.on_session_closed(*this);
@@ -180,12 +190,14 @@ void RespSession::resume() {
   // Keep reading while a command is blocked or paused, to notice that the client closes the connection.
   constexpr std::size_t kInputWhilePausedMax = 8 * limits::kMiB;
   const std::size_t input = stream_->input().size();
-  const bool listens = (runner_.blocked() != nullptr && input < limits::kInputWhileWaitingMax) ||
-                       (runner_.is_paused() && input < kInputWhilePausedMax);
+  const bool listens =
+      (runner_.blocked() != nullptr && input < blocked_input_max(memory_, kInputWhilePausedMax)) ||
+      (runner_.is_paused() && input < kInputWhilePausedMax);
   paused_ = finishing_ || ((must_pause() || has_unsent()) && !listens);
   if (paused_) {
     stream_->pause_reading();
     wait_for_client();
+    if (BlockedCommand* blocked = runner_.blocked()) blocked->watch_connection();
   } else {
     stream_->resume_reading();
   }

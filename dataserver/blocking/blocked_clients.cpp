@@ -13,6 +13,7 @@
 #include "common/command/wait_time.h"
 #include "common/session/outcome.h"
 #include "dataserver/blocking/stream_waits.h"
+#include "dataserver/replica/slot_locks.h"
 #include "dataserver/replica/slot_writes.h"
 #include "dataserver/replica/transaction_limits.h"
 #include "dataserver/store/lists.h"
@@ -39,6 +40,7 @@ BlockedClients::BlockedClients(const World& world, LocalShard& shard, Dispatcher
       shard_(shard),
       store_(shard.store()),
       dispatcher_(dispatcher),
+      takes_(world),
       claims_timer_(world.scheduler.make_timer([this] { end_old_claims(); })),
       idle_timer_(world.scheduler.make_timer([this] { wake_for_idle_entries(); })) {}
 
@@ -47,7 +49,8 @@ BlockedClients::~BlockedClients() {
 }
 
 void BlockedClients::observe_store() {
-  store_.observe(*this, queues_.empty() ? Topics{} : Topics{kReadyKeys});
+  store_.observe(*this, (queues_.empty() ? Topics{} : Topics{kReadyKeys}) |
+                            (executing_ > 0 ? Topics{kChanges} : Topics{}));
   shard_.observers().commands = queues_.empty() ? nullptr : this;
 }
 
@@ -183,10 +186,11 @@ std::string BlockedClients::why_not_waiting(Id id, const CommandRow& row,
   return std::string(no_room_error(row));
 }
 
-// Whether the client may be asking again for an element that was taken for it, or is about to be. Then it
-// begins with a wake-up, which follows the earlier one in the log, has the same stamp and so the same reply.
+// Such a client begins with a wake-up, which follows the earlier one in the log, has the same stamp and so
+// the same reply.
 bool BlockedClients::may_be_retry(const Stamp& stamp) {
-  if (!shard_.deduplicates() || stamp.session == 0) return false;
+  if (stamp.session == 0) return false;
+  if (!shard_.deduplicates()) return takes_.reply_to(stamp).has_value();
   return lost_wakeups_.contains({stamp.session, stamp.sequence}) || shard_.state().records().has(stamp);
 }
 
@@ -212,6 +216,16 @@ void BlockedClients::on_ready(const HashedKey& key) {
     serves_soon_ = false;
     if (!shard_.is_paused() && !shard_.is_running_ahead()) serve_ready_keys();
   }));
+}
+
+// A key loses its expiry with its last element. A put-back needs the expiry that the wake-up has met.
+void BlockedClients::before_change(const HashedKey& key) {
+  const Entry* entry = store_.peek(key);
+  if (entry != nullptr && entry->type() != ValueType::kList && entry->type() != ValueType::kZset) return;
+  const bool expires = entry != nullptr && entry->has_deadline();
+  if (!expires && expiries_.empty()) return;
+  const NamedKey name{database_of(key.slot), std::string(key.bytes)};
+  expires&& queues_.has_key(name) ? void(expiries_[name] = entry->deadline()) : void(expiries_.erase(name));
 }
 
 // Wakes XREADGROUP clients whose stream was flushed.
@@ -347,7 +361,7 @@ void BlockedClients::run_wakeups() {
     const std::string arguments = client.arguments;
     std::vector<std::string_view> args;
     INVARIANT(decode_arguments(arguments, args));
-    if (!std::exchange(client.runs_as_sent, false))
+    if (!std::exchange(client.runs_as_sent, client.runs_as_sent && client.passes_lock))
       args.insert(args.begin(),
                   {command_row(CommandId::kTakeTurn).name, queues_.queues_of(*id).front().key.name});
     execute(*id, args);
@@ -360,9 +374,12 @@ bool BlockedClients::put_off(Id id) {
   const NamedKey& key = queues_.queues_of(id)[queues_.chosen(id)].key;
   const Slot slot = slot_of(key.name, key.database);
   if (!shard_.locks().is_closed(slot) || broken(Bug::kWakeupUnderLock)) return false;
+  Client& client = clients_.at(id);
+  // The log looks for a kept reply before it looks at locks. Without one, it refuses the wake-up.
+  client.passes_lock = !client.has_no_reply && may_be_retry(client.stamp) && !broken(Bug::kRetryPutOff);
+  if (client.passes_lock) return false;
   queues_.requeue(id);
   for (const QueueName& name : queues_.queues_of(id)) put_off_[slot].keys.insert(name.key);
-  const Client& client = clients_.at(id);
   if (client.is_cancelled) {
     finish(id, ReplyStatus::kDone, timeout_reply(client.resp));
     return true;
@@ -393,7 +410,11 @@ void BlockedClients::on_unlocked() {
 }
 
 void BlockedClients::execute(Id id, const std::vector<std::string_view>& args) {
-  const Client& client = clients_.at(id);
+  Client& client = clients_.at(id);
+  if (const auto kept = takes_.reply_to(client.stamp))
+    return on_end(id, kept->empty() ? CommandEnd::kTooLate : CommandEnd::kDone, std::string(*kept), {});
+  client.wakeup = takes_.next_number();
+  if (++executing_ == 1) observe_store();
   const CommandRow& row = *find_command(args).row;
   const Database database = client.database;
   Call call{.row = &row, .args = args, .database = database, .resp = client.resp, .sender = client.sender};
@@ -415,15 +436,40 @@ void BlockedClients::execute(Id id, const std::vector<std::string_view>& args) {
   wake_after(row, args, database);
 }
 
+void BlockedClients::record_take(Id id, std::string_view reply) {
+  const Stamp& stamp = clients_.at(id).stamp;
+  if (stamp.session == 0 || is_nothing(reply) || reply.starts_with('-')) return;
+  RecentTakes::Expiries expiries;
+  for (const QueueName& name : queues_.queues_of(id)) {
+    if (const auto found = expiries_.find(name.key); found != expiries_.end())
+      expiries.emplace_back(RecentTakes::hash_of(name.key.name), found->second);
+  }
+  takes_.add(stamp, clients_.at(id).wakeup, std::move(expiries),
+             shard_.deduplicates() ? std::string_view() : reply);
+}
+
 // The elements that it has taken are gone from the store, so later ones of the same batch are for others.
 void BlockedClients::on_ran_ahead(Id id, std::string_view reply) {
   if (!is_nothing(reply)) queues_.release_claims(id);
 }
 
 void BlockedClients::on_end(Id id, CommandEnd end, std::string_view text, const Stamp& /*stamp*/) {
-  const Client& client = clients_.at(id);
+  Client& client = clients_.at(id);
+  if (end == CommandEnd::kDone && client.wakeup != 0) record_take(id, text);
+  if (std::exchange(client.wakeup, 0) != 0 && --executing_ == 0) {
+    expiries_.clear();
+    observe_store();
+  }
   const std::vector<QueueName> names = queues_.queues_of(id);
   queues_.requeue(id);
+  if (std::exchange(client.passes_lock, false)) {
+    client.has_no_reply = end == CommandEnd::kDone && text == encode_error(kSlotIsLocked);
+    if (client.has_no_reply) {
+      queues_.wake(id);
+      return run_wakeups();
+    }
+    client.runs_as_sent = false;
+  }
   if (end == CommandEnd::kUnknown) record_lost_wakeup(client.stamp);
   if (end == CommandEnd::kTooLate) {
     finish(id, ReplyStatus::kDone, kReplyNotKept);
@@ -576,7 +622,11 @@ void BlockedClients::return_unserved() {
 void BlockedClients::finish(Id id, ReplyStatus status, std::string_view reply) {
   const Client client = std::move(clients_.extract(id).mapped());
   if (client.has_claim) end_claim(id);
+  const std::vector<QueueName> names = expiries_.empty() ? std::vector<QueueName>() : queues_.queues_of(id);
   queues_.remove(id);
+  for (const QueueName& name : names) {
+    if (!queues_.has_key(name.key)) expiries_.erase(name.key);
+  }
   idle_times_.erase(id);
   if (client.handler != nullptr) {
     by_request_.erase({client.handler, client.request});

@@ -31,6 +31,7 @@
 #include "common/base/guard.h"
 #include "common/base/stream_id.h"
 #include "common/command/offers.h"
+#include "dataserver/blocking/recent_takes.h"
 #include "dataserver/blocking/wait_queues.h"
 #include "dataserver/dispatch/dispatcher.h"
 #include "dataserver/dispatch/held_requests.h"
@@ -55,6 +56,9 @@ class BlockedClients final : public HeldRequests,
   // Drops the connection's clients that are not woken. Returns how many still get their callback.
   std::size_t release(const HeldRequestHandler& handler);
   std::size_t size() const { return clients_.size(); }
+  // Whether the client may be asking again for an element that was taken for it. No lock must hold that up.
+  bool may_be_retry(const Stamp& stamp);
+  RecentTakes& recent_takes() { return takes_; }
 
   // Submits the wake-ups for the command's elements right after it.
   void on_submitted(const Call& call) override {
@@ -80,7 +84,10 @@ class BlockedClients final : public HeldRequests,
     std::vector<StreamId> after;  // for each queue of a stream: see reads_after
     bool runs_as_sent = false;    // the next wake-up is no TAKE_TURN: the command only reads, or fails
     bool is_cancelled = false;
-    bool looks_once = false;  // it ends after its first wake-up
+    bool looks_once = false;    // it ends after its first wake-up
+    std::uint64_t wakeup = 0;   // the number of the one that is being executed; 0: none
+    bool passes_lock = false;   // that wake-up only asks for the reply to an earlier one
+    bool has_no_reply = false;  // such a wake-up has found none
     // The rest is for OFFERs.
     bool is_offer = false;  // not that of an XREAD, which is executed
     bool owes_first_answer = false;
@@ -109,6 +116,7 @@ class BlockedClients final : public HeldRequests,
   };
 
   void on_ready(const HashedKey& key) override;
+  void before_change(const HashedKey& key) override;
   void on_flush() override;
   void on_ran_ahead(Id id, std::string_view reply) override;
   void on_end(Id id, CommandEnd end, std::string_view text, const Stamp& stamp) override;
@@ -120,7 +128,6 @@ class BlockedClients final : public HeldRequests,
   bool reads_history(Id id) const;
   // The error that the command gets instead of waiting, but for a wrong type; empty if there is none.
   std::string why_not_waiting(Id id, const CommandRow& row, std::span<const std::string_view> args);
-  bool may_be_retry(const Stamp& stamp);
   void record_lost_wakeup(const Stamp& stamp);
   std::size_t count_elements(const QueueName& name);
   void serve_ready_keys();
@@ -136,6 +143,7 @@ class BlockedClients final : public HeldRequests,
   // True if the woken client's slot is locked. Then it waits on, and is woken again when the slot is open.
   bool put_off(Id id);
   void execute(Id id, const std::vector<std::string_view>& args);
+  void record_take(Id id, std::string_view reply);
   void begin_offer(Id id, const WaitingCommand& command);
   void make_offer(Id id);
   void answer_first(Id id, std::string_view event);
@@ -163,7 +171,10 @@ class BlockedClients final : public HeldRequests,
   Store& store_;
   Dispatcher& dispatcher_;
   WaitQueues queues_;
-  std::map<Id, Client> clients_;  // ids ascend in the order of arrival
+  RecentTakes takes_;
+  std::size_t executing_ = 0;            // wake-ups
+  std::map<NamedKey, UnixMs> expiries_;  // of keys with clients, as last seen during a wake-up
+  std::map<Id, Client> clients_;         // ids ascend in the order of arrival
   Id next_id_ = 1;
   Id first_id_after_locks_ = 0;  // earlier clients have waited during a step of a transaction across shards
   std::map<std::pair<const HeldRequestHandler*, std::uint64_t>, Id> by_request_;

@@ -77,8 +77,8 @@ std::string why_not_logged(const Call& call, const AdmissionFacts& facts);
 [[gnu::always_inline]] inline Verdict admit(const Call& call, const AdmissionFacts& facts) {
   const CommandRow& row = *call.row;
   if (facts.is_busy) return {Action::kRefuse, std::string(is_transaction(row) ? kTransactionBusy : kBusy)};
-  // Every shard deduplicates the numbered parts of a flush.
-  if (call.stamp->session != 0 && !facts.deduplicates && !row.is_read_only() &&
+  // Every shard deduplicates blocking commands, and the numbered parts of a flush.
+  if (call.stamp->session != 0 && !facts.deduplicates && !row.is_read_only() && !row.has(kBlocking) &&
       call.stamp->sharing != StampSharing::kNumbered)
     return {Action::kRefuse, std::string(kNoStamps)};
   if (facts.needs_log) {

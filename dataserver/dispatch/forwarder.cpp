@@ -11,7 +11,6 @@ Forwarder::Forwarder(const World& world, const DataServerOptions& options, Local
           world,
           {.conns = 1, .deadline = options.deadline, .caller = std::string(kDataServerCaller), .lazy = true},
           shard.placement().topology()),
-      abandoned_waits_(world.scheduler),
       leaders_(world, router_) {}
 
 const Shard* Forwarder::own_shard() const {

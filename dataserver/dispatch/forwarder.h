@@ -4,7 +4,6 @@
 
 #include <cstdint>
 
-#include "cluster/upstream/abandoned_waits.h"
 #include "cluster/upstream/leader_watch.h"
 #include "cluster/upstream/router.h"
 #include "dataserver/shard/local_shard.h"
@@ -18,7 +17,6 @@ class Forwarder final : public ShardObserver {
   Router& router() { return router_; }
   const Router& router() const { return router_; }
   LeaderWatch& leaders() { return leaders_; }
-  AbandonedWaits& abandoned_waits() { return abandoned_waits_; }
   // Whether there is a topology or, without one, a list of this shard's replicas.
   bool can_forward() const { return router_.topology() != nullptr; }
   // Makes that true for a cache without a topology, which then forwards to itself.
@@ -39,7 +37,6 @@ class Forwarder final : public ShardObserver {
   const DataServerOptions& options_;
   LocalShard& shard_;
   Router router_;
-  AbandonedWaits abandoned_waits_;
   LeaderWatch leaders_;
   raft::Membership members_;  // that the router uses while there is no topology
   std::uint64_t forwarded_ = 0;

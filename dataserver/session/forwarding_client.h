@@ -14,7 +14,7 @@ class ForwardingClient final : public ClusterClient {
  public:
   ForwardingClient(Scheduler& scheduler, LocalShard& shard, Forwarder& forwarder, ChannelRegistry& channels,
                    const ClientState& client, ReplyStream& replies)
-      : ClusterClient(scheduler, forwarder.router(), forwarder.abandoned_waits(), client, replies),
+      : ClusterClient(scheduler, forwarder.router(), client, replies),
         shard_(shard),
         forwarder_(forwarder),
         channels_(channels) {}

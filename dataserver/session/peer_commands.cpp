@@ -2,11 +2,13 @@
 #include <fmt/format.h>
 
 #include "cluster/upstream/request.h"
+#include "common/base/bug.h"
 #include "common/base/check.h"
 #include "common/command/offers.h"
 #include "common/command/wait_time.h"
 #include "common/resp/memory_errors.h"
 #include "common/session/outcome.h"
+#include "dataserver/blocking/blocked_clients.h"
 #include "dataserver/blocking/stream_waits.h"
 #include "dataserver/commands/nested_command.h"
 #include "dataserver/pubsub/channel_registry.h"
@@ -67,7 +69,7 @@ void PeerSession::handle_command(const PeerCommand& command, const CommandRow* r
   if ((row->has(kAcrossShards) || shard_.locks().is_active()) && meets_transactions(message, call))
       [[unlikely]]
     return;
-  dispatch(message, call);
+  if (call.row->id != CommandId::kCallScript || !dispatch_put_back(message, call)) dispatch(message, call);
 }
 
 [[gnu::always_inline]] inline void PeerSession::dispatch(const CommandMessage& message, Call& call,
@@ -103,6 +105,21 @@ void PeerSession::handle_command(const PeerCommand& command, const CommandRow* r
   }
 }
 
+// Returns false, and does nothing, unless the script puts back elements that this server has taken.
+bool PeerSession::dispatch_put_back(const CommandMessage& message, const Call& call) {
+  const std::vector<std::string> added =
+      parts_.blocked.recent_takes().complete_put_back(call.args, call.database);
+  if (added.empty()) return false;
+  std::vector<std::string_view> args(call.args.begin(), call.args.end());
+  args.insert(args.end(), added.begin(), added.end());
+  const ByteBuffer encoded = encoded_arguments(args);
+  Call completed = call;
+  completed.args = args;
+  completed.encoded = encoded.view();
+  dispatch(message, completed);
+  return true;
+}
+
 bool PeerSession::meets_transactions(const CommandMessage& message, Call& call) {
   if (call.row->id == CommandId::kTransactStep) {
     carries_steps_ = true;
@@ -119,6 +136,8 @@ bool PeerSession::meets_transactions(const CommandMessage& message, Call& call) 
     INVARIANT(dispatcher_.find_keys(call).ok());
   }
   if (!shard_.locks().blocks(call) || is_shard_offer(*call.row, call.args)) return false;
+  if (call.row->has(kBlocking) && parts_.blocked.may_be_retry(*call.stamp) && !broken(Bug::kRetryPutOff))
+    return false;
   requests_.await_locks(message, call);
   return true;
 }
@@ -273,7 +292,7 @@ void PeerSession::on_resumed(const OpenRequest& request, bool is_late) {
              may_time_out_unseen(call)) {
     write_reply(message.request, ReplyStatus::kWaits);
     requests_.await_locks(message, call, request.copy->ticket);
-  } else {
+  } else if (is_late || call.row->id != CommandId::kCallScript || !dispatch_put_back(message, call)) {
     dispatch(message, call, is_late, request.copy->is_announced);
   }
   timer_.settle();

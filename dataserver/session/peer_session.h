@@ -108,6 +108,7 @@ class PeerSession final : private StreamHandler,
   void dispatch(const CommandMessage& message, Call& call, bool is_late = false, bool is_announced = false);
   // False if the command is to be dispatched now; it may have become the one that an ATOMIC carried.
   bool meets_transactions(const CommandMessage& message, Call& call);
+  bool dispatch_put_back(const CommandMessage& message, const Call& call);
   void begin_atomic(const CommandMessage& message, Call& call);
   void answer(std::uint64_t request, const Call& call);
   void execute(const Call& call, ReplyWriter& reply);

@@ -127,6 +127,7 @@ ServerInfo::Snapshot ServerInfo::snapshot(ServerNeeds needs) const {
                 {"replica_term", std::to_string(leadership.term)},
                 {"release_level", std::to_string(shard_.log_level())},
                 {"forwarded_commands", std::to_string(forwarder_.forwarded())},
+                {"elements_in_doubt", std::to_string(forwarder_.router().lost_elements())},
                 {"log_time_ahead_ms", std::to_string(shard_.clock().ahead().count())},
                 {"freeing_bytes", std::to_string(shard_.store().freeing_bytes())}};
   if (replica() != nullptr) {

@@ -105,6 +105,7 @@ PROXY = {
     "ringhold_upstream_requests_total": ("counter", set()),
     "ringhold_upstream_retries_total": ("counter", set()),
     "ringhold_upstream_deadlines_passed_total": ("counter", set()),
+    "ringhold_elements_in_doubt_total": ("counter", set()),
     "ringhold_upstream_uncertain_writes_total": ("counter", set()),
     "ringhold_servers_file_error": ("gauge", set()),
     "ringhold_servers_file_pending": ("gauge", set()),

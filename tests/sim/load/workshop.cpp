@@ -20,9 +20,23 @@ constexpr std::size_t kQueues = 3;
 constexpr std::size_t kWorkersPerQueue = 2;
 // The last one is a sorted set.
 constexpr std::size_t kSorted = kQueues - 1;
-// For so long a proxy, or a server, may take somebody for a client who has gone.
-// Exempt by docs/guarantees.md: "An element that was sent to the client is lost."
+// For so long a server may take elements for a proxy that has gone.
 constexpr auto kGoneFor = seconds(6);
+constexpr std::string_view kJobPrefix = "job#";
+// In place of Loss::proxy_crashes. The reply to a plain pop is lost with its connection, like any other.
+constexpr std::uint32_t kNotBlocking = UINT32_MAX;
+// More than a server reads at once.
+constexpr std::size_t kLongCommandBytes = 200'000;
+
+std::string job_name(std::uint64_t job) {
+  return fmt::format("{}{}", kJobPrefix, job);
+}
+
+// Precondition: the text begins with the prefix.
+std::uint64_t job_number(std::string_view text) {
+  text.remove_prefix(kJobPrefix.size());
+  return parse_uint64(text.substr(0, text.find('\r'))).value_or(0);
+}
 
 std::string queue_name(std::size_t queue) {
   return fmt::format("queue:{}", queue);
@@ -32,7 +46,7 @@ std::string queue_name(std::size_t queue) {
 std::uint64_t job_in(const ReplyValue& reply) {
   const ReplyValue* job = reply.elements.empty() ? &reply : &reply.elements.at(1);
   while (!job->elements.empty()) job = &job->elements.front();
-  return static_cast<std::uint64_t>(parse_int64(job->text).value_or(0));
+  return job->text.starts_with(kJobPrefix) ? job_number(job->text) : 0;
 }
 
 }  // namespace
@@ -48,17 +62,18 @@ class Workshop::Customer final : public Talker {
     const std::size_t queue = rng().below(kQueues);
     ordered_ = shop_.next_job_++;
     shop_.jobs_[ordered_] = {queue, now(), false, 0};
-    const std::string job = fmt::format("{}", ordered_);
+    const std::string job = job_name(ordered_);
+    const std::string score = std::to_string(ordered_);
     const std::string key = queue_name(queue);
-    const Command plain = queue == kSorted ? Command{"ZADD", key, job, job} : Command{"RPUSH", key, job};
+    const Command plain = queue == kSorted ? Command{"ZADD", key, score, job} : Command{"RPUSH", key, job};
     switch (rng().below(4)) {
       case 0:
         return order({{"MULTI"}, plain, {"EXEC"}});
       case 1:
         return order({{"EVAL",
-                       queue == kSorted ? "return redis.call('ZADD', KEYS[1], ARGV[1], ARGV[1])"
+                       queue == kSorted ? "return redis.call('ZADD', KEYS[1], ARGV[2], ARGV[1])"
                                         : "return redis.call('RPUSH', KEYS[1], ARGV[1])",
-                       "1", key, job}});
+                       "1", key, job, score}});
       default:
         return order({plain});
     }
@@ -68,7 +83,7 @@ class Workshop::Customer final : public Talker {
     std::vector<Command> commands = {{"MULTI"}};
     for (std::size_t queue = 0; queue < kSorted; ++queue) {
       shop_.jobs_[shop_.next_job_] = {queue, now(), false, 0, shop_.is_closing_};
-      commands.push_back({"RPUSH", queue_name(queue), std::to_string(shop_.next_job_++)});
+      commands.push_back({"RPUSH", queue_name(queue), job_name(shop_.next_job_++)});
     }
     commands.push_back({"EXEC"});
     ask(commands, [this, first](const Replies& replies) {
@@ -119,7 +134,7 @@ class Workshop::Worker final : public Talker {
  private:
   void on_lost() override {
     impatience_->stop();
-    if (std::exchange(waits_, false)) shop_.lose(queue_);
+    if (std::exchange(waits_, false)) shop_.losses_.push_back({queue_, now(), proxy_crashes_});
   }
   void go_on() override {
     const std::string key = queue_name(queue_);
@@ -133,22 +148,40 @@ class Workshop::Worker final : public Talker {
     // A wake-up on a single key must wait for locks. If it does not, the worker gets an error.
     if (shop_.options_.is_spread && !(shop_.options_.must_be_available && rng().one_in(2)))
       spread(command, time);
+    if (queue_ != kSorted && !shop_.options_.is_spread && rng().percent(15))
+      command = {"BLMOVE", key, fmt::format("{{{}}}done", key), is_first ? "LEFT" : "RIGHT", "LEFT", time};
+    wait_by(std::move(command));
+  }
+  void wait_by(Command command) {
+    const bool is_wild = !shop_.is_closing_;
+    std::vector<Command> commands;
+    // Its shard may be slower than that of the queue, or down.
+    if (is_wild && rng().percent(20)) commands.push_back({"DEL", fmt::format("errand:{}", rng().below(16))});
+    wait_index_ = commands.size();
+    commands.push_back(std::move(command));
+    const bool leaves = is_wild && commands.back().front().starts_with('B') && rng().percent(12);
+    if (is_wild && rng().percent(20))
+      commands.push_back({"ECHO", std::string(leaves && rng().one_in(2) ? kLongCommandBytes : 1, 'e')});
     waits_ = true;
-    if (rng().percent(5) && !shop_.is_closing_)
-      impatience_->start(std::chrono::milliseconds(rng().between(1, 300)));
-    ask({command}, [this](const Replies& replies) {
+    const bool blocks = commands[wait_index_].front().starts_with('B');
+    proxy_crashes_ = blocks ? shop_.options_.facts().proxy_crashes : kNotBlocking;
+    if (leaves)
+      impatience_->start(std::chrono::microseconds(rng().between(50, rng().one_in(2) ? 20'000 : 300'000)));
+    ask(commands, [this](const Replies& replies) {
       impatience_->stop();
-      waits_ = false;
-      const ReplyValue& reply = replies.front();
+      const ReplyValue& reply = replies[wait_index_];
       if (reply.is_error()) {
-        // Exempt by docs/guarantees.md: "an element may have been taken for this client"
-        if (reply.text.starts_with("UNCERTAIN")) shop_.lose(queue_);
         if (shop_.options_.must_be_available) shop_.options_.complain("a worker got " + reply.text);
-        return give_up();
+        return rng().one_in(2) ? give_up() : rest();
       }
-      if (!reply.is_null()) shop_.take(job_in(reply));
       if (reply.is_null() || !shop_.jobs_[job_in(reply)].is_last) rest(1, 2000);
     });
+  }
+  void on_reply(std::size_t index, const ReplyValue& reply) override {
+    if (index != wait_index_) return;
+    if (reply.is_error()) return on_lost();
+    waits_ = false;
+    if (!reply.is_null()) shop_.take(job_in(reply));
   }
   // Adds the other list, and a key that stays empty.
   void spread(Command& command, const std::string& time) {
@@ -170,13 +203,19 @@ class Workshop::Worker final : public Talker {
   Workshop& shop_;
   std::size_t queue_;
   std::unique_ptr<Timer> impatience_;
+  std::size_t wait_index_ = 0;       // of the blocking command in its pipeline
+  std::uint32_t proxy_crashes_ = 0;  // when that was sent
   bool waits_ = false;
 };
 
 Workshop::Workshop(SimLoop& loop, WorkshopOptions options)
-    : loop_(loop), options_(std::move(options)), rng_(loop.sim().seed(), "workshop") {}
+    : loop_(loop), options_(std::move(options)), rng_(loop.sim().seed(), "workshop") {
+  loop_.sim().fabric().on_reply_output = [this](std::string_view replies) { record_written(replies); };
+}
 
-Workshop::~Workshop() = default;
+Workshop::~Workshop() {
+  loop_.sim().fabric().on_reply_output = nullptr;
+}
 
 void Workshop::start() {
   for (int i = 0; i < kCustomers; ++i) customers_.push_back(std::make_unique<Customer>(*this, rng_.next()));
@@ -203,29 +242,39 @@ void Workshop::stop() {
 }
 
 void Workshop::take(std::uint64_t job) {
-  if (++jobs_[job].done > 1 && options_.is_durable)
+  if (++jobs_[job].done > 1 && !options_.facts().has_lost_keys)
     options_.complain(fmt::format("job {} was taken from its queue twice", job));
 }
 
-void Workshop::lose(std::size_t queue) {
-  losses_.push_back({queue, loop_.turn_time()});
+void Workshop::record_written(std::string_view replies) {
+  for (std::size_t at = replies.find(kJobPrefix); at != std::string_view::npos;
+       at = replies.find(kJobPrefix, at + 1)) {
+    if (const auto job = jobs_.find(job_number(replies.substr(at))); job != jobs_.end())
+      job->second.was_written = true;
+  }
 }
 
 // The latest job has the fewest who may have taken it along.
 void Workshop::check() {
-  // Exempt by docs/caches.md: "A crash loses only the writes since the last backup"
-  if (!options_.is_durable) return;
+  WorkshopFacts facts = options_.facts();
+  // Exempt by docs/queues-and-messages.md: "The element is in a cache, and a cache crashes."
+  if (facts.has_lost_keys) return;
+  // Exempt by docs/queues-and-messages.md: "The element is on its way when the proxy crashes"
   std::vector<Loss> losses = losses_;
+  std::erase_if(losses, [&facts](const Loss& loss) { return loss.proxy_crashes == facts.proxy_crashes; });
   for (auto job = jobs_.rbegin(); job != jobs_.rend(); ++job) {
     const auto& [number, one] = *job;
-    if (!one.is_sure || one.done > 0) continue;
+    // Exempt by docs/queues-and-messages.md: "the client disconnects after the reply was written"
+    if (!one.is_sure || one.done > 0 || (one.was_written && !one.is_last)) continue;
     const auto loss = std::find_if(losses.rbegin(), losses.rend(), [this, &one = one](const Loss& known) {
       return !one.is_last && serves(known.queue, one.queue) && known.at + kGoneFor > one.ordered_at;
     });
-    if (loss == losses.rend())
+    if (loss != losses.rend()) {
+      losses.erase(std::next(loss).base());
+    } else if (one.is_last || facts.elements_in_doubt-- == 0) {
       return options_.complain(fmt::format("job {} of queue {} was done by nobody, though {} wait there",
                                            number, one.queue, kWorkersPerQueue));
-    losses.erase(std::next(loss).base());
+    }
   }
 }
 

@@ -1,8 +1,12 @@
 // Workshop: clients who hand each other numbered jobs through queues, by a proxy, and wait for them (BLPOP
 // and its kin).
 //
-// No job is done twice. One that was acknowledged is lost only with a worker who went while he waited. And
-// nobody waits while there is a job in his queue.
+// Workers pipeline, time out and leave at random. No job is done twice, and nobody waits while there is a job
+// in the queue. Each acknowledged job is done, unless
+// - it was written to a connection whose end had not reached the proxy's machine,
+// - the proxy has crashed since a worker that could have had it began to wait,
+// - the proxy has counted it as an element in doubt, or
+// - a cache has lost its keys.
 #pragma once
 
 #include <cstdint>
@@ -10,6 +14,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "common/reactor/address.h"
@@ -18,10 +23,16 @@
 
 namespace ringhold::sim {
 
+// What the cluster has been through so far.
+struct WorkshopFacts {
+  std::uint32_t proxy_crashes = 0;
+  std::uint64_t elements_in_doubt = 0;  // as the proxy counts them
+  bool has_lost_keys = false;           // of a cache
+};
+
 struct WorkshopOptions {
   Address front;
-  // What is acknowledged stays: else only waiting is checked.
-  bool is_durable = true;
+  std::function<WorkshopFacts()> facts;
   std::function<void(const std::string&)> complain;
   // Workers wait for keys of several slots, and customers fill two queues at once.
   bool is_spread = false;
@@ -55,17 +66,19 @@ class Workshop {
     bool is_sure = false;  // acknowledged
     int done = 0;
     bool is_last = false;
+    bool was_written = false;  // to a worker
   };
-  // Somebody went, or was told that nobody knows: he may have taken one job along.
+  // A wait has ended without a job or nil. If the proxy crashes, it may take one job along.
   struct Loss {
     std::size_t queue = 0;
     MonoTime at{};
+    std::uint32_t proxy_crashes = 0;  // when the wait began
   };
 
   // Whether a worker of the first queue may take jobs of the second.
   bool serves(std::size_t own, std::size_t queue) const;
   void take(std::uint64_t job);
-  void lose(std::size_t queue);
+  void record_written(std::string_view replies);
 
   SimLoop& loop_;
   WorkshopOptions options_;

@@ -8,6 +8,7 @@
 #include "dataserver/replica/slot_locks.h"
 #include "tests/sim/scenario/long_commands.h"
 #include "tests/sim/scenario/replica_audit.h"
+#include "tests/sim/scenario/workshop_facts.h"
 
 namespace ringhold::sim {
 
@@ -98,10 +99,10 @@ void Everything::add_client(std::uint32_t number) {
 void Everything::open_workshop() {
   processes_.push_back(&world_.add_process({.name = "workshop", .host = "10.0.4.3"}));
   workers_ = &processes_.back()->add_loop("main");
-  workshop_ =
-      std::make_unique<Workshop>(*workers_, WorkshopOptions{cluster_.proxies().front().address,
-                                                            plan_.replicas > 0, first_complaint_to(world_),
-                                                            /*is_spread=*/true, load_.must_be_available});
+  workshop_ = std::make_unique<Workshop>(
+      *workers_, WorkshopOptions{cluster_.proxies().front().address, workshop_facts(cluster_, plan_),
+                                 first_complaint_to(world_),
+                                 /*is_spread=*/true, load_.must_be_available});
   world_.run_on(*workers_, [this] { workshop_->start(); });
 }
 

@@ -31,6 +31,7 @@
 #include "tests/sim/scenario/store_life.h"
 #include "tests/sim/scenario/team.h"
 #include "tests/sim/scenario/traffic.h"
+#include "tests/sim/scenario/workshop_facts.h"
 #include "tests/sim/scenario/zone_drill.h"
 #include "tests/sim/scenario/zones.h"
 
@@ -265,7 +266,8 @@ class Run {
     const Address front = cluster_.proxies().front().address;
     const bool is_durable = plan_.replicas > 0;
     const auto complain = [this](const std::string& why) { world_.violation(why); };
-    workshop_ = std::make_unique<Workshop>(loop, WorkshopOptions{front, is_durable, complain});
+    workshop_ =
+        std::make_unique<Workshop>(loop, WorkshopOptions{front, workshop_facts(cluster_, plan_), complain});
     newsroom_ = std::make_unique<Newsroom>(loop, NewsroomOptions{front, is_durable, complain});
     logbook_ = std::make_unique<Logbook>(loop, LogbookOptions{front, is_durable, complain});
     world_.run_on(loop, [this] {

@@ -84,6 +84,8 @@ class Fabric {
   // Called with what a process writes to another one on a connection of the peer protocol, before it is cut
   // up: whole messages.
   std::function<void(const SimProcess& to, std::string_view bytes)> on_peer_output;
+  // Called with what a server writes to a client, unless the end of that connection has reached its machine.
+  std::function<void(std::string_view bytes)> on_reply_output;
 
   // What SimNetwork and Link need.
   Result<std::unique_ptr<Listener>> listen(SimLoop& loop, const Address& address,

@@ -50,6 +50,9 @@ void Link::send_output(int side) {
   if (!output.empty()) {
     const auto& listener = world_.fabric().on_peer_output;
     if (listener && protocol_ == Protocol::kPeer) listener(*end(1 - side).process, output.view());
+    if (const auto& reader = world_.fabric().on_reply_output;
+        reader && side == 1 && protocol_ != Protocol::kPeer && e.ended.empty())
+      reader(output.view());
     if (side == 1 && carries_resp()) conversation_.on_reply_bytes(output.view());
     if (e.pending.empty()) {
       std::swap(e.pending, output);

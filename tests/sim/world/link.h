@@ -42,6 +42,7 @@ class Link : public std::enable_shared_from_this<Link> {
   // Calls of the two streams; side 0 connected, side 1 accepted.
   void set_handler(int side, StreamHandler* handler) { end(side).handler = handler; }
   std::size_t pending(int side) const { return ends_[static_cast<std::size_t>(side)].pending.size(); }
+  bool has_peer_left(int side) const { return !ends_[static_cast<std::size_t>(side)].ended.empty(); }
   void send_output(int side);
   void send_busy_signal(int side, std::string_view message);
   void pause_reading(int side);

@@ -73,6 +73,10 @@ void SimStream::resume_reading() {
   link_->resume_reading(side_);
 }
 
+bool SimStream::has_peer_left() const {
+  return link_->has_peer_left(side_);
+}
+
 void SimStream::close() {
   loop_.check_on_loop("Stream::close");
   link_->close(side_);

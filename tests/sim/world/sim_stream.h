@@ -27,6 +27,7 @@ class SimStream final : public Stream {
   bool reserve(std::size_t bytes) override;
   void pause_reading() override;
   void resume_reading() override;
+  bool has_peer_left() const override;
   void close() override;
   void abort() override;
 

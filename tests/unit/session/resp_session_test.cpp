@@ -601,8 +601,7 @@ class RoutedSession final : public RespSession {
 
   TopologyHolder topology_;
   Router router_{world(), {}, topology_};
-  AbandonedWaits abandoned_{world().scheduler};
-  ClusterClient cluster_{world().scheduler, router_, abandoned_, client(), replies()};
+  ClusterClient cluster_{world().scheduler, router_, client(), replies()};
 };
 
 TEST_CASE_FIXTURE(SessionFixture<RoutedSession>,

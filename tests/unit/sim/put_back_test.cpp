@@ -9,9 +9,12 @@ namespace {
 // A worker waits at the proxy for a queue of the first durable shard. The producer is connected to that
 // shard.
 struct LeavingWorker : ClusterWorld {
-  LeavingWorker()
-      : ClusterWorld(Plan{
-            .servers = 2, .replicas = 1, .snapshot_log_bytes = 1U << 30U, .spares = 0, .moves_slots = true}) {
+  explicit LeavingWorker(std::uint32_t replicas = 1)
+      : ClusterWorld(Plan{.servers = 2,
+                          .replicas = replicas,
+                          .snapshot_log_bytes = 1U << 30U,
+                          .spares = 0,
+                          .moves_slots = true}) {
     sim.run_for(seconds(3));
     queue = key_of(*this, server(0).shard);
   }
@@ -21,11 +24,28 @@ struct LeavingWorker : ClusterWorld {
     send(worker, {"BLPOP", queue, "0"});
     sim.run_for(milliseconds(50));
     proxy().pause();
-    sim.run_on(*loops.front(), [&] { worker.stream->abort(); });
+    leave();
     sim.run_for(milliseconds(5));
     REQUIRE(ask(producer, {"RPUSH", queue, element}) == ":1\r\n");
     REQUIRE(length() == ":0\r\n");
   }
+  void leave() {
+    sim.run_on(*loops.front(), [&] { worker.stream->abort(); });
+  }
+  // The shard takes a job for the worker. Its link breaks before the reply arrives, and stays down.
+  void lose_reply(const std::vector<std::string>& wait) {
+    send(worker, wait);
+    sim.run_for(milliseconds(1200));
+    sim.fabric().stall(*server(0).process, proxy());
+    REQUIRE(ask(producer, {"RPUSH", queue, "job"}) == ":1\r\n");
+    REQUIRE(length() == ":0\r\n");
+    sim.fabric().refuse(*server(0).process, true);
+    sim.fabric().cut(*server(0).process, proxy(), 100);
+    sim.run_for(milliseconds(5));
+    sim.fabric().unstall_all();
+  }
+  void restore_link() { sim.fabric().refuse(*server(0).process, false); }
+  std::uint64_t in_doubt() { return cluster.proxies().front().program->lost_elements(); }
   std::string length() { return ask(producer, {"LLEN", queue}); }
 
   RespClient& worker = connect();
@@ -38,9 +58,8 @@ struct ScriptedPutBack : RouterWorld {
   void put_back(const std::string& element) {
     const std::string_view pop[] = {"BLPOP", "q", "0"};
     const std::string reply = fmt::format("*2\r\n$1\r\nq\r\n${}\r\n{}\r\n", element.size(), element);
-    auto sender = new_client();
     on_router(
-        [&] { CHECK(abandoned.put_back(std::move(sender), Database(), pop, reply, [&] { ++closed; })); });
+        [&] { CHECK(router->abandoned_waits().put_back({.client = 1}, pop, reply, [&] { ++closed; })); });
   }
   // Returns the number of attempts.
   int answer_all(std::string_view reply, seconds duration) {
@@ -54,7 +73,6 @@ struct ScriptedPutBack : RouterWorld {
     return attempts;
   }
 
-  AbandonedWaits abandoned{proxy_loop.world().scheduler};
   int closed = 0;  // connections of clients
 };
 
@@ -89,6 +107,94 @@ TEST_CASE("put back: the element returns although an earlier command of its clie
   }
 }
 
+TEST_CASE("put back: an element that waits behind an earlier reply returns when its client leaves") {
+  LeavingWorker w;
+  w.server(1).process->pause();
+  w.send(w.worker, {"DEL", key_of(w, w.server(1).shard)});
+  w.send(w.worker, {"BLPOP", w.queue, "0"});
+  w.sim.run_for(milliseconds(50));
+  REQUIRE(w.ask(w.producer, {"RPUSH", w.queue, "job"}) == ":1\r\n");
+  w.sim.run_for(milliseconds(100));
+  w.leave();
+  w.sim.run_for(milliseconds(500));
+  CHECK(w.length() == ":1\r\n");
+}
+
+TEST_CASE("put back: a lost reply is repeated, by a cache too") {
+  for (const std::uint32_t replicas : {0U, 1U}) {
+    CAPTURE(replicas);
+    LeavingWorker w(replicas);
+    w.lose_reply({"BLPOP", w.queue, "0"});
+    w.restore_link();
+    REQUIRE(w.sim.run_until([&] { return !w.worker.replies.empty(); }, seconds(3)));
+    CHECK(w.worker.replies.front().ends_with("job\r\n"));
+    CHECK(w.in_doubt() == 0);
+  }
+}
+
+TEST_CASE("put back: an element returns although its client has got UNCERTAIN and has gone on") {
+  for (const std::uint32_t replicas : {0U, 1U}) {
+    CAPTURE(replicas);
+    LeavingWorker w(replicas);
+    w.lose_reply({"BLMOVE", w.queue, fmt::format("{{{}}}working", w.queue), "LEFT", "LEFT", "2"});
+    w.sim.run_for(seconds(10));
+    REQUIRE(w.worker.replies.size() == 1);
+    CHECK(w.worker.replies.front().starts_with("-UNCERTAIN"));
+    w.restore_link();
+    w.sim.run_for(seconds(3));
+    CHECK(w.length() == ":1\r\n");
+    CHECK(w.ask(w.producer, {"EXISTS", fmt::format("{{{}}}working", w.queue)}) == ":0\r\n");
+    CHECK(w.in_doubt() == 0);
+  }
+}
+
+TEST_CASE("put back: an element is counted if its shard stays out of reach") {
+  LeavingWorker w;
+  w.lose_reply({"BLPOP", w.queue, "0"});
+  w.leave();
+  w.sim.run_for(limits::kTurnKnownFor);
+  CHECK(w.in_doubt() == 1);
+}
+
+TEST_CASE("put back: a retry gets its element although a transaction has locked the slot") {
+  for (const bool leaves : {false, true}) {
+    CAPTURE(leaves);
+    LeavingWorker w;
+    RespClient& far = w.connect(w.server(1).address);
+    const std::string far_key = key_of(w, w.server(1).shard);
+    REQUIRE(w.ask(far, {"EXISTS", w.queue}) == ":0\r\n");
+    w.lose_reply({"BLPOP", w.queue, "2"});
+    // The shard that decides stands still while its transaction holds the lock.
+    w.server(1).process->files().faults().slow = milliseconds(200);
+    w.sim.fabric().stall(*w.server(0).process, *w.server(1).process);
+    w.send(far, {"MSETNX", far_key, "v", fmt::format("{{{}}}count", w.queue), "v"});
+    w.sim.run_for(milliseconds(600));
+    w.server(1).process->pause();
+    if (leaves) w.leave();
+    w.restore_link();
+    w.sim.run_for(seconds(4));
+    if (!leaves) CHECK((w.worker.replies.size() == 1 && w.worker.replies.front().ends_with("job\r\n")));
+    REQUIRE(w.length().starts_with("-CLUSTERDOWN"));
+    w.sim.fabric().unstall_all();
+    w.server(1).process->resume();
+    w.sim.run_for(seconds(15));
+    CHECK(w.length() == (leaves ? ":1\r\n" : ":0\r\n"));
+  }
+}
+
+TEST_CASE("put back: an element returns once although the outcome of its put-back is unknown") {
+  LeavingWorker w;
+  w.leave_and_push("job");
+  w.sim.run_for(milliseconds(50));
+  w.server(0).process->pause();
+  w.proxy().resume();
+  w.sim.run_for(seconds(12));
+  w.server(0).process->resume();
+  w.sim.run_for(seconds(5));
+  CHECK(w.length() == ":1\r\n");
+  CHECK(w.in_doubt() == 0);
+}
+
 TEST_CASE("put back: a temporary refusal is retried") {
   for (const std::string_view error : {text_of_error(kNoBufferMemory),
                                        kDiskIsFull,
@@ -110,6 +216,7 @@ TEST_CASE("put back: a push that may have been executed, or never can be, is not
     ScriptedPutBack w;
     w.put_back("job");
     CHECK(w.answer_all(encode_error(error), seconds(5)) == 1);
+    CHECK(w.router->lost_elements() == 1);
     CHECK(w.closed == 1);
   }
 }

@@ -1,0 +1,65 @@
+#include "cluster/upstream/inquiry.h"
+
+#include <array>
+#include <utility>
+
+#include "cluster/upstream/limits.h"
+#include "cluster/upstream/router.h"
+#include "common/resp/memory_errors.h"
+
+namespace ringhold {
+
+Inquiry::Inquiry(Router& router, const UpstreamRequest& request)
+    : router_(router),
+      taker_{request.origin.sender->client(), request.origin.tenant, request.context.database,
+             request.stamp.session},
+      lost_(request),
+      arguments_(request.arguments.view()),
+      key_(first_key_of(request)),
+      sender_(router, taker_.client),
+      timer_(router.world().scheduler.make_timer([this] { ask(); })) {
+  sender_.set_tenant(taker_.tenant);
+  lost_.delivery.miss_reply(router.world().clock.turn_time());
+}
+
+Inquiry::~Inquiry() {
+  if (timer_ != nullptr) router_.report_lost_elements(key_, "this process is stopping");
+}
+
+void Inquiry::start(Done done) {
+  done_ = std::move(done);
+  timer_->start(std::chrono::milliseconds(0));
+}
+
+void Inquiry::ask() {
+  const CommandRow& row = command_row(CommandId::kBlpop);
+  const std::string_view args[] = {row.name, key_, "-1"};
+  UpstreamRequest& request =
+      sender_.make_request({row, args, lost_.context.resp, Role::kClient, {}, taker_.database}, *this, 0);
+  request.target.slot = lost_.target.slot;
+  request.attempt.lane = lost_.attempt.lane;
+  request.stamp = lost_.stamp;
+  Delivery& delivery = request.delivery;
+  delivery.takes_elements = false;
+  delivery.may_have_run = delivery.is_ending = delivery.is_inquiry = true;
+  delivery.reply_keeper = lost_.delivery.reply_keeper;
+  delivery.reply_kept_until = lost_.delivery.reply_kept_until;
+  sender_.route_all(std::array{&request});
+}
+
+void Inquiry::on_reply(std::uint64_t /*tag*/, const TypedReply& reply, std::string_view /*arguments*/) {
+  if (!reply.is_error()) return finish(reply.bytes);
+  if (reply.bytes.starts_with("-ERR timeout") || reply.bytes.starts_with("-WRONGTYPE")) return finish({});
+  if (router_.world().clock.turn_time() + limits::kInquiryPause < lost_.delivery.reply_kept_until)
+    return timer_->start(limits::kInquiryPause);
+  router_.report_lost_elements(
+      key_, "it is unknown what was taken for a client: " + std::string(text_of_error(reply.bytes)));
+  finish({});
+}
+
+void Inquiry::finish(std::string_view reply) {
+  timer_.reset();
+  done_(reply);
+}
+
+}  // namespace ringhold

@@ -1,0 +1,126 @@
+#include "dataserver/blocking/recent_takes.h"
+
+#include <algorithm>
+
+#include "common/base/limits.h"
+#include "common/base/text.h"
+#include "common/command/put_back_script.h"
+#include "dataserver/blocking/limits.h"
+
+namespace ringhold {
+
+namespace {
+
+template <typename Texts>
+std::size_t bytes_of(const Texts& texts) {
+  std::size_t bytes = 0;
+  for (const auto& text : texts) bytes += sizeof(std::string) + text.size();
+  return bytes;
+}
+
+// A take and the table each have a copy.
+std::size_t end_bytes(const std::pair<NamedKey, std::string>& end) {
+  return 2 * (end.first.name.size() + end.second.size());
+}
+
+}  // namespace
+
+RecentTakes::RecentTakes(const World& world)
+    : world_(world), timer_(world.scheduler.make_timer([this] { forget_old(); })) {}
+
+void RecentTakes::add(const Stamp& stamp, std::uint64_t number, Expiries expiries, std::string_view reply) {
+  if (const auto earlier = by_session_.find(stamp.session); earlier != by_session_.end()) {
+    if (earlier->second->stamp.sequence == stamp.sequence) return;  // its reply was repeated
+    forget(earlier->second);
+  }
+  if (takes_.size() >= limits::kRecentTakesMax) forget(takes_.begin());
+  Take take{stamp, number, world_.clock.turn_time(), std::move(expiries), {}, {}};
+  if (!reply.empty()) take.reply = reply.size() <= limits::kRecentTakeBytesMax / 2 ? reply : "";
+  reply_bytes_ += take.reply ? take.reply->size() : 0;
+  by_session_[stamp.session] = takes_.insert(takes_.end(), std::move(take));
+  if (reply_bytes_ > limits::kRecentTakeBytesMax) drop_replies();
+  if (!timer_->active()) timer_->start(limits::kTurnKnownFor);
+}
+
+// Frees half of the room, so that the list is seldom walked.
+void RecentTakes::drop_replies() {
+  for (Take& take : takes_) {
+    if (reply_bytes_ <= limits::kRecentTakeBytesMax / 2) return;
+    if (take.reply) reply_bytes_ -= std::exchange(*take.reply, {}).size();
+  }
+}
+
+std::optional<std::string_view> RecentTakes::reply_to(const Stamp& stamp) const {
+  const auto found = by_session_.find(stamp.session);
+  if (found == by_session_.end() || found->second->stamp.sequence != stamp.sequence) return std::nullopt;
+  return found->second->reply;
+}
+
+std::vector<std::string> RecentTakes::complete_put_back(std::span<const std::string_view> args,
+                                                        Database database) {
+  if (args.size() <= kPutBackKeyCountAt || args[kPutBackTextAt] != kPutBackScript) return {};
+  const std::size_t first = kPutBackKeyCountAt + (args[kPutBackKeyCountAt] == "1" ? 2 : 3);
+  if (args.size() <= first + kPutBackItemsAt) return {};
+  const auto items = args.subspan(first + kPutBackItemsAt);
+  const auto found = by_session_.find(parse_uint64(args[first + kPutBackSessionAt]).value_or(0));
+  if (found == by_session_.end() || parse_uint64(args[first + kPutBackCountAt]) != items.size()) return {};
+  Take& take = *found->second;
+  const End end(NamedKey{database, std::string(args[1])}, args[first + kPutBackSideAt]);
+  const auto expiry = std::ranges::find(take.expiries, hash_of(args[1]), &Expiries::value_type::first);
+  std::vector<std::string> added = {std::to_string(expiry == take.expiries.end() ? 0 : expiry->second)};
+  if (end.second == "ZSET") return added;
+  if (!std::exchange(take.is_returned, true)) record_return(take, end, items);
+  const auto returned = returned_.find(end);
+  if (returned == returned_.end()) return added;
+  std::size_t bytes = 0;
+  for (const auto& [number, earlier] : returned->second) {
+    const std::vector<std::string>& elements = earlier.elements;
+    bytes += bytes_of(elements);
+    if (number >= take.number || bytes > limits::kEarlierElementsBytesMax) break;
+    added.insert(added.end(), elements.begin(), elements.end());
+  }
+  return added;
+}
+
+void RecentTakes::record_return(Take& take, const End& end, std::span<const std::string_view> elements) {
+  // Elements that were put back and then taken for another client that has gone keep their first place.
+  if (const auto returned = returned_.find(end); returned != returned_.end()) {
+    std::size_t bytes = 0;
+    for (auto& [number, earlier] : returned->second) {
+      bytes += bytes_of(earlier.elements);
+      if (bytes > limits::kEarlierElementsBytesMax) break;
+      if (earlier.after >= take.number || !std::ranges::equal(earlier.elements, elements)) continue;
+      earlier.after = last_number_;
+      take.number = number;
+      return;
+    }
+  }
+  const std::size_t needed = bytes_of(elements) + end_bytes(end);
+  if (returned_bytes_ + needed > limits::kRecentTakeBytesMax) return;
+  if (!returned_[end]
+           .try_emplace(take.number, Returned{{elements.begin(), elements.end()}, last_number_})
+           .second)
+    return;
+  take.returned_to = end;
+  returned_bytes_ += needed;
+}
+
+void RecentTakes::forget(Takes::iterator take) {
+  if (take->reply) reply_bytes_ -= take->reply->size();
+  if (take->returned_to) {
+    const auto returned = returned_.find(*take->returned_to);
+    returned_bytes_ -=
+        end_bytes(returned->first) + bytes_of(returned->second.extract(take->number).mapped().elements);
+    if (returned->second.empty()) returned_.erase(returned);
+  }
+  by_session_.erase(take->stamp.session);
+  takes_.erase(take);
+}
+
+void RecentTakes::forget_old() {
+  const MonoTime now = world_.clock.turn_time();
+  while (!takes_.empty() && takes_.front().at + limits::kTurnKnownFor <= now) forget(takes_.begin());
+  if (!takes_.empty()) timer_->start(std::chrono::seconds(1));
+}
+
+}  // namespace ringhold
