@@ -16,8 +16,8 @@ namespace ringhold::sim {
 class Conversation {
  public:
   // A server that owes a reply may be silent for so long, in addition to the timeout that a blocking command
-  // has asked for. The longest deadline is 15 s, that of a blocking command whose shard is down.
-  static constexpr std::chrono::seconds kSilenceMax{20};
+  // has asked for. A leader may be busy for 30 s before it is replaced, and deadlines follow that.
+  static constexpr std::chrono::seconds kSilenceMax{40};
 
   void on_request_bytes(std::string_view bytes);
   void on_reply_bytes(std::string_view bytes);

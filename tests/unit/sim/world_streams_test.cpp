@@ -35,6 +35,23 @@ TEST_CASE("a connection carries bytes both ways, whatever the splits") {
   }
 }
 
+TEST_CASE("a server must answer its client's commands, and release a connection that has ended") {
+  Pair pair(2, /*echo=*/false);
+  Recorder& client = pair.connect();
+  pair.on_client([&] { client.say("*1\r\n$4\r\nPING\r\n"); });
+  pair.sim.run_for(milliseconds(10));
+  std::string complaint = "has had no reply";
+  SUBCASE("it does not answer") {}
+  SUBCASE("it keeps the stream") {
+    pair.on_client([&] { client.stream->close(); });
+    complaint = "has not released it";
+  }
+  for (int second = 1; second <= 60; ++second) pair.sim.after(seconds(second), [] {});
+  pair.sim.run_for(seconds(60));
+  REQUIRE(pair.sim.violations().size() == 1);
+  CHECK(pair.sim.violations().front().find(complaint) != std::string::npos);
+}
+
 TEST_CASE("what was written before the connection stands is sent, in order") {
   Pair pair(2);
   Recorder& client = pair.connect();
