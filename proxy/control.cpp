@@ -191,6 +191,7 @@ void Control::on_link_pong(PeerLink& link, const PongMessage& pong) {
     server->counted_ops = pong.ops;
     server->counted_at = now;
   }
+  if (!server->pong) record_missing_backup(link.address(), *server, pong);
   server->pong = pong;
   const std::optional<SiteFigures> before = std::exchange(server->site, pong.site);
   if (pong.ping != 0) {
@@ -212,6 +213,21 @@ void Control::on_link_pong(PeerLink& link, const PongMessage& pong) {
   tell(link);
   if (on_figures && !report_timer_->active()) report_timer_->start(kReportPause);
   end_refresh_if_answered();
+}
+
+// The cache is not refused, because that is also how a cache whose disk is lost comes back.
+void Control::record_missing_backup(const Address& address, Server& server, const PongMessage& pong) {
+  if (pong.keys > 0 || (pong.cache && pong.cache->has_loaded_file)) {
+    server.unloaded_keys = 0;
+    return;
+  }
+  const control::ServerFacts* known = find(reconciler_.servers(), address);
+  if (known == nullptr || !known->held || !known->held->cache || !known->held->cache->has_backup_file ||
+      known->held->keys == 0)
+    return;
+  server.unloaded_keys = known->held->keys;
+  server.unloaded_at = world_.clock.turn_time();
+  log::warn("{} had {} keys, and has started without its backup file", address.text(), server.unloaded_keys);
 }
 
 void Control::report_figures() {

@@ -85,6 +85,8 @@ class Control final : private PeerLinkHandler {
     std::uint64_t resident_bytes = 0;   // 0: not known
     std::uint64_t awaited_ping = 0;     // the number of the last one that it has not answered; 0: none
     std::vector<SlotSize> large_slots;  // from its last answer to a numbered ping
+    std::uint64_t unloaded_keys = 0;    // see ReplicaStatus
+    MonoTime unloaded_at{};
     bool holds_up_refresh = false;
     bool is_failure_logged = false;  // since it was up
   };
@@ -97,6 +99,8 @@ class Control final : private PeerLinkHandler {
 
   void on_file(const Result<ServersFile>& file, control::Origin origin);
   void on_file_status();
+  // Call it with the first pong of a connection, before the reconciler hears of it.
+  void record_missing_backup(const Address& address, Server& server, const PongMessage& pong);
   void update_file();
   void on_topology_changed();
   void on_link_up(PeerLink& link) override;

@@ -24,6 +24,8 @@ FollowerLag lag_of(const PongMessage& leader, const Id128& replica) {
   return {replica, 0, false};
 }
 
+constexpr std::chrono::minutes kMissingBackupWarningTime{15};
+
 void add_site(ReplicaStatus& replica, const Address& address, const SiteFigures& site) {
   replica.machine = site.machine.empty() ? address.host : site.machine;
   replica.zone = site.zone.empty() ? replica.machine : site.zone;
@@ -81,6 +83,8 @@ std::vector<ReplicaStatus> Control::replica_statuses(const Shard& shard) const {
     const auto found = servers_.find(address);
     if (found == servers_.end()) continue;
     const Server& server = found->second;
+    if (world_.clock.turn_time() - server.unloaded_at < kMissingBackupWarningTime)
+      replica.unloaded_keys = server.unloaded_keys;
     if (server.site) add_site(replica, address, *server.site);
     if (server.pong && server.pong->usage)
       replica.usage = {*server.pong->usage, server.pong->bytes, server.pong->max_memory};

@@ -44,6 +44,8 @@ struct ReplicaStatus {
   bool cannot_lead = false;  // see SiteFigures
   bool is_draining = false;
   bool has_lost_directory = false;
+  // A cache that had so many keys has lately started without its backup file.
+  std::uint64_t unloaded_keys = 0;
   // The space on the disk that holds its data. Both are 0 if it stores nothing, or has not reported.
   std::uint64_t disk_free_bytes = 0;
   std::uint64_t disk_size_bytes = 0;

@@ -52,6 +52,11 @@ void warn_of_replica(const ShardStatus& shard, const ReplicaStatus& replica, War
   if (replica.state == "up" && replica.usage && !replica.usage->process.backup_failure.empty())
     warn("backup", fmt::format("cannot write its {}: {}", replica.term == 0 ? "backup" : "snapshot",
                                replica.usage->process.backup_failure));
+  if (replica.unloaded_keys > 0)
+    warn("backup",
+         fmt::format("had {} keys, and has started without its backup file: if that file still exists, "
+                     "stop the server and start it with the right --backup",
+                     replica.unloaded_keys));
   if (replica.differs) warn("differs", "has other keys than its shard's other replicas: see its log");
   if (replica.is_draining) warn("draining", "is drained, until it restarts or `ringhold cluster undrain`");
   if (replica.usage && replica.usage->process.copied.bytes > 0)

@@ -38,20 +38,24 @@ Id128 cluster_of_backups(const Servers& servers, const std::vector<ShardSpec>& s
   return cluster;
 }
 
+// The only listed cache that serves clients without a cluster, if there is one. It may get keys at any
+// moment.
+std::vector<ShardFounder> cache_that_serves_alone(const Servers& servers,
+                                                  const std::vector<ShardSpec>& specs) {
+  std::vector<ShardFounder> caches;
+  for (const ShardSpec& spec : specs) {
+    const CacheFigures* cache = cache_figures_of(find(servers, spec.replicas.front()));
+    if (cache != nullptr && cache->serves_alone) caches.push_back({spec.name, {}, {}});
+  }
+  if (caches.size() > 1 || specs.size() == 1) caches.clear();
+  return caches;
+}
+
 }  // namespace
 
 bool has_backup_file(const Servers& servers, const Shard& shard) {
-  const auto has_file = [](const ServerFacts& server) {
-    return server.held && server.held->cache && server.held->cache->has_backup_file;
-  };
-  const ServerFacts* own = find(servers, shard.replicas.front());
-  if (own != nullptr && own->held) return has_file(*own);
-  bool is_any_known = false;
-  for (const auto& [address, server] : servers) {
-    if (has_file(server)) return true;
-    is_any_known = is_any_known || (server.held && server.is_cache());
-  }
-  return !is_any_known;
+  const ServerFacts* server = find(servers, shard.replicas.front());
+  return server == nullptr || !server->held || (server->held->cache && server->held->cache->has_backup_file);
 }
 
 bool holds_cache(const ServerFacts* server, const Shard& shard) {
@@ -132,6 +136,7 @@ std::optional<FoundingOnCaches> founding_on_caches(const Servers& servers,
       founding.caches.push_back({spec.name, {}, {}});
     }
   }
+  if (founding.caches.empty()) founding.caches = cache_that_serves_alone(servers, specs);
   // Only a cache of this release is known to understand the request.
   if (founding.caches.empty() || cache_figures_of(find(servers, founding.founder)) == nullptr)
     return std::nullopt;

@@ -10,7 +10,7 @@
 
 namespace ringhold::control {
 
-// Whether the cache has a backup file. A cache that this process has never heard of counts like the others.
+// Whether the cache has a backup file. True if this process has never heard the cache.
 bool has_backup_file(const Servers& servers, const Shard& shard);
 // Whether the shard's keys survive its processes, so that only CLUSTER FORGET may give them up.
 inline bool keeps_keys_on_disk(const Servers& servers, const Shard& shard) {

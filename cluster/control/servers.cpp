@@ -215,6 +215,10 @@ std::optional<StrandedShard> strand_durable(const Servers& servers, const Shard&
                   shard.name, leader_or_first(servers, shard).text(), fmt::join(unfit, ", "))};
 }
 
+bool is_about_to_report(const ServerFacts* server) {
+  return server != nullptr && (server->is_up ? !server->holds : !server->was_tried);
+}
+
 // The keys of a cache get to another server of the same name only in its backup file.
 std::optional<StrandedShard> strand_cache(const Servers& servers, const Topology& running, const Shard& shard,
                                           const ShardSpec& next) {
@@ -242,8 +246,9 @@ std::optional<StrandedShard> strand_cache(const Servers& servers, const Topology
         "address",
         shard.name, now.text(), then.text(), why_down)};
   }
-  if (has_file && !present->holds)
-    return StrandedShard{fmt::format("waiting for {} to identify itself", now.text())};
+  if (has_file && (!present->holds || !coming->holds))
+    return StrandedShard{
+        fmt::format("waiting for {} to identify itself", (present->holds ? then : now).text())};
   const std::uint64_t keys = present->holds ? present->holds->keys : 0;
   if (keys == 0 || identity_of(servers, now) == identity_of(servers, then)) return std::nullopt;
   const std::string other_way =
@@ -272,9 +277,10 @@ std::optional<StrandedShard> find_stranded(const Servers& servers, const Topolog
       const Shard* owner = running.find_shard_at(address);
       return owner != nullptr && owner != shard;
     };
+    const ServerFacts* coming = find(servers, spec.replicas.front());
     const bool may_have_moved =
         !shard->is_durable() && has_backup_file(servers, *shard) &&
-        (has_left_its_address(servers, *shard) || holds_cache(find(servers, spec.replicas.front()), *shard));
+        (has_left_its_address(servers, *shard) || holds_cache(coming, *shard) || is_about_to_report(coming));
     if (std::all_of(shard->replicas.begin(), shard->replicas.end(), is_kept) ||
         (std::any_of(spec.replicas.begin(), spec.replicas.end(), is_taken) && !may_have_moved))
       continue;

@@ -251,6 +251,8 @@ struct CacheFigures {
   // The last topology that it has applied, which may be the one from its backup.
   Id128 cluster;
   TopologyVersion version;
+  bool has_loaded_file = false;  // its start has found a backup or a journal
+  bool serves_alone = false;     // it has no topology, and takes writes in all slots
   bool operator==(const CacheFigures&) const = default;
 };
 

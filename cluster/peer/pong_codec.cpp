@@ -215,11 +215,13 @@ void write_cache(WireWriter& out, const CacheFigures& cache) {
   out.id(cache.shard);
   out.id(cache.cluster);
   write_version(out, cache.version);
+  out.u8(cache.has_loaded_file ? 1 : 0);
+  out.u8(cache.serves_alone ? 1 : 0);
 }
 
 std::optional<CacheFigures> read_cache(WireReader& in) {
   if (in.u8() != 1) return std::nullopt;
-  return CacheFigures{in.u8() != 0, in.id(), in.id(), read_version(in)};
+  return CacheFigures{in.u8() != 0, in.id(), in.id(), read_version(in), in.u8() != 0, in.u8() != 0};
 }
 
 }  // namespace

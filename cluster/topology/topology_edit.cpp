@@ -298,14 +298,13 @@ Result<std::vector<std::uint16_t>> owners_by_origin(const Topology& first, const
     const Shard* holder = first.find_shard(shard.id);
     position.push_back(holder == nullptr ? kNoOwner
                                          : static_cast<std::uint16_t>(holder - first.shards.data()));
-    // One backup may become a cluster of its own.
-    if (holder != nullptr || !origin.serves(shard) || first.shards.size() == 1) continue;
+    if (holder != nullptr || !origin.serves(shard)) continue;
     return Error{
         fmt::format("the caches have started from the backups of a cluster, but none has the keys of its "
                     "shard '{}': list a "
                     "server with that shard's backup file; or, if that is lost, start all servers without "
                     "their files, and "
-                    "load those with `ringhold restore`",
+                    "load those with `ringhold restore --partial`",
                     shard.name)};
   }
   std::vector<std::uint16_t> owners = all_owners(origin);

@@ -53,7 +53,16 @@ Result<void> Journal::open(const BackupHeader* backup, const TakeJournalRecord& 
     const Result<std::optional<Segment>> read = read_segment(path, take);
     if (!read) return read.error();
     const std::optional<Segment>& segment = *read;
-    segment ? segments_.push_back(*segment) : remove(path);
+    if (segment) {
+      segments_.push_back(*segment);
+    } else if (backup != nullptr) {
+      remove(path);
+    } else {
+      log::warn(
+          "ignoring {}, whose backup is missing: to get its keys back, stop this server and put that file in "
+          "place",
+          path);
+    }
   }
   has_files_ = backup != nullptr || !segments_.empty();
   return {};

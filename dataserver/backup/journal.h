@@ -32,8 +32,8 @@ class Journal {
  public:
   Journal(const World& world, const std::string& backup_file);
 
-  // Passes the records that continue this backup to `take`, and removes all other segments. `backup` is null
-  // if there is no file. Call it once, before the other methods. Errors say what to do.
+  // Passes the records that continue this backup to `take`, and removes the segments of other backups.
+  // `backup` is null if there is no file. Call it once, before the other methods. Errors say what to do.
   Result<void> open(const BackupHeader* backup, const TakeJournalRecord& take);
   // Passes the same records once more. Precondition: nothing was appended.
   Result<void> read_again(const TakeJournalRecord& take);

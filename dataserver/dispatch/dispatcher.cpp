@@ -3,12 +3,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <initializer_list>
 #include <utility>
 
 #include "cluster/peer/messages.h"
 #include "common/base/bug.h"
 #include "common/base/check.h"
 #include "common/command/envelopes.h"
+#include "common/command/scatter_traits.h"
 #include "dataserver/archive/archive_commands.h"
 #include "dataserver/commands/functions.h"
 #include "dataserver/commands/nested_command.h"
@@ -30,6 +32,15 @@ struct ScriptJob {
 
 bool has_client_stamp(const Call& call) {
   return call.stamp->sharing == StampSharing::kSame && call.stamp->session != 0 && !call.row->is_read_only();
+}
+
+// Whether the call is one of these commands, or a transaction with one.
+bool has_command(const Call& call, std::initializer_list<CommandId> ids) {
+  bool is_found = false;
+  for_each_command(*call.row, call.args, [&](const CommandRow& row, Envelope::Args /*args*/) {
+    is_found = is_found || std::find(ids.begin(), ids.end(), row.id) != ids.end();
+  });
+  return is_found;
 }
 
 }  // namespace
@@ -60,9 +71,9 @@ std::string_view Dispatcher::encode(const Call& call) {
 // A flush takes the way of a script, because its reply has to wait.
 Verdict Dispatcher::admit_possible_flush(const Call& call, const AdmissionFacts& facts) {
   Verdict verdict = ringhold::admit(call, facts);
-  for_each_command(*call.row, call.args, [&verdict](const CommandRow& row, Envelope::Args /*args*/) {
-    if (is_flush(row) && verdict.action == Action::kRun) verdict.action = Action::kRunScript;
-  });
+  if (has_command(call, {CommandId::kFlushall, CommandId::kFlushdb, CommandId::kFunctionFlush}) &&
+      verdict.action == Action::kRun)
+    verdict.action = Action::kRunScript;
   return verdict;
 }
 
@@ -170,6 +181,8 @@ void Dispatcher::run_script(const Call& call, MonoTime now,
   const auto run = [this, job, own, now] {
     ReplyWriter reply(job->reply, own.resp);
     execute(own, reply, {.now = now});
+    if (journal_ != nullptr && has_command(own, {CommandId::kFunctionFlush}))
+      journal_->record_function_flush();
   };
   const auto answer = [this, job, done, flushes = journal_ != nullptr ? journal_->flushes() : 0] {
     if (journal_ == nullptr || journal_->flushes() == flushes || broken(Bug::kFlushAnsweredEarly))

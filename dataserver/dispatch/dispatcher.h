@@ -11,7 +11,6 @@
 #include <vector>
 
 #include "common/base/byte_buffer.h"
-#include "common/command/scatter_traits.h"
 #include "dataserver/dispatch/admission.h"
 #include "dataserver/dispatch/backpressure.h"
 #include "dataserver/load/step_runner.h"
@@ -57,7 +56,8 @@ class Dispatcher {
     if (origin.tracking != 0) on_tracked(call, origin);
     if (on_monitored) on_monitored(call, origin);
     AdmissionFacts facts{.is_busy = is_too_busy_for(*call.row), .deduplicates = has_log_};
-    if (journal_ != nullptr && (is_flush(*call.row) || is_transaction(*call.row))) [[unlikely]]
+    if (journal_ != nullptr && (call.row->routing == Routing::kScatter || is_transaction(*call.row)))
+        [[unlikely]]
       return admit_possible_flush(call, facts);
     if (!has_log_ || facts.is_busy) return ringhold::admit(call, facts);
     // A blocking read may enter the log when it is woken: see may_run_now.

@@ -14,6 +14,7 @@
 #include "dataserver/session/process_state.h"
 #include "dataserver/session/server_info.h"
 #include "dataserver/shard/cache_identity.h"
+#include "dataserver/shard/cache_journal.h"
 
 namespace ringhold {
 
@@ -374,6 +375,8 @@ void PeerControl::write_pong(PeerConnection& peer, std::uint64_t ping) {
   if (const CacheIdentity* cache = shard_.cache_identity();
       cache != nullptr && peer.level >= kLevelOfEvents) {
     pong.cache = {.has_backup_file = shard_.journal() != nullptr, .shard = cache->shard()};
+    pong.cache->has_loaded_file = shard_.journal() != nullptr && shard_.journal()->had_files_at_start();
+    pong.cache->serves_alone = topology_.current() == nullptr && shard_.placement().ownership().count() > 0;
     if (const TopologyPtr& applied = cache->topology(); applied != nullptr) {
       pong.cache->cluster = applied->cluster;
       pong.cache->version = applied->version;

@@ -2,11 +2,13 @@
 
 #include <fmt/format.h>
 
+#include <string>
 #include <utility>
 
 #include "cluster/control/part.h"
 #include "common/base/bug.h"
 #include "common/base/tenants.h"
+#include "common/base/text.h"
 
 namespace ringhold {
 
@@ -32,13 +34,16 @@ bool CacheIdentity::is_continued_by(const Topology& next) const {
   return topology_ != nullptr && (topology_->cluster == next.cluster || next.find_shard(shard_) != nullptr);
 }
 
-bool CacheIdentity::has_keys_in(const SlotSet& units) const {
-  const Store& store = state_.store();
-  bool has_keys = false;
+std::optional<NamedKey> CacheIdentity::key_in(const SlotSet& units) const {
+  Store& store = state_.store();
+  std::optional<NamedKey> key;
   for_each_unit(store.size() == 0 ? SlotSet() : units, [&](std::uint32_t unit) {
-    for_each_slot_of(unit, [&](Slot slot) { has_keys = has_keys || store.slot_size(slot) > 0; });
+    for_each_slot_of(unit, [&](Slot slot) {
+      if (key || store.slot_size(slot) == 0) return;
+      key = NamedKey{.database = database_of(slot), .name = std::string(store.keys_in_slot(slot, 1).front())};
+    });
   });
-  return has_keys;
+  return key;
 }
 
 Result<TopologyPtr> CacheIdentity::admit(TopologyPtr first) const {
@@ -50,10 +55,16 @@ Result<TopologyPtr> CacheIdentity::admit(TopologyPtr first) const {
                  ~first->units_of(own != nullptr ? own : listed_in(*first));
   lost |= units_of(TenantTable::of_users(first->users).cleared_since(state_.store().tenants()));
   if (is_continued_by(*first)) lost &= ~topology_->units_of(topology_->find_shard(shard_));
-  if (!has_keys_in(lost) || broken(Bug::kFoundingIgnoresKeys)) return first;
+  const std::optional<NamedKey> stray = key_in(lost);
+  if (!stray || broken(Bug::kFoundingIgnoresKeys)) return first;
   // Only the proxy's file lists this server so far, and the proxy holds that edit back.
   if (first->find_shard_at(placement_.self()) == nullptr) return TopologyPtr();
-  return Error{fmt::format("this cache {}", control::kCacheHasOutsideKeys)};
+  if (own == nullptr) return Error{fmt::format("this cache {}", control::kCacheHasOutsideKeys)};
+  return Error{
+      fmt::format("while it ran alone, this cache has taken keys that belong to other shards: delete them at "
+                  "that server, "
+                  "such as '{}' in database {}",
+                  printable(stray->name), stray->database.number)};
 }
 
 // Precondition: `next` lists this server for another shard than `own`, or for none.
@@ -61,7 +72,7 @@ bool CacheIdentity::stays_with(const Shard& own, const Topology& next) const {
   if (broken(Bug::kCacheIsItsAddress)) return false;
   const bool is_named_so = !options_.backup_file.empty() && options_.name == own.name;
   return listed_in(next) == nullptr || is_named_so || state_.moves().has_arrivals() ||
-         has_keys_in(next.units_of(&own));
+         key_in(next.units_of(&own)).has_value();
 }
 
 void CacheIdentity::follow(const TopologyPtr& next) {

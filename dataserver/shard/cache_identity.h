@@ -6,6 +6,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 
 #include "cluster/topology/topology.h"
 #include "dataserver/replica/shard_state.h"
@@ -43,7 +44,8 @@ class CacheIdentity {
   const Shard* listed_in(const Topology& topology) const;
   // Whether `next` continues the history of the keys: it is of their cluster, or has their shard.
   bool is_continued_by(const Topology& next) const;
-  bool has_keys_in(const SlotSet& units) const;
+  // One of the keys in these units; nullopt if there is none.
+  std::optional<NamedKey> key_in(const SlotSet& units) const;
   bool stays_with(const Shard& own, const Topology& next) const;
 
   const DataServerOptions& options_;

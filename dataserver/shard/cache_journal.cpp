@@ -19,7 +19,8 @@ enum class JournalRecord : std::uint8_t {
   kDecision = 2,
   kArrival = 3,
   kFlush = 4,
-  kDiscard = 5
+  kDiscard = 5,
+  kFunctions = 6
 };
 
 template <typename WriteFields>
@@ -60,6 +61,7 @@ Result<void> CacheJournal::replay(const BackupHeader* backup, const std::functio
     return is_valid;
   });
   if (!read) return read;
+  had_files_at_start_ = journal_.has_files();
   // Others may have acted on the decision.
   if (replay.decided != nullptr) identity_.apply(replay.decided, identity_.shard());
   identity_.on_apply = [this](const Topology& topology, const Id128& shard) {
@@ -96,6 +98,8 @@ bool CacheJournal::apply(std::string_view record, Replay& replay) {
         });
       });
       return in.done();
+    case JournalRecord::kFunctions:
+      return replay.discarded.contains(in.u64()) || (state_.functions().read(in) && in.done());
     case JournalRecord::kDiscard:
       return true;
   }
@@ -144,6 +148,14 @@ void CacheJournal::before_flush(DatabaseSet databases) {
   append_record(journal_, JournalRecord::kFlush, [&](WireWriter& out) {
     out.u64(process());
     write_slots(out, units);
+  });
+}
+
+void CacheJournal::record_function_flush() {
+  ++flushes_;
+  append_record(journal_, JournalRecord::kFunctions, [this](WireWriter& out) {
+    out.u64(process());
+    state_.functions().write(out);
   });
 }
 

@@ -40,6 +40,8 @@ class CacheJournal final : private FlushWitness {
   void finish(const std::function<void()>& done) {
     when_synced([this, done](const Result<void>& /*outcome*/) { journal_.when_removed(done); });
   }
+  // Records the functions as FUNCTION FLUSH has left them.
+  void record_function_flush();
   // For SHUTDOWN NOSAVE, which discards this process's unsaved writes: the next start leaves out its flushes.
   void discard_flushes();
   // The number of flushes since the start.
@@ -50,6 +52,7 @@ class CacheJournal final : private FlushWitness {
   // Whether keys have arrived after the last backup began.
   bool has_arrived_keys() const { return has_arrived_keys_; }
   bool has_files() const { return journal_.has_files(); }
+  bool had_files_at_start() const { return had_files_at_start_; }
   std::uint64_t bytes() const { return journal_.bytes(); }
   const std::string& failure() const { return journal_.failure(); }
 
@@ -72,6 +75,7 @@ class CacheJournal final : private FlushWitness {
   std::uint64_t flushes_ = 0;
   bool has_arrived_keys_ = false;
   bool is_deciding_ = false;
+  bool had_files_at_start_ = false;
 };
 
 }  // namespace ringhold

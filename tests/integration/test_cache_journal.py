@@ -6,7 +6,7 @@ from harness import workspace
 from harness.caches import Caches
 from harness.case import case
 from harness.cluster import dataserver
-from harness.keyspace import ask, send
+from harness.keyspace import LIBRARY, ask, send
 from harness.processes import run
 from harness.wait import eventually
 
@@ -98,6 +98,29 @@ def a_journal_does_not_apply_to_another_backup():
     server.start()
     assert sizes(server) == [300, 300]
     eventually(lambda: not journals(cluster, "a"), "the journal is removed")
+
+
+@case()
+def a_start_without_the_backup_keeps_its_journal():
+    cluster, server = lone_cache_with_a_flush()
+    server.kill()
+    aside = cluster.file("a").rename(cluster.folder / "aside")
+    server.start()
+    assert "whose backup is missing" in server.log()
+    server.stop()
+    aside.rename(cluster.file("a"))
+    server.start()
+    assert sizes(server) == [0, 300]
+
+
+@case()
+def flushed_functions_stay_away_after_a_crash():
+    _, server = lone_cache_with_a_flush()
+    send(server, ("FUNCTION", "LOAD", LIBRARY), ("SAVE",))
+    send(server, ("FUNCTION", "FLUSH"))
+    server.kill()
+    server.start()
+    assert ask(server, "FUNCTION", "LIST") == []
 
 
 @case()

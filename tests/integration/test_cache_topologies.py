@@ -5,7 +5,7 @@ import time
 
 from harness.caches import Caches
 from harness.case import case
-from harness.cluster import dataserver, entry
+from harness.cluster import dataserver, entry, keys_of
 from harness.keyspace import ask, send
 from harness.wait import eventually
 
@@ -183,3 +183,60 @@ def lost_cache_is_given_up_by_forget(name):
         eventually(lambda: cluster.proxy.ringhold("cluster", "forget", name, slots, who="admin").returncode == 0, "it is forgotten", 20, 0.5)
         cluster.wait_shards(others)
         assert eventually(lambda: send(cluster.proxy, ("DBSIZE",)), "the others serve") == [kept]
+
+
+@case(slow=True)
+def restarted_proxy_does_not_give_up_a_cache_that_it_has_not_heard():
+    cluster = Caches(2)
+    cluster.servers["a"] = dataserver("a", folder=cluster.folder)
+    with cluster:
+        cluster.fill_databases()
+        cluster["b"].stop()
+        cluster.proxy.stop()
+        cluster.proxy.start()
+        time.sleep(3.5)  # a cache without a backup file would be given up after 3 s
+        cluster.write(cluster.entries("a"))
+        eventually(lambda: "ringhold cluster forget b" in cluster.status_text(), "the status gives the advice")
+        cluster["b"].start()
+        cluster.wait_shards("a")
+        cluster.expect_keys()
+
+
+@case()
+def empty_lone_cache_gets_all_slots_first():
+    """It may get keys between its report to the proxy and the first topology."""
+    cluster = Caches(2)
+    cluster.readdress("b", is_named=False)
+    cluster.write(cluster.entries(*"ab"))
+    cluster.start_all()
+    cluster["b"].wait_log("slots move to shard 'a'")
+
+
+@case(slow=True)
+def moved_cache_names_the_keys_that_it_took_for_other_shards():
+    with Caches(2) as cluster:
+        cluster.fill_databases()
+        (stray,) = keys_of(cluster.owners(), "a", 1, prefix="stray")
+        cluster["b"].stop()
+        cluster.readdress("b", is_named=False).start()
+        send(cluster["b"], ("SET", stray, "v"))
+        cluster.write(cluster.entries(*"ab"))
+        eventually(lambda: f"delete them at that server, such as '{stray}'" in cluster.status_text(), "the status gives the advice")
+        send(cluster["b"], ("DEL", stray))
+        cluster.expect_keys()
+
+
+@case()
+def start_without_the_backup_file_needs_attention():
+    with Caches(1) as cluster:
+        cluster.fill_databases()
+        eventually(lambda: cluster.status()["shards"][0]["keys"] == 900, "the proxy has counted the keys")
+        cluster["a"].stop()
+        aside = cluster.file("a").rename(cluster.folder / "aside")
+        cluster["a"].start()
+        eventually(lambda: "had 900 keys, and has started without" in cluster.proxy.ringhold("status", "--check").stdout, "a warning")
+        cluster["a"].stop()
+        aside.rename(cluster.file("a"))
+        cluster["a"].start()
+        cluster.expect_keys()
+        eventually(lambda: cluster.proxy.ringhold("status", "--check").returncode == 0, "the warning ends")

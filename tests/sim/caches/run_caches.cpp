@@ -182,6 +182,8 @@ class CacheOperator {
   // --- edits ---
 
   void resize() {
+    // If no listed server knew of the cluster, the proxy would create a new one.
+    if (site_.topology() == nullptr) return;
     SimServer& server = *rng_.pick(servers_);
     ShardSpec* entry = entry_of(server);
     if (entry == nullptr) {
@@ -234,13 +236,14 @@ class CacheOperator {
   void follow_addresses(const std::vector<SimServer*>& moved) {
     const bool restarts_proxy = rng_.one_in(3);
     const bool edits_first = rng_.one_in(3);
-    if (restarts_proxy) {
-      site_.crash_proxy();
-      // If all shards have moved, they form a new cluster, which a running server of the old one cannot join.
-      for (SimServer* server : servers_) {
-        if (entry_of(*server) == nullptr) site_.stop(*server);
-      }
+    const TopologyPtr before = site_.topology();
+    std::vector<SimServer*> leaving;
+    for (SimServer* server : servers_) {
+      if (!restarts_proxy || before == nullptr || entry_of(*server) != nullptr) continue;
+      // If all shards have moved, they form a new cluster, which a server of the old one joins only empty.
+      before->find_shard(server->shard) == nullptr ? wipe(*server) : leaving.push_back(server);
     }
+    if (restarts_proxy) site_.crash_proxy();
     for (SimServer* server : moved) list(*server);
     if (edits_first) save_file();
     for (SimServer* server : moved) {
@@ -248,6 +251,14 @@ class CacheOperator {
       site_.start(*server);
     }
     if (!edits_first) save_file();
+    if (!leaving.empty()) {
+      // No new cluster may be created without the keys that these still have.
+      site_.start_proxy();
+      site_.run_for_ms(100, 1000);
+      audit();
+      for (SimServer* server : leaving) list(*server);
+      save_file();
+    }
     settle();
   }
 
@@ -330,8 +341,13 @@ class CacheOperator {
 
   void dismiss_stranger() {
     settle();
-    site_.crash(*stranger_);
-    SimFiles& files = stranger_->process->files();
+    wipe(*stranger_);
+  }
+
+  // Precondition: its shard is in no topology.
+  void wipe(SimServer& server) {
+    site_.stop(server);
+    SimFiles& files = server.process->files();
     for (const std::string& name : files.names()) files.remove(name);
   }
 

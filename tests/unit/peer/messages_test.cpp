@@ -90,7 +90,11 @@ TEST_CASE("messages: the cluster's events come with a digest, or without") {
 TEST_CASE("messages: what caches say of their keys, and which of them are absent") {
   PongMessage pong;
   pong.usage.emplace();
-  pong.cache = {.has_backup_file = true, .shard = {1, 2}, .cluster = {3, 4}, .version = {5, Epoch{6}}};
+  pong.cache = {.has_backup_file = true,
+                .shard = {1, 2},
+                .cluster = {3, 4},
+                .version = {5, Epoch{6}},
+                .serves_alone = true};
   ByteBuffer out;
   write_message(out, pong);
   PongMessage read_pong;
