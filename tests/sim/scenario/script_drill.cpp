@@ -14,8 +14,8 @@ constexpr std::chrono::seconds kDrillReplyTime{20};
 // Far longer than a command is under way.
 constexpr std::chrono::milliseconds kDrillArrivalTime{100};
 
-std::string difference(std::string_view what, const std::vector<std::string>& got,
-                       const std::vector<std::string>& wanted) {
+std::string describe_mismatch(std::string_view what, const std::vector<std::string>& got,
+                              const std::vector<std::string>& wanted) {
   return got == wanted ? "" : fmt::format("{}: got {}, and not {}", what, got, wanted);
 }
 
@@ -84,7 +84,7 @@ std::string ScriptDrill::check_waiters(int database) {
   wanted.emplace_back(":0\r\n");
   for (const char* element : {"a", "b", "c", "d"}) wanted.push_back(array_of_bulks({key, element}));
   for (RespClient* waiter : waiters) got.push_back(receive(*waiter, 1).front());
-  return difference("scripts have pushed for waiting clients", got, wanted);
+  return describe_mismatch("scripts have pushed for waiting clients", got, wanted);
 }
 
 std::string ScriptDrill::check_messages(int database) {
@@ -114,7 +114,7 @@ std::string ScriptDrill::check_messages(int database) {
     ask(listener, {{"UNSUBSCRIBE", channel}});
     got.push_back(ask(speaker, {{"EVAL", script, "1", key, channel, "5"}}).front());
     wanted.emplace_back(":0\r\n");
-    if (got != wanted) return difference("a script and a transaction have published", got, wanted);
+    if (got != wanted) return describe_mismatch("a script and a transaction have published", got, wanted);
   }
   return {};
 }
