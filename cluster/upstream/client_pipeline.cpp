@@ -199,7 +199,8 @@ bool ClientPipeline::fail_if_overdue(UpstreamRequest& request) {
   }
   if (next_timeout == MonoTime::max()) return false;
   const auto unused = router_.deadline() - router_.deadline() / limits::kOverdueDeadlineDivisor;
-  const MonoTime due = std::max(next_timeout - unused, extended_deadline());
+  const MonoTime due =
+      std::max({next_timeout - unused, extended_deadline(), request.delivery.began_at + router_.deadline()});
   if (due > router_.world().clock.turn_time()) {
     router_.shorten_deadline(request, due);
     return false;

@@ -26,7 +26,10 @@ class Checker {
       if (!failed && !slow) continue;
       const bool redirected = request.error.starts_with("MOVED") || request.error.starts_with("CROSSSLOT");
       if (request.cluster_aware && redirected) continue;
-      if (!excused(request, !failed)) return describe(request, failed ? "failed" : "was slow");
+      // Exempt by docs/databases.md: "the waiting commands are sent where that is possible, and the rest get"
+      const bool was_held = request.error.find("waited too long behind") != std::string::npos &&
+                            request.returned - request.sent >= rules_.deadline;
+      if (!excused(request, !failed || was_held)) return describe(request, failed ? "failed" : "was slow");
     }
     return {};
   }
