@@ -358,8 +358,6 @@ constexpr std::array kBugs = {
            "a script is answered before its messages are delivered"},
     BugRow{Bug::kUndeclaredKeyOverlooked, "undeclared-key-overlooked",
            "a group overlooks a script's write to a key that it has not declared"},
-    BugRow{Bug::kRetryPutOff, "retry-put-off",
-           "a retried pop that meets a lock times out without its element"},
     BugRow{Bug::kUncertainPopForgotten, "uncertain-pop-forgotten",
            "nobody asks what was taken for a client that got UNCERTAIN"},
     BugRow{Bug::kCloseUnseen, "close-unseen",

@@ -239,7 +239,6 @@ enum class Bug {
   kSubscribersUncounted,     // a script does not count the subscribers that use its database
   kReplyBeforeMessage,       // a script is answered before its messages are delivered
   kUndeclaredKeyOverlooked,  // a group overlooks a script's write to a key that it has not declared
-  kRetryPutOff,              // a retried pop that meets a lock times out without its element
   kUncertainPopForgotten,    // nobody asks what was taken for a client that got UNCERTAIN
   kCloseUnseen,              // an element is written to a connection that its client has closed
   kElementQueued,            // an element that waits behind earlier replies is dropped with them

@@ -376,7 +376,7 @@ bool BlockedClients::put_off(Id id) {
   if (!shard_.locks().is_closed(slot) || broken(Bug::kWakeupUnderLock)) return false;
   Client& client = clients_.at(id);
   // The log looks for a kept reply before it looks at locks. Without one, it refuses the wake-up.
-  client.passes_lock = !client.has_no_reply && may_be_retry(client.stamp) && !broken(Bug::kRetryPutOff);
+  client.passes_lock = !client.has_no_reply && may_be_retry(client.stamp);
   if (client.passes_lock) return false;
   queues_.requeue(id);
   for (const QueueName& name : queues_.queues_of(id)) put_off_[slot].keys.insert(name.key);

@@ -2,7 +2,6 @@
 #include <fmt/format.h>
 
 #include "cluster/upstream/request.h"
-#include "common/base/bug.h"
 #include "common/base/check.h"
 #include "common/command/offers.h"
 #include "common/command/wait_time.h"
@@ -136,8 +135,7 @@ bool PeerSession::meets_transactions(const CommandMessage& message, Call& call) 
     INVARIANT(dispatcher_.find_keys(call).ok());
   }
   if (!shard_.locks().blocks(call) || is_shard_offer(*call.row, call.args)) return false;
-  if (call.row->has(kBlocking) && parts_.blocked.may_be_retry(*call.stamp) && !broken(Bug::kRetryPutOff))
-    return false;
+  if (call.row->has(kBlocking) && parts_.blocked.may_be_retry(*call.stamp)) return false;
   requests_.await_locks(message, call);
   return true;
 }
