@@ -85,7 +85,8 @@ def slips_of_the_command_line_delete_nothing():
         assert len(periods(node, archive)) == 1 and "1970" not in printed(node, "backup", "list", archive)[0]
         send(node, ("SET", "later", "1"))
         expect_untouched(node, lambda: expect_words(refused(node, "restore", archive, "--to", "2 weeks ago", "--replace")["error"], "a later one"))
-        expect_untouched(node, lambda: expect_words(printed(node, "restore", archive, "--database", "", "--replace", expected=2)[1], "--database: the value is empty"))
+        without_database = ("restore", archive, "--database", "", "--replace")
+        expect_untouched(node, lambda: expect_words(printed(node, *without_database, expected=2)[1], "--database: the value is empty"))
         pipe = workspace.new_folder("export") / "pipe"
         os.mkfifo(pipe)
         printed(node, "export", pipe, "--replace", expected=2)
