@@ -45,7 +45,8 @@ def closed_behind_a_long_pipeline(make):
                 worker.close()
             eventually(lambda: b"blocked_clients:0\r\n" in client.command("INFO", "clients"), "the close is noticed", timeout=3)
             assert client.command("RPUSH", "jobs", "job") == 1
-            assert client.command("LPOP", "jobs") == b"job"
+            # The end of the wait may still be on its way to the shard. Then the job is taken, and put back.
+            eventually(lambda: client.command("LPOP", "jobs") == b"job", "the job is in its list", timeout=3)
 
 
 @case(variants=PLACES)
