@@ -79,6 +79,15 @@ class CacheOperator {
     std::erase_if(file_, [&server](const ShardSpec& spec) { return spec.name == server.shard; });
   }
 
+  // A proxy that starts with a file in which no server knows of the cluster creates a new one.
+  bool may_unlist(const SimServer& server) {
+    const TopologyPtr topology = site_.topology();
+    return topology != nullptr && std::any_of(file_.begin(), file_.end(), [&](const ShardSpec& spec) {
+             const Shard* shard = topology->find_shard(spec.name);
+             return spec.name != server.shard && shard != nullptr && topology->serves(*shard);
+           });
+  }
+
   void save_file() {
     std::string text = file_after_looking(site_.proxy(), file_);
     site_.note(fmt::format("servers.json: {}", fmt::join(describe_difference({}, file_), ", ")));
@@ -148,7 +157,7 @@ class CacheOperator {
     end(server);
     if (rng_.one_in(2)) return;
     site_.run_for_ms(0, 5000);
-    if (file_.size() > 1 && rng_.one_in(2)) {
+    if (may_unlist(server) && rng_.one_in(2)) {
       unlist(server);
       save_file();
     } else {
@@ -188,7 +197,7 @@ class CacheOperator {
     ShardSpec* entry = entry_of(server);
     if (entry == nullptr) {
       list(server);
-    } else if (file_.size() > 1 && rng_.one_in(2)) {
+    } else if (may_unlist(server) && rng_.one_in(2)) {
       unlist(server);
     } else if (rng_.one_in(2)) {
       entry->weight = entry->weight % 3 + 1;
