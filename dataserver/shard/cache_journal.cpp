@@ -62,12 +62,12 @@ Result<void> CacheJournal::replay(const BackupHeader* backup, const std::functio
   });
   if (!read) return read;
   had_files_at_start_ = journal_.has_files();
-  // Others may have acted on the decision.
-  if (replay.decided != nullptr) identity_.apply(replay.decided, identity_.shard());
   identity_.on_apply = [this](const Topology& topology, const Id128& shard) {
     record_topology(topology, shard);
   };
   state_.store().set_flush_witness(this);
+  // Others may have acted on the decision. It is recorded as applied, because later arrivals depend on it.
+  if (replay.decided != nullptr) identity_.apply(replay.decided, identity_.shard());
   return {};
 }
 
