@@ -47,19 +47,14 @@ def loads(row):
     )
 
 
-WAITING = (Line("SET; Redis with `WAITAOF`", "replicated.waitaof.d1.s3"), Line("SET, pipelines of 16; Redis with `WAITAOF`", "replicated.waitaof.d16.s3"))
-
 TABLES = {
     "default": Table("cluster/up", loads("synced.{}.d{}.s3"), drawn=True),
-    "replicas": Table("cluster/up --replicas 3", (*loads("replicated.{}.d{}.s3"), *WAITING), drawn=True),
-    "one shard": Table("cluster/up --replicas 3 --shards 1", loads("replicated.{}.d{}.s1")[2:], drawn=True),
     "caches": Table("cluster/up --cache", (*loads("cluster.{}.d{}.v64"), Line("GET of 100 KB", "cluster.get.d1.v102400")), drawn=True),
     "latency": Table(
         "median latency of one client",
         (
             Line("GET, `cluster/up`", "synced.lone_get.s3", "p50_ms"),
             Line("SET, `cluster/up`", "synced.lone.s3", "p50_ms"),
-            Line("SET, `cluster/up --replicas 3`", "replicated.lone.s3", "p50_ms"),
         ),
     ),
     "shards": Table("caches behind the proxy", tuple(Line(str(shards), f"mixed.skewed.d1.s{shards}") for shards in (1, 3, 12))),
@@ -149,15 +144,3 @@ CHOICE_HEADLINES = (
 
 def run_of(document):
     return CHOICES if document["settings"].get("choices") else DETAILS
-
-
-# The README's table.
-HEADLINES = (
-    Line("GET, `cluster/up`", "synced.get.d1.s3"),
-    Line("SET, `cluster/up`; both sync every write", "synced.set.d1.s3"),
-    Line("the same in pipelines of 16", "synced.set.d16.s3"),
-    Line("SET, `--replicas 3`; Redis does not wait for its two replicas", "replicated.set.d1.s3"),
-    Line("the same; Redis waits too, with `WAITAOF 1 1`", "replicated.waitaof.d1.s3"),
-    Line("GET in pipelines of 16, `--cache`", "cluster.get.d16.v64"),
-)
-WORST = TABLES["mixed"].lines[-1]

@@ -45,7 +45,7 @@ def tables(document, run):
         return {**made, "choices": choices(rows, document["settings"]), "run of the choices": facts}
     # This run is renewed less often, so it names its release.
     facts = circumstances(document, f"Ringhold {document['systems'][OURS]['programs'][0]['version']} as of that day")
-    return {**made, "headlines": headlines(rows, document["settings"]), "run": facts}
+    return {**made, "run": facts}
 
 
 def figures(table, rows):
@@ -80,21 +80,6 @@ def speeds(table, rows):
         rates = " / ".join(at_least(metrics) + with_range(metrics["ops_per_s"], 1 / 1000) for metrics in systems)
         body.append([line.label, rates, medians(systems, "p99_ms", 2), medians(systems, "cpu_us", 3), *(ratio(rows, line, peer) for peer in table.peers)])
     return markdown(head, body)
-
-
-def headlines(rows, settings):
-    head = [f"three shards and a proxy, {settings['connections']} clients, TLS", "requests/s, Ringhold / Redis", "p99 in ms, Ringhold / Redis"]
-    body = []
-    for line in manual.HEADLINES:
-        systems = [rows[line.row][name]["metrics"] for name in (OURS, "redis")]
-        body.append([line.label, round_rates(systems), medians(systems, "p99_ms", 2), ratio(rows, line, "redis")])
-    text = markdown([*head, "CPU time ÷ Redis's (range)"], body)
-    bound = " ≥ means that the clients' core was full." if "≥" in text else ""
-    worst = rounded(cost_ratio(rows[manual.WORST.row], "redis", manual.WORST.metric)["median"], 2)
-    return (
-        f"{text}\nThese are medians of {settings['rounds']} rounds. All processes of a system share one core.{bound}\n"
-        f"The worst known pipeline, full of blocking commands, takes {worst} times as long as with Redis.\n"
-    )
 
 
 def choices(rows, settings):
