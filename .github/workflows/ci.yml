@@ -1,4 +1,4 @@
-# The parts of .ci/run side by side, and the packages. The scripts install what they need.
+# The parts of .ci/run in all four turns side by side, and the packages. The scripts install what they need.
 name: CI
 
 on:
@@ -19,7 +19,11 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [quick, slow, sanitize]
+        part: [slow, sanitize]
+        turn: [1, 2, 3, 4]
+        include: # these parts are the same in every turn
+          - {part: quick, turn: 1}
+          - {part: threads, turn: 3}
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     container:
@@ -32,7 +36,7 @@ jobs:
         with:
           fetch-depth: 0 # tests read the commits of earlier releases
           persist-credentials: false
-      - run: .ci/run ${{ matrix.part }}
+      - run: .ci/run ${{ matrix.part }} --turn ${{ matrix.turn }}
 
   package:
     strategy:

@@ -200,6 +200,22 @@ def ci_has_one_last_line_and_fails_with_any_part():
     assert ci("slow", "quick") == (1, "1 passed, 1 failed")
 
 
+@case()
+def ci_runs_the_turn_that_is_asked_for():
+    checkout = Checkout()
+    shutil.copytree(workspace.ROOT / ".ci", checkout.root / ".ci")
+    checkout.write("tests/run", '#!/bin/bash\necho "tests/run $*"\n').chmod(0o755)
+
+    def runs(*arguments):
+        return re.findall(r"^tests/run (.*) --allowed-skips", run(["bash", ".ci/run", *arguments], cwd=checkout.root).stdout, re.MULTILINE)
+
+    assert runs("--turn", "2") == ["quick --preset release", "slow --preset release --turn 2", "sanitize --preset asan-ubsan --turn 2"]
+    assert runs("--turn=3")[2:] == ["sanitize --preset asan-ubsan --turn 3", "sanitize --preset tsan"]
+    assert runs("threads", "--turn", "1") == ["sanitize --preset tsan"]
+    refused = run(["bash", ".ci/run", "--turn", "5"], cwd=checkout.root)
+    assert refused.returncode == 2 and "from 1 to 4" in refused.stderr, refused
+
+
 @case(slow=True)
 def the_linter_reports_on_a_new_folder():
     checkout = Checkout()
