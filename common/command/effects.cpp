@@ -62,7 +62,9 @@ void for_each_pushed_key(const CommandRow& row, std::span<const std::string_view
     if (effects.pushed > 0) return visit(command[1], effects.pushed);
     if (!key_positions(inner, command, keys)) return;
     for (std::size_t i = 0; i < keys.size(); ++i) {
-      if ((effects.flags_of_key(i) & (kKeyInsert | kKeyOw)) != 0) visit(command[keys[i]], 1);
+      const std::uint16_t flags = effects.flags_of_key(i);
+      // A key that is overwritten may get any number of elements.
+      if ((flags & (kKeyInsert | kKeyOw)) != 0) visit(command[keys[i]], (flags & kKeyOw) != 0 ? SIZE_MAX : 1);
     }
   });
 }

@@ -107,6 +107,27 @@ def a_waiting_client_is_served_before_the_next_command(place):
 
 
 @case(variants=PLACES)
+def all_waiting_clients_are_served_when_a_whole_value_arrives(place):
+    lists, sorted_sets = ("RPUSH", "{t}from", 1, 2, 3), ("ZADD", "{t}from", 1, "a", 2, "b", 3, "c")
+    kinds = (
+        (lists, ("RENAME", "{t}from", "{t}jobs"), "LPOP", None),
+        (lists, ("COPY", "{t}from", "{t}jobs"), "LPOP", None),
+        (lists, ("SORT", "{t}from", "STORE", "{t}jobs"), "LPOP", None),
+        (sorted_sets, ("ZUNIONSTORE", "{t}jobs", 1, "{t}from"), "ZPOPMIN", []),
+    )
+    with place() as node, node.redis() as client, contextlib.ExitStack() as stack:
+        pusher, *waiters = (stack.enter_context(node.connect()) for _ in range(4))
+        for fill, store, take, left in kinds:
+            for waiter in waiters:
+                waiter.command("DEL", "{t}from")  # opens the way to the shard
+                waiter.send(encode("B" + take, "{t}jobs", 0))
+            eventually(lambda: client.info("clients")["blocked_clients"] == len(waiters), "the clients wait")
+            pusher.command(*fill)  # by now, the shard has the waiting commands
+            assert pipelined(pusher, [store, (take, "{t}jobs")])[-1] == left, store
+            assert len({waiter.reply()[1] for waiter in waiters}) == len(waiters)
+
+
+@case(variants=PLACES)
 def a_waiting_client_is_served_although_an_earlier_command_pushed_nothing(place):
     jobs = "{t}jobs"
     pushes_nothing = (
