@@ -6,16 +6,14 @@
 #include <utility>
 
 #include "common/base/check.h"
+#include "common/loop/wakeup.h"
 
 namespace ringhold {
 
 // What the thread and the loop share. It is the one's from `given` until `done`, and the other's at all other
 // times; a job without work is the last one.
 struct JobThread::Thread {
-  explicit Thread(Loop& on) : loop(on) {
-    done.data = this;
-    INVARIANT(uv_sem_init(&given, 0) == 0);
-  }
+  explicit Thread(Loop& on) : loop(on) { INVARIANT(uv_sem_init(&given, 0) == 0); }
   ~Thread() { uv_sem_destroy(&given); }
   Thread(const Thread&) = delete;
   Thread& operator=(const Thread&) = delete;
@@ -24,12 +22,15 @@ struct JobThread::Thread {
   void carry_out();
   void on_done();
   void end();
+  void destroy() {
+    done.close([this] { delete this; });
+  }
 
   Loop& loop;
   uv_thread_t id{};
   uv_sem_t given{};
-  uv_async_t done{};  // keeps the loop alive while a job is under way
-  // Publishes what the work has written: libuv does not promise that uv_async_send does.
+  Wakeup done{[this] { on_done(); }};  // keeps the loop alive while a job is under way
+  // Publishes what the work has written, because a Wakeup does not promise that.
   std::atomic<bool> is_finished = false;
   std::function<void()> work;
   std::function<void()> then;
@@ -37,11 +38,13 @@ struct JobThread::Thread {
 
 std::unique_ptr<JobThread> JobThread::make(Loop& loop) {
   auto thread = std::make_unique<Thread>(loop);
+  if (!thread->done.open(loop.uv())) return nullptr;
+  thread->done.keep_loop_alive(false);
   const auto run = [](void* self) { static_cast<Thread*>(self)->carry_out(); };
-  if (uv_thread_create(&thread->id, run, thread.get()) != 0) return nullptr;
-  const auto on_done = [](uv_async_t* async) { static_cast<Thread*>(async->data)->on_done(); };
-  INVARIANT(uv_async_init(loop.uv(), &thread->done, on_done) == 0);
-  uv_unref(reinterpret_cast<uv_handle_t*>(&thread->done));
+  if (uv_thread_create(&thread->id, run, thread.get()) != 0) {
+    thread.release()->destroy();
+    return nullptr;
+  }
   return std::unique_ptr<JobThread>(new JobThread(thread.release()));
 }
 
@@ -49,7 +52,7 @@ void JobThread::Thread::give(std::function<void()> what, std::function<void()> n
   INVARIANT(then == nullptr);
   work = std::move(what);
   then = std::move(next);
-  uv_ref(reinterpret_cast<uv_handle_t*>(&done));
+  done.keep_loop_alive(true);
   uv_sem_post(&given);
 }
 
@@ -59,14 +62,14 @@ void JobThread::Thread::carry_out() {
     is_last = work == nullptr;
     if (!is_last) work();
     is_finished.store(true, std::memory_order_release);
-    uv_async_send(&done);
+    done.signal();
   }
 }
 
 void JobThread::Thread::on_done() {
   if (!is_finished.exchange(false, std::memory_order_acquire)) return;
   const CallbackScope scope(loop);
-  uv_unref(reinterpret_cast<uv_handle_t*>(&done));
+  done.keep_loop_alive(false);
   const auto work_done = std::exchange(work, nullptr);
   const auto next = std::exchange(then, nullptr);
   next();
@@ -75,8 +78,7 @@ void JobThread::Thread::on_done() {
 // The thread has already finished, so this does not block.
 void JobThread::Thread::end() {
   INVARIANT(uv_thread_join(&id) == 0);
-  uv_close(reinterpret_cast<uv_handle_t*>(&done),
-           [](uv_handle_t* handle) { delete static_cast<Thread*>(handle->data); });
+  destroy();
 }
 
 JobThread::~JobThread() {

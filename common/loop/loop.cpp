@@ -29,8 +29,8 @@ Loop::Loop() {
   INVARIANT(uv_check_init(&uv_, &check_) == 0);
   INVARIANT(uv_idle_init(&uv_, &idle_) == 0);
   uv_.data = this;
-  prepare_.data = check_.data = idle_.data = async_.data = this;
-  INVARIANT(uv_async_init(&uv_, &async_, [](uv_async_t* async) { loop_of(async).run_posted(); }) == 0);
+  prepare_.data = check_.data = idle_.data = this;
+  INVARIANT(wakeup_.open(&uv_));
   // Timers and closings may have produced output: out with it before the loop waits. What happens after the
   // wait is a new turn with a new time.
   uv_prepare_start(&prepare_, [](uv_prepare_t* prepare) { loop_of(prepare).end_turn(); });
@@ -68,7 +68,7 @@ void Loop::close_handles() {
   uv_close(reinterpret_cast<uv_handle_t*>(&prepare_), nullptr);
   uv_close(reinterpret_cast<uv_handle_t*>(&check_), nullptr);
   uv_close(reinterpret_cast<uv_handle_t*>(&idle_), nullptr);
-  uv_close(reinterpret_cast<uv_handle_t*>(&async_), nullptr);
+  wakeup_.close();
 }
 
 void Loop::run() {
@@ -119,11 +119,11 @@ std::unique_ptr<Timer> Loop::make_timer(std::function<void()> on_fire) {
 }
 
 void Loop::post(std::function<void()> task) {
-  {
-    const std::scoped_lock lock(posted_mutex_);
-    posted_.push_back(std::move(task));
-  }
-  uv_async_send(&async_);
+  std::unique_lock lock(posted_mutex_);
+  const bool is_first = posted_.empty();
+  posted_.push_back(std::move(task));
+  lock.unlock();
+  if (is_first) wakeup_.signal();
 }
 
 void Loop::run_posted() {

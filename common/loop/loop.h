@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "common/base/limits.h"
+#include "common/loop/wakeup.h"
 #include "common/reactor/clock.h"
 #include "common/reactor/scheduler.h"
 
@@ -89,7 +90,7 @@ class Loop final : public Clock, public Scheduler {
   uv_prepare_t prepare_{};
   uv_check_t check_{};
   uv_idle_t idle_{};
-  uv_async_t async_{};
+  Wakeup wakeup_{[this] { run_posted(); }};
   bool draining_ = false;
 
   mutable bool stale_ = true;  // the cached times must be read again
