@@ -1,8 +1,8 @@
 #include "dataserver/store/small_blocks.h"
 
-#include <sys/mman.h>
 #include <unistd.h>
 
+#include <bit>
 #include <cstdlib>
 #include <new>
 
@@ -13,59 +13,65 @@ namespace ringhold {
 
 namespace {
 
+constexpr std::size_t kUsualSlabAlignment = std::size_t{32} * 1024;
+constexpr std::size_t kUsualSlabBytes = std::size_t{28} * 1024;
+constexpr std::size_t kLargeSlabBytes = std::size_t{64} * 1024;
+
+// Debian builds jemalloc for arm64 with pages of 64 KB, whatever the kernel's page size is.
+std::size_t choose_slab_alignment() noexcept {
+  auto page_bytes = static_cast<std::size_t>(::sysconf(_SC_PAGESIZE));
+  std::size_t length = sizeof(page_bytes);
+  if (mallctl != nullptr) static_cast<void>(mallctl("arenas.page", &page_bytes, &length, nullptr, 0));
+  return page_bytes > kUsualSlabAlignment ? kLargeSlabBytes : kUsualSlabAlignment;
+}
+
 // Slabs have an arena of jemalloc's for themselves. Among other memory they would leave gaps, too small for
 // the buffers that were there before, but in use: a fifth of all. With the page that jemalloc adds to each
 // they are as large as their alignment, so beside each other they leave none.
 int slab_flags() {
   static const int flags = [] {
-    constexpr int kLgAlignment = 15;        // MALLOCX_LG_ALIGN
     constexpr int kNoThreadCache = 1 << 8;  // MALLOCX_TCACHE_NONE
     unsigned arena = 0;
     std::size_t length = sizeof(arena);
     INVARIANT(mallctl("arenas.create", &arena, &length, nullptr, 0) == 0);
-    return kLgAlignment | kNoThreadCache | static_cast<int>((arena + 1) << 20U);  // MALLOCX_ARENA
+    return kNoThreadCache | static_cast<int>((arena + 1) << 20U);  // MALLOCX_ARENA
   }();
   return flags;
 }
 
 void* take_slab(std::size_t alignment, std::size_t bytes) {
-  if (mallocx != nullptr) return mallocx(bytes, slab_flags());
+  if (mallocx != nullptr) return mallocx(bytes, slab_flags() | std::countr_zero(alignment));  // MALLOCX_ALIGN
   void* memory = nullptr;
   return posix_memalign(&memory, alignment, bytes) == 0 ? memory : nullptr;
 }
 
-// A jemalloc that was built for pages of 64 KB, as Debian's for arm64 is, puts two slabs into one of its
-// pages, and keeps the page until both are free. If the kernel's pages are smaller, one slab can be released
-// alone.
-bool must_release_slab_pages(std::size_t alignment) {
-  std::size_t page_bytes = 0;
-  std::size_t length = sizeof(page_bytes);
-  return mallctl != nullptr && mallctl("arenas.page", &page_bytes, &length, nullptr, 0) == 0 &&
-         page_bytes > alignment && static_cast<std::size_t>(::sysconf(_SC_PAGESIZE)) <= alignment;
-}
-
 void give_slab_back(void* slab, std::size_t alignment) {
-  static const bool releases_pages = must_release_slab_pages(alignment);
-  if (releases_pages) static_cast<void>(::madvise(slab, alignment, MADV_DONTNEED));
-  mallocx != nullptr ? dallocx(slab, slab_flags()) : std::free(slab);
+  mallocx != nullptr ? dallocx(slab, slab_flags() | std::countr_zero(alignment)) : std::free(slab);
 }
 
 }  // namespace
+
+const std::uintptr_t SmallBlocks::kSlabMask = ~(choose_slab_alignment() - 1);
+
+std::size_t SmallBlocks::bytes_per_slab() {
+  return ~kSlabMask < kUsualSlabAlignment ? kUsualSlabBytes : kLargeSlabBytes;
+}
 
 SmallBlocks::~SmallBlocks() {
   for (Slab* slab : open_) {
     if (slab == nullptr) continue;
     INVARIANT(slab->used == 0 && slab->next == nullptr);
-    give_slab_back(slab, kSlabAlignment);
+    give_slab_back(slab, ~kSlabMask + 1);
     --slabs_;
   }
   INVARIANT(slabs_ == 0);
 }
 
 void SmallBlocks::add_slab(Slab*& open, std::size_t size) {
-  void* memory = take_slab(kSlabAlignment, kSlabBytes);
+  void* memory = take_slab(~kSlabMask + 1, bytes_per_slab());
   if (memory == nullptr) allocation_failed();
-  open = ::new (memory) Slab{.capacity = static_cast<std::uint16_t>((kSlabBytes - sizeof(Slab)) / size)};
+  open =
+      ::new (memory) Slab{.capacity = static_cast<std::uint16_t>((bytes_per_slab() - sizeof(Slab)) / size)};
   ++slabs_;
 }
 
@@ -86,7 +92,7 @@ void SmallBlocks::drop_if_spare(Slab*& open, Slab* slab) {
   if (slab->next == nullptr && slab->previous == nullptr) return;
   (slab->previous != nullptr ? slab->previous->next : open) = slab->next;
   if (slab->next != nullptr) slab->next->previous = slab->previous;
-  give_slab_back(slab, kSlabAlignment);
+  give_slab_back(slab, ~kSlabMask + 1);
   --slabs_;
 }
 

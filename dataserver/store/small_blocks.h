@@ -11,6 +11,8 @@
 // fullest slabs, and others may become empty. An empty one goes back to malloc, unless it is the only one of
 // its size with free blocks.
 //
+// If the kernel or jemalloc has pages of 64 KB, a slab is one such page, because half a page cannot be freed.
+//
 // Stores that hand keys to each other share one (see StoreOptions). It lives on their loop.
 #pragma once
 
@@ -32,7 +34,7 @@ class SmallBlocks {
   static constexpr std::size_t kFineBytesMax = 256;
   static constexpr std::size_t kStep = 16;
   static constexpr std::size_t kBytesMax = 512;
-  static constexpr std::size_t kSlabBytes = std::size_t{28} * 1024;
+  static std::size_t bytes_per_slab();
 
   // The size of the block for `bytes`, which are at most kBytesMax.
   static constexpr std::size_t block_size(std::size_t bytes) {
@@ -72,7 +74,7 @@ class SmallBlocks {
   }
 
   // What it has from malloc.
-  std::size_t slab_bytes() const { return slabs_ * kSlabBytes; }
+  std::size_t slab_bytes() const { return slabs_ * bytes_per_slab(); }
   std::size_t unused_bytes() const { return slab_bytes() - used_bytes_; }
   // False for the slab that is being filled, too.
   static bool is_in_thin_slab(const void* block) {
@@ -81,7 +83,8 @@ class SmallBlocks {
   }
 
  private:
-  static constexpr std::size_t kSlabAlignment = std::size_t{32} * 1024;
+  // Clears an address's offset within its slab. It is set before main() begins.
+  static const std::uintptr_t kSlabMask;
   struct Slab {
     Slab* next = nullptr;  // of those with free blocks
     Slab* previous = nullptr;
@@ -98,7 +101,7 @@ class SmallBlocks {
 
   static Slab* slab_of(const void* memory) {
     // NOLINTNEXTLINE(performance-no-int-to-ptr): the slab is found by its alignment
-    return reinterpret_cast<Slab*>(reinterpret_cast<std::uintptr_t>(memory) & ~(kSlabAlignment - 1));
+    return reinterpret_cast<Slab*>(reinterpret_cast<std::uintptr_t>(memory) & kSlabMask);
   }
   void add_slab(Slab*& open, std::size_t size);
   static void close(Slab*& open);

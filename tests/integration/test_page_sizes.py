@@ -65,12 +65,13 @@ def replicas_with_different_pages_agree():
         assert len(memory) == 1, memory
 
 
-@case()
-def deleted_small_keys_give_their_memory_back():
-    """With Debian's jemalloc for arm64. The two kinds of keys fill slabs in turn, so most pages keep one slab in use."""
+@case(variants={"4_kb": 4096, "64_kb": 65536})
+def deleted_small_keys_give_their_memory_back(kernel_page_bytes):
+    """With Debian's jemalloc for arm64. The two kinds of keys fill slabs in turn, so a page with two slabs would stay in use."""
     if SANITIZED:
         raise Skip("sanitizers replace jemalloc")
-    with standalone(env=preload.environment("large_jemalloc_pages.c")) as server, server.redis() as client:
+    env = preload.environment("large_jemalloc_pages.c", "large_pages.c") | {"RINGHOLD_TEST_PAGE_BYTES": str(kernel_page_bytes)}
+    with standalone(env=env) as server, server.redis() as client:
         def for_each_key(action):
             for first in range(0, 100_000, 2000):
                 client.eval(f"for i = ARGV[1], ARGV[1] + 1999 do {action} end", 0, first)

@@ -53,6 +53,15 @@ int mprotect(void* address, size_t bytes, int protection) {
   return is_refused(address, page) ? -1 : syscall(SYS_mprotect, address, round_up(bytes, page), protection);
 }
 
+int madvise(void* address, size_t bytes, int advice) {
+  const size_t page = CALLERS_PAGE_BYTES;
+  return is_refused(address, page) ? -1 : syscall(SYS_madvise, address, round_up(bytes, page), advice);
+}
+
+long sysconf(int name) {
+  return name == _SC_PAGESIZE ? (long)CALLERS_PAGE_BYTES : __sysconf(name);
+}
+
 void* mremap(void* address, size_t old_bytes, size_t new_bytes, int flags, ...) {
   const size_t page = CALLERS_PAGE_BYTES;
   va_list more;

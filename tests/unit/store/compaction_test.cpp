@@ -181,7 +181,7 @@ TEST_CASE("compaction: one pass empties the thin slabs of every type") {
   const std::uint64_t contents = hash_of_contents(store);
   // Sanitized builds have no slabs.
   CHECK(reclaim_for_a_while(reclaimer) == (CountedHeap::is_small_block(8) ? 1 : 0));
-  CHECK(store.options().small_blocks->unused_bytes() < 20 * SmallBlocks::kSlabBytes);
+  CHECK(store.options().small_blocks->unused_bytes() < 20 * SmallBlocks::bytes_per_slab());
   CHECK(hash_of_contents(store) == contents);
 }
 

@@ -216,7 +216,7 @@ TEST_CASE("memory: keys that were taken from another store make room for new one
     store.erase(key, store.find(key, kNow, Use::kWrite));
     strings::set(store, "{x}" + std::to_string(10000 + i), "value", {}, kNow);
   }
-  CHECK(store.options().small_blocks->slab_bytes() <= before + 2 * SmallBlocks::kSlabBytes);
+  CHECK(store.options().small_blocks->slab_bytes() <= before + 2 * SmallBlocks::bytes_per_slab());
   CHECK(store.used_bytes() == store.recount_bytes());
 }
 

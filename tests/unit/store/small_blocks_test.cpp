@@ -21,7 +21,7 @@ class BlocksTest {
  public:
   ~BlocksTest() {
     while (!blocks_.empty()) release(blocks_.size() - 1);
-    CHECK(memory_.slab_bytes() <= 48 * SmallBlocks::kSlabBytes);  // one of each size
+    CHECK(memory_.slab_bytes() <= 48 * SmallBlocks::bytes_per_slab());  // one of each size
   }
   void allocate(std::size_t bytes) {
     const std::size_t size = SmallBlocks::block_size(bytes);
@@ -74,12 +74,12 @@ TEST_CASE("small blocks: each is its owner's alone, through any allocations and 
 TEST_CASE("small blocks: a slab holds as many as fit, and empty slabs go back") {
   BlocksTest test;
   constexpr std::size_t kSlabs = 100;
-  constexpr std::size_t kInSlab = 325;  // of 88 bytes
-  for (std::size_t i = 0; i < kSlabs * kInSlab; ++i) test.allocate(88);
-  CHECK(test.slab_bytes() == kSlabs * SmallBlocks::kSlabBytes);
+  const std::size_t in_slab = SmallBlocks::bytes_per_slab() == 28U << 10U ? 325 : 744;  // of 88 bytes
+  for (std::size_t i = 0; i < kSlabs * in_slab; ++i) test.allocate(88);
+  CHECK(test.slab_bytes() == kSlabs * SmallBlocks::bytes_per_slab());
   TestRandom random(2);
   while (test.count() > 0) test.release(random.below(test.count()));
-  CHECK(test.slab_bytes() == SmallBlocks::kSlabBytes);
+  CHECK(test.slab_bytes() == SmallBlocks::bytes_per_slab());
 }
 
 // Where keys come and go, memory that is free has to be used again.
