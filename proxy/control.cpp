@@ -90,6 +90,7 @@ void Control::on_file(const Result<ServersFile>& file, control::Origin origin) {
 
 void Control::on_file_status() {
   file_.store_basis(reconciler_.stored_basis());
+  edits_.on_file_status();
   if (!update_timer_->active() && !reconciler_.behind().empty())
     update_timer_->start(limits::kFileUpdateDelay);
 }

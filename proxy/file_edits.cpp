@@ -45,7 +45,14 @@ void FileEdits::add(ClusterChange change, Done done) {
   if (edits_.size() == 1) proceed();
 }
 
+void FileEdits::on_file_status() {
+  if (pending_reports_ && !timer_->active()) timer_->start(kEditLookPause);
+}
+
 void FileEdits::proceed() {
+  if (pending_reports_ && !reconciler_.has_unsettled_edit() && !file_.is_saving()) {
+    if (std::exchange(pending_reports_, std::nullopt) == file_.reports()) renew_epoch([] {});
+  }
   if (edits_.empty()) return;
   timer_->start(kEditLookPause);
   if (file_.is_saving()) return;
@@ -107,15 +114,16 @@ void FileEdits::judge(Edit& edit) {
   const bool is_late = world_.clock.turn_time() >= edit.deadline;
   const bool is_refused = pending && !pending->error.empty();
   if (reconciler_.has_unsettled_edit() && !is_refused) {
-    if (is_late) finish(fmt::format("{} {}", kEditPending, pending ? pending->note : "being applied"));
-    return;
+    if (!is_late) return;
+    if (edit.has_saved()) pending_reports_ = edit.reports;
+    return finish(fmt::format("{} {}", kEditPending, pending ? pending->note : "being applied"));
   }
   // Then the reconciler's verdict is about another content.
   if (file_.reports() != edit.reports) {
     if (is_in_effect(edit)) return finish(std::string("OK"));
     return finish(Error{"servers.json was changed again meanwhile; see `ringhold cluster show`"});
   }
-  if (!is_refused) return finish(std::string("OK"));
+  if (!is_refused) return succeed();
   const bool is_overtaken = running().specs() != edit.running_before;
   if (is_overtaken && edit.has_written && edit.change.command != CommandId::kClusterApply && !is_late) {
     edit.is_handed_over = false;
@@ -129,6 +137,18 @@ bool FileEdits::is_in_effect(const Edit& edit) const {
   if (edit.change.text.empty()) return !reconciler_.pending();
   const Result<ServersFile> resolved = resolve_short_form(running(), edit.wanted);
   return resolved && describe_difference(running().specs(), resolved->servers).empty();
+}
+
+void FileEdits::succeed() {
+  if (!edits_.front().has_saved()) return finish(std::string("OK"));
+  renew_epoch([this] { finish(std::string("OK")); });
+}
+
+void FileEdits::renew_epoch(const std::function<void()>& done) {
+  const std::optional<ServersFile> file = reconciler_.file_with_new_epoch();
+  if (!file) return done();
+  file_.save(format_servers_file(*file), control::Origin::kRenewed,
+             [done](const Result<void>& /*saved*/) { done(); });
 }
 
 // A command that fails leaves no refused edit in the file.

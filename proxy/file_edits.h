@@ -1,7 +1,7 @@
 // FileEdits: carries out the commands that edit servers.json (CLUSTER ADD, REMOVE and APPLY, MEMBER ADD and
 // REMOVE), one after the other, and answers each when the cluster has decided.
 //
-//   queued ─▶ saved ─┬─ applied ──────────────────────────▶ OK
+//   queued ─▶ saved ─┬─ applied ─▶ the new epoch is saved ▶ OK
 //      ▲             ├─ undecided for some seconds ───────▶ PENDING; the edit stays in the file
 //      │             ├─ refused ─▶ the file is put back ──▶ an error
 //      └─────────────┴─ overtaken by another proxy's edit: an ADD or REMOVE begins again from that one
@@ -13,6 +13,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -33,6 +34,8 @@ class FileEdits {
 
   // Precondition: a topology is known. `done` is called once, perhaps at once.
   void add(ClusterChange change, Done done);
+  // Call it when the reconciler's verdict on the file may have changed.
+  void on_file_status();
 
  private:
   struct Edit {
@@ -44,6 +47,9 @@ class FileEdits {
     std::uint64_t reports = 0;    // of the file, when it was handed over
     std::vector<ShardSpec> running_before = {};
     ServersFile wanted = {};
+
+    // CLUSTER APPLY can also apply a content that it has not saved.
+    bool has_saved() const { return has_written || change.command != CommandId::kClusterApply; }
   };
 
   void proceed();
@@ -51,6 +57,9 @@ class FileEdits {
   void begin_apply(Edit& edit);
   void hand_over(Edit& edit);
   void judge(Edit& edit);
+  void succeed();
+  // Saves the file with the epoch of its edit. `done` is also called if that is not needed, or fails.
+  void renew_epoch(const std::function<void()>& done);
   void refuse(const Error& why);
   void finish(const Result<std::string>& outcome);
   bool is_in_effect(const Edit& edit) const;
@@ -62,6 +71,8 @@ class FileEdits {
   const TopologyHolder& topology_;
   std::function<void(const ServersFile&)> give_;
   std::deque<Edit> edits_;  // the first is being carried out
+  // The file's reports() when a command was answered with PENDING; that edit still needs renew_epoch().
+  std::optional<std::uint64_t> pending_reports_;
   std::unique_ptr<Timer> timer_;
 };
 

@@ -113,6 +113,11 @@ void FileBasis::on_saved(const ServersFile& file, bool has_request, bool is_by_c
   unapplied_.push_back({file, is_by_command});
 }
 
+void FileBasis::on_new_epoch(const ServersFile& file) {
+  const std::size_t index = index_of(file);
+  if (index > 0 && file.epoch && is_unedited(file)) lists_[index].epoch = *file.epoch;
+}
+
 void FileBasis::catch_up(const ServersFile& file) {
   const auto basis = lists_.begin() + static_cast<std::ptrdiff_t>(index_of(file));
   lists_.back().epoch = basis->epoch;

@@ -3,7 +3,8 @@
 //
 // The author has seen a list if he has saved a file that says it. A proxy that updates the file writes the
 // topology's epoch into it; an edit that still has this epoch was made after the update, and one without it
-// may come from an editor that was opened before. A command that edits the file does the same.
+// may come from an editor that was opened before. A command that edits the file writes the epoch twice:
+// with the edit, and again once the edit is applied.
 //
 // A value, owned by the Reconciler. All files are in the long form.
 #pragma once
@@ -33,6 +34,9 @@ class FileBasis {
   // `has_request`: the authority may still make what the file has said before. `is_by_command`: the
   // proxy has written the file, so somebody's editor may still have the earlier content.
   void on_saved(const ServersFile& file, bool has_request, bool is_by_command);
+  // The proxy has raised the epoch of a file that a command has edited. Files with an earlier epoch lack
+  // that edit.
+  void on_new_epoch(const ServersFile& file);
   // The author of this file has seen the running topology. A file that is based on an earlier list stays
   // behind: it may be open in somebody else's editor.
   void catch_up(const ServersFile& file);

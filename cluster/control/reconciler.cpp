@@ -16,6 +16,16 @@ Output Reconciler::step(MonoTime now, const Event& event) {
 }
 
 void Reconciler::on(const FileRead& event) {
+  if (event.origin == Origin::kRenewed) {
+    // Somebody may have saved the file between the proxy's write and its read.
+    if (!file_ || file_->file.servers != event.file.servers || file_->file.revision != event.file.revision)
+      return on(FileRead{event.file});
+    // This is no edit, so it cannot conflict with one that another proxy has made meanwhile.
+    file_->file = event.file;
+    basis_.on_new_epoch(event.file);
+    out_.file_status_changed = true;
+    return;
+  }
   wanted_ = event;
   if (event.origin == Origin::kSaved && file_ && file_->file == event.file)
     wanted_->origin = Origin::kConfirmed;

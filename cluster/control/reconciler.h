@@ -36,6 +36,7 @@ enum class Origin : std::uint8_t {
   kConfirmed,  // the file was saved unchanged, or by CLUSTER APPLY
   kCommand,    // CLUSTER ADD or the like has edited the file
   kGiven,      // CLUSTER APPLY has brought a revision that cannot be saved; the file is unchanged
+  kRenewed,    // the proxy has saved file_with_new_epoch()
 };
 struct FileRead {
   ServersFile file;
@@ -130,6 +131,9 @@ class Reconciler {
   std::string behind() const;
   // The new content for a file that is behind and has no edit of its own; else nullopt.
   std::optional<ServersFile> update_of_file() const;
+  // The file with the epoch that its own edit has produced, once that edit is applied; else nullopt. This
+  // tells the file from every copy that was made before the edit.
+  std::optional<ServersFile> file_with_new_epoch() const;
   // The running topology as a file. Precondition, also of the next: there is one.
   ServersFile running_file() const;
   // What CLUSTER ADD and the like change: the edit that is waiting, or else the running topology.

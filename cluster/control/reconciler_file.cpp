@@ -107,6 +107,15 @@ std::optional<ServersFile> Reconciler::update_of_file() const {
   return update;
 }
 
+std::optional<ServersFile> Reconciler::file_with_new_epoch() const {
+  if (!file_ || topology_ == nullptr || wanted_ || pending_) return std::nullopt;
+  ServersFile file = file_->file;
+  const std::uint64_t epoch = topology_->edited_at().epoch.value;
+  if (!file.epoch || *file.epoch >= epoch || differs_from_topology(file)) return std::nullopt;
+  file.epoch = epoch;
+  return file;
+}
+
 Result<void> Reconciler::check_replacing(const ServersFile& next) const {
   const std::optional<ServersFile> file = resolved_file();
   const bool is_refused = pending_ && !pending_->error.empty();

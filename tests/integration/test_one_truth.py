@@ -78,6 +78,32 @@ def an_editor_does_not_undo_a_command_at_the_same_proxy(words):
         eventually(lambda: weights(cluster) == {"a": 1, "b": 1}, "the edit is applied")
 
 
+@case(variants={"add": "add", "apply": "apply", "pending": "pending"})
+def an_editor_with_the_newest_epoch_does_not_undo_a_command(way):
+    with Cluster(1, spare=1) as cluster:
+        opened = json.loads(admin(cluster, "show").stdout)
+        cluster.write(json.dumps(opened))
+        if way == "pending":
+            cluster["a"].pause()
+        if way == "apply":
+            done = admin(cluster, "apply", "-", input=json.dumps(opened | {"servers": cluster.entries("a", "b")}))
+        else:
+            done = admin(cluster, "add", "b", f"127.0.0.1:{cluster['b'].port}")
+        if way == "pending":
+            cluster["a"].resume()
+            assert is_pending(done), done
+            eventually(lambda: json.loads(cluster.servers_file.read_text())["epoch"] > opened["epoch"], "the file gets a new epoch")
+        else:
+            assert done.returncode == 0, done
+        current = json.loads(cluster.servers_file.read_text())
+        opened["servers"][0]["weight"] = 2
+        cluster.write(json.dumps(opened))
+        assert "would undo what was changed elsewhere: - b" in refusal(cluster)
+        assert weights(cluster) == {"a": 1, "b": 1}
+        cluster.write(json.dumps(current | {"servers": opened["servers"]}))
+        eventually(lambda: weights(cluster) == {"a": 2}, "the same edit of the current file is applied")
+
+
 @case()
 def an_editor_stays_behind_after_a_later_edit_of_its_file():
     with Cluster(1, spare=2) as cluster, second_proxy(cluster) as there:
