@@ -121,12 +121,10 @@ void Control::on_topology_changed() {
   log::info("topology {} of cluster {}: {} shards, authority '{}'", topology->version.text(),
             topology->cluster.hex(), topology->shards.size(), topology->authority);
   for (const auto& [address, server] : servers_) server.link->show_topology();
-  std::erase_if(members_,
-                [&topology](const auto& item) { return topology->find_shard(item.first) == nullptr; });
   // Keys have moved with their slots: nobody should see the new slots beside the old figures for long.
   figures_timer_->start(limits::kHousekeepingInterval);
   take(control::TopologyTaken{topology});
-  if (!members_.empty()) sync_links();
+  update_members();
   if (!spread_timer_->active()) spread_timer_->start(limits::kSpreadInterval);
   if (on_topology) on_topology(topology);
   if (has_users_) {

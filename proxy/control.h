@@ -26,6 +26,7 @@
 #include "proxy/balancer.h"
 #include "proxy/cluster_change.h"
 #include "proxy/file_edits.h"
+#include "proxy/hidden_file.h"
 #include "proxy/key_use.h"
 #include "proxy/proxy_events.h"
 #include "proxy/servers_file_keeper.h"
@@ -98,6 +99,7 @@ class Control final : private PeerLinkHandler {
   struct KnownMembers {
     std::uint64_t applied = 0;  // by the replica that has reported them
     std::vector<MemberFigures> members;
+    bool is_reported = false;  // false: they are from members_file_, which has no replica ids
   };
 
   // A shard that has no leader in the best of its leader zones.
@@ -144,6 +146,11 @@ class Control final : private PeerLinkHandler {
 
   // control_members.cpp
   void record_members(const PeerLink& link, const PongMessage& pong);
+  // Fits members_ to a new topology.
+  void update_members();
+  // Saves the members of shards that have leaving ones. After a restart of the proxy, nobody else may know
+  // their addresses.
+  void store_members();
   // The members of the shard that the topology no longer lists for it.
   std::vector<Address> leaving_members(const Shard& shard) const;
   // Like leader_or_first(), but a leaving member may be the leader.
@@ -170,6 +177,8 @@ class Control final : private PeerLinkHandler {
   // These servers of the shard, with what they and their leader have reported.
   std::vector<ReplicaStatus> replica_statuses(const Shard& shard,
                                               const std::vector<Address>& addresses) const;
+  // Shows a replica as down as soon as its leader would, long before its link is closed.
+  void mark_silent_replicas(ShardStatus& shard) const;
   void add_removed_without_leader(ClusterStatus& status) const;
   void add_figures(ShardStatus& status, const Shard& shard) const;
   ShardMemory memory_of(const Shard& shard, const Server& leader) const;
@@ -185,6 +194,7 @@ class Control final : private PeerLinkHandler {
   Balancer balancer_{world_.scheduler, reconciler_, topology_};
   std::map<Address, Server> servers_;
   std::map<Id128, KnownMembers> members_;  // by shard; only for shards of the topology
+  HiddenFile members_file_{world_, options_.servers_file, "members"};
   control::LeaderPlan leader_plan_;
   std::map<std::string, AwayLeader> away_leaders_;  // by shard
   KeyUse use_;

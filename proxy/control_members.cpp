@@ -1,24 +1,55 @@
 // What the proxy knows of the shards' members, which differ from the topology's replicas during a change. It
 // is only shown to operators: no decision of the reconciler depends on it.
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <utility>
 
 #include "cluster/upstream/server_facts.h"
+#include "common/base/text.h"
 #include "proxy/control.h"
 
 namespace ringhold {
 
 void Control::record_members(const PeerLink& link, const PongMessage& pong) {
-  // A new leader reports no applied entry until it has its whole log.
-  if (pong.members.empty() || pong.applied == 0 || topology() == nullptr ||
-      topology()->find_shard(pong.shard) == nullptr)
-    return;
+  if (pong.members.empty() || topology() == nullptr || topology()->find_shard(pong.shard) == nullptr) return;
   KnownMembers& known = members_[pong.shard];
-  if (!link.leads() && pong.applied <= known.applied) return;
+  // A new leader reports no applied entry until it has its whole log, and neither does a restarted follower
+  // until it has a leader.
+  const bool is_newer = pong.applied > known.applied || (link.leads() && pong.applied != 0);
+  if (std::exchange(known.is_reported, true) && !is_newer) return;
   known.applied = pong.applied;
   if (known.members == pong.members) return;
   known.members = pong.members;
+  store_members();
   sync_links();
+}
+
+void Control::update_members() {
+  std::erase_if(members_, [this](const auto& item) { return topology()->find_shard(item.first) == nullptr; });
+  const std::vector<std::string_view> lines = split_at(members_file_.text(), '\n');
+  for (const Shard& shard : topology()->shards) {
+    if (members_file_.text().empty() || members_.contains(shard.id)) continue;
+    for (const std::string_view line : lines) {
+      const std::vector<std::string_view> words = split_at(line, ' ');
+      if (words.size() == 3 && words[0] == shard.id.hex())
+        members_[shard.id].members.push_back({{}, std::string(words[1]), words[2] == "voter"});
+    }
+  }
+  store_members();
+  if (!members_.empty()) sync_links();
+}
+
+// One line for each member: the shard's id, the address, and "voter" or "learner".
+void Control::store_members() {
+  std::string text;
+  for (const Shard& shard : topology()->shards) {
+    if (leaving_members(shard).empty()) continue;
+    for (const MemberFigures& member : members_.at(shard.id).members)
+      text +=
+          fmt::format("{} {} {}\n", shard.id.hex(), member.address, member.is_voter ? "voter" : "learner");
+  }
+  members_file_.store(std::move(text));
 }
 
 std::vector<Address> Control::leaving_members(const Shard& shard) const {
@@ -29,8 +60,8 @@ std::vector<Address> Control::leaving_members(const Shard& shard) const {
     // A replica that has moved is listed under its new address before its shard knows that.
     const auto is_it = [&](const Address& address) {
       const control::ServerFacts* server = find(reconciler_.servers(), address);
-      return address.text() == member.address ||
-             (server != nullptr && server->held && server->held->replica == member.replica);
+      return address.text() == member.address || (known->second.is_reported && server != nullptr &&
+                                                  server->held && server->held->replica == member.replica);
     };
     if (std::ranges::any_of(shard.replicas, is_it)) continue;
     if (Result<Address> address = parse_address(member.address)) leaving.push_back(std::move(*address));
@@ -62,8 +93,9 @@ void Control::add_membership(ReplicaStatus& replica, const Address& address, con
   const std::vector<MemberFigures>& members = known->second.members;
   const std::optional<control::ServerFacts> server = facts_at(address);
   const bool has_reported = server && server->is_up && server->has_introduced_itself();
-  auto member = has_reported ? std::ranges::find(members, server->holds->replica, &MemberFigures::replica)
-                             : members.end();
+  auto member = has_reported && known->second.is_reported
+                    ? std::ranges::find(members, server->holds->replica, &MemberFigures::replica)
+                    : members.end();
   if (member == members.end()) {
     member = std::ranges::find(members, replica.addr, &MemberFigures::address);
     replica.has_other_data = has_reported && member != members.end();

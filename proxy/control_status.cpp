@@ -2,11 +2,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <set>
 #include <string>
 #include <utility>
 
 #include "cluster/admin/memory_advice.h"
+#include "cluster/admin/quorum.h"
 #include "cluster/events/topology_events.h"
 #include "common/base/eviction_policy.h"
 #include "common/base/limits.h"
@@ -160,25 +160,44 @@ TrafficHistory::Shards Control::shard_counters() const {
   return counters;
 }
 
+void Control::mark_silent_replicas(ShardStatus& shard) const {
+  if (shard.replicas.size() + shard.leaving_replicas.size() < 2) return;
+  for (std::vector<ReplicaStatus>* list : {&shard.replicas, &shard.leaving_replicas}) {
+    for (ReplicaStatus& replica : *list) {
+      const Result<Address> address = parse_address(replica.addr);
+      const auto server = address ? servers_.find(*address) : servers_.end();
+      if (replica.state != "up" || server == servers_.end()) continue;
+      const auto silence = world_.clock.turn_time() - server->second.link->heard_at();
+      if (silence <= limits::kPeerHeardOfLate) continue;
+      replica.role = "unknown";
+      replica.state = fmt::format("down: no answer for {} s", silence / std::chrono::seconds(1));
+    }
+  }
+}
+
 // A shard that is down cannot report why its slots do not move.
 void Control::add_removed_without_leader(ClusterStatus& status) const {
-  std::set<std::string> names;
-  for (const MoveStatus& move : status.moves) names.insert(move.from);
-  for (const Shard& shard : topology_.current()->shards) {
-    if (!shard.leaves || names.contains(shard.name) || has_leader(shard)) continue;
-    status.waits.push_back(
-        fmt::format("shard '{0}' is empty, but has no leader to give the archive the end of its log; "
-                    "`ringhold cluster forget {0}` does without",
-                    shard.name));
-  }
-  for (const std::string& name : names) {
-    const Shard& shard = *topology_.current()->find_shard(name);
-    if (has_leader(shard)) continue;
-    status.waits.push_back(fmt::format(
-        "shard '{0}' has no leader to hand over its slots{1}", name,
-        shard.leaves
-            ? fmt::format("; if it is gone for good, `ringhold cluster forget {}` gives up its keys", name)
-            : ""));
+  for (std::size_t i = 0; i < status.shards.size(); ++i) {
+    const Shard& shard = topology()->shards[i];
+    const bool has_slots = std::ranges::count(status.moves, shard.name, &MoveStatus::from) > 0;
+    if (has_leader(shard) || (!has_slots && !shard.leaves)) continue;
+    std::string text =
+        fmt::format("shard '{}' {}", shard.name,
+                    has_slots ? "has no leader to hand over its slots"
+                              : "is empty, but has no leader to give the archive the end of its log");
+    // Nobody should be advised to give up keys that a running server still has.
+    if (const std::string survivor = running_voter(status.shards[i]); !survivor.empty()) {
+      text += fmt::format(
+          "; {} still has its data: start the other replicas, or, if they are lost, see --force-new-group in "
+          "the manual",
+          survivor);
+    } else if (!has_slots) {
+      text += fmt::format("; `ringhold cluster forget {}` does without", shard.name);
+    } else if (shard.leaves) {
+      text +=
+          fmt::format("; if it is gone for good, `ringhold cluster forget {}` gives up its keys", shard.name);
+    }
+    status.waits.push_back(std::move(text));
   }
 }
 
@@ -210,6 +229,8 @@ ClusterStatus Control::status() const {
     const Shard& shard = topology->shards[i];
     status.shards[i].replicas = replica_statuses(shard, shard.replicas);
     status.shards[i].leaving_replicas = replica_statuses(shard, leaving_members(shard));
+    status.shards[i].knows_members = members_.contains(shard.id) || !shard.is_durable();
+    mark_silent_replicas(status.shards[i]);
     add_figures(status.shards[i], shard);
     if (const auto away = away_leaders_.find(shard.name); away != away_leaders_.end()) {
       status.shards[i].leader_away_ms =

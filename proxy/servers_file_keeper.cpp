@@ -2,34 +2,17 @@
 
 #include <utility>
 
-#include "common/base/limits.h"
-#include "common/base/log.h"
-
 namespace ringhold {
-
-namespace {
-
-std::string basis_path_of(const std::string& path) {
-  const std::size_t name = path.rfind('/') + 1;
-  return path.substr(0, name) + "." + path.substr(name) + ".seen";
-}
-
-}  // namespace
 
 ServersFileKeeper::ServersFileKeeper(World world, std::string path, OnFile on_file)
     : world_(world),
       path_(std::move(path)),
-      basis_path_(basis_path_of(path_)),
       watch_(
           world_, path_,
           [this, on_file = std::move(on_file)](const Result<ServersFile>& file, const std::string& /*text*/) {
             on_file(file, std::exchange(origin_, control::Origin::kSaved));
           }),
-      basis_saver_(world_.disk) {
-  Result<std::string> stored =
-      world_.disk.read_file(basis_path_, limits::kFileBasisListsMax * limits::kServersFileBytesMax);
-  if (stored) basis_ = std::move(*stored);
-}
+      basis_(world_, path_, "seen") {}
 
 void ServersFileKeeper::read(control::Origin origin) {
   origin_ = origin;
@@ -49,18 +32,7 @@ void ServersFileKeeper::save(const std::string& text, control::Origin origin, Di
 }
 
 void ServersFileKeeper::store_basis(std::string basis) {
-  if (basis.empty() || basis == basis_) return;
-  basis_ = std::move(basis);
-  if (!is_saving_basis_) save_basis();
-}
-
-void ServersFileKeeper::save_basis() {
-  is_saving_basis_ = true;
-  basis_saver_.save(basis_path_, basis_, [this, saving = basis_](const Result<void>& saved) {
-    is_saving_basis_ = false;
-    if (!saved) log::debug("{}", saved.error().message);
-    if (saving != basis_) save_basis();
-  });
+  if (!basis.empty()) basis_.store(std::move(basis));
 }
 
 }  // namespace ringhold

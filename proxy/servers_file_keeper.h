@@ -12,6 +12,7 @@
 #include "cluster/control/reconciler.h"
 #include "cluster/topology/servers_watch.h"
 #include "common/reactor/file_saver.h"
+#include "proxy/hidden_file.h"
 
 namespace ringhold {
 
@@ -35,22 +36,17 @@ class ServersFileKeeper {
   void save(const std::string& text, control::Origin origin, DiskDone done);
 
   // What the last store_basis() of any earlier life has left; empty if there is nothing.
-  const std::string& basis() const { return basis_; }
+  const std::string& basis() const { return basis_.text(); }
   // A folder that cannot be written is no error.
   void store_basis(std::string basis);
 
  private:
-  void save_basis();
-
   World world_;
   std::string path_;
-  std::string basis_path_;
   control::Origin origin_ = control::Origin::kSaved;  // of what the watch reports
   ServersWatch watch_;
   std::unique_ptr<FileSaver> saver_;
-  std::string basis_;
-  FileSaver basis_saver_;
-  bool is_saving_basis_ = false;
+  HiddenFile basis_;
 };
 
 }  // namespace ringhold

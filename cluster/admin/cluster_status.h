@@ -130,6 +130,8 @@ struct ShardStatus {
   ShardMemory memory = {};
   // At a proxy: the members that are leaving. A data server has all members in `replicas`.
   std::vector<ReplicaStatus> leaving_replicas = {};
+  // False: no replica has reported its members, so there may be leaving ones that are not shown.
+  bool knows_members = true;
 
   // `replicas`, and then `leaving_replicas`.
   std::vector<const ReplicaStatus*> servers() const;

@@ -40,7 +40,9 @@ void warn_of_leader(const ShardStatus& shard, Warnings& out) {
   };
   const auto is_known = [](const ReplicaStatus* one) { return one->state != "unknown"; };
   if (std::ranges::any_of(servers, leads) || std::ranges::none_of(servers, is_known)) return;
-  const std::string cure = cure_for_shard(shard);
+  std::string cure = cure_for_shard(shard);
+  if (!shard.knows_members && cure.starts_with("start"))
+    cure += "; if you have just removed a replica from servers.json, the shard may still need that one, too";
   out.push_back(
       {"shard-down", fmt::format("shard {} has no leader{}{}", shard.name, cure.empty() ? "" : ": ", cure)});
 }

@@ -19,7 +19,8 @@ struct VoterStates {
       all.push_back(one->addr);
       if (one->has_other_data) {
         without_data.push_back(one->addr);
-      } else if (one->state == "up") {
+      } else if (one->state == "up" || (one->state == "joining" && shard.knows_members)) {
+        // A voter that has restarted is "joining" until it has a leader again.
         running.push_back(one->addr);
       } else if (one->state.starts_with("down")) {
         stopped.push_back(one->addr);
@@ -88,6 +89,11 @@ std::string cure_for_shard(const ShardStatus& shard) {
   return fmt::format(
       "it needs the earlier data directory of {}; if that is lost, see --force-new-group in the manual",
       address_list(voters.without_data, "or"));
+}
+
+std::string running_voter(const ShardStatus& shard) {
+  const VoterStates voters(shard);
+  return voters.running.empty() ? "" : std::string(voters.running.front());
 }
 
 std::string quorum_warning(const ShardStatus& shard) {

@@ -24,4 +24,7 @@ std::string cure_for_shard(const ShardStatus& shard);
 // running. Empty if the shard can lose another one.
 std::string quorum_warning(const ShardStatus& shard);
 
+// The address of a voter that is running with its data; empty if there is none.
+std::string running_voter(const ShardStatus& shard);
+
 }  // namespace ringhold

@@ -191,8 +191,11 @@ void Reconciler::pursue_takeover(const Shard& authority, const Address& asked) {
   const Address* candidate = takeover_candidate();
   if (candidate != nullptr && now_ - dead.down_since >= limits::kTakeoverAfter && server(*candidate).is_up)
     return request_wanted(*candidate, topology_->version, /*takeover=*/true);
+  const auto is_running = [&](const Address& address) {
+    return server(address).is_up && is_replica_of(server(address), authority);
+  };
   const std::string advice =
-      keeps_keys_on_disk(servers_, authority)
+      keeps_keys_on_disk(servers_, authority) && std::ranges::none_of(authority.replicas, is_running)
           ? fmt::format("; if it is lost for good: `ringhold cluster forget {}`", authority.name)
           : "";
   wait_for(fmt::format("shard '{}' at {}, which decides the topology, is down ({}){}", authority.name,

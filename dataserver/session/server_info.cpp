@@ -211,10 +211,16 @@ ClusterStatus ServerInfo::cluster_status() const {
   const bool is_lone_cache = status.shards.empty() && durable_ == nullptr;
   if (is_lone_cache || (status.shards.empty() && replica() != nullptr))
     status.shards.push_back({.name = process_.facts.shard, .slots = kSlotCount});
+  const Topology* topology = shard_.placement().topology().current().get();
+  const raft::Core* core = replica() != nullptr ? replica()->core() : nullptr;
+  std::string own_name = shard_.placement().ownership().shard();
+  // The topology no longer lists the address of a member that is leaving.
+  if (topology != nullptr && own_name.empty() && core != nullptr &&
+      core->membership().find(core->self()) != nullptr) {
+    if (const Shard* own = topology->find_shard(shard_.identity().shard)) own_name = own->name;
+  }
   for (ShardStatus& shard : status.shards) {
-    if (shard_.placement().topology().current() != nullptr &&
-        shard.name != shard_.placement().ownership().shard())
-      continue;
+    if (topology != nullptr && shard.name != own_name) continue;
     shard.keys = shard_.store().size();
     shard.bytes = shard_.store().used_bytes();
     shard.max_bytes = shard_.memory().configured_bytes();

@@ -5,6 +5,7 @@ import re
 from harness import transfer, workspace
 from harness.case import case
 from harness.dashboard import check_looks, dashboard, go, shows
+from harness.processes import run
 from harness.replicas import ReplicatedCluster
 from harness.wait import eventually
 
@@ -72,6 +73,95 @@ def the_last_listed_voter_is_needed():
         assert "no longer in servers.json are up; start " in warning and cluster.address(listed.name) in warning, warning
         listed.start()
         eventually(lambda: cluster.proxy.ringhold("SET", "k", "v").stdout == "OK\n", "the advice cures the shard", 30)
+
+
+@case(slow=True)
+def a_restarted_proxy_knows_the_leaving_voter():
+    with ReplicatedCluster(3, 2, spare=1) as cluster:
+        cluster["b4"].stop()
+        (dead, hidden), listed = cluster.followers("b"), cluster.leader("b")
+        dead.kill()
+        cluster.write(cluster.entries("a1", "a2", "a3", dead.name, listed.name, "b4"))
+        address = cluster.address(hidden.name)
+        notes = cluster.folder / ".servers.json.members"
+        eventually(lambda: any(address in text for text in warnings(cluster, "leaving")), "the edit is applied")
+        own = eventually(lambda: re.search(rf"{address} .*up, leaving .* no\b", hidden.ringhold("status").stdout), "it shows itself")
+        assert "do not stop it yet" in own.string
+
+        def restart_proxy(keeps_notes):
+            cluster.proxy.kill()
+            if not keeps_notes:
+                notes.unlink()
+            cluster.proxy.start()
+
+        listed.kill()
+        restart_proxy(keeps_notes=True)
+        cure = "shard b has no leader: start " + " or ".join(cluster.address(server.name) for server in (dead, listed))
+        eventually(lambda: warnings(cluster, "shard-down") == [cure], "only the voters are named")
+        assert re.search(rf"{address} .*up, leaving .* no\b", cluster.status_text()), cluster.status_text()
+
+        # A proxy on a new machine cannot know the address. It says so, and learns it from the first voter that starts.
+        hidden.kill()
+        restart_proxy(keeps_notes=False)
+        eventually(lambda: "the shard may still need that one" in "".join(warnings(cluster, "shard-down")), "the doubt is stated")
+        listed.start()
+        cure = f"shard b has no leader: start {cluster.address(dead.name)} or {address}"
+        eventually(lambda: warnings(cluster, "shard-down") == [cure], "the restarted voter has named the members")
+        hidden.start()
+        cluster["b4"].start()
+        eventually(lambda: not warnings(cluster, "leaving") and not warnings(cluster, "shard-down") and not notes.read_text(), "it has left", 30)
+
+
+@case()
+def a_frozen_follower_makes_the_others_needed():
+    with ReplicatedCluster(3) as cluster:
+        frozen = cluster.followers()[0]
+        frozen.pause()
+        try:
+            expected = {cluster.address(name): None if name == frozen.name else False for name in cluster.listed}
+            eventually(lambda: safe_to_stop(cluster) == expected, "the silence is noticed before the link is closed", 3)
+        finally:
+            frozen.resume()
+        eventually(lambda: list(safe_to_stop(cluster).values()) == [True] * 3, "it answers again")
+
+
+@case(variants={"start": "start", "force_new_group": "force"}, slow=True)
+def keys_that_a_running_replica_has_are_not_given_up(remedy):
+    with ReplicatedCluster(3, 2) as cluster:
+        pairs = cluster.fill(100)
+        cluster.wait_whole(lag_max=0)
+        assert cluster.proxy.ringhold("cluster", "pause", who="admin").returncode == 0
+        cluster.write(cluster.entries("a1", "a2", "a3"))
+        eventually(lambda: cluster.status()["shards"][1]["leaves"], "b is removed")
+        for name in ("b1", "b2"):
+            cluster[name].kill()
+        assert cluster.proxy.ringhold("cluster", "resume", who="admin").returncode == 0
+        eventually(lambda: "no leader to hand over" in cluster.status_text(), "the migration waits")
+        text = " ".join(cluster.status_text().split())
+        assert "forget" not in text and f"{cluster.address('b3')} still has its data: start the other replicas" in text, text
+        cluster["b3"].kill()
+        eventually(lambda: "ringhold cluster forget b" in " ".join(cluster.status_text().split()), "no replica is left")
+        if remedy == "start":
+            cluster["b1"].start()
+        else:
+            asked = run([*cluster["b3"].command, "--force-new-group", "ask"])
+            assert run([*cluster["b3"].command, *re.search(r"use (--force-new-group \w+)", asked.stderr)[1].split()]).returncode == 0
+        cluster["b3"].start()
+        eventually(lambda: len(cluster.status()["shards"]) == 1, "the advice lets b hand over its keys", 30)
+        assert cluster.proxy.redis().mget(list(pairs)) == list(pairs.values())
+
+
+@case(slow=True)
+def an_authority_with_a_running_replica_is_not_given_up():
+    with ReplicatedCluster(3, 2) as cluster:
+        for name in ("a1", "a2"):
+            cluster[name].kill()
+        eventually(lambda: warnings(cluster, "shard-down"), "a has no leader")
+        cluster.write(cluster.entries("b1", "b2", "b3"))
+        note = eventually(lambda: (cluster.status()["pending"] or {}).get("note"), "the edit waits")
+        assert "which decides the topology" in note and "forget" not in note, note
+        cluster["a3"].kill()
+        eventually(lambda: "ringhold cluster forget a" in cluster.status()["pending"]["note"], "no replica is left")
 
 
 @case()
