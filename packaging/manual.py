@@ -95,6 +95,8 @@ def read_program(path: Path, root: str) -> Program:
 
 def read_verb(path: Path, verb: str) -> str:
     said = ask(path, verb, "--help")
+    if "--help-all" in said.stdout:
+        said = ask(path, verb, "--help-all")
     if said.returncode != 0:
         raise SystemExit(f"{path} {verb} --help failed: {said.stderr}")
     return said.stdout

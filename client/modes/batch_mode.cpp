@@ -58,6 +58,7 @@ int run_one_shot(const Session& session, const std::vector<std::string>& args, c
     if (!reply) return report(session, reply.error());
     hide_echoed_url(*reply);
     const bool stops = reply->is_error() && session.stops_at_error;
+    if (reply->is_error() && !stops) reply->text = without_server_advice(reply->text);
     if (!(stops ? write_stderr(reply->text + "\n") : print(render_reply(*reply, args, session.output))))
       return kExitFailed;
     if (reply->is_error()) code = kExitFailed;

@@ -104,6 +104,21 @@ void take_tunnel(const std::vector<std::string>& line, CommandWords& words) {
   }
 }
 
+// `help` means --help, and `help cluster add` means `cluster add --help`.
+std::vector<std::string> with_help_option(std::vector<std::string> line, std::vector<std::string>& options) {
+  if (line.empty() || line[0] != "help") return line;
+  if (line.size() == 1) {
+    options.emplace_back("--help");
+    return {};
+  }
+  if (subcommand_named(line[1]) == nullptr) return line;
+  line.erase(line.begin());
+  line.resize(line[0] == "cluster" || line[0] == "tenant" ? std::min<std::size_t>(line.size(), 2) : 1);
+  if (line[0] == "cluster" && find_subcommand(line) == nullptr) line.resize(1);
+  line.emplace_back("--help");
+  return line;
+}
+
 CommandWords sort_given_words(int argc, const char* const* argv) {
   CommandWords words;
   int i = 1;
@@ -115,10 +130,12 @@ CommandWords sort_given_words(int argc, const char* const* argv) {
     if (with_value && i < argc && (!watch || begins_with_digit(argv[i])))
       words.options.emplace_back(argv[i++]);
   }
-  const std::vector<std::string> line(argv + i, argv + argc);
+  std::vector<std::string> line(argv + i, argv + argc);
   // A script's first key may be called "status".
-  if (!find_last_option(words.options, {"--eval"}))
+  if (!find_last_option(words.options, {"--eval"})) {
+    line = with_help_option(std::move(line), words.options);
     words.subcommand = find_subcommand(line, find_last_option(words.options, {"-x", "--stdin"}).has_value());
+  }
   if (words.is(SubcommandKind::kStatus)) {
     words.options.insert(words.options.end(), line.begin() + 1, line.end());
   } else if (words.is(SubcommandKind::kEvents)) {
@@ -154,14 +171,19 @@ CommandWords sort_words(int argc, const char* const* argv) {
 std::string asked_subcommand_help(const CommandWords& words) {
   const std::vector<std::string>& command = words.command;
   // Without one of the client's verbs, `cluster` begins a command for the server.
-  const bool is_bare_cluster = words.subcommand == nullptr && command.size() == 2 &&
-                               equals_ignore_case(command[0], "cluster") &&
-                               !find_last_option(words.options, {"--eval"});
-  if (words.subcommand == nullptr && !is_bare_cluster) return "";
+  const bool is_about_cluster = words.subcommand == nullptr && command.size() == 2 &&
+                                equals_ignore_case(command[0], "cluster") &&
+                                !find_last_option(words.options, {"--eval"});
+  if (words.subcommand == nullptr && !is_about_cluster) return "";
   if (!find_last_option(words.options, {"--help", "-h"}) && !find_last_option(command, {"--help", "-h"}))
     return "";
-  return subcommand_help(is_bare_cluster ? "cluster" : words.subcommand->name,
+  return subcommand_help(is_about_cluster ? "cluster" : words.subcommand->name,
                          command.size() > 1 ? command[1] : "");
+}
+
+bool is_bare_cluster(const CommandWords& words) {
+  return words.command == std::vector<std::string>{"cluster"} &&
+         !find_last_option(words.options, {"--eval", "-x", "--stdin"});
 }
 
 std::optional<std::size_t> find_last_option(const std::vector<std::string>& options,

@@ -33,6 +33,8 @@ CommandWords sort_words(int argc, const char* const* argv);
 
 // The subcommand's own help if the words ask for it with --help or -h. Otherwise it is empty.
 std::string asked_subcommand_help(const CommandWords& words);
+// Whether the command is `cluster`, without anything after it.
+bool is_bare_cluster(const CommandWords& words);
 
 // The position of the last option with one of these names. None is less than any position.
 std::optional<std::size_t> find_last_option(const std::vector<std::string>& options,

@@ -257,6 +257,7 @@ class Interactive {
     }
     const auto elapsed = std::chrono::steady_clock::now() - begun;
     hide_echoed_url(reply);
+    if (reply.is_error()) reply.text = without_server_advice(reply.text);
     if (failure_of(args[0], reply)) has_failed_ = true;
     if (output_.format == OutputFormat::kTerminal) pairs_.apply(args, reply);
     if (!show_reply(reply, args)) {

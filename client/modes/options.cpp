@@ -17,8 +17,10 @@
 #include "client/text/environment.h"
 #include "client/text/redis_cli_options.h"
 #include "client/text/server_url.h"
+#include "client/text/subcommand_help.h"
 #include "client/text/transfer_words.h"
 #include "common/base/log.h"
+#include "common/base/standard_streams.h"
 #include "common/base/text.h"
 #include "common/cli/command_line.h"
 #include "common/command/command_table.h"
@@ -215,6 +217,7 @@ Result<void> choose_certificate(ClientOptions& options, const Settings& settings
   options.names_certificate = find_last_option(words.options, {"--cert", "--key"}) ||
                               options.cert_file != folder + "/client.crt" ||
                               options.key_file != folder + "/client.key";
+  if (options.cert_file.empty() && !find_last_option(words.options, {"--key"})) options.key_file.clear();
   // After the loss of all machines there may be an archive, and no certificates yet.
   if (words.is(SubcommandKind::kTransfer) && reads_only_archive(words.command)) return {};
   const bool needs_admin = words.subcommand != nullptr && words.subcommand->needs_admin;
@@ -427,10 +430,14 @@ Result<std::chrono::milliseconds> parse_pause(const std::string& text) {
 std::variant<ClientOptions, int> parse_options(int argc, const char* const* argv) {
   if (argc == 3 && argv[1] == std::string_view("--complete")) return print_completion(argv[2]);
   CommandWords words = sort_words(argc, argv);
-  if (words.transfer_help) return run_transfer_help(words.command.front());
+  if (words.transfer_help) return run_transfer_help(words.command);
   if (const std::string help = asked_subcommand_help(words); !help.empty()) {
     fmt::print("{}", help);
     return 0;
+  }
+  if (is_bare_cluster(words)) {
+    write_stderr(subcommand_help("cluster"));
+    return CommandLine::kExitUsage;
   }
   ClientOptions options;
   CommandLine line("ringhold", summary());

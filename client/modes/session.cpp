@@ -29,11 +29,16 @@ std::string access_advice(const Session& session, std::string_view error) {
   return "";
 }
 
+std::string without_server_advice(std::string_view error) {
+  return std::string(error.substr(0, error.find(". Connect with admin.crt and admin.key")));
+}
+
 int report(const Session& session, const Error& why) {
   const std::string advice = access_advice(session, why.message);
   if (advice.empty()) return report(why);
-  const std::size_t length = why.message.size() - (why.message.ends_with('.') ? 1 : 0);
-  return report(Error{fmt::format("{}; {}", why.message.substr(0, length), advice)});
+  std::string message = without_server_advice(why.message);
+  if (message.ends_with('.')) message.pop_back();
+  return report(Error{fmt::format("{}; {}", message, advice)});
 }
 
 }  // namespace ringhold::client

@@ -40,6 +40,8 @@ int report(const Error& why);
 // Which options to type if `error` says that the connection lacks a certificate, a login or the role admin.
 // Otherwise it is empty.
 std::string access_advice(const Session& session, std::string_view error);
+// Removes the server's general advice from the end of an error, since access_advice() names the files.
+std::string without_server_advice(std::string_view error);
 // Like report(), and the line ends with that advice.
 int report(const Session& session, const Error& why);
 

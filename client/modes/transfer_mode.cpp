@@ -5,6 +5,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
@@ -75,8 +76,9 @@ int run_transfer(const ClientOptions& options, const std::optional<Credentials>&
   return become_transfer(std::move(words));
 }
 
-int run_transfer_help(const std::string& verb) {
-  return become_transfer({verb, "--help"});
+int run_transfer_help(const std::vector<std::string>& command) {
+  return become_transfer(
+      {command.front(), std::ranges::count(command, "--help-all") > 0 ? "--help-all" : "--help"});
 }
 
 }  // namespace ringhold::client

@@ -7,6 +7,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "client/connection/connection.h"
 #include "client/modes/options.h"
@@ -15,6 +16,7 @@ namespace ringhold::client {
 
 // These return only if the program cannot be started, with the exit code.
 int run_transfer(const ClientOptions& options, const std::optional<Credentials>& credentials);
-int run_transfer_help(const std::string& verb);
+// `command` begins with the verb.
+int run_transfer_help(const std::vector<std::string>& command);
 
 }  // namespace ringhold::client

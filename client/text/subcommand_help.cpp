@@ -187,12 +187,7 @@ Example:
     {"tenant set", R"(Usage: ringhold tenant set NAME SETTINGS
 
 Changes the settings of a tenant. The settings that you leave out keep their values.
-
-  --memory SIZE      The memory quota, for example 2gb
-  --eviction POLICY  What to evict at the quota, for example allkeys-lru
-  --rate N           The limit on commands per second
-  --clients N        The limit on connections
-  --databases LIST   The databases that the tenant can select, for example 0,1
+SETTINGS are those that `ringhold tenant add --help` lists.
 
 Example:
   ringhold tenant set shop --memory 4gb

@@ -47,6 +47,7 @@ TransferWords sort_transfer_words(std::span<const std::string> words) {
       sorted.own.push_back(word);
       if (is_among(kOwnValuedOptions, word) && has_next) sorted.own.push_back(words[++i]);
     } else {
+      sorted.asks_for_help = sorted.asks_for_help || word == "--help-all";
       sorted.passed.push_back(word);
     }
   }

@@ -68,6 +68,23 @@ struct CommandLine::Impl {
   std::deque<Setting> settings;  // CLI11's callbacks refer to them, so they must not move
   std::string arguments_name;
   std::vector<std::string>* arguments = nullptr;
+  std::vector<CLI::Option*> rare_options;
+
+  void hide_rare_options() {
+    if (rare_options.empty()) return;
+    constexpr std::size_t kColumns = 110;
+    std::string footer = "More options, which --help-all explains:";
+    std::size_t line_start = 0;
+    for (CLI::Option* option : rare_options) {
+      const std::string name = " --" + option->group("")->get_lnames().front();
+      if (footer.size() - line_start + name.size() > kColumns) {
+        line_start = footer.size();
+        footer += '\n';
+      }
+      footer += name;
+    }
+    app.footer(footer);
+  }
 
   // Returns the words for CLI11, which would take the next word as the value of "--name=". It would also take
   // the next option as the value, where the shell has dropped an unset variable that was not quoted.
@@ -310,6 +327,24 @@ void CommandLine::address(const std::string& name, std::optional<Address>& targe
   });
 }
 
+void CommandLine::shorten_help(std::string_view rare_options) {
+  CLI::App& app = impl_->app;
+  app.set_help_all_flag("--help-all", "Show all options and exit");
+  for (const std::string_view name : split_at(rare_options, ' ')) {
+    if (CLI::Option* option = app.get_option_no_throw(fmt::format("--{}", name)))
+      impl_->rare_options.push_back(option);
+  }
+  // The list of the rare options names it.
+  if (!impl_->rare_options.empty()) app.get_option("--help-all")->group("");
+}
+
+int CommandLine::print_help() const {
+  const std::string help = impl_->app.help();
+  const int columns = terminal_columns();
+  fmt::print("{}", columns > 0 ? wrapped_columns(help, columns) : help);
+  return 0;
+}
+
 std::optional<int> CommandLine::parse(int argc, const char* const* argv) {
   auto words = impl_->with_clear_values({argv + std::min(argc, 1), argv + argc});
   if (!words) return usage_error(words.error().message);
@@ -318,10 +353,10 @@ std::optional<int> CommandLine::parse(int argc, const char* const* argv) {
     impl_->app.parse(*words);
     if (impl_->arguments != nullptr) impl_->take_arguments();
   } catch (const CLI::CallForHelp&) {
-    const std::string help = impl_->app.help();
-    const int columns = terminal_columns();
-    fmt::print("{}", columns > 0 ? wrapped_columns(help, columns) : help);
-    return 0;
+    impl_->hide_rare_options();
+    return print_help();
+  } catch (const CLI::CallForAllHelp&) {
+    return print_help();
   } catch (const CLI::CallForVersion& version) {
     fmt::print("{}\n", version.what());
     return 0;

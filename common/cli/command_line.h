@@ -86,6 +86,10 @@ class CommandLine {
     });
   }
 
+  // Adds --help-all, which explains every option. --help then only names these options, which are separated
+  // by blanks. Names that are not declared are ignored. Call it after the declarations.
+  void shorten_help(std::string_view rare_options);
+
   // The exit code if the program should end now (everything has been printed), else nullopt.
   std::optional<int> parse(int argc, const char* const* argv);
 
@@ -103,6 +107,7 @@ class CommandLine {
 
   void option(const std::string& name, const std::string& current, const std::string& help,
               std::function<Result<void>(const std::string&)> take, IfEmpty if_empty = IfEmpty::kRefuse);
+  int print_help() const;
   Result<void> read_config();
 
   std::string program_;

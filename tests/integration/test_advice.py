@@ -31,6 +31,7 @@ SPEAKERS = {
     "transfer/": TRANSFERS,
     "client/modes/transfer_mode": ("ringhold", "cluster/up"),
     "client/": ("ringhold", "ringhold events", "ringhold tenant add", "ringhold tenant drop", "ringhold tunnel", *TRANSFERS),
+    "common/cli/command_line": ("ringhold", *TRANSFERS),
     # These messages of the servers are about a restore or an import.
     "cluster/admin/cluster_warnings": ("ringhold", "ringhold restore"),
     "dataserver/load/": LOADS,

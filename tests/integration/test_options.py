@@ -48,7 +48,10 @@ def expect_warnings(program, table):
 @case(variants=COMMANDS)
 def no_empty_value_is_taken_silently(command):
     program, arguments = command
-    options = set(re.findall(r"^  (?:-\w,)?(--[\w-]+)", run([*program, "--help"]).stdout, re.MULTILINE)) - {"--help", "--version"}
+    text = run([*program, "--help"]).stdout
+    if "--help-all" in text:
+        text = run([*program, "--help-all"]).stdout
+    options = set(re.findall(r"^  (?:-\w,)?(--[\w-]+)", text, re.MULTILINE)) - {"--help", "--help-all", "--version"}
     assert len(options) > 15, options
     for option in options - (MEANINGFUL if arguments else set()):
         others = ["--cert", "missing.crt"] if option == "--ca" else NO_CA

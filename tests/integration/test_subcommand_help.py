@@ -31,11 +31,32 @@ def each_has_its_own_help_with_an_example():
     for name in subcommands():
         done = client(*name.split(), "--help", RINGHOLD_ADDR="nonsense")
         assert done.returncode == 0 and not done.stderr and done.stdout == client(*name.split(), "-h").stdout, done
-        has_many_options = "--work-dir" in done.stdout
-        assert done.stdout.count("\n") <= (70 if has_many_options else 20), done.stdout
+        assert client("help", *name.split()).stdout == done.stdout, name
+        lines_max = 32 if "--help-all" in done.stdout else 20
+        assert done.stdout.count("\n") <= lines_max, done.stdout
         assert re.search(rf"^Examples?:\n  ringhold {name}\b", done.stdout, re.MULTILINE), done.stdout
         texts.add(done.stdout)
     assert len(texts) == len(subcommands())
+
+
+@case()
+def the_full_help_explains_what_the_short_one_only_names():
+    for name in ("backup", "restore", "undo-flush", "import", "verify", "export"):
+        named = re.findall(r"--[\w-]+", client(name, "--help").stdout.partition("--help-all explains:")[2])
+        explained = re.findall(r"^  (?:-\w,)?(--[\w-]+)", client(name, "--help-all", RINGHOLD_ADDR="nonsense").stdout, re.MULTILINE)
+        assert "--addr" in named and set(named) < set(explained), (name, named, explained)
+
+
+@case()
+def an_incomplete_command_gets_help():
+    assert client("help").stdout == client("--help").stdout
+    bare = client("cluster")
+    assert bare.returncode == 2 and bare.stderr == client("cluster", "--help").stdout, bare
+    for typed, meant in (("lst", "list"), ("lst archive", "list"), ("chek archive", "check")):
+        done = client("backup", *typed.split())
+        assert done.returncode == 2 and f"did you mean 'ringhold backup {meant}" in done.stderr, done
+    for folder in ("last", "./lst"):
+        assert client("backup", folder).returncode == 1, "it gets as far as the missing certificates"
 
 
 @case()
@@ -70,12 +91,13 @@ def the_advised_options_give_access():
             place = ["-p", cluster.proxy.port, "--ca", "my certs/ca.crt"]
             refused = client(*place, *certificate, *words, cwd=folder)
             advice = re.search(r"start ringhold with .*(--cert .*)", refused.stderr)
-            assert refused.returncode == 1 and advice, refused
+            assert refused.returncode == 1 and advice and (refused.stdout + refused.stderr).count("--cert") == 1, refused
             done = client(*place, *shlex.split(advice[1]), *words, cwd=folder)
             assert done.returncode == 0, done
 
         as_client = ["--cert", "my certs/client.crt", "--key", "my certs/client.key"]
         follow(["--cert", "", "--key", ""], "PING")
+        follow(["--cert", ""], "PING")
         for words in ("ACL LIST", "cluster resume", "tenant list"):
             follow(as_client, *words.split())
         define(cluster.proxy, "default off")

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "common/base/log.h"
+#include "common/base/nearest_word.h"
 #include "common/base/text.h"
 #include "common/cli/command_line.h"
 #include "common/cli/password.h"
@@ -64,6 +65,14 @@ constexpr VerbHelp kVerbs[] = {
      "The file to write", "  ringhold export dump.rdb\n"},
 };
 
+// --help only names these, and --help-all explains them.
+constexpr std::string_view kRareOptions =
+    "snapshot-every give-up-after no-snapshot force again job forget no-users ttl skip partial cluster "
+    "allow-cut-end s3-endpoint s3-region s3-credentials s3-host-style s3-kms-key s3-ca source-user "
+    "sentinel-password-file source-ca source-cert source-key target-user target-ca target-cert target-key "
+    "one-redis-as format no-field-deadlines json work-dir addr ca cert key user config "
+    "log-level version help";
+
 std::optional<std::string> variable(const char* name) {
   const char* value = std::getenv(name);
   return value != nullptr && *value != '\0' ? std::optional<std::string>(value) : std::nullopt;
@@ -92,6 +101,7 @@ class Parser {
     if (help.verb == Verb::kVerify) declare_verify();
     if (help.verb == Verb::kExport) declare_export();
     declare_common();
+    line_.shorten_help(kRareOptions);
   }
 
   std::variant<Options, int> parse(const std::vector<std::string>& words) {
@@ -100,7 +110,8 @@ class Parser {
     for (const std::string& word : words) arguments.push_back(word.c_str());
     if (const auto code = line_.parse(static_cast<int>(arguments.size()), arguments.data())) return *code;
     take_second_verb();
-    Result<void> good = check_places();
+    Result<void> good = check_second_verb();
+    if (good) good = check_places();
     if (good) good = check_combinations();
     if (good) good = take_passwords();
     if (good) good = check_use();
@@ -301,6 +312,20 @@ class Parser {
       return;
     request_.verb = places[0] == "list" ? Verb::kBackupList : Verb::kBackupCheck;
     places.erase(places.begin());
+  }
+
+  // `backup lst` must not write a backup into a new directory of that name. A word with other letters than
+  // the verb's, such as "last", is taken as a directory.
+  Result<void> check_second_verb() const {
+    if (request_.verb != Verb::kBackup || request_.places.empty()) return {};
+    const std::string& word = request_.places.front();
+    const std::string meant = nearest_word(word, {"list", "check"});
+    std::error_code ignored;
+    if (meant.empty() || std::filesystem::exists(word, ignored)) return {};
+    if (request_.places.size() > 1) return Error{fmt::format("did you mean 'ringhold backup {}'?", meant)};
+    if (word.find_first_not_of(meant) != std::string::npos) return {};
+    return Error{fmt::format(
+        "did you mean 'ringhold backup {} DEST'? To back up into a new directory, write ./{}", meant, word)};
   }
 
   bool ends_a_load() const { return request_.verb != Verb::kBackup && (request_.abort || request_.finish); }
