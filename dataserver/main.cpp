@@ -372,25 +372,28 @@ int run(int argc, char** argv) {
   line.size("value-bytes-max", flags.value_bytes_max,
             "The largest value that is accepted (with --data-dir: 16mb at most)");
   line.size("max-memory", flags.max_memory,
-            "The memory limit for keys and values; 0: none (default: by the cgroup's limit, else none)");
+            "The memory limit for keys and values; 0 means no limit (default: derived from the cgroup's "
+            "memory limit, if there is one)");
   line.size("script-memory", flags.script_memory,
-            "The memory limit of Lua and of the texts of scripts, for all tenants together (default: 2gb, or "
-            "less by the cgroup's limit)");
+            "The memory limit for Lua and the scripts' source code, for all tenants together (default: 2gb, "
+            "or less if the cgroup has a memory limit)");
   line.duration("tenant-script-time-limit", flags.tenant_script_time,
-                "After this time a tenant's script is ended if others wait for it");
+                "How long a tenant's script may run while other clients are waiting");
   line.text("machine", flags.machine,
-            "The machine that it runs on (default: the host of its advertised address)", IfEmpty::kWarn);
-  line.text("zone", flags.zone,
-            "What fails together with its machine, such as a rack or a data centre (default: the machine)",
+            "The name of this server's machine (default: the host of its advertised address)",
             IfEmpty::kWarn);
+  line.text(
+      "zone", flags.zone,
+      "The failure domain of this server, such as a rack or an availability zone (default: its machine)",
+      IfEmpty::kWarn);
   line.text("leader-zones", flags.leader_zones,
-            "The zones that should lead, the best first, such as east,west; the same at all servers",
+            "The preferred zones for leaders, best first, such as east,west; give all servers the same list",
             IfEmpty::kWarn);
   line.size("archive-log-max", flags.archive_log_bytes_max,
-            "With --data-dir: the most log that is kept for a backup that has fallen behind");
+            "With --data-dir: how much log to keep for a backup that has fallen behind");
   line.each(
       "keep-flushed",
-      "With --data-dir: for how long `ringhold undo-flush` can undo a flush; 0: not at all (default: 1d)",
+      "With --data-dir: how long to keep flushed keys for `ringhold undo-flush`; 0 keeps none (default: 1d)",
       [&flags](const std::string& text) -> Result<void> {
         const auto time = text == "0" ? parse_duration(text) : parse_duration_with_unit(text);
         if (!time) return time.error();
@@ -411,31 +414,32 @@ int run(int argc, char** argv) {
               if (flags.eviction) return {};
               return Error{fmt::format("'{}' is not one of {}", text, policies)};
             });
-  line.text(
-      "data-dir", flags.data_dir,
-      "The directory of the log: every write is on disk, on a majority of the shard's replicas, before it "
-      "is acknowledged; without it, this is a cache");
-  line.text("join", flags.join, "HOST:PORT of a replica whose shard this one joins, if --data-dir is empty",
+  line.text("data-dir", flags.data_dir,
+            "Make this server durable, and keep its log and snapshots in this directory; without this "
+            "option, the server is a cache");
+  line.text("join", flags.join,
+            "Join the shard of the replica at this HOST:PORT, if the data directory is empty",
             IfEmpty::kWarn);
   line.flag("bootstrap", flags.bootstrap,
             "Create shard --name with one replica in the empty --data-dir, print its id and exit");
   line.text("force-new-group", flags.force_new_group,
-            "Make this the only replica of a shard that has lost its majority, and exit; the value ask "
-            "explains it");
+            "Recover a shard that has lost its majority for good: make this its only replica, and exit. Run "
+            "--force-new-group ask first: it explains the risk, and prints the value to give");
   line.choice(
       "reads", flags.reads, {{"lease", Reads::kLease}, {"quorum", Reads::kQuorum}, {"local", Reads::kLocal}},
       "How a replica makes sure that a read is not stale: by the leader's lease, by asking a majority, "
       "or not at all");
   line.duration("election-timeout", flags.election_timeout,
-                "A replica asks for votes when its leader has been silent for one to two times this; raise "
-                "it for slow networks");
+                "Start an election when the leader has been silent for between this long and twice this "
+                "long; raise it for slow networks");
   line.text("backup", flags.backup, "The file that the keys are backed up to, and restored from at the start",
             IfEmpty::kWarn);
   line.text("backup-interval", flags.backup_interval,
             "The time between two backups (0: only on SAVE, BGSAVE and shutdown)");
   line.text("check-backup", flags.check_backup, "Verify this backup, print a summary and exit");
   line.address("proxy", flags.proxy_addr,
-               "HOST:PORT of a proxy that runs in this process, and takes --servers and the like");
+               "Also run a proxy in this process, at this HOST:PORT; configure it with the proxy's flags, "
+               "such as --servers");
   line.address(
       "proxy-advertise", flags.proxy_advertise,
       "HOST:PORT under which clients reach the proxy (default: --proxy, or the host of --advertise)");

@@ -49,10 +49,11 @@ void declare(CommandLine& line, ProxyFlags& flags) {
   line.text("sentinel-peers", flags.sentinel_peers,
             "HOST:PORT,... that --sentinel names as the other sentinels (default: its port + 20 and + 30)",
             IfEmpty::kWarn);
-  line.text("servers", flags.servers, "The file that lists the data servers; it is watched");
+  line.text("servers", flags.servers, "The file that lists the data servers; it is reloaded when it changes");
   line.number("conns", flags.conns, {1, 1000}, "Connections to each data server, shared by the threads");
   line.text("stop-delay", flags.stop_delay,
-            "After SIGTERM, for how long it goes on serving while it reports that it is not ready");
+            "How long to keep serving after SIGTERM. The proxy reports that it is not ready, so that a load "
+            "balancer can move clients away");
 }
 
 Result<void> complete(ProxyFlags& flags) {

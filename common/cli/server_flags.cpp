@@ -31,15 +31,19 @@ void declare(CommandLine& line, ServerFlags& flags) {
               {{"required", ClientAuth::kRequired}, {"optional", ClientAuth::kOptional}},
               "Whether clients must show a certificate; without one they have to AUTH");
   line.text("password-file", flags.password_file,
-            "Passwords for AUTH: lines user:role:password, mode 0600 or 0640; it is watched", IfEmpty::kWarn);
+            "A file with one user:role:password per line, for AUTH; it needs mode 0600 or 0640, and is "
+            "reloaded when it changes",
+            IfEmpty::kWarn);
   line.text("acl-file", flags.acl_file,
-            "The users of the whole cluster, in the format of Redis's aclfile; it is watched");
+            "A file with the users of the whole cluster, in the format of Redis's aclfile; it is reloaded "
+            "when it changes");
   line.number("connections-max", flags.connections_max, {1, kConnectionsLimitMax},
-              "The most connections (default: 20000, or fewer by --buffer-memory)");
+              "The maximum number of connections (default: 20000, or fewer if --buffer-memory is small)");
   line.number("connections-per-address-max", flags.connections_per_address_max, {1, kConnectionsLimitMax},
-              "The most connections from one address");
+              "The maximum number of connections from one IP address");
   line.size("buffer-memory", flags.buffer_memory,
-            "The most that all clients' buffers may hold (default: 2gb, or less by the cgroup's limit)");
+            "The memory limit for all clients' buffers together (default: 2gb, or less if the cgroup has a "
+            "memory limit)");
   line.duration("deadline", flags.deadline, "How long a command may wait for another server");
 }
 
