@@ -100,7 +100,7 @@ void Trader::send(const std::vector<Command>& commands, const Then& then) {
     const bool is_passing = failure->text.starts_with("CLUSTERDOWN") ||
                             failure->text.starts_with("UNCERTAIN") ||
                             failure->text.find("was ended after a second") != std::string::npos;
-    // Exempt by docs/scripts.md: "It is the second leader that was lost or replaced"
+    // Exempt by docs/scripts.md: "Two leaders in a row have failed or were replaced"
     const bool met_two_failovers = failure->text.find("one leader after another") != std::string::npos;
     if ((must_be_available_ && !met_two_failovers) || !is_passing)
       books_.complain(fmt::format("{} got {}", first, failure->text));

@@ -37,7 +37,7 @@ UnixMs draw_far_deadline(SimRng& rng, UnixMs now) {
   return nearest_far_deadline(now + kFarDeadlineMs + rng.between(0, 1000) * kDeadlineStepMs);
 }
 
-// Exempt by docs/replication.md: "keeps its time to live, so its date shifts by the difference"
+// Exempt by docs/replication.md: "its absolute expiry time shifts by the difference"
 KeyContents with_drawn_deadlines(KeyContents contents) {
   for (auto& [key, content] : contents) {
     if (content.deadline != kNoDeadline) content.deadline = nearest_far_deadline(content.deadline);
