@@ -89,7 +89,7 @@ def saved(name, lines):
 # Seconds of the machine's own, references that others count, the wording of help, and what has no other reply than an error.
 # Exempt by docs/redis-compatibility.md: "HELP describes the subcommands in Ringhold's words."
 _HELP_TEXTS = {"function|help", "object|help", "script|help", "xgroup|help", "xinfo|help"}
-# Exempt by docs/redis-compatibility.md: "also answers 1 for such an integer if it was copied by COPY."
+# Exempt by docs/redis-compatibility.md: "After COPY, Redis answers 1 for such an integer"
 NOT_COMPARED = {"function|kill", "object|freq", "object|idletime", "object|refcount", "script|debug", "script|kill", *_HELP_TEXTS}
 
 

@@ -4,7 +4,7 @@
 HEAD = b"HYLL\x01\0\0\0" + b"\0" * 7 + b"\x80"
 # Rows of runs that Redis refuses at once or accepts. Not too short or too long by a little: Redis changes some registers
 # before it refuses, or reads beyond the end.
-# Exempt by docs/redis-compatibility.md: "A damaged HyperLogLog may fail differently."
+# Exempt by docs/redis-compatibility.md: "Ringhold and Redis may give different errors."
 SPARSE = [b"\x7f\xff", b"\x80\x7f\xfe", b"", b"\xff" * 4096]
 
 

@@ -36,7 +36,7 @@ class ListCommands:
         options = []
         for word in (b"RANK", b"COUNT", b"maxlen", b"foo"):
             value = self.index(rng)
-            # Exempt by docs/redis-compatibility.md: "-9223372036854775808 finds nothing, because it has no positive counterpart."
+            # Exempt by docs/redis-compatibility.md: "-9223372036854775808 finds nothing, because it has no positive counterpart"
             if rng.random() < (0.05 if word == b"foo" else 0.4) and not (word == b"RANK" and value == LEAST):
                 options += [word, value]
         return [b"LPOS", key, rng.choice(ITEMS)] + options

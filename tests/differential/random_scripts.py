@@ -10,7 +10,7 @@ from random_strings import random_value
 UNORDERED = [b"HGETALL", b"HKEYS", b"HVALS", b"SMEMBERS", b"SINTER", b"SUNION", b"SDIFF", b"HSCAN", b"SSCAN", b"ZSCAN"]
 UNORDERED += [b"SPOP", b"SRANDMEMBER", b"HRANDFIELD", b"ZRANDMEMBER", b"RANDOMKEY", b"KEYS", b"SCAN", b"DBSIZE", b"@scan"]
 # Exempt by docs/redis-compatibility.md: "In database 0 a script must declare its keys"
-# Exempt by docs/redis-compatibility.md: "counts as a change only in Redis. A failed BITFIELD that creates its key counts as a change only in Ringhold."
+# Exempt by docs/redis-compatibility.md: "in Redis, but not in Ringhold. A failed BITFIELD that creates its key counts as a change in Ringhold"
 LEFT_OUT = UNORDERED + [b"FLUSHALL", b"FLUSHDB", b"BITFIELD", b"SORT"]
 # Redis keeps the sign of a score of minus zero in places, which comes from these.
 # Exempt by docs/redis-compatibility.md: "A score of -0 is stored as 0; Redis keeps -0 in large sorted sets."

@@ -67,7 +67,7 @@ def random_pattern(rng, tag):
     """Any but "**" and longer, which in Redis alone does not match the empty key."""
     pattern = b"".join(rng.choice(PATTERN_PARTS) for _ in range(rng.randrange(7)))
     pattern = tag * (rng.random() < 0.8) + pattern
-    # Exempt by docs/redis-compatibility.md: "** matches the empty key."
+    # Exempt by docs/redis-compatibility.md: "** also matches a key whose name is the empty string."
     return pattern if pattern.strip(b"*") else pattern[:1]
 
 

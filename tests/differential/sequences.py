@@ -140,7 +140,7 @@ def commands_of(rng, of_type, keys, tag, version, calm):
     kinds["hyperloglog"] = HyperLogLogCommands(keys_of("hyperloglog")).command
     kinds["scripts"] = ScriptCommands(everything, own, lambda: comparable(rng, in_scripts, version)).command
     # Random picks and members without order could not be told from mistakes. Bitmaps:
-    # Exempt by docs/redis-compatibility.md: "counts as a change only in Redis. A failed BITFIELD that creates its key counts as a change only in Ringhold."
+    # Exempt by docs/redis-compatibility.md: "in Redis, but not in Ringhold. A failed BITFIELD that creates its key counts as a change in Ringhold"
     if of_type == "transactions":
         several = [kinds[kind] for kind in ("string", "list")]
 
@@ -151,7 +151,7 @@ def commands_of(rng, of_type, keys, tag, version, calm):
         if of_type in kinds:
             return kinds[of_type](rng)
         args = rng.choice(several)(rng)
-        # Exempt by docs/redis-compatibility.md: "An LTRIM that removes nothing counts as a change only in Redis."
+        # Exempt by docs/redis-compatibility.md: "an LTRIM that removes nothing counts as a change in Redis"
         # Exempt by docs/redis-compatibility.md: "after GETEX … PERSIST on a watched key that has no time to live"
         while of_type == "transactions" and args[0].upper() in (b"LTRIM", b"GETEX"):
             args = rng.choice(several)(rng)
@@ -183,7 +183,7 @@ def is_comparable(args):
     # Exempt by docs/redis-compatibility.md: "Refused unless it names the selected database"
     if name == b"COPY":
         return not any(word.upper() == b"DB" and 0 < number_of(after) < 16 for word, after in zip(args[3:], args[4:]))
-    # Exempt by docs/redis-compatibility.md: "-9223372036854775808 finds nothing, because it has no positive counterpart."
+    # Exempt by docs/redis-compatibility.md: "-9223372036854775808 finds nothing, because it has no positive counterpart"
     if name == b"LPOS":
         return b"-9223372036854775808" not in args
     return True

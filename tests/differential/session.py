@@ -231,7 +231,7 @@ class _Run:
 
     def end_if_encoded_anew(self, exchange, at):
         """The order of its elements may differ from then on."""
-        # Exempt by docs/redis-compatibility.md: "A value from another slot is encoded anew, as by RESTORE"
+        # Exempt by docs/redis-compatibility.md: "to another slot gets a fresh encoding, as after RESTORE"
         is_encoding = command_name(exchange.args) == "object|encoding" and all(map(_BULK.match, (exchange.ours, exchange.theirs)))
         if not self.session.tagged or not (is_encoding or _ENCODING.sub(b"", exchange.ours) == _ENCODING.sub(b"", exchange.theirs)):
             return

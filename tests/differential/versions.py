@@ -79,7 +79,7 @@ class Redis74(Version):
             # Exempt by docs/redis-compatibility.md: "Scripts cannot call WAIT or WAITAOF."
             # Redis 7.4.7 breaks the protocol if a script raises an error with a line break.
             return not re.search(rb"'wait'| 0 wait |^error\(.*\\r\\n", b" ".join(args[1:]))
-        # Exempt by docs/redis-compatibility.md: "and what Redis 8.8 and Valkey 9.1 have added for the older types"
+        # Exempt by docs/redis-compatibility.md: "it also has the newer commands of Redis 8.8 and Valkey 9.1"
         if name in (b"HSETEX", b"HGETEX", b"HGETDEL"):
             return False
         # Exempt by docs/redis-compatibility.md: "Options may come in any order."

@@ -153,7 +153,7 @@ bool MixedClient::report(std::span<const Call> calls, const std::optional<Replie
         !was_too_large())
       load_.complain(
           fmt::format("'{}' got {} though nothing has failed", calls[i].text(), describe_reply(reply)));
-    // Exempt by docs/errors.md: "A Redis Cluster client at a data server needs keys of one slot."
+    // Exempt by docs/errors.md: "all keys of a command must be in the same slot."
     if (!is_at_proxy_ && reply.text.starts_with("CROSSSLOT") &&
         (calls[i].row->routing == Routing::kSplit || load_.calls.is_untagged()))
       continue;

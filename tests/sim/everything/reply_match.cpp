@@ -37,7 +37,7 @@ double slack_of(const CommandRow& row) {
 bool has_only_a_shape(const Call& call) {
   // SORT … BY leaves elements of equal weight in the order in which a set has them.
   if (call.row->keys.patterns) return call.has_word("BY") && !call.has_word("STORE");
-  // Exempt by docs/redis-compatibility.md: "A value from another slot is encoded anew"
+  // Exempt by docs/redis-compatibility.md: "to another slot gets a fresh encoding"
   return shows_layout(*call.row) && slack_of(*call.row) == 0;
 }
 
