@@ -5,7 +5,7 @@ ringhold_library(rh_transfer_writes
 
 # RDB files and DUMP payloads as records, and records as an RDB file.
 ringhold_library(rh_transfer_rdb
-  SOURCES rdb_export.cpp rdb_records.cpp
+  SOURCES exported_value.cpp rdb_export.cpp rdb_records.cpp
   LINKS rh_transfer_writes rh_transfer_base rh_backup rh_formats)
 
 # What a Redis leaves on its disk, as a source.

@@ -2,185 +2,20 @@
 
 #include <fmt/format.h>
 
-#include <map>
 #include <optional>
 #include <utility>
-#include <vector>
 
 #include "common/base/text.h"
 #include "common/formats/crc64.h"
-#include "common/formats/rdb_document.h"
 #include "common/formats/rdb_writer.h"
 #include "dataserver/backup/field_items.h"
-#include "dataserver/backup/stream_items.h"
+#include "transfer/files/exported_value.h"
 
 namespace ringhold::transfer {
 
 namespace {
 
 constexpr std::size_t kExportPieceBytes = limits::kMiB;
-
-rdb::Type exported_type(ValueType type) {
-  switch (type) {
-    case ValueType::kList:
-      return rdb::Type::kList;
-    case ValueType::kSet:
-      return rdb::Type::kSet;
-    case ValueType::kZset:
-      return rdb::Type::kZset;
-    case ValueType::kHash:
-      return rdb::Type::kHash;
-    case ValueType::kStream:
-      return rdb::Type::kStream;
-    case ValueType::kJson:
-      return rdb::Type::kOther;
-    case ValueType::kString:
-      break;
-  }
-  return rdb::Type::kString;
-}
-
-// What stands in front of a value: the bytes of a string, or the elements of a collection.
-std::uint64_t exported_count(const Record& record) {
-  if (record.type != ValueType::kString)
-    return record.items.size() / (type_row(record.type).has_pairs ? 2 : 1);
-  std::uint64_t bytes = 0;
-  for (const std::string_view item : record.items) bytes += item.size();
-  return bytes;
-}
-
-// False if they are malformed. Precondition: it is no stream.
-bool export_items(const Record& record, rdb::Writer& out) {
-  for (std::size_t i = 0; i < record.items.size(); ++i) {
-    const std::string_view item = record.items[i];
-    const bool is_score = record.type == ValueType::kZset && i % 2 == 1;  // the same 8 bytes in both formats
-    if (is_score && item.size() != sizeof(double)) return false;
-    if (is_score || record.type == ValueType::kString) {
-      out.raw(item);
-    } else if (record.type == ValueType::kJson) {
-      rdb::write_document(out, item);
-    } else {
-      out.text(item);
-    }
-  }
-  return true;
-}
-
-class ExportedStream {
- public:
-  // False if the item is malformed, or out of place.
-  bool add(std::string_view bytes) {
-    const std::optional<StreamItem> item = decode_stream_item(bytes);
-    if (!item) return false;
-    const rdb::EntryId id{item->id.ms, item->id.number};
-    switch (item->kind) {
-      case StreamItem::Kind::kHead:
-        state_.last = id;
-        state_.max_deleted = {item->max_deleted.ms, item->max_deleted.number};
-        state_.added = item->count;
-        return true;
-      case StreamItem::Kind::kEntry:
-        return add_entry(id, item->rest);
-      case StreamItem::Kind::kGroup:
-        state_.groups.push_back({.name = std::string(item->rest),
-                                 .last = id,
-                                 .read = static_cast<std::int64_t>(item->count - 1)});
-        consumers_.clear();
-        return true;
-      case StreamItem::Kind::kConsumer:
-        if (state_.groups.empty()) return false;
-        state_.groups.back().consumers.push_back({std::string(item->rest), item->time});
-        return consumers_.emplace(item->consumer, consumers_.size()).second;
-      case StreamItem::Kind::kProducerMarks:
-      case StreamItem::Kind::kProduced:
-        has_losses_ = true;
-        return true;
-      case StreamItem::Kind::kPending:
-        break;
-    }
-    if (item->consumer == PendingEntry::kReleased && !state_.groups.empty()) {
-      state_.groups.back().pending.push_back({id, rdb::Pending::kReleased, 0, item->count});
-      return true;
-    }
-    const auto consumer = consumers_.find(item->consumer);
-    if (consumer == consumers_.end()) return false;
-    state_.groups.back().pending.push_back({id, consumer->second, item->time, item->count});
-    return true;
-  }
-
-  // In the form of Redis 7.0, which has neither producers nor released entries.
-  void finish(rdb::Writer& out) {
-    for (rdb::Group& group : state_.groups) has_losses_ = group.give_released_to_nameless() || has_losses_;
-    writer_.finish(state_, out);
-  }
-  bool has_losses() const { return has_losses_; }
-  bool has_unportable_field() const { return writer_.has_unportable_field(); }
-
- private:
-  bool add_entry(const rdb::EntryId& id, std::string_view encoded) {
-    if (id <= std::exchange(top_, id) || id > state_.last || !StreamFields::check(encoded)) return false;
-    fields_.clear();
-    StreamFields::visit(
-        encoded, [this](std::uint64_t count) { fields_.reserve(count); },
-        [this](std::string_view field) { fields_.push_back(field); });
-    writer_.add(id, fields_);
-    return true;
-  }
-
-  rdb::StreamWriter writer_;
-  rdb::StreamState state_;
-  rdb::EntryId top_;
-  std::map<std::uint32_t, std::size_t> consumers_;  // of the last group: their indexes, by number
-  std::vector<std::string_view> fields_;
-  bool has_losses_ = false;
-};
-
-// A value whose last part has not come yet.
-struct ExportedValue {
-  std::uint64_t count = 0;
-  rdb::Writer body;
-  ExportedStream stream;
-  std::vector<std::string> timed_items;  // of a hash: its form depends on all deadlines
-  UnixMs earliest = kNoDeadline;         // of these
-
-  bool add(const Record& record) {
-    count += exported_count(record);
-    if (record.has_field_deadlines) return add_timed_items(record);
-    if (record.type != ValueType::kStream) return export_items(record, body);
-    for (const std::string_view item : record.items) {
-      if (!stream.add(item)) return false;
-    }
-    if (record.is_last) stream.finish(body);
-    return true;
-  }
-
-  bool add_timed_items(const Record& record) {
-    for (std::size_t i = 0; i < record.items.size(); i += 2) {
-      const std::optional<FieldItem> field = decode_field_item(record.items[i]);
-      if (!field) return false;
-      earliest = earlier_deadline(earliest, field->deadline);
-    }
-    timed_items.insert(timed_items.end(), record.items.begin(), record.items.end());
-    return true;
-  }
-
-  void drop_field_deadlines(UnixMs now) {
-    std::vector<std::string> kept;
-    for (std::size_t i = 0; i < timed_items.size(); i += 2) {
-      const UnixMs deadline = decode_field_item(timed_items[i]).value().deadline;
-      if (deadline != kNoDeadline && deadline <= now) continue;
-      kept.push_back(std::move(timed_items[i]));
-      kept.push_back(std::move(timed_items[i + 1]));
-    }
-    timed_items = std::move(kept);
-    count = timed_items.size() / 2;
-    earliest = kNoDeadline;
-  }
-};
-
-Error cannot_export(std::string_view key, std::string_view why) {
-  return {fmt::format("the key \"{}\" cannot be exported: {}", printable(key), why)};
-}
 
 class RdbFileExport final : public RdbExport {
  public:
@@ -198,11 +33,10 @@ class RdbFileExport final : public RdbExport {
 
   Result<void> take(const Record& record) override {
     INVARIANT(record.database != kOneRedisSource);
-    if (type_row(record.type).has_pairs && record.items.size() % 2 != 0)
-      return cannot_export(record.key, "its items are not in pairs");
     if (!record.is_first || !record.is_last || record.type == ValueType::kStream ||
         record.has_field_deadlines)
       return take_part(record);
+    if (Result<void> paired = check_pairs(record); !paired) return paired;
     if (begin_key(record, exported_count(record)) && !export_items(record, out_))
       return cannot_export(record.key, "its items are malformed");
     return flush_if_full();
@@ -219,7 +53,7 @@ class RdbFileExport final : public RdbExport {
   }
 
   Result<void> finish() override {
-    if (!open_.empty()) return cannot_export(open_.begin()->first.second, "its last part is missing");
+    if (Result<void> whole = values_.check_all_whole(); !whole) return whole;
     out_.opcode(rdb::Opcode::kEnd);
     out_.little(rdb::crc64(out_.bytes(), checksum_), sizeof checksum_);
     return write_(out_.take());
@@ -239,11 +73,7 @@ class RdbFileExport final : public RdbExport {
     if (first_document_)
       add(fmt::format("the key \"{}\" is a JSON document, so the file needs a server with the JSON module",
                       *first_document_));
-    if (first_lossy_stream_)
-      add(fmt::format(
-          "streams such as \"{}\" lose their idempotent IDs, and entries that XNACK has released go to a "
-          "consumer with an empty name",
-          *first_lossy_stream_));
+    if (first_lossy_stream_) add(stream_losses_warning(*first_lossy_stream_));
     return all;
   }
 
@@ -259,16 +89,14 @@ class RdbFileExport final : public RdbExport {
   }
 
   Result<void> take_part(const Record& record) {
-    const auto [place, is_new] = open_.try_emplace({record.database, std::string(record.key)});
-    if (is_new != record.is_first) return cannot_export(record.key, "its parts are out of order");
-    if (!place->second.add(record)) return cannot_export(record.key, "its items are malformed");
-    if (!record.is_last) return {};
-    ExportedValue value = std::move(place->second);
-    open_.erase(place);
+    Result<std::optional<ExportedValue>> whole = values_.add(record);
+    if (!whole) return whole.error();
+    if (!*whole) return {};
+    ExportedValue& value = **whole;
     if (drops_field_deadlines_ && value.earliest != kNoDeadline) value.drop_field_deadlines(created_at_);
     if (value.stream.has_unportable_field() && unportable_streams_++ == 0)
       first_unportable_ = printable(record.key);
-    if (value.stream.has_losses() && !first_lossy_stream_) first_lossy_stream_ = printable(record.key);
+    if (value.stream.has_losses() && !first_lossy_stream_) first_lossy_stream_ = record.key;
     if (!begin_key(record, value.count, value.earliest)) return {};
     if (record.has_field_deadlines) return write_fields(value);
     for (std::size_t at = 0; at < value.body.bytes().size(); at += kExportPieceBytes) {
@@ -340,7 +168,7 @@ class RdbFileExport final : public RdbExport {
   rdb::Writer out_;
   std::uint64_t checksum_ = 0;                 // of what was flushed
   SourceDatabase database_ = kOneRedisSource;  // none is selected at first
-  std::map<std::pair<SourceDatabase, std::string>, ExportedValue> open_;
+  ExportedValues values_;
   std::uint64_t unportable_streams_ = 0;
   std::string first_unportable_;
   std::optional<std::string> first_timed_hash_;
