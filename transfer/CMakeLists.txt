@@ -7,6 +7,7 @@ add_subdirectory(load)
 add_subdirectory(archive)
 add_subdirectory(flushes)
 add_subdirectory(redis)
+add_subdirectory(export)
 add_subdirectory(commands)
 add_subdirectory(process)
 

@@ -61,6 +61,14 @@ bool is_at_terminal() {
          (foreground <= 0 || foreground == getpgrp());
 }
 
+Error interruption(const Request& request) {
+  if (request.verb != Verb::kExport || !request.finish)
+    return Error{"interrupted; repeat the command to go on"};
+  return Error{
+      "interrupted, and the cluster may be closed: repeat the command, or open the cluster with `ringhold "
+      "export --abort`"};
+}
+
 Result<Report> run_on(Reactor& reactor, const Options& options) {
   ProgressLines progress(reactor.loop(), write_stderr, isatty(STDERR_FILENO) == 1);
   std::unique_ptr<Network> redis;
@@ -82,7 +90,7 @@ Result<Report> run_on(Reactor& reactor, const Options& options) {
             return ask_user(question);
           },
       .has_terminal = !options.json && is_at_terminal()};
-  Result<Report> outcome = Error{"interrupted; repeat the command to go on"};
+  Result<Report> outcome = interruption(options.request);
   Program program(reactor.world(), options.request, surroundings, [&](Result<Report> report) {
     outcome = std::move(report);
     reactor.loop().stop();

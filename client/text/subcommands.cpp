@@ -94,8 +94,9 @@ constexpr Subcommand kSubcommands[] = {
     {.name = "export",
      .kind = SubcommandKind::kTransfer,
      .needs_admin = true,
-     .hint = "file [--help]",
-     .help = "ringhold export FILE                 writes an RDB file that Redis and Valkey load\n"},
+     .hint = "<file | redis://host> [--help]",
+     .help =
+         "ringhold export FILE|redis://HOST    copies the keys into an RDB file, or into a running Redis\n"},
 };
 
 }  // namespace

@@ -20,6 +20,7 @@ TRANSFERS = (*LOADS, "ringhold backup", "ringhold verify", "ringhold export")
 SPEAKERS = {
     "transfer/commands/backup": ("ringhold backup", "ringhold restore"),
     "transfer/commands/export": ("ringhold export",),
+    "transfer/export/": ("ringhold export",),
     "transfer/commands/import": ("ringhold import",),
     "transfer/commands/restore": ("ringhold restore",),
     "transfer/commands/users": ("ringhold restore",),

@@ -10,7 +10,9 @@ import time
 
 from harness import certs, workspace
 from harness.case import MissedLimit, case
+from harness.keyspace import ask, send
 from harness.reader import Reader
+from harness.redis_releases import RealRedis
 from harness.wait import eventually
 
 PAGE = workspace.ROOT / "docs" / "troubleshooting.md"
@@ -106,3 +108,23 @@ def the_first_backup_goes_as_the_page_says():
         reader.type("cluster/up --shards 3 --detach")
         reader.type(START)
         follow(reader, steps_by_heading(workspace.ROOT / "docs" / "backups.md")["A first backup and restore"])
+
+
+@case(timeout=120)
+def the_ways_back_to_redis_go_as_the_page_says():
+    sections = steps_by_heading(workspace.ROOT / "docs" / "going-back.md")
+    with Reader() as reader, RealRedis() as redis:
+
+        def follow_section(heading):
+            follow(reader, [[line.replace("6379", str(redis.port)) for line in step] for step in sections.pop(heading)])
+
+        send(redis, ("SET", "outdated", 1))
+        follow_section("A cluster to practise on")
+        follow_section("A planned return")
+        assert sorted(ask(redis, "KEYS", "*")) == [b"greeting", b"jobs"]
+        follow_section("Change your mind")
+        follow_section("Return with a file")
+        send(redis, ("FLUSHALL",))
+        follow_section("Return after a disaster")
+        assert send(redis, ("GET", "greeting"), ("LRANGE", "jobs", 0, -1)) == [b"hello", [b"first", b"second"]]
+        assert not sections

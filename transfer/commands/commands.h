@@ -2,6 +2,7 @@
 #pragma once
 
 #include "transfer/commands/context.h"
+#include "transfer/redis/redis_commands.h"
 
 namespace ringhold::transfer {
 
@@ -13,5 +14,8 @@ Result<Report> run_undo_flush(const Context& context);
 Result<Report> run_import(const Context& context);
 Result<Report> run_verify(const Context& context);
 Result<Report> run_export(const Context& context);
+
+// How to reach the Redis that the command line names.
+Result<RedisSourceOptions> redis_options(const Context& context);
 
 }  // namespace ringhold::transfer

@@ -1,203 +1,87 @@
-// ringhold export: a cut of an archive as an RDB file. A running cluster is first backed up into the work
-// directory.
+// ringhold export: writes a cut of an archive to an RDB file or a running Redis. transfer/export/README.md has
+// the order of the steps, and what a failure of each leaves behind.
 #include <fmt/format.h>
 
 #include <optional>
-#include <set>
 #include <utility>
 
-#include "common/base/database_name.h"
 #include "common/base/text.h"
-#include "common/reactor/file_replacement.h"
-#include "transfer/archive/archiver.h"
 #include "transfer/base/times.h"
 #include "transfer/commands/commands.h"
-#include "transfer/commands/tenants.h"
-#include "transfer/files/rdb_export.h"
+#include "transfer/commands/export_destination.h"
+#include "transfer/redis/redis_commands.h"
 
 namespace ringhold::transfer {
 
 namespace {
 
-// Passes on what is selected, in the databases that it has in the file.
-class ExportFilter final : public RecordSink {
- public:
-  ExportFilter(const Context& context, Selection selection, RecordSink& out)
-      : context_(context), selection_(std::move(selection)), out_(out) {}
-
-  Result<void> take(const Record& record) override {
-    if (!selection().takes(record.database, record.key)) return {};
-    const Result<Database> place = place_of(record.database);
-    if (!place) return place.error();
-    Record placed = record;
-    placed.database = place->number;
-    keys_ += record.is_last ? 1 : 0;
-    return out_.take(placed);
-  }
-  Result<void> take_library(std::string_view code) override {
-    if (selection().is_partial()) return {};
-    ++libraries_;
-    return out_.take_library(code);
-  }
-  Result<void> take_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause) override {
-    return out_.take_misfit(database, key, cause);
-  }
-  void warn(std::string_view text) override { context_.progress.warn(text); }
-  void advance(std::uint64_t done, std::uint64_t total) override {
-    context_.progress.advance(done, total);
-    context_.tasks.yield_if_due();
-  }
-
-  std::uint64_t keys() const { return keys_; }
-  std::uint64_t libraries() const { return libraries_; }
-
- private:
-  const Selection& selection() const { return selection_; }
-
-  Result<Database> place_of(SourceDatabase source) {
-    const std::optional<Database> target = selection().target_of(source);
-    if (!target)
-      return Error{fmt::format("database {} has keys, and --database gives its number to another one",
-                               source_database_name(source))};
-    filled_.add(*target);
-    const Database one_redis{static_cast<std::uint8_t>(context_.request.one_redis_as.value_or(0))};
-    if (filled_.has(kOneRedis) && filled_.has(one_redis))
-      return Error{fmt::format(
-          "the keys behind --one-redis need a database of their own in the file, and database {} has keys: "
-          "name an empty one with --one-redis-as N, or choose with --database",
-          name_of(one_redis))};
-    return *target == kOneRedis ? one_redis : *target;
-  }
-
-  const Context& context_;
-  Selection selection_;
-  RecordSink& out_;
-  DatabaseSet filled_;
-  std::uint64_t keys_ = 0;
-  std::uint64_t libraries_ = 0;
-};
-
-// Appends one piece while the next is made.
-class FileWriter {
- public:
-  FileWriter(Tasks& tasks, std::unique_ptr<WritableFile> file) : tasks_(tasks), file_(std::move(file)) {}
-
-  Result<void> append(std::string bytes) {
-    if (Result<void> written = settle(); !written) return written;
-    bytes_ += bytes.size();
-    outcome_.reset();
-    file_->append(std::move(bytes), [this](Result<void> outcome) {
-      outcome_ = std::move(outcome);
-      tasks_.wake();
-    });
-    return {};
-  }
-  Result<void> sync() {
-    if (Result<void> written = settle(); !written) return written;
-    return tasks_.await<Result<void>>([this](auto done) { file_->sync(std::move(done)); });
-  }
-  // Waits for the last append.
-  Result<void> settle() {
-    tasks_.wait([this] { return outcome_.has_value(); });
-    return *outcome_;
-  }
-  std::uint64_t bytes() const { return bytes_; }
-
- private:
-  Tasks& tasks_;
-  std::unique_ptr<WritableFile> file_;
-  std::optional<Result<void>> outcome_{std::in_place};  // of the last append; none while it runs
-  std::uint64_t bytes_ = 0;
-};
-
-Result<void> check_destination(const Context& context, const std::string& path) {
-  const Result<PathInfo> found = context.tasks.world().disk.inspect_path(path);
-  if (!found) return found.error();
-  if (found->kind == PathInfo::Kind::kDirectory)
-    return Error{fmt::format("{} is a directory; name a file, such as dump.rdb in it", path)};
-  if (found->kind == PathInfo::Kind::kFile && context.request.load.existing != Existing::kReplace)
-    return Error{fmt::format("{} exists; to overwrite it, say --replace", path)};
-  return {};
+bool has_succeeded(const Result<Report>& report) {
+  return report && report->failure.empty();
 }
 
-Result<Report> write_export(const Context& context, FileWriter& file, std::set<std::string>& damaged) {
-  const Request& request = context.request;
-  const Result<std::unique_ptr<ObjectStore>> store =
-      context.open_store(request.from.empty() ? request.work_dir + "/export" : request.from);
-  if (!store) return store.error();
-  if (request.from.empty()) {
-    const Result<Archived> archived =
-        archive(context.cluster, **store, context.progress,
-                {.is_temporary = true, .name = "export " + request.places.front(), .is_stopping = [] {
-                   return false;
-                 }});
-    if (!archived) return archived.error();
+// `closing` is null without --finish.
+Result<Report> export_keys(const Context& context, ExportDestination& destination, ClosingJob* closing) {
+  const bool is_dry_run = context.request.load.is_dry_run;
+  Result<std::optional<Report>> prepared = destination.prepare();
+  if (!prepared) return prepared.error();
+  if (*prepared) return std::move(**prepared);
+  if (const Result<void> free = closing != nullptr ? closing->check_can_close() : Result<void>(); !free)
+    return free.error();
+  ExportSource source(context);
+  if (is_dry_run || (closing != nullptr && !closing->is_closed())) {
+    if (const Result<void> taken = source.refresh(); !taken) return taken.error();
+    Result<Report> plan = destination.rehearse(source);
+    if (has_succeeded(plan) && closing != nullptr) plan->lines.emplace_back("would close the cluster first");
+    if (is_dry_run || !has_succeeded(plan)) return plan;
   }
-  CutRequest cut = context.cut();
-  if (!request.from.empty()) cut.damaged = &damaged;
-  const auto source = open_archive(context, **store, cut);
-  if (!source) return source.error();
-  Selection selection = request.load.selection;
-  if (!selection.source_tenant().empty()) {
-    if (const Result<void> found = select_source_tenant((*source)->read_users(), selection); !found)
-      return found.error();
-  } else if ((*source)->has_tenants()) {
-    context.progress.warn("the keys of tenants are left out: export each with --tenant");
-  }
-  (*source)->want_only(selection.sources());
-  const UnixMs time = (*source)->time_by_clock();
-  const std::unique_ptr<RdbExport> rdb =
-      RdbExport::make([&file](std::string bytes) { return file.append(std::move(bytes)); }, time,
-                      request.format, request.no_field_deadlines);
-  ExportFilter filter(context, std::move(selection), *rdb);
-  context.progress.begin("writing");
-  Result<void> written = (*source)->read(filter);
-  if (written) written = rdb->finish();
-  if (written) written = file.sync();
-  if (!written) return written.error();
-  if (const std::string warning = rdb->warning(); !warning.empty()) context.progress.warn(warning);
-  Report report;
-  report.lines.push_back(fmt::format("wrote {} and {} to {} ({}), as of {}", counted(filter.keys(), "key"),
-                                     counted(filter.libraries(), "library"), request.places.front(),
-                                     format_bytes(file.bytes()), format_time(time)));
-  report.fields.time("time", time).number("keys", filter.keys()).number("libraries", filter.libraries());
-  report.fields.number("bytes", file.bytes());
+  Result<void> done = closing != nullptr ? closing->close(context.progress) : Result<void>();
+  if (done) done = source.refresh();
+  if (!done) return done.error();
+  Result<Report> report = destination.write(source);
+  if (!has_succeeded(report)) return report;
+  if (closing != nullptr) done = closing->check_still_closed();
+  if (closing != nullptr && done) done = closing->mark_finished();
+  if (done) done = destination.commit();
+  if (!done) return done.error();
+  report->fields.flag("finished", closing != nullptr);
+  if (closing != nullptr)
+    report->lines.emplace_back("the export has every acknowledged write, and the cluster stays closed");
   return report;
-}
-
-// Each further attempt has one snapshot less to choose from, and begins the file anew.
-Result<Report> export_to(const Context& context, const std::string& path) {
-  for (std::set<std::string> damaged;;) {
-    auto created = context.tasks.await<Result<std::unique_ptr<WritableFile>>>(
-        [&](auto done) { context.tasks.world().disk.create_file(path, std::move(done)); });
-    if (!created) return created.error();
-    FileWriter file(context.tasks, std::move(*created));
-    const std::size_t known = damaged.size();
-    Result<Report> report = write_export(context, file, damaged);
-    // No append may be under way when the file is replaced or removed.
-    const Result<void> settled = file.settle();
-    if (damaged.size() == known) return report;
-    if (!settled) return settled.error();
-  }
 }
 
 }  // namespace
 
+Report export_report(std::string_view verb, std::string_view destination, const ExportSource::Counts& counts,
+                     std::uint64_t bytes, UnixMs time) {
+  Report report;
+  report.lines.push_back(fmt::format("{} {} and {} to {} ({}), as of {}", verb, counted(counts.keys, "key"),
+                                     counted(counts.libraries, "library"), destination, format_bytes(bytes),
+                                     format_time(time)));
+  report.fields.time("time", time).number("keys", counts.keys).number("libraries", counts.libraries);
+  report.fields.number("bytes", bytes);
+  return report;
+}
+
 Result<Report> run_export(const Context& context) {
-  Tasks& tasks = context.tasks;
-  Disk& disk = tasks.world().disk;
-  const FileReplacement replacement(disk, context.request.places.front(), ".unfinished");
-  const std::string& path = replacement.target();
-  const std::string& unfinished = replacement.aside();
-  if (const Result<void> free = check_destination(context, path); !free) return free.error();
-  Result<Report> report = export_to(context, unfinished);
-  // Somebody may have made the file meanwhile.
-  Result<void> placed = report ? check_destination(context, path) : report.error();
-  if (placed) placed = tasks.await<Result<void>>([&](auto done) { replacement.commit(std::move(done)); });
-  if (placed) return report;
-  static_cast<void>(
-      tasks.await<Result<void>>([&](auto done) { disk.remove_file(unfinished, std::move(done)); }));
-  return placed.error();
+  const Request& request = context.request;
+  if (request.abort) return abort_export(context.cluster, context.job());
+  const bool is_to_redis = is_redis_url(request.places.front());
+  std::optional<ClosingJob> job;
+  if (request.finish || (is_to_redis && request.from.empty())) {
+    Result<ClosingJob> found =
+        ClosingJob::look(context.cluster, request.places.front(), request.load.selection);
+    if (!found) return found.error();
+    job.emplace(std::move(*found));
+  }
+  const std::unique_ptr<ExportDestination> destination =
+      is_to_redis ? make_redis_destination(context, job ? &*job : nullptr) : make_file_destination(context);
+  Result<Report> outcome = export_keys(context, *destination, request.finish ? &*job : nullptr);
+  if (has_succeeded(outcome)) return outcome;
+  Report report = outcome ? std::move(*outcome) : Report{.failure = outcome.error().message};
+  for (const std::string& state : {destination->give_up(), request.finish ? job->reopen() : std::string()}) {
+    if (!state.empty()) report.failure += ". " + state;
+  }
+  return report;
 }
 
 }  // namespace ringhold::transfer

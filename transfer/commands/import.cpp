@@ -12,26 +12,6 @@ namespace ringhold::transfer {
 
 namespace {
 
-Result<RedisSourceOptions> redis_source(const Context& context) {
-  const Request& request = context.request;
-  Result<RedisUrl> url = parse_redis_url(request.places.front());
-  if (!url) return url.error();
-  if (url->database)
-    context.progress.warn(fmt::format(
-        "the URL ends with /{}, so other databases and all functions are left out", *url->database));
-  if (!request.source_user.empty()) url->user = request.source_user;
-  if (request.source_password) url->password = request.source_password;
-  const Result<Network*> network = context.surroundings.redis_network(url->with_tls);
-  if (!network) return network.error();
-  return RedisSourceOptions{.url = std::move(*url),
-                            .sentinel_password = request.sentinel_password,
-                            .network = *network,
-                            .work_dir = request.work_dir,
-                            .follow = request.follow,
-                            .scan = request.scan,
-                            .is_stopping = context.is_stopping};
-}
-
 Result<Report> import_files(const Context& context, LoadRequest load) {
   const Request& request = context.request;
   const std::string& path = request.places.front();
@@ -54,6 +34,27 @@ Result<Report> import_files(const Context& context, LoadRequest load) {
 
 }  // namespace
 
+Result<RedisSourceOptions> redis_options(const Context& context) {
+  const Request& request = context.request;
+  Result<RedisUrl> url = parse_redis_url(request.places.front());
+  if (!url) return url.error();
+  if (url->database)
+    context.progress.warn(fmt::format(
+        "the URL ends with /{}, so other databases and all functions are left out", *url->database));
+  if (!request.source_user.empty()) url->user = request.source_user;
+  if (request.source_password) url->password = request.source_password;
+  const Result<Network*> network = context.surroundings.redis_network(url->with_tls);
+  if (!network) return network.error();
+  return RedisSourceOptions{.url = std::move(*url),
+                            .sentinel_password = request.sentinel_password,
+                            .network = *network,
+                            .work_dir = request.work_dir,
+                            .follow = request.follow,
+                            .scan = request.scan,
+                            .is_stopping = context.is_stopping,
+                            .command = request.verb == Verb::kExport ? "export" : "import"};
+}
+
 Result<Report> run_import(const Context& context) {
   const Request& request = context.request;
   if (request.abort) return abort_load(context.cluster, context.job());
@@ -63,7 +64,7 @@ Result<Report> run_import(const Context& context) {
   if (!load.selection.target_tenant().empty())
     context.progress.say("tenants have no functions, so any of the source are left out");
   if (!is_redis_url(request.places.front())) return import_files(context, std::move(load));
-  const Result<RedisSourceOptions> source = redis_source(context);
+  const Result<RedisSourceOptions> source = redis_options(context);
   if (!source) return source.error();
   load.title = "import " + source->url.text;
   load.options = request.follow ? " --follow" : request.scan ? " --scan" : "";
@@ -71,7 +72,7 @@ Result<Report> run_import(const Context& context) {
 }
 
 Result<Report> run_verify(const Context& context) {
-  const Result<RedisSourceOptions> source = redis_source(context);
+  const Result<RedisSourceOptions> source = redis_options(context);
   if (!source) return source.error();
   Selection selection = context.request.load.selection;
   if (const Result<void> found = select_target_tenant(context, selection); !found) return found.error();

@@ -12,7 +12,7 @@ namespace {
 // At a proxy's --one-redis address, database 0 is another one than at its main address.
 Result<void> adapt_to_address(Cluster& cluster, Request& request) {
   Selection& selection = request.load.selection;
-  const bool ends_job = request.abort || request.finish;
+  const bool ends_job = request.ends_job();
   const bool is_of_redis = (request.verb == Verb::kImport || request.verb == Verb::kVerify) &&
                            (!ends_job || !selection.named_databases().empty());
   // A source of Ringhold's has both databases.

@@ -29,6 +29,8 @@ inline constexpr std::string_view kNewestFlush = "newest";
 inline constexpr std::string_view kAllFlushes = "all";  // with --forget
 
 struct Request {
+  // Whether it only ends a job that another command has begun. `export --finish` begins one.
+  bool ends_job() const { return verb != Verb::kBackup && (abort || (finish && verb != Verb::kExport)); }
   // Users refer to databases and tenants by number and name, so they come only with all of these unchanged.
   bool may_restore_users() const {
     const Selection& selection = load.selection;
@@ -73,7 +75,7 @@ struct Request {
   bool list = false;
   bool yes = false;  // also restore, import
 
-  // import, verify
+  // import, verify. An export uses `finish` too, and logs in to its Redis with the user and passwords.
   bool allows_cut_end = false;
   bool scan = false;
   bool finish = false;

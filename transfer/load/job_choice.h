@@ -26,6 +26,11 @@ class JobChoice {
   std::vector<std::string> phrases_;  // of the title
 };
 
+// Whether it is the job by which `ringhold export --finish` has closed the cluster.
+inline bool is_export(const LoadSpec& spec) {
+  return spec.title.starts_with("export ");
+}
+
 // The error if these jobs are open, and none of them is the one that was named.
 Error no_such_job(const std::vector<LoadSpec>& open);
 

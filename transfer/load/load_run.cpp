@@ -7,6 +7,7 @@
 
 #include "common/base/bug.h"
 #include "common/base/checksum.h"
+#include "transfer/load/job_choice.h"
 #include "transfer/load/selection.h"
 
 namespace ringhold::transfer {
@@ -81,6 +82,10 @@ SlotSet units_to_move(const Target& target, const LoadSpec& spec) {
 }
 
 Error has_not_ended(const LoadSpec& other, std::string_view consequence) {
+  if (is_export(other))
+    return Error{
+        fmt::format("`ringhold {}` has closed the cluster: open it with `ringhold export --abort --job {}`",
+                    other.title, other.id())};
   return Error{
       fmt::format("`ringhold {}` has not ended, and {}: wait for it. If it has stopped, repeat that command, "
                   "or give it up "
@@ -133,6 +138,11 @@ Result<Target> begin_at_rest(Cluster& cluster, Progress& progress, const LoadRun
 }
 
 }  // namespace
+
+Result<Target> begin_without_steps(Cluster& cluster, Progress& progress, LoadSpec& spec) {
+  return begin_at_rest(cluster, progress, {.spec = spec, .replaced = spec.databases}, spec,
+                       draw_token(cluster));
+}
 
 Result<void> run_empty_job(Cluster& cluster, Progress& progress, const std::string& title,
                            LoadRun::Options options) {

@@ -97,6 +97,10 @@ class LoadRun {
   ExistingKeys existing_keys_;
 };
 
+// Begins a job that closes its databases, and sends no step, so their keys stay. It waits while the job's
+// slots move, and sets `spec.run`. Returns the target as it is once all shards have begun.
+Result<Target> begin_without_steps(Cluster& cluster, Progress& progress, LoadSpec& spec);
+
 // Runs a job without databases, for what `options` adds to its steps.
 Result<void> run_empty_job(Cluster& cluster, Progress& progress, const std::string& title,
                            LoadRun::Options options);

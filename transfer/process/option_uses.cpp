@@ -27,7 +27,7 @@ bool is_of_a_server(const std::string& place) {
 
 // --abort and --finish read no source, and neither does a restore that only gives up the users.
 void add_job_uses(const Request& request, std::vector<OptionUse>& uses) {
-  const bool goes_on = request.verb == Verb::kBackup || (!request.abort && !request.finish);
+  const bool goes_on = !request.ends_job();
   const bool has_source = request.verb != Verb::kRestore || !request.places.empty();
   for (const std::string_view names :
        {kOfLoads, kOfBuckets, kOfRunningSources,
@@ -60,14 +60,19 @@ void add_archive_uses(const Request& request, std::vector<OptionUse>& uses) {
 
 void add_source_uses(const Request& request, std::vector<OptionUse>& uses) {
   const Result<RedisUrl> url = parse_redis_url(request.places.empty() ? "" : request.places.front());
+  const bool is_export = request.verb == Verb::kExport;
   uses.insert(
       uses.end(),
-      {{kOfRunningSources, url.ok(), "unless the source is a running Redis"},
+      {{kOfRunningSources, url.ok() || is_export, "unless the source is a running Redis"},
        {"allow-cut-end", !url.ok(), "when the source is a running Redis"},
-       {"source-ca source-cert source-key", url.ok() && url->with_tls,
+       {"source-ca source-cert source-key target-ca target-cert target-key", url.ok() && url->with_tls,
         "without TLS: the URL must begin with rediss"},
        {"sentinel-password-file", url.ok() && !url->sentinel_name.empty(), "unless the URL names sentinels"},
-       {"source-user", request.source_password.has_value(), "without a password for the source"}});
+       {"source-user", request.source_password.has_value(), "without a password for the source"},
+       {"target-user", request.source_password.has_value(), "without a password for the target"},
+       {"target-user target-password-file skip again", url.ok() || !is_export,
+        "unless the target is a running Redis"},
+       {"format", !url.ok(), "when the target is a running Redis"}});
 }
 
 }  // namespace

@@ -18,7 +18,7 @@
 #include "transfer/archive/archive_source.h"
 #include "transfer/base/times.h"
 #include "transfer/process/option_uses.h"
-#include "transfer/redis/redis_commands.h"
+#include "transfer/redis/redis_source.h"
 
 namespace ringhold::transfer {
 
@@ -61,8 +61,13 @@ constexpr VerbHelp kVerbs[] = {
      "  ringhold import redis://old-redis:6379 --follow\n"},
     {"verify", Verb::kVerify, "Compares the cluster with a running Redis or Valkey.", "URL",
      "The source, as for import", "  ringhold verify redis://old-redis:6379\n"},
-    {"export", Verb::kExport, "Writes an RDB file that Redis 7.0 and later, and Valkey, load.", "FILE",
-     "The file to write", "  ringhold export dump.rdb\n"},
+    {"export", Verb::kExport,
+     "Copies the keys into a running Redis or Valkey, or writes an RDB file. Both need Redis 7.0 or later.",
+     "TARGET",
+     "The file to write, redis://HOST:PORT, rediss://HOST:PORT or redis+sentinel://HOST:PORT,.../NAME",
+     "  ringhold export dump.rdb\n"
+     "  ringhold export redis://old-redis:6379 --replace --finish --dry-run\n"
+     "  ringhold export --abort\n"},
 };
 
 // --help only names these, and --help-all explains them.
@@ -209,17 +214,18 @@ class Parser {
         "The id of the restore or import to end, if several are unfinished; `ringhold status` shows the ids");
   }
 
-  void declare_source() {
-    line_.text("source-user", request_.source_user, "The user at the source", IfEmpty::kWarn);
-    line_.text("source-password-file", source_password_file_,
-               "A file with its password; else RINGHOLD_SOURCE_PASSWORD", IfEmpty::kWarn);
+  // `role` is "source" or "target".
+  void declare_redis(const std::string& role) {
+    line_.text(role + "-user", request_.source_user, "The user at the " + role, IfEmpty::kWarn);
+    line_.text(role + "-password-file", source_password_file_,
+               fmt::format("A file with its password; else {}", password_variable()), IfEmpty::kWarn);
     line_.text("sentinel-password-file", sentinel_password_file_,
                "A file with the password of the sentinels; else RINGHOLD_SENTINEL_PASSWORD", IfEmpty::kWarn);
-    line_.text("source-ca", options_.source_tls.ca_file, "The source's CA certificate; else the system's",
+    line_.text(role + "-ca", options_.source_tls.ca_file,
+               fmt::format("The {}'s CA certificate; else the system's", role), IfEmpty::kWarn);
+    line_.text(role + "-cert", options_.source_tls.cert_file, "A certificate to show to the " + role,
                IfEmpty::kWarn);
-    line_.text("source-cert", options_.source_tls.cert_file, "A certificate to show to the source",
-               IfEmpty::kWarn);
-    line_.text("source-key", options_.source_tls.key_file, "Its private key", IfEmpty::kWarn);
+    line_.text(role + "-key", options_.source_tls.key_file, "Its private key", IfEmpty::kWarn);
   }
 
   void declare_backup() {
@@ -277,25 +283,38 @@ class Parser {
     line_.flag("allow-cut-end", request_.allows_cut_end,
                "Take an append-only file that ends within a command");
     declare_load();
-    declare_source();
+    declare_redis("source");
   }
 
   void declare_verify() {
     declare_selection();
     declare_skip();
-    declare_source();
+    declare_redis("source");
   }
 
   void declare_export() {
     line_.text("from", request_.from, "An archive, in place of the running cluster");
-    line_.flag("replace", replace_, "Overwrite the file if it exists");
+    line_.flag("finish", request_.finish,
+               "First close the cluster to clients, so that the export has every acknowledged write");
+    line_.flag("abort", request_.abort, "Open the cluster again after --finish, with all its keys");
+    line_.text("job", request_.job,
+               "With --abort: the id of the export, if there are several; `ringhold status` shows the ids");
+    line_.flag("replace", replace_,
+               "Overwrite the file, or first empty the Redis's databases that are filled");
+    line_.flag("again", request_.load.again,
+               "With --replace: overwrite a Redis even after --finish has succeeded");
+    line_.flag("dry-run", request_.load.is_dry_run,
+               "Read the keys, say what would happen, and change nothing");
+    line_.flag("yes", request_.yes, "Do not ask at a terminal before keys are deleted");
+    line_.each("skip", "Leave out the keys that the Redis cannot hold: module, field-deadlines, too-large",
+               [this](const std::string& text) { return request_.load.selection.add_skipped(text); });
     line_.choice("format", request_.format,
                  {{"redis", rdb::Dialect::kRedis}, {"valkey", rdb::Dialect::kValkey}},
                  "Valkey 9 needs its own format if hash fields have expiry times");
     line_.flag("no-field-deadlines", request_.no_field_deadlines,
                "Leave out the expiry times of hash fields, so that Redis 7.0 loads the file");
     declare_selection();
-    line_.each("one-redis-as", "The database in the file for the keys behind --one-redis (0)",
+    line_.each("one-redis-as", "The database in the export for the keys behind --one-redis (0)",
                [this](const std::string& text) -> Result<void> {
                  const std::optional<std::uint64_t> number = parse_uint64(text);
                  if (!number || *number >= kSelectableDatabases)
@@ -303,6 +322,7 @@ class Parser {
                  request_.one_redis_as = static_cast<std::uint32_t>(*number);
                  return {};
                });
+    declare_redis("target");
     declare_archive();
   }
 
@@ -328,12 +348,15 @@ class Parser {
         "did you mean 'ringhold backup {} DEST'? To back up into a new directory, write ./{}", meant, word)};
   }
 
-  bool ends_a_load() const { return request_.verb != Verb::kBackup && (request_.abort || request_.finish); }
+  bool ends_a_load() const { return request_.ends_job(); }
+  const char* password_variable() const {
+    return request_.verb == Verb::kExport ? "RINGHOLD_TARGET_PASSWORD" : "RINGHOLD_SOURCE_PASSWORD";
+  }
   bool has_url() const { return !request_.places.empty() && is_redis_url(request_.places.front()); }
 
   Result<void> check_places() const {
     const std::vector<std::string>& places = request_.places;
-    if (ends_a_load() && (request_.verb == Verb::kRestore || request_.verb == Verb::kImport)) return {};
+    if (ends_a_load()) return {};
     if (request_.verb == Verb::kUndoFlush) return {};
     if (places.empty() && request_.no_users && !request_.load.is_dry_run) return {};
     if (places.empty()) return Error{fmt::format("{} is missing", help_.places)};
@@ -341,6 +364,9 @@ class Parser {
       return Error{fmt::format("there can be only one {}", help_.places)};
     if (request_.verb == Verb::kVerify && !has_url())
       return Error{"verify compares with a running Redis: name it as redis://HOST:PORT"};
+    // It is not quoted, since it may be a mistyped URL with a password.
+    if (request_.verb == Verb::kExport && !has_url() && places.front().find("://") != std::string::npos)
+      return Error{"the URL must begin with redis://, rediss://, redis+sentinel:// or rediss+sentinel://"};
     // The export is renamed to its name, which would replace a device.
     std::error_code ignored;
     if (request_.verb == Verb::kExport && std::filesystem::is_other(places.front(), ignored))
@@ -354,7 +380,14 @@ class Parser {
     const bool names_cut = !r.to.empty() || r.partial || !r.cluster_id.empty();
     const bool only_reads = r.verb == Verb::kBackupList || r.verb == Verb::kBackupCheck;
     const bool is_import = r.verb == Verb::kImport;
+    const bool is_export = r.verb == Verb::kExport;
     const std::pair<bool, const char*> mistakes[] = {
+        {is_export && (r.finish || r.abort) && !r.from.empty(),
+         "--finish and --abort act on the running cluster, so they do not go with --from"},
+        {is_export && r.load.selection.has_match() && (r.finish || (replace_ && has_url())),
+         r.finish ? "--finish would also close the keys that do not match: leave out --finish or --match"
+                  : "--replace would also delete the keys that do not match: leave out --replace or --match"},
+        {is_export && !r.job.empty() && !r.abort, "--job belongs to --abort"},
         {replace_ && merges, "say --replace or --merge, not both"},
         {replace_ && r.load.selection.has_match() && r.verb != Verb::kExport,
          r.follow ? "--replace would also delete the keys that do not match: leave out --replace or --match"
@@ -393,7 +426,8 @@ class Parser {
         {r.verb == Verb::kExport && r.from.empty() && !options_.encryption_key_file.empty(),
          "--encryption-key opens the archive of --from; an exported file is not encrypted"},
         {options_.source_tls.cert_file.empty() != options_.source_tls.key_file.empty(),
-         "--source-cert and --source-key go together"},
+         is_export ? "--target-cert and --target-key go together"
+                   : "--source-cert and --source-key go together"},
     };
     for (const auto& [is_made, text] : mistakes) {
       if (is_made) return Error{text};
@@ -419,10 +453,12 @@ class Parser {
       if (request_.source_user.empty()) request_.source_user = url->user;
       request_.source_password = std::move(url->password);
       request_.places.front() = url->text;
+      if (request_.verb == Verb::kExport && !request_.abort)
+        request_.load.selection = with_database_of(*url, request_.load.selection);
       for (const Address& address : url->addresses) options_.source_tls.names.push_back(address.host);
     }
     const Result<void> taken =
-        take_password(source_password_file_, "RINGHOLD_SOURCE_PASSWORD", request_.source_password);
+        take_password(source_password_file_, password_variable(), request_.source_password);
     return taken ? take_password(sentinel_password_file_, "RINGHOLD_SENTINEL_PASSWORD",
                                  request_.sentinel_password)
                  : taken;
@@ -432,7 +468,7 @@ class Parser {
     Result<void> used = line_.check_use(option_uses(options_), FileOptions::kForThisMode);
     if (!used || !has_url() || ends_a_load()) return used;
     const std::pair<const char*, bool> passwords[] = {
-        {"RINGHOLD_SOURCE_PASSWORD", request_.source_password.has_value()},
+        {password_variable(), request_.source_password.has_value()},
         {"RINGHOLD_SENTINEL_PASSWORD", request_.sentinel_password.has_value()}};
     for (const auto& [name, is_known] : passwords) {
       if (!is_known && std::getenv(name) != nullptr) log::warn("{} is empty, so it is ignored", name);
@@ -457,7 +493,7 @@ bool Options::needs_cluster() const {
 
 bool Options::needs_work_dir() const {
   return (request.verb == Verb::kImport && !request.abort && !request.finish) ||
-         (request.verb == Verb::kExport && request.from.empty());
+         (request.verb == Verb::kExport && request.from.empty() && !request.abort);
 }
 
 std::variant<Options, int> parse_options(int argc, char** argv) {

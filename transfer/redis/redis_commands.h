@@ -36,6 +36,7 @@ struct RedisSourceOptions {
   bool scan = false;
   std::function<bool()>
       is_stopping;  // SIGTERM has come: an import that follows returns, and leaves its job open
+  std::string_view command = "import";  // whose --help explains the passwords
 };
 
 Result<Report> import_redis(Cluster& cluster, Progress& progress, const LoadRequest& request,

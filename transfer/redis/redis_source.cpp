@@ -102,7 +102,9 @@ Result<void> RedisSource::log_in(RedisNode& node, bool is_sentinel) {
     return node.refusal("the connection", *reply);
   is_locked_out_ = true;
   const std::string who = fmt::format("{}{}", is_sentinel ? "the sentinel " : "", node.address().text());
-  if (!password) return Error{who + " needs a password: `ringhold import --help` says how to give it"};
+  if (!password)
+    return Error{
+        fmt::format("{} needs a password: `ringhold {} --help` says how to give it", who, options_.command)};
   return Error{fmt::format("{} has refused the password{}", who,
                            has_kind(*reply, ErrorKind::kNoPasswordSet) ? ": it has none"
                            : user.empty()                              ? ""
@@ -120,9 +122,10 @@ Result<void> RedisSource::discover(const std::vector<Address>& remembered) {
     const Result<Address> node = options_.url.sentinel_name.empty() ? guide : ask_sentinel(guide);
     const Result<void> found = node ? discover_at(*node) : node.error();
     if (found) return {};
-    first = first.value_or(found.error());
+    if (!first) first = found.error();
   }
-  return first.value_or(Error{"the URL has no host"});
+  if (first) return *first;
+  return Error{"the URL has no host"};
 }
 
 Result<void> RedisSource::discover_at(const Address& address) {

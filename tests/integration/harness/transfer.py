@@ -12,13 +12,16 @@ from harness.processes import Server
 from harness.replicas import SLOWER
 from harness.wait import eventually
 
+# The commands that use a work directory, and the options with which they do not.
+WITHOUT_WORK_DIR = {"import": {"--abort", "--finish"}, "export": {"--abort", "--from"}}
+
 
 class Transfer(Server):
     """One command at `node`, in the background once it is started. Its log is its standard error."""
 
     def __init__(self, node, *words, who="admin", work_dir=None, env=None, as_json=True):
         self.work_dir = work_dir or workspace.new_folder("work")
-        uses_work_dir = words[0] in ("import", "export") and not {"--abort", "--finish", "--from"} & set(map(str, words))
+        uses_work_dir = words[0] in WITHOUT_WORK_DIR and not WITHOUT_WORK_DIR[words[0]] & set(map(str, words))
         own = [*(["--work-dir", self.work_dir] if uses_work_dir else []), *(["--json"] if as_json else [])]
         arguments = ["--addr", f"127.0.0.1:{node.port}", *node.certs.client_flags(who), *words, *own]
         super().__init__(str(words[0]), workspace.CLIENT, arguments, workspace.new_folder(str(words[0])), env)

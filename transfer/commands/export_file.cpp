@@ -1,0 +1,144 @@
+// An RDB file as the destination of an export. It is written under another name, and renamed when it is whole.
+#include <fmt/format.h>
+
+#include <optional>
+#include <utility>
+
+#include "common/reactor/file_replacement.h"
+#include "transfer/commands/export_destination.h"
+#include "transfer/files/rdb_export.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+// Appends one piece while the next is made.
+class FileWriter {
+ public:
+  FileWriter(Tasks& tasks, std::unique_ptr<WritableFile> file) : tasks_(tasks), file_(std::move(file)) {}
+
+  Result<void> append(std::string bytes) {
+    if (Result<void> written = settle(); !written) return written;
+    outcome_.reset();
+    file_->append(std::move(bytes), [this](Result<void> outcome) {
+      outcome_ = std::move(outcome);
+      tasks_.wake();
+    });
+    return {};
+  }
+  Result<void> sync() {
+    if (Result<void> written = settle(); !written) return written;
+    return tasks_.await<Result<void>>([this](auto done) { file_->sync(std::move(done)); });
+  }
+  // Waits for the last append.
+  Result<void> settle() {
+    tasks_.wait([this] { return outcome_.has_value(); });
+    return *outcome_;
+  }
+
+ private:
+  Tasks& tasks_;
+  std::unique_ptr<WritableFile> file_;
+  std::optional<Result<void>> outcome_{std::in_place};  // of the last append; none while it runs
+};
+
+class FileDestination final : public ExportDestination {
+ public:
+  explicit FileDestination(const Context& context)
+      : context_(context),
+        disk_(context.tasks.world().disk),
+        replacement_(disk_, context.request.places.front(), ".unfinished") {}
+
+  Result<std::optional<Report>> prepare() override {
+    if (const Result<void> free = check_free(); !free) return free.error();
+    // A directory that cannot be written must show before the cluster is closed.
+    if (!context_.request.load.is_dry_run) {
+      if (const auto created = create(); !created) return created.error();
+    }
+    return std::optional<Report>();
+  }
+
+  Result<Report> rehearse(ExportSource& source) override {
+    const Result<void> read = source.try_snapshots([&] { return encode(source, nullptr); });
+    return read ? Result<Report>(report(source, "would write")) : read.error();
+  }
+
+  Result<Report> write(ExportSource& source) override {
+    const Result<void> written = source.try_snapshots([&]() -> Result<void> {
+      auto created = create();
+      if (!created) return created.error();
+      FileWriter file(context_.tasks, std::move(*created));
+      const Result<void> encoded = encode(source, &file);
+      // No append may be under way when the file is replaced or removed.
+      static_cast<void>(file.settle());
+      return encoded ? file.sync() : encoded;
+    });
+    return written ? Result<Report>(report(source, "wrote")) : written.error();
+  }
+
+  Result<void> commit() override {
+    // Somebody may have made the file meanwhile.
+    if (Result<void> free = check_free(); !free) return free;
+    return context_.tasks.await<Result<void>>([this](auto done) { replacement_.commit(std::move(done)); });
+  }
+
+  std::string give_up() override {
+    if (has_created_)
+      static_cast<void>(context_.tasks.await<Result<void>>(
+          [this](auto done) { disk_.remove_file(replacement_.aside(), std::move(done)); }));
+    return {};
+  }
+
+ private:
+  Result<void> check_free() const {
+    const std::string& path = replacement_.target();
+    const Result<PathInfo> found = disk_.inspect_path(path);
+    if (!found) return found.error();
+    if (found->kind == PathInfo::Kind::kDirectory)
+      return Error{fmt::format("{} is a directory; name a file, such as dump.rdb in it", path)};
+    if (found->kind == PathInfo::Kind::kFile && context_.request.load.existing != Existing::kReplace)
+      return Error{fmt::format("{} exists; to overwrite it, say --replace", path)};
+    return {};
+  }
+
+  Result<std::unique_ptr<WritableFile>> create() {
+    has_created_ = true;
+    return context_.tasks.await<Result<std::unique_ptr<WritableFile>>>(
+        [this](auto done) { disk_.create_file(replacement_.aside(), std::move(done)); });
+  }
+
+  // Without a file, it only counts the bytes.
+  Result<void> encode(ExportSource& source, FileWriter* file) {
+    bytes_ = 0;
+    const auto append = [this, file](std::string bytes) {
+      bytes_ += bytes.size();
+      return file != nullptr ? file->append(std::move(bytes)) : Result<void>();
+    };
+    const std::unique_ptr<RdbExport> rdb =
+        RdbExport::make(append, source.time(), context_.request.format, context_.request.no_field_deadlines);
+    const Result<ExportSource::Counts> counts = source.read(*rdb, file != nullptr ? "writing" : "checking");
+    if (!counts) return counts.error();
+    counts_ = *counts;
+    if (const std::string warning = rdb->warning(); !warning.empty()) context_.progress.warn(warning);
+    return rdb->finish();
+  }
+
+  Report report(const ExportSource& source, std::string_view verb) const {
+    return export_report(verb, context_.request.places.front(), counts_, bytes_, source.time());
+  }
+
+  const Context& context_;
+  Disk& disk_;
+  FileReplacement replacement_;
+  bool has_created_ = false;
+  ExportSource::Counts counts_;
+  std::uint64_t bytes_ = 0;
+};
+
+}  // namespace
+
+std::unique_ptr<ExportDestination> make_file_destination(const Context& context) {
+  return std::make_unique<FileDestination>(context);
+}
+
+}  // namespace ringhold::transfer

@@ -1,0 +1,376 @@
+// A running Redis as the destination of an export. All keys are encoded twice: first to find what the server
+// cannot hold, and then to send them.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <utility>
+
+#include "common/base/text.h"
+#include "transfer/base/times.h"
+#include "transfer/commands/commands.h"
+#include "transfer/commands/export_destination.h"
+#include "transfer/export/redis_sender.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+// What one reading of the source has found.
+struct ExportContents {
+  struct Keys {
+    std::uint64_t all = 0;
+    std::uint64_t lasting = 0;  // those that cannot expire
+  };
+  std::array<Keys, kSelectableDatabases> keys{};
+  std::vector<std::string> libraries;
+  std::uint64_t bytes = 0;
+  std::map<Misfit, std::uint64_t> misfits;  // by cause, without those that --skip leaves out
+  std::vector<std::string> named;           // a line for each of the first misfits
+  std::vector<JsonObject> named_fields;
+  std::uint64_t skipped = 0;
+};
+
+// Encodes all keys, and passes them to the sender if there is one.
+class RedisCopy final : public RecordSink {
+ public:
+  RedisCopy(const Context& context, const RedisAbilities& abilities, UnixMs time, RedisSender* sender)
+      : context_(context), encoder_(abilities, time, context.request.no_field_deadlines), sender_(sender) {}
+
+  Result<void> take(const Record& record) override {
+    Result<std::optional<EncodedKey>> encoded = encoder_.take(record);
+    if (!encoded) return encoded.error();
+    if (!*encoded) return {};
+    EncodedKey& key = **encoded;
+    if (key.misfit) return take_misfit(record.database, record.key, *key.misfit);
+    if (key.has_losses && !std::exchange(has_losses_, true))
+      context_.progress.warn(stream_losses_warning(record.key));
+    ExportContents::Keys& keys = contents_.keys.at(record.database);
+    keys = {keys.all + 1, keys.lasting + (key.may_expire ? 0 : 1)};
+    contents_.bytes += key.commands.largest_argument() + record.key.size();
+    return sender_ != nullptr ? sender_->send(record.database, std::move(key.commands)) : Result<void>();
+  }
+  Result<void> take_library(std::string_view code) override {
+    contents_.libraries.emplace_back(code);
+    return {};
+  }
+  Result<void> take_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause) override {
+    const bool is_skipped = context_.request.load.selection.skips(cause.reason);
+    ++(is_skipped ? contents_.skipped : contents_.misfits[cause.reason]);
+    if (contents_.named_fields.size() >= limits::kMisfitsNamedMax) return {};
+    contents_.named.push_back(fmt::format("{} \"{}\" in database {}: {}",
+                                          is_skipped ? "leaving out" : "cannot export", printable(key),
+                                          database, cause.detail));
+    JsonObject& fields = contents_.named_fields.emplace_back();
+    fields.text("key", printable(key)).number("database", database).text("reason", misfit_name(cause.reason));
+    return {};
+  }
+
+  Result<ExportContents> read(ExportSource& source) {
+    const auto counts = source.read(*this, sender_ != nullptr ? "sending" : "checking");
+    const Result<void> whole = counts ? encoder_.check_all_whole() : counts.error();
+    if (!whole) return whole.error();
+    return std::move(contents_);
+  }
+
+ private:
+  const Context& context_;
+  KeyEncoder encoder_;
+  RedisSender* sender_;
+  ExportContents contents_;
+  bool has_losses_ = false;
+};
+
+std::string misfit_advice(Misfit reason, std::uint64_t keys) {
+  const char* remedy =
+      reason == Misfit::kModule ? "use a server that has the JSON module"
+      : reason == Misfit::kFieldDeadlines
+          ? "use Redis 7.4 or Valkey 9, say --no-field-deadlines to let the fields last for ever"
+      : reason == Misfit::kTooLarge ? "raise the server's proto-max-bulk-len to that size and its "
+                                      "client-query-buffer-limit to twice as much"
+                                    : "rename the key";
+  return fmt::format("{}: {}, or leave {} out with --skip {}", counted(keys, "key"), remedy,
+                     keys == 1 ? "it" : "them", misfit_name(reason));
+}
+
+// The databases of the destination that the command line allows the export to fill.
+DatabaseSet destination_databases(const Request& request) {
+  DatabaseSet databases = request.load.selection.targets(/*with_one_redis=*/true);
+  if (databases.has(kOneRedis))
+    databases.add(Database{static_cast<std::uint8_t>(request.one_redis_as.value_or(0))});
+  databases.remove(kOneRedis);
+  return databases;
+}
+
+class RedisDestination final : public ExportDestination {
+ public:
+  RedisDestination(const Context& context, ClosingJob* closing)
+      : context_(context),
+        request_(context.request),
+        closing_(closing),
+        allowed_(destination_databases(request_)) {}
+
+  Result<std::optional<Report>> prepare() override {
+    Result<RedisSourceOptions> options = redis_options(context_);
+    if (!options) return options.error();
+    options_ = std::move(*options);
+    if (const Result<void> connected = connect(); !connected) return connected.error();
+    if (!may_be_in_use() || !request_.finish || !closing_->is_finished_here()) {
+      const Result<void> allowed = check_existing_keys();
+      return allowed ? Result<std::optional<Report>>(std::nullopt) : allowed.error();
+    }
+    Report report;
+    report.lines.push_back(
+        fmt::format("this export has finished before, so nothing was changed, and the cluster stays closed. "
+                    "To overwrite {} "
+                    "with the keys as of {}, say --replace --again",
+                    name(), format_time(closing_->finished()->changed_at)));
+    report.fields.flag("finished", true).flag("repeated", true);
+    return std::optional(std::move(report));
+  }
+
+  Result<Report> rehearse(ExportSource& source) override {
+    Result<void> fits = source.try_snapshots([&]() -> Result<void> {
+      Result<ExportContents> read =
+          RedisCopy(context_, target_->abilities(), source.time(), nullptr).read(source);
+      if (read) contents_ = std::move(*read);
+      return read ? Result<void>() : read.error();
+    });
+    if (fits && !contents_.misfits.empty()) return misfit_report();
+    if (fits) fits = check_again();
+    // The answer may take hours, so everything is checked once more after it.
+    while (fits && needs_agreement()) {
+      agreed_.add(emptied());
+      const std::string question = fmt::format("Delete {} of {}?", describe_existing(emptied()), name());
+      if (!request_.load.confirm(question)) return Error{"nothing was changed"};
+      fits = check_again();
+    }
+    return fits ? Result<Report>(report(source, /*is_plan=*/true)) : fits.error();
+  }
+
+  Result<Report> write(ExportSource& source) override {
+    if (Result<Report> plan = rehearse(source); !plan || !plan->failure.empty()) return plan;
+    const Result<void> sent = written_.any() ? send_keys(source) : send_libraries();
+    return sent ? Result<Report>(report(source, /*is_plan=*/false)) : sent.error();
+  }
+
+  Result<void> commit() override { return sender_ ? sender_->end() : Result<void>(); }
+
+  std::string give_up() override {
+    if (!has_changed_keys_) return {};
+    return name() + " is incomplete, so do not use it; to start over, repeat the command with --replace";
+  }
+
+ private:
+  const std::string& name() const { return request_.places.front(); }
+  bool replaces() const { return request_.load.existing == Existing::kReplace; }
+
+  Result<void> connect() {
+    Result<RedisTarget> opened = RedisTarget::open(context_.tasks, options_);
+    if (!opened) return opened.error();
+    target_.emplace(std::move(*opened));
+    filled_ = marked_ = {};
+    allowed_.for_each([this](Database database) {
+      if (existing(database) > 0) filled_.add(database);
+      if (existing(database) > 0 && target_->databases()[database.number].has_marker) marked_.add(database);
+    });
+    return {};
+  }
+
+  bool has(Database database) const { return database.number < target_->databases().size(); }
+  std::uint64_t existing(Database database) const {
+    return has(database) ? target_->databases()[database.number].keys : 0;
+  }
+  std::string describe_existing(DatabaseSet databases) const {
+    std::uint64_t keys = 0;
+    databases.for_each([&](Database database) { keys += existing(database); });
+    return fmt::format("{} in {}", counted(keys, "key"), describe(databases));
+  }
+
+  // After a successful --finish, the applications write to a Redis, and the cluster's keys are outdated.
+  bool may_be_in_use() const {
+    return closing_ != nullptr && closing_->finished() != nullptr && filled_.any() && !marked_.any() &&
+           !request_.load.again;
+  }
+
+  Result<void> check_existing_keys() const {
+    if (may_be_in_use())
+      return Error{fmt::format(
+          "`ringhold {}` has finished, so {} may have newer keys than the cluster; nothing was changed. To "
+          "overwrite them all the same, say --replace --again",
+          closing_->finished()->spec.title, name())};
+    if (!filled_.any() || replaces()) return {};
+    return Error{fmt::format(
+        "{} has {}{}; nothing was changed. {}", name(), describe_existing(filled_),
+        marked_.any() ? ", from an export that has not ended" : "",
+        request_.load.selection.has_match()
+            ? "With --match, export into an empty server or database"
+            : "--replace empties the databases that the export fills, and --replace --dry-run names them")};
+  }
+
+  Result<void> check_room() const {
+    for (std::size_t number = target_->databases().size(); number < contents_.keys.size(); ++number) {
+      if (contents_.keys[number].all == 0) continue;
+      return Error{fmt::format(
+          "{0} has no database {1}: start it with `databases 16`, or give the keys another database with "
+          "--database {1}=N",
+          name(), number)};
+    }
+    // Redis needs more memory than the payloads take, except for values that it packs very well.
+    if (target_->memory_bytes_max() == 0 || contents_.bytes <= target_->memory_bytes_max()) return {};
+    return Error{fmt::format("the keys take about {}, and {} has room for {}: raise its maxmemory",
+                             format_bytes(contents_.bytes), name(),
+                             format_bytes(target_->memory_bytes_max()))};
+  }
+
+  Result<void> check_libraries() {
+    if (contents_.libraries.empty()) return {};
+    const Result<std::vector<std::string>> present = target_->libraries();
+    if (!present) return present.error();
+    const auto is_exported = [this](const std::string& code) {
+      return std::ranges::find(contents_.libraries, code) != contents_.libraries.end();
+    };
+    if (replaces() || std::ranges::all_of(*present, is_exported)) return {};
+    return Error{name() +
+                 " has other libraries of functions; --replace overwrites those that have the same names"};
+  }
+
+  // A database in which the export has no keys may belong to another application, so it is left alone unless
+  // the user has named it. One that had keys in an earlier rehearsal stays chosen.
+  void choose_written() {
+    written_.add(marked_);
+    allowed_.for_each([this](Database database) {
+      const bool is_named = request_.load.selection.chooses_databases() && has(database);
+      if (contents_.keys[database.number].all > 0 || is_named) written_.add(database);
+    });
+    if (const DatabaseSet left = without(filled_, written_); left.any())
+      context_.progress.warn(fmt::format(
+          "{} keeps its {}, where the export has none; if they are outdated, delete them with FLUSHDB",
+          name(), describe_existing(left)));
+  }
+
+  DatabaseSet emptied() const { return filled_ & written_; }
+  bool needs_agreement() const {
+    return request_.load.confirm && !request_.load.is_dry_run && without(emptied(), agreed_).any();
+  }
+
+  // Meanwhile, the server may have changed or dropped the idle connection, or another export may have finished.
+  Result<void> check_again() {
+    Result<void> fits = closing_ != nullptr ? closing_->refresh() : Result<void>();
+    if (fits) fits = connect();
+    if (fits) fits = check_existing_keys();
+    if (fits) fits = check_room();
+    if (fits) fits = check_libraries();
+    if (fits) choose_written();
+    return fits;
+  }
+
+  Result<void> send_libraries() {
+    for (const std::string& code : contents_.libraries) {
+      const Result<ReplyValue> loaded = target_->call({"FUNCTION", "LOAD", "REPLACE", code});
+      if (!loaded)
+        return Error{
+            loaded.error().message +
+            ". If another library there has a function of the same name, remove it with FUNCTION DELETE"};
+    }
+    return {};
+  }
+
+  Result<void> send_keys(ExportSource& source) {
+    std::vector<std::uint32_t> numbers;
+    written_.for_each([&numbers](Database database) { numbers.push_back(database.number); });
+    // The lowest database has the marker, so a running export to this server stops at the first flush.
+    for (const std::uint32_t number : replaces() ? numbers : std::vector<std::uint32_t>()) {
+      if (Result<void> selected = target_->select(number); !selected) return selected;
+      if (const Result<ReplyValue> flushed = target_->call({"FLUSHDB", "SYNC"}); !flushed)
+        return flushed.error();
+      has_changed_keys_ = true;
+    }
+    sender_.emplace(*target_, numbers.front(), std::to_string(context_.tasks.world().rng.next()));
+    if (Result<void> begun = sender_->begin(); !begun) return begun;
+    has_changed_keys_ = true;
+    if (Result<void> loaded = send_libraries(); !loaded) return loaded;
+    const auto sent = RedisCopy(context_, target_->abilities(), source.time(), &*sender_).read(source);
+    if (!sent) return sent.error();
+    if (!sent->misfits.empty()) return Error{name() + " has changed its settings during the export"};
+    Result<void> whole = sender_->drain();
+    if (whole) whole = target_->check_nothing_evicted();
+    for (const std::uint32_t number : numbers) {
+      if (whole)
+        whole = check_key_count(number, sent->keys[number], /*markers=*/number == numbers.front() ? 1 : 0);
+    }
+    // The sender expects the database of its marker.
+    return whole ? target_->select(numbers.front()) : whole;
+  }
+
+  Result<void> check_key_count(std::uint32_t number, const ExportContents::Keys& sent,
+                               std::uint64_t markers) {
+    const Result<void> selected = target_->select(number);
+    const Result<ReplyValue> size = selected ? target_->call({"DBSIZE"}) : selected.error();
+    if (!size) return size.error();
+    const auto found = static_cast<std::uint64_t>(size->integer);
+    if (found >= sent.lasting + markers && found <= sent.all + markers) return {};
+    return Error{
+        fmt::format("another client has written to database {} of {} during the export: stop that client",
+                    number, name())};
+  }
+
+  Report misfit_report() const {
+    std::vector<std::string> advice;
+    for (const auto& [reason, keys] : contents_.misfits) advice.push_back(misfit_advice(reason, keys));
+    Report report{.lines = contents_.named};
+    report.fields.list("misfits", contents_.named_fields);
+    report.failure = fmt::format("{} cannot hold all keys, and was not changed. For {}", name(),
+                                 fmt::join(advice, ". For "));
+    return report;
+  }
+
+  Report report(const ExportSource& source, bool is_plan) const {
+    ExportSource::Counts counts{.libraries = contents_.libraries.size()};
+    std::vector<JsonObject> plan;
+    allowed_.for_each([&](Database database) {
+      const std::uint64_t copied = contents_.keys[database.number].all;
+      const std::uint64_t deleted = written_.has(database) ? existing(database) : 0;
+      counts.keys += copied;
+      if (copied == 0 && existing(database) == 0) return;
+      JsonObject& row = plan.emplace_back().number("database", database.number).number("deleted", deleted);
+      row.number("copied", copied).number("left", existing(database) - deleted);
+    });
+    Report report =
+        export_report(is_plan ? "would copy" : "copied", name(), counts, contents_.bytes, source.time());
+    std::vector<std::string> before = contents_.named;
+    if (emptied().any())
+      before.push_back(fmt::format("{} {} of {}", is_plan ? "would delete" : "deleted",
+                                   describe_existing(emptied()), name()));
+    report.lines.insert(report.lines.begin(), before.begin(), before.end());
+    report.fields.list("plan", plan)
+        .number("skipped", contents_.skipped)
+        .list("misfits", contents_.named_fields);
+    return report;
+  }
+
+  const Context& context_;
+  const Request& request_;
+  ClosingJob* closing_;
+  RedisSourceOptions options_;
+  std::optional<RedisTarget> target_;
+  std::optional<RedisSender> sender_;
+  ExportContents contents_;
+  // Databases of the destination.
+  DatabaseSet allowed_;  // the command line selects them
+  DatabaseSet filled_;   // they have keys
+  DatabaseSet marked_;   // they have the marker of an unfinished export
+  DatabaseSet written_;  // the export replaces their keys
+  DatabaseSet agreed_;   // the user has agreed to empty them
+  bool has_changed_keys_ = false;
+};
+
+}  // namespace
+
+std::unique_ptr<ExportDestination> make_redis_destination(const Context& context, ClosingJob* closing) {
+  return std::make_unique<RedisDestination>(context, closing);
+}
+
+}  // namespace ringhold::transfer

@@ -1,0 +1,137 @@
+#include "transfer/commands/export_source.h"
+
+#include <fmt/format.h>
+
+#include <optional>
+#include <utility>
+
+#include "common/base/database_name.h"
+#include "transfer/archive/archiver.h"
+#include "transfer/commands/tenants.h"
+
+namespace ringhold::transfer {
+
+namespace {
+
+// Passes on what is selected, in the databases that it has in the export.
+class ExportFilter final : public RecordSink {
+ public:
+  ExportFilter(const Context& context, Selection selection, RecordSink& out)
+      : context_(context), selection_(std::move(selection)), out_(out) {}
+
+  Result<void> take(const Record& record) override {
+    if (!selection().takes(record.database, record.key)) return {};
+    const Result<Database> place = place_of(record.database);
+    if (!place) return place.error();
+    Record placed = record;
+    placed.database = place->number;
+    keys_ += record.is_last ? 1 : 0;
+    return out_.take(placed);
+  }
+  Result<void> take_library(std::string_view code) override {
+    if (selection().is_partial()) return {};
+    ++libraries_;
+    return out_.take_library(code);
+  }
+  Result<void> take_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause) override {
+    return out_.take_misfit(database, key, cause);
+  }
+  void warn(std::string_view text) override { context_.progress.warn(text); }
+  void advance(std::uint64_t done, std::uint64_t total) override {
+    context_.progress.advance(done, total);
+    context_.tasks.yield_if_due();
+  }
+
+  std::uint64_t keys() const { return keys_; }
+  std::uint64_t libraries() const { return libraries_; }
+
+ private:
+  const Selection& selection() const { return selection_; }
+
+  Result<Database> place_of(SourceDatabase source) {
+    const std::optional<Database> target = selection().target_of(source);
+    if (!target)
+      return Error{fmt::format("database {} has keys, and --database gives its number to another one",
+                               source_database_name(source))};
+    filled_.add(*target);
+    const Database one_redis{static_cast<std::uint8_t>(context_.request.one_redis_as.value_or(0))};
+    if (filled_.has(kOneRedis) && filled_.has(one_redis))
+      return Error{fmt::format(
+          "the keys behind --one-redis need a database of their own in the export, and database {} has keys: "
+          "name an empty one with --one-redis-as N, or choose with --database",
+          name_of(one_redis))};
+    return *target == kOneRedis ? one_redis : *target;
+  }
+
+  const Context& context_;
+  Selection selection_;
+  RecordSink& out_;
+  DatabaseSet filled_;
+  std::uint64_t keys_ = 0;
+  std::uint64_t libraries_ = 0;
+};
+
+Result<void> clear_archive(ObjectStore& store) {
+  const Result<std::vector<std::string>> volumes = store.list("data");
+  if (!volumes) return volumes.error();
+  for (const std::string& volume : *volumes) {
+    if (Result<void> removed = store.remove_folder("data/" + volume); !removed) return removed;
+  }
+  return store.remove_folder("index");
+}
+
+}  // namespace
+
+Result<void> ExportSource::refresh() {
+  const Request& request = context_.request;
+  source_.reset();
+  if (store_ == nullptr) {
+    auto opened = context_.open_store(request.from.empty() ? request.work_dir + "/export" : request.from);
+    if (!opened) return opened.error();
+    store_ = std::move(*opened);
+  } else if (request.from.empty()) {
+    if (Result<void> cleared = clear_archive(*store_); !cleared) return cleared;
+  }
+  if (!request.from.empty()) return {};
+  const Result<Archived> archived =
+      archive(context_.cluster, *store_, context_.progress,
+              {.is_temporary = true, .name = "export " + request.places.front(), .is_stopping = [] {
+                 return false;
+               }});
+  return archived ? Result<void>() : archived.error();
+}
+
+Result<void> ExportSource::open() {
+  CutRequest cut = context_.cut();
+  if (!context_.request.from.empty()) cut.damaged = &damaged_;
+  auto opened = open_archive(context_, *store_, cut);
+  if (!opened) return opened.error();
+  source_ = std::move(*opened);
+  selection_ = context_.request.load.selection;
+  if (!selection_.source_tenant().empty()) {
+    if (Result<void> found = select_source_tenant(source_->read_users(), selection_); !found) return found;
+  } else if (source_->has_tenants()) {
+    context_.progress.warn("the keys of tenants are left out: export each with --tenant");
+  }
+  source_->want_only(selection_.sources());
+  return {};
+}
+
+// Each further attempt has one snapshot less to choose from.
+Result<void> ExportSource::try_snapshots(const std::function<Result<void>()>& attempt) {
+  for (;;) {
+    const std::size_t known = damaged_.size();
+    Result<void> done = open();
+    if (done) done = attempt();
+    if (damaged_.size() == known) return done;
+  }
+}
+
+Result<ExportSource::Counts> ExportSource::read(RecordSink& sink, std::string_view stage) {
+  ExportFilter filter(context_, selection_, sink);
+  context_.progress.begin(stage);
+  if (const Result<void> read = source_->read(filter); !read) return read.error();
+  return Counts{filter.keys(), filter.libraries()};
+}
+
+}  // namespace ringhold::transfer
