@@ -1,4 +1,5 @@
-// Whose JSON module has executed the commands of a source. The same command does not do the same in all.
+// JsonFlavour: identifies the JSON module that executed a source's commands. The modules differ in what some
+// commands do.
 #pragma once
 
 #include <cstdint>
@@ -8,16 +9,17 @@
 
 namespace ringhold::transfer {
 
-// Those of Redis are in the order of their releases.
+// The Redis flavours are listed in release order.
 enum class JsonFlavour : std::uint8_t {
   kValkey,
   kRedisStack,
-  kRedis8,     // deletes a key whose document has become empty
-  kRedis84,    // also packs arrays of numbers; up to Redis 8.8
-  kLaterRedis  // its paths are not known
+  kRedis8,     // Deletes a key whose document has become empty.
+  kRedis84,    // Redis 8.4 to 8.8. Like kRedis8, but also packs arrays of numbers.
+  kLaterRedis  // Newer than Redis 8.8. How it evaluates paths is unknown.
 };
 
-// By the versions in INFO or in an RDB file; one that is absent is empty.
+// Returns the flavour for the versions that INFO or an RDB file reports. Pass an empty string for a version
+// that is not reported.
 inline JsonFlavour json_flavour_of(std::string_view redis_version, std::string_view valkey_version) {
   if (!valkey_version.empty()) return JsonFlavour::kValkey;
   const auto first_number = [](std::string_view text) {

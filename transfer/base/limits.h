@@ -1,4 +1,5 @@
-// The limits of ringhold-transfer, with the reasons for their values. Those of servers: common/base/limits.h.
+// The limits of ringhold-transfer, with the reasons for their values. The servers' limits are in
+// common/base/limits.h.
 #pragma once
 
 #include <chrono>
@@ -9,73 +10,89 @@
 namespace ringhold::limits {
 
 // --- Tasks ---
-// Address space for a task's stack; only what it uses takes memory. Lua may run on it.
+// The address space that is reserved for a task's stack. Only the used part takes memory. The stack must be
+// large enough to run Lua.
 inline constexpr std::size_t kTaskStackBytes = kScriptStackBytes;
-// A task that computes lets others run this often.
+// A CPU-bound task yields to other tasks at this interval.
 inline constexpr auto kTaskSliceTime = std::chrono::milliseconds(5);
 
 // --- Records ---
-// A value comes in parts from about this size on, so that no step of a load holds up a shard.
+// A value larger than about this size is split into parts, so that no step of a load blocks a shard for long.
 inline constinit Knob kRecordBytes = 128 * kKiB;
 
 // --- Connections ---
-// A proxy answers within its deadline, or says that the shard is busy, for up to 30 s. All that is sent may
-// be sent again, so a connection that is silent for this long is made anew.
+// A connection that is silent for this long is reopened. A proxy either answers within its deadline or
+// reports that the shard is busy, for up to 30 s. Reconnecting is safe, because every command that is sent
+// may be repeated.
 inline constexpr auto kReplySilenceMax = std::chrono::seconds(8);
-// A command gives up when a shard has not answered for so long: many failovers, or one restart of a large
-// server.
+// A command gives up when a shard has not answered for this long. The time covers many failovers, or one
+// restart of a large server.
 inline constexpr auto kShardPatience = std::chrono::seconds(60);
 inline constexpr auto kTransferRetryPause = std::chrono::milliseconds(100);
-// Shards that are asked at the same time.
+// The number of shards that are queried concurrently.
 inline constexpr std::size_t kShardsAtOnce = 16;
 
 // --- Loads ---
-// A step holds up its shard for about a millisecond. Those of a merge are smaller, since clients wait.
+// The target size of a step. A step of this size blocks its shard for about a millisecond.
 inline constinit Knob kStepBytes = 256 * kKiB;
+// The steps of a merge are smaller by this factor, because the shard serves clients during a merge.
 inline constexpr std::size_t kMergeStepShare = 8;
-// A larger step travels as several arguments, since servers and proxies limit the size of each.
+// A step larger than this is split into several arguments, because servers and proxies limit the size of an
+// argument.
 inline constexpr std::size_t kStepPieceBytes = kMiB;
-// Steps that are not acknowledged yet: for one shard, and for all.
+// The maximum size of the unacknowledged steps for one shard.
 inline constinit Knob kStepWindowBytes = 4 * kMiB;
+// The maximum size of the unacknowledged steps for all shards together.
 inline constexpr std::size_t kStepWindowsBytes = 48 * kMiB;
-// A shard's memory may be full only until it has freed what was cleared.
+// How long a load retries after an OOM error. The shard may still be freeing the keys that the load has
+// cleared.
 inline constexpr auto kLoadMemoryPatience = std::chrono::seconds(5);
-// A load begins again so often by itself when a cache has restarted.
+// The maximum number of attempts at a load. A load starts over automatically when a cache has restarted.
 inline constexpr int kLoadAttempts = 3;
-// Keys that do not fit are named up to this number, and remembered up to the second.
+// The maximum number of misfit keys that a report lists by name.
 inline constexpr std::size_t kMisfitsNamedMax = 1000;
+// The maximum number of misfit keys that are remembered, so that the load can skip them.
 inline constexpr std::size_t kMisfitsKeptMax = 1'000'000;
 
 // --- Archives ---
-// An archiver acknowledges and fetches each log this often, and uploads all logs that often.
+// The interval at which an archiver acknowledges and fetches each shard's log.
 inline constexpr auto kArchivePullInterval = std::chrono::seconds(1);
+// The interval at which an archiver uploads the fetched logs of all shards.
 inline constexpr auto kArchiveUploadInterval = std::chrono::seconds(5);
-// Once nothing has changed for the first time, uploads only show that the archiver lives. Their pause is a
-// quarter of the idle time, up to the second.
+// An archiver counts as idle when no data has changed for this long. From then on, uploads only show that the
+// archiver is alive.
 inline constexpr auto kArchiveIdleTime = std::chrono::minutes(1);
+// An idle archiver pauses between uploads for a quarter of the time that it has been idle, up to this
+// maximum.
 inline constexpr auto kArchiveIdlePauseMax = std::chrono::minutes(5);
-// The pause after a failed write doubles up to this: a refused key does not become right by repeating it.
+// The pause after a failed write to the store doubles up to this maximum. Quick retries do not help against
+// an error such as a rejected access key.
 inline constexpr auto kStoreRetryPauseMax = std::chrono::seconds(10);
-// The default of --give-up-after. It outlasts the restart of a proxy or of a storage service.
+// The default of --give-up-after. It is longer than the restart of a proxy or of a storage service.
 inline constexpr auto kFollowFailureTime = std::chrono::minutes(5);
-// Snapshots that are copied at the same time, and log that waits in memory for its upload, of all shards.
+// The number of snapshots that are copied concurrently.
 inline constexpr std::size_t kSnapshotsAtOnce = 8;
+// The maximum size of the log entries that wait in memory for their upload, summed over all shards.
 inline constexpr std::size_t kLogBuffersBytes = 64 * kMiB;
-// An index is written anew with each upload; beyond this size another volume begins.
+// A new volume begins when the index exceeds this size, because every upload rewrites the whole index.
 inline constinit Knob kIndexBytes = 256 * kKiB;
-// Flushes within this time count as one: its parts on several shards, and their retries.
+// Flushes within this period count as one flush. They are the same command on several shards, or its retries.
 inline constexpr auto kSameFlushTime = std::chrono::seconds(10);
-// Retention spares what is younger: a restore may be reading it, or an archiver be about to name it.
+// Retention does not delete objects younger than this. A restore may be reading them, or an archiver may be
+// about to add them to an index.
 inline constexpr auto kRetentionGrace = std::chrono::hours(24);
-// An object of an archive is in memory as a whole, and one request stores it.
+// The target size of an archive object. An object is held in memory as a whole, and is stored with one
+// request.
 inline constinit Knob kObjectBytes = 8 * kMiB;
-// ... and is never larger than this, with its last entry and its frame.
+// The maximum size of an archive object, including its last entry and its frame.
 inline constexpr std::size_t kObjectBytesMax = 16 * kMiB;
-// A day of log has 17,280 objects for each shard. Those up to this size are fetched so many at a time, which
-// takes 8 s at 30 ms a request; the next ones wait in a queue of twice that length.
+// Objects up to this size count as small, and are prefetched.
 inline constexpr std::size_t kSmallObjectBytes = 128 * kKiB;
+// The number of small objects that are fetched concurrently. One day of log has 17,280 objects for each
+// shard, which then take 8 s at 30 ms per request. The prefetch queue is twice this long.
 inline constexpr std::uint32_t kSmallObjectsAtOnce = 64;
-// A restore reads a log several times, so small objects stay in memory up to this size.
+// The size of the in-memory cache of small objects. The cache helps because a restore reads a log several
+// times.
 inline constexpr std::size_t kSmallObjectsKeptBytes = 48 * kMiB;
 
 }  // namespace ringhold::limits

@@ -1,4 +1,4 @@
-// Progress: what a command tells its user while it runs.
+// Progress: the interface through which a running command reports to its user.
 #pragma once
 
 #include <cstdint>
@@ -9,13 +9,14 @@ namespace ringhold::transfer {
 class Progress {
  public:
   virtual ~Progress() = default;
-  // A part of the work begins: "checking", "loading".
+  // Called when a stage of the work begins, such as "checking" or "loading".
   virtual void begin(std::string_view stage) = 0;
-  // How far it has come, in any unit; `total` is 0 if it is not known. It may be called very often.
+  // Reports the progress of the current stage, in any unit. `total` is 0 if it is unknown. This may be called
+  // very often.
   virtual void advance(std::uint64_t done, std::uint64_t total) = 0;
-  // The state of work that has no end, in place of the last one. It may be called every second.
+  // Replaces the status line of continuous work. This may be called every second.
   virtual void show(std::string_view state) = 0;
-  // Lines that stay.
+  // Prints a permanent line, which later progress output does not overwrite.
   virtual void say(std::string_view text) = 0;
   virtual void warn(std::string_view text) = 0;
 };

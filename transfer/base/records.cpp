@@ -8,7 +8,7 @@ namespace ringhold::transfer {
 
 namespace {
 
-// By Misfit.
+// Indexed by Misfit.
 constexpr std::array<std::string_view, 6> kMisfitNames = {"field-deadlines", "module",   "too-large",
                                                           "database",        "function", "not-exact"};
 

@@ -1,4 +1,4 @@
-// Records: the form in which every source yields its keys, and every target takes them.
+// Record: the common format in which every source yields its keys and every target receives them.
 #pragma once
 
 #include <cstdint>
@@ -15,10 +15,11 @@
 
 namespace ringhold::transfer {
 
-// A database as its source numbers it. A Redis may have more than 16.
+// A database number as the source uses it. A Redis may have more than 16 databases.
 using SourceDatabase = std::uint32_t;
 inline constexpr SourceDatabase kOneRedisSource = std::numeric_limits<SourceDatabase>::max();
-// The databases that no client selects by their numbers count down from there, far from those of any Redis.
+// Returns the source number of a Ringhold database. The one-redis database and the tenants' databases get
+// numbers that count down from kOneRedisSource, so that they cannot collide with the databases of a Redis.
 inline SourceDatabase source_database(Database database) {
   return database < kOneRedis ? database.number
                               : kOneRedisSource - SourceDatabase{database.number} + kOneRedis.number;
@@ -33,19 +34,21 @@ inline Database own_database(SourceDatabase database) {
 }
 std::string source_database_name(SourceDatabase database);
 
-// A whole key, or a part of a large one. Each part has all fields. Parts of one key are in order, but other
-// records may come between them. The views are valid during the call that gets the record.
+// A whole key, or one part of a large key. Every part has all fields set. The parts of a key arrive in order,
+// but other records may come between them. The string views are valid only during the call that receives the
+// record.
 struct Record {
   SourceDatabase database = 0;
   std::string_view key;
   ValueType type = ValueType::kString;
-  UnixMs deadline = kNoDeadline;  // otherwise at least 1; it may be over
+  UnixMs deadline = kNoDeadline;  // The expiry time: kNoDeadline, or at least 1. It may be in the past.
   std::uint32_t idle_s = 0;
-  // As in backups (dataserver/backup/backup_records.h). A field and its value are in the same part.
+  // The elements of the value, encoded as in backups (dataserver/backup/backup_records.h). A field and its
+  // value are always in the same part.
   std::span<const std::string_view> items;
   bool is_first = true;
   bool is_last = true;
-  bool has_field_deadlines = false;  // see dataserver/backup/field_items.h
+  bool has_field_deadlines = false;  // See dataserver/backup/field_items.h.
 
   ItemForm form() const { return {type, has_field_deadlines}; }
   void set_form(ItemForm form) {
@@ -54,48 +57,54 @@ struct Record {
   }
 };
 
-// Why something of a source does not fit into Ringhold.
+// The reason why a key or a function library of a source cannot be loaded into Ringhold. Such a key or
+// library is called a misfit.
 enum class Misfit : std::uint8_t { kFieldDeadlines, kModule, kTooLarge, kDatabase, kFunction, kNotExact };
 struct MisfitCause {
   Misfit reason = Misfit::kModule;
-  std::string detail;             // completes the sentence "it does not fit: ..."
-  std::string foreign_type = {};  // ForeignType::many, if the value has such a type
+  std::string detail;             // Completes the sentence "it does not fit: ...".
+  std::string foreign_type = {};  // The type's name (ForeignType::many), if Ringhold lacks the value's type.
   bool operator==(const MisfitCause&) const = default;
 };
-// The detail of kFieldDeadlines.
+// The MisfitCause::detail for Misfit::kFieldDeadlines.
 inline constexpr const char* kFieldDeadlinesUnknown =
     "its shard does not know deadlines on fields yet: upgrade all its servers";
-// As --skip names it.
+// Returns the name by which --skip refers to `reason`.
 std::string_view misfit_name(Misfit reason);
 std::optional<Misfit> parse_misfit(std::string_view name);
 std::string all_misfit_names();
 
-// How a sink's error begins if the record itself is invalid. The reader of a file adds the place.
+// The prefix of the error that a sink returns for an invalid record. A file reader adds the record's location
+// to such an error.
 inline constexpr std::string_view kDamagedRecord = "the source is damaged";
 
-// Any other error from a sink ends the reading, and comes back unchanged. A sink may wait (tasks.h).
+// Receives the records of a source. An error from a sink ends the reading. Source::read() returns that error
+// unchanged, unless it begins with kDamagedRecord. A sink may suspend its task (see tasks.h).
 class RecordSink {
  public:
   virtual ~RecordSink() = default;
   virtual Result<void> take(const Record& record) = 0;
-  // The code of a library of functions.
+  // Receives the source code of a function library.
   virtual Result<void> take_library(std::string_view code) = 0;
-  // In place of all records of a key.
+  // Receives a key that cannot be loaded, instead of that key's records.
   virtual Result<void> take_misfit(SourceDatabase database, std::string_view key,
                                    const MisfitCause& cause) = 0;
-  // Something was left out or changed. Each text comes once.
+  // Reports that the source has skipped or changed something. Each text is reported only once.
   virtual void warn(std::string_view /*text*/) {}
-  // Called at least once for each megabyte, in any unit; it lets other tasks run.
+  // Reports progress, in any unit. A source calls this at least once per megabyte, so that the sink can yield
+  // to other tasks.
   virtual void advance(std::uint64_t /*done*/, std::uint64_t /*total*/) {}
 };
 
-// Something that can be read several times, with the same records in the same order, also by another process.
+// A source of records that can be read repeatedly. Every reading yields the same records in the same order,
+// even in another process.
 class Source {
  public:
   virtual ~Source() = default;
-  // Errors name the file or object, the offset and the cause.
+  // Passes all records to `sink`. An error names the file or object, the offset and the cause.
   virtual Result<void> read(RecordSink& sink) = 0;
-  // Another number if the records may be others. Precondition: read() has succeeded once.
+  // Returns a number that changes whenever the records may have changed. Precondition: read() has succeeded
+  // once.
   virtual std::uint64_t fingerprint() const = 0;
 };
 

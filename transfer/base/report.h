@@ -1,4 +1,4 @@
-// Report: the outcome of a command, for people and as the fields of a JSON object.
+// Report: the outcome of a command, both as lines of text and as the fields of a JSON object.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +15,7 @@ class JsonObject {
   JsonObject& text(std::string_view name, std::string_view value);
   JsonObject& number(std::string_view name, std::uint64_t value);
   JsonObject& flag(std::string_view name, bool value);
-  // As format_time() writes it; null for 0.
+  // Adds a time in the format of format_time(). The time 0 is written as null.
   JsonObject& time(std::string_view name, UnixMs value);
   JsonObject& list(std::string_view name, const std::vector<JsonObject>& values);
   JsonObject& texts(std::string_view name, const std::vector<std::string>& values);
@@ -30,11 +30,12 @@ class JsonObject {
 struct Report {
   std::vector<std::string> lines;
   JsonObject fields;
-  // Why the command counts as failed although it has something to report, as `verify` with its differences.
+  // If not empty, the command has failed for this reason, although it has a report. An example is `verify`
+  // when it finds differences.
   std::string failure;
 };
 
-// "1 key", "2,000,000 keys"
+// Formats a count with its noun, such as "1 key" or "2,000,000 keys".
 std::string counted(std::uint64_t count, std::string_view noun);
 
 }  // namespace ringhold::transfer

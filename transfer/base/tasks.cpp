@@ -11,7 +11,8 @@ namespace ringhold::transfer {
 
 namespace {
 
-// Not a std::exception, so that no handler of a library's errors catches it.
+// Thrown to unwind a cancelled task. It is not a std::exception, so that handlers for library errors do not
+// catch it.
 struct Cancelled {};
 
 }  // namespace
@@ -73,7 +74,7 @@ void Tasks::wake() {
   }));
 }
 
-// Tasks come and go while one runs.
+// A running task may create and destroy tasks, so the iteration continues by id and not by iterator.
 void Tasks::run_ready() {
   const MonoTime began = now();
   for (bool has_run = true; has_run;) {

@@ -1,11 +1,12 @@
-// Tasks: runs functions that wait, side by side on one loop. Each has a stack of its own, so its code reads
-// as if it blocked; only one runs at a time, and another one only while it waits.
+// Tasks: cooperative multitasking on one event loop. Each task has its own stack, so its code reads like
+// blocking code. Only one task runs at a time, and it runs until it waits.
 //
-// A task waits for a condition, which is looked at again after each wake() and whenever another task has run.
-// So a callback from the loop changes some state and calls wake(); it never runs a task's code itself.
+// A task waits for a condition. The conditions are evaluated again after each wake(), and whenever another
+// task has run. A callback from the loop therefore changes some state and calls wake(). It never runs a
+// task's code directly.
 //
-// Destroying a task that has not ended cancels it: its wait throws, and its stack unwinds. So code in a task
-// must not catch (...), and must not wait in a destructor or a catch block.
+// Destroying a task that has not ended cancels the task: its current wait throws, and its stack unwinds. Code
+// in a task must therefore not use catch (...), and must not wait in a destructor or a catch block.
 #pragma once
 
 #include <chrono>
@@ -47,34 +48,36 @@ class Tasks {
   using Condition = std::function<bool()>;
 
   explicit Tasks(const World& world);
-  ~Tasks();  // all tasks must have been destroyed
+  ~Tasks();  // Precondition: all tasks have been destroyed.
 
   const World& world() const { return world_; }
   MonoTime now() const { return world_.clock.now(); }
-  // The wall clock now, also late in a long turn.
+  // Returns the current wall-clock time. Unlike the loop's cached time, it advances during a long loop
+  // iteration.
   UnixMs wall_ms() const;
 
-  // `body` begins later in this turn.
+  // Creates a task. `body` starts later in the current loop iteration.
   [[nodiscard]] std::unique_ptr<Task> spawn(std::function<void()> body);
-  // Conditions may have changed.
+  // Schedules an evaluation of the tasks' conditions. Call this after changing state that a task may wait
+  // for.
   void wake();
 
-  // --- within a task ---
+  // --- The following functions may be called only from a task. ---
   void wait(const Condition& condition);
-  // False if the time has passed first.
+  // Waits until `condition` holds. Returns false if the timeout expires first.
   bool wait_for(const Condition& condition, std::chrono::microseconds timeout);
   void sleep(std::chrono::microseconds time);
-  // Lets the loop turn once.
+  // Suspends the task for one iteration of the loop.
   void yield();
-  // The same, if the task has been computing for limits::kTaskSliceTime.
+  // Yields if the task has been running for at least limits::kTaskSliceTime.
   void yield_if_due();
 
-  // Calls start(callback), and returns what the callback gets. After a cancellation the callback does
-  // nothing.
+  // Calls start(callback), waits for the callback, and returns the callback's argument. If the task has been
+  // cancelled, the callback has no effect.
   template <typename T, typename Start>
   T await(Start&& start) {
-    const auto outcome =
-        std::make_shared<std::optional<T>>();  // shared with a callback that may come too late
+    // The outcome is shared, because the callback may run after the task has been cancelled.
+    const auto outcome = std::make_shared<std::optional<T>>();
     start(guard_.wrap([this, outcome](T value) {
       outcome->emplace(std::move(value));
       wake();
@@ -83,7 +86,8 @@ class Tasks {
     return std::move(**outcome);
   }
 
-  // Calls work(0) to work(count - 1), up to `width` at a time. The first error cancels the others.
+  // Calls work(0) to work(count - 1), with up to `width` calls running concurrently. The first error cancels
+  // the other calls and is returned.
   Result<void> run_all(std::size_t count, std::size_t width,
                        const std::function<Result<void>(std::size_t)>& work);
 

@@ -18,7 +18,7 @@ constexpr std::int64_t kMinuteMs = 60 * kSecondMs;
 constexpr std::int64_t kHourMs = 60 * kMinuteMs;
 constexpr std::int64_t kDayMs = 24 * kHourMs;
 
-// Reads a text from the front. The first mistake clears `ok`.
+// Consumes a text from left to right. The first syntax error clears `ok`.
 struct TimeText {
   bool take(std::string_view front) {
     if (!equals_ignore_case(rest.substr(0, front.size()), front)) return false;
@@ -44,7 +44,7 @@ struct TimeText {
     ok = ok && value <= most;
     return value;
   }
-  // Thousandths behind a point, if there is one. Further decimals are dropped.
+  // Reads an optional decimal fraction and returns it in thousandths. Further decimals are dropped.
   std::int64_t fraction() {
     if (!take(".")) return 0;
     const std::size_t count = std::min<std::size_t>(digits(), 3);

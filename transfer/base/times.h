@@ -1,4 +1,4 @@
-// Moments and periods as people write them. Pure.
+// Pure functions that format and parse points in time and durations.
 #pragma once
 
 #include <chrono>
@@ -10,13 +10,15 @@
 
 namespace ringhold::transfer {
 
-// "2026-03-01T14:05:00.250Z"
+// Formats a time like "2026-03-01T14:05:00.250Z".
 std::string format_time(UnixMs time);
-// "40 s", "12 min", "5 h", "3 days"
+// Formats a duration like "40 s", "12 min", "5 h" or "3 days".
 std::string format_period(std::chrono::milliseconds period);
 
-// "5 minutes ago"; "2026-03-01 14:05[:00[.250]]", also with T, which is UTC unless an offset follows
-// (+01:00); "@" and seconds since 1970, with up to three decimals.
+// Parses a time in one of these forms:
+// - "5 minutes ago".
+// - "2026-03-01 14:05[:00[.250]]", with a space or a T. It is in UTC unless an offset such as +01:00 follows.
+// - "@" followed by the seconds since 1970, with up to three decimals.
 Result<UnixMs> parse_time(std::string_view text, UnixMs now);
 bool is_relative_time(std::string_view text);
 

@@ -47,7 +47,7 @@ Result<Layout> Cluster::layout() {
   return layout;
 }
 
-// Only that address refuses ASKING, as a standalone Redis does.
+// Only the --one-redis address rejects ASKING, as a standalone Redis does.
 Result<bool> Cluster::is_one_redis() {
   const Result<Layout> known = layout();
   if (!known) return known.error();
@@ -89,7 +89,8 @@ Result<ReplyValue> ShardLink::call_once(Words words) {
     if (!opened) return opened.error();
     connection_ = std::move(*opened);
   }
-  // If the task is cancelled meanwhile, the reply must not be taken for that of a later command.
+  // Take the connection out of the member during the call. If the task is cancelled, the connection closes,
+  // so that the reply cannot be mistaken for the reply to a later command.
   std::unique_ptr<RespConnection> connection = std::move(connection_);
   connection->send(words);
   Result<ReplyValue> reply = connection->receive(limits::kReplySilenceMax);
@@ -114,7 +115,7 @@ Result<std::string> ShardLink::call_for_text(std::initializer_list<std::string_v
 }
 
 Result<ShardInfo> ShardLink::info() {
-  // A new shard's log has its level within a moment.
+  // A new shard needs a short time to commit its level to its log.
   constexpr auto kLevelPatience = std::chrono::seconds(5);
   Tasks& tasks = cluster_.tasks();
   for (const MonoTime until = tasks.now() + kLevelPatience;; tasks.sleep(limits::kTransferRetryPause)) {

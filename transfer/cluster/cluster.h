@@ -1,4 +1,5 @@
-// The Ringhold that a command works on, by one of its addresses: a proxy or a data server. For code in tasks.
+// Cluster: the Ringhold cluster that a command works on, reached through a proxy or a data server. It may be
+// used only from tasks.
 #pragma once
 
 #include <chrono>
@@ -16,14 +17,15 @@
 namespace ringhold::transfer {
 
 struct ShardName {
-  std::string name;  // for people
-  std::string id;    // for LOAD and ARCHIVE
+  std::string name;  // The name that messages show.
+  std::string id;    // The id that the LOAD and ARCHIVE commands take.
 };
 
-// The shards of a topology, in its order; or the only one of a server that has no topology.
+// The shards of a cluster, in the order of its topology. A server without a topology counts as a single
+// shard.
 struct Layout {
   bool has_owner(Database database) const;
-  // As an index into `shards`. Precondition: has_owner(database).
+  // Returns the index in `shards` of the shard that owns `key`. Precondition: has_owner(database).
   std::size_t owner(std::string_view key, Database database) const {
     return topology == nullptr ? 0 : topology->owner_index(slot_of(key, database));
   }
@@ -33,7 +35,7 @@ struct Layout {
   }
   TopologyVersion version() const { return topology == nullptr ? TopologyVersion() : topology->version; }
 
-  TopologyPtr topology;  // null: there is none
+  TopologyPtr topology;  // Null if the server has no topology.
   std::vector<ShardName> shards;
 };
 
@@ -43,15 +45,16 @@ class Cluster {
 
   Tasks& tasks() const { return tasks_; }
   const Address& address() const { return endpoint_.address; }
-  // The same credentials, for one of its servers.
+  // Returns an endpoint for one of the cluster's servers, with this cluster's credentials.
   Endpoint endpoint_at(const Address& server) const { return {server, endpoint_.user, endpoint_.password}; }
   Result<std::unique_ptr<RespConnection>> connect();
-  // Whether it has answered once. Until then an address that does not is a mistake, not an outage.
+  // True if the cluster has answered at least once. Until then, a connection failure is treated as a wrong
+  // address and is not retried.
   bool is_known() const { return is_known_; }
   Result<Layout> layout();
-  // Whether the address is a proxy's --one-redis.
+  // Returns true if the address is the --one-redis address of a proxy.
   Result<bool> is_one_redis();
-  // For a dry run: from now on layout() shows this topology, which has the changes that were not made.
+  // Makes layout() return `layout` from now on. A dry run uses this to simulate changes to the topology.
   void pretend(Layout layout) { pretended_ = std::move(layout); }
 
  private:
@@ -61,27 +64,28 @@ class Cluster {
   std::optional<Layout> pretended_;
 };
 
-// Whether the same command may succeed in a moment.
+// True if `reply` is an error after which a retry of the command may succeed.
 bool is_temporary(const ReplyValue& reply);
-// An error reply as a sentence, with advice where there is some.
+// Converts an error reply into a message for the user, with advice where possible.
 Error explain(const ReplyValue& reply, const ShardName& shard);
 
-// A connection of its own for one task, which is made again when it breaks. A proxy answers a connection's
-// commands in order, so a shard that is down would hold up the others on a shared one.
+// A dedicated connection from one task to one shard, which reconnects when it breaks. Connections are not
+// shared, because a proxy answers a connection's commands in order. An unavailable shard would then delay the
+// commands for other shards.
 class ShardLink {
  public:
   ShardLink(Cluster& cluster, ShardName shard) : cluster_(cluster), shard_(std::move(shard)) {}
 
   const ShardName& shard() const { return shard_; }
-  // Sends the command again while the outcome is temporary, for up to `patience`; so it must be harmless to
-  // repeat. Other error replies are results.
+  // Sends a command and returns its reply. After a temporary failure, the command is retried for up to
+  // `patience`, so it must be safe to repeat. Other error replies are returned as replies.
   Result<ReplyValue> call(Words words, std::chrono::microseconds patience = limits::kShardPatience);
   Result<ReplyValue> call(std::initializer_list<std::string_view> words) {
     return call(Words(words.begin(), words.size()));
   }
-  // The same for a command that answers with a string. Every error reply is an error.
+  // Like call(), for a command that answers with a string. Every error reply is returned as an Error.
   Result<std::string> call_for_text(std::initializer_list<std::string_view> words);
-  // ARCHIVE INFO, once the shard supports LOAD and ARCHIVE.
+  // Returns the reply to ARCHIVE INFO. Waits briefly until the shard's level supports LOAD and ARCHIVE.
   Result<ShardInfo> info();
 
  private:

@@ -28,7 +28,7 @@ Result<void> RespConnection::authenticate(const Endpoint& endpoint) {
   const Result<ReplyValue> reply = receive(limits::kReplySilenceMax);
   if (!reply) return reply.error();
   if (!reply->is_error()) return {};
-  // A server that does not know AUTH quotes its arguments.
+  // A server that does not know AUTH quotes the arguments in its error, which would reveal the password.
   const bool is_safe =
       endpoint.password->empty() || reply->text.find(*endpoint.password) == std::string::npos;
   return Error{
@@ -63,7 +63,8 @@ Result<void> RespConnection::wait_until(const Tasks::Condition& condition,
                                         std::chrono::microseconds silence_max) {
   const auto activity = [this] { return std::pair(stream_->input().size(), stream_->unsent()); };
   for (auto seen = activity(); !tasks_.wait_for(condition, silence_max);) {
-    // This process may have been stopped, with the answer in its socket.
+    // This process may have been suspended while the reply arrived. Let the loop read the socket before
+    // reporting a timeout.
     tasks_.yield();
     if (const auto now = activity(); condition() || std::exchange(seen, now) != now) continue;
     return Error{fmt::format("{} has not answered for {} s", address_.text(),

@@ -1,6 +1,7 @@
-// RespConnection: one connection to a Ringhold or a Redis, in RESP2, for code in a task (tasks.h).
+// RespConnection: a RESP2 connection to Ringhold or Redis, for use from a task (see tasks.h).
 //
-// A reply that says -ERR is a reply. An error result means that the connection is of no more use.
+// An error reply such as -ERR is returned as a normal reply. If a function returns an Error, the connection
+// is no longer usable.
 #pragma once
 
 #include <chrono>
@@ -21,24 +22,25 @@ using Words = std::span<const std::string_view>;
 
 struct Endpoint {
   Address address;
-  std::string user;  // empty: the default user
+  std::string user;  // Empty for the default user.
   std::optional<std::string> password;
 };
 
 class RespConnection final : private StreamHandler {
  public:
-  // Connects and authenticates. Errors name the address, and never have the password.
+  // Connects and authenticates. Errors name the address, and never contain the password.
   static Result<std::unique_ptr<RespConnection>> open(Tasks& tasks, Network& network,
                                                       const Endpoint& endpoint);
 
   void send(Words words);
   void send(std::initializer_list<std::string_view> words) { send(Words(words.begin(), words.size())); }
-  // Fails if no byte comes for `silence_max`, nor leaves.
+  // Waits for the next reply. Fails if no byte is received or sent for `silence_max`.
   Result<ReplyValue> receive(std::chrono::microseconds silence_max);
-  // Whether receive() would not wait.
+  // True if receive() would return without waiting.
   bool can_receive();
 
-  // For bytes that are no replies, as after PSYNC: the task consumes input(), and waits for more.
+  // Gives access to raw bytes that are not replies, such as the data after PSYNC. The caller consumes
+  // stream().input(), and calls wait_for_input() for more.
   Stream& stream() { return *stream_; }
   Result<void> wait_for_input(std::size_t bytes, std::chrono::microseconds silence_max);
   bool is_closed() const { return closed_.has_value(); }

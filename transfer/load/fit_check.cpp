@@ -18,23 +18,25 @@ namespace ringhold::transfer {
 
 namespace {
 
-// What the store needs beside the bytes, roughly: dataserver/store/README.md.
+// The approximate memory overhead of the store. See dataserver/store/README.md.
 constexpr std::size_t kKeyOverheadBytes = 28;
 constexpr std::size_t kPackedItemOverheadBytes = 2;
 constexpr std::size_t kTableItemOverheadBytes = 16;
 constexpr std::size_t kPackedItemsMax = 256;
-// The estimate is never so much too high: integers take less than their digits.
+// The estimate never exceeds the real memory use by this factor. It can be too high because integers take
+// less space than their digits.
 constexpr std::uint64_t kSureFactor = 4;
 constexpr std::size_t kNumberDigitsMax = 20;
 
-// An item that may be a number may be stored as one.
+// Returns a lower bound for the memory of an item. An item that looks like a number may be stored in one
+// byte.
 std::size_t least_item_bytes(std::string_view item) {
   const bool may_be_number =
       !item.empty() && item.size() <= kNumberDigitsMax && item.back() >= '0' && item.back() <= '9';
   return may_be_number ? 1 : item.size();
 }
 
-// Entries may share the names of their fields, so only the values count.
+// Stream entries may share their field names, so only the values are counted.
 std::size_t least_stream_item_bytes(std::string_view bytes) {
   const std::optional<StreamItem> item = decode_stream_item(bytes);
   if (!item || item->kind != StreamItem::Kind::kEntry || !StreamFields::check(item->rest)) return 0;
@@ -52,7 +54,7 @@ std::size_t least_timed_field_bytes(std::string_view item, std::string_view valu
   return least_item_bytes(field->name) + least_item_bytes(value);
 }
 
-// A lower bound for the memory that the record takes in the store.
+// Returns a lower bound for the memory that the record takes in the store.
 std::size_t least_record_bytes(const Record& record, UnixMs now) {
   std::size_t least = record.is_first ? record.key.size() : 0;
   const auto& items = record.items;
@@ -62,7 +64,7 @@ std::size_t least_record_bytes(const Record& record, UnixMs now) {
     for (std::size_t i = 0; i + 1 < items.size(); i += 2)
       least += least_timed_field_bytes(items[i], items[i + 1], now);
   } else {
-    const std::size_t step = record.type == ValueType::kZset ? 2 : 1;  // skips the scores
+    const std::size_t step = record.type == ValueType::kZset ? 2 : 1;  // Skip the scores.
     for (std::size_t i = 0; i < items.size(); i += step) least += least_item_bytes(items[i]);
   }
   return least;
@@ -77,7 +79,7 @@ std::string name_misfit(const NamedMisfit& misfit) {
 
 constexpr const char* kMemoryAdvice = ": raise it (CONFIG SET maxmemory), or add shards";
 
-// Empty if the shard has room for about `added` bytes.
+// Returns a message if the shard has no room for about `added` more bytes, and otherwise an empty string.
 std::string lack_of_memory(const TargetShard& shard, std::uint64_t added, DatabaseSet replaced) {
   const std::uint64_t most = shard.info.memory_bytes_max;
   std::uint64_t staying = shard.info.used_bytes;
@@ -108,7 +110,8 @@ Result<void> judge_memory(const Contents& contents, const Target& target, Databa
   return verdict;
 }
 
-// A tenant's own backup may be somewhat above its quota. No quota keeps a whole cluster from being restored.
+// Checks the tenants' memory quotas leniently, because a tenant's own backup may be somewhat above its quota.
+// A quota never prevents the restore of a whole cluster.
 Result<void> judge_quotas(const Contents& contents, const Selection& selection, Progress& progress) {
   for (const Tenant& tenant : selection.written_tenants()) {
     std::uint64_t needed = 0;
@@ -160,7 +163,7 @@ Result<void> FitCheck::take_misfit(SourceDatabase database, std::string_view key
   return {};
 }
 
-// `bytes`: of this record's items.
+// `bytes` is the total size of this record's items.
 bool FitCheck::is_too_large(const Record& record, std::size_t bytes, const ShardInfo& shard) {
   if (record.type == ValueType::kString) {
     if (record.is_first && record.is_last) return bytes > shard.value_bytes_max;
@@ -200,7 +203,7 @@ Result<void> FitCheck::take(const Record& record) {
         fmt::format("key '{}' is a JSON document or a stream of Redis 8.8, which its shard does not know "
                     "yet: upgrade all its servers",
                     printable(record.key))};
-  // A part has its key twice: also in the temporary name.
+  // The key counts twice, because a part also carries it in the temporary name.
   const bool exceeds_step = info.is_durable && bytes + 2 * record.key.size() > durable_step_bytes_max();
   const bool is_misfit = is_too_large(record, bytes, info) || exceeds_step;
   const bool is_whole = record.is_first && record.is_last;

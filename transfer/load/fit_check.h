@@ -1,4 +1,5 @@
-// FitCheck: reads a source before anything is loaded, and finds what it has and what of that does not fit.
+// FitCheck: reads a source before anything is loaded. It counts the source's keys, estimates their memory,
+// and finds the keys that cannot be loaded (misfits).
 #pragma once
 
 #include <array>
@@ -28,37 +29,41 @@ using SourceKey = std::pair<SourceDatabase, std::string>;
 
 struct NamedMisfit {
   SourceDatabase database = 0;
-  std::string key;  // or a library's name
+  std::string key;  // The key, or the name of a function library.
   Misfit reason = Misfit::kTooLarge;
   std::string detail;
 };
 
-// What a source has, of what is selected.
+// A summary of the selected part of a source.
 struct Contents {
-  DatabaseSet databases;  // of the target, that get keys
+  DatabaseSet databases;  // The target databases that receive keys.
   std::uint64_t keys = 0;
-  std::uint64_t expired = 0;               // among them
-  std::vector<std::uint64_t> bytes;        // by shard: an estimate of the memory that they take
-  std::vector<std::uint64_t> least_bytes;  // likewise: what they take at least
+  std::uint64_t expired = 0;               // How many of `keys` have expired.
+  std::vector<std::uint64_t> bytes;        // For each shard, the estimated memory of its new keys.
+  std::vector<std::uint64_t> least_bytes;  // For each shard, a lower bound for the memory of its new keys.
   std::array<std::uint64_t, kWholeDatabases + 1> least_by_database{};
-  std::array<std::uint64_t, kWholeDatabases + 1> keys_by_database{};  // that have not expired
+  std::array<std::uint64_t, kWholeDatabases + 1> keys_by_database{};  // Excludes expired keys.
   FunctionLibraries::Codes libraries;
   std::map<Misfit, std::uint64_t> misfits;
-  std::map<std::string, std::uint64_t> foreign_keys;  // those of Misfit::kModule, by ForeignType::many
-  std::vector<NamedMisfit> named;                     // the first limits::kMisfitsNamedMax
-  std::set<SourceKey> left_out;  // keys that are too large, and up to limits::kMisfitsKeptMax other misfits
+  // The number of Misfit::kModule keys of each type, by the type's name (ForeignType::many).
+  std::map<std::string, std::uint64_t> foreign_keys;
+  // The first limits::kMisfitsNamedMax misfits, and the first misfit for each reason.
+  std::vector<NamedMisfit> named;
+  // The keys to skip: all keys that are too large, and up to limits::kMisfitsKeptMax other misfits.
+  std::set<SourceKey> left_out;
   bool has_all_left_out = true;
 };
 
 class FitCheck final : public RecordSink {
  public:
   struct Options {
-    UnixMs now = 0;  // keys that are due by then count as expired
-    // Builds each value, and so finds one that contradicts itself. For sources that Ringhold has not written.
+    UnixMs now = 0;  // Keys whose expiry time is not later than this count as expired.
+    // If true, each value is built in a scratch store, which detects inconsistent values. This is used for
+    // sources that Ringhold has not written.
     bool builds_values = false;
-    KeyProbe* probe = nullptr;  // if set, it gets the keys that will be loaded
+    KeyProbe* probe = nullptr;  // If set, the probe receives every key that will be loaded.
   };
-  // The references must outlive it.
+  // The referenced objects must outlive the FitCheck.
   FitCheck(Tasks& tasks, Progress& progress, const Selection& selection, const Target& target,
            const Options& options);
   ~FitCheck() override;
@@ -82,17 +87,20 @@ class FitCheck final : public RecordSink {
   const Target& target_;
   Options options_;
   Contents contents_;
-  std::map<SourceKey, std::uint64_t> open_;  // values in parts: their bytes so far
+  // For each value that is split into parts, the bytes seen so far.
+  std::map<SourceKey, std::uint64_t> open_;
   std::unique_ptr<Store> scratch_;
-  std::vector<std::string> items_;  // scratch
+  std::vector<std::string> items_;  // A buffer that build() reuses.
   std::unique_ptr<ScriptEngine> scripts_;
 };
 
-// Adds the misfits to a report, and the memory that each shard needs. The error if a misfit is not skipped,
-// or a shard is much too small; its text names the first. `replaced`: the databases whose keys will be gone.
+// Adds the misfits and each shard's memory requirement to `report`. Returns an error if a shard is much too
+// small, or if there are misfits that --skip does not cover. The error names the first of those misfits.
+// `replaced` is the set of databases whose current keys the load deletes.
 Result<void> judge_fit(const Contents& contents, const Selection& selection, const Target& target,
                        DatabaseSet replaced, Progress& progress, Report& report);
-// For a dry run: the error if a shard is probably too small. A real run tries that, and then stops halfway.
+// Returns an error if a shard is probably too small. Only a dry run checks this. A real run tries the load,
+// and stops if the memory runs out.
 Result<void> check_estimated_memory(const Contents& contents, const Target& target, DatabaseSet replaced);
 
 }  // namespace ringhold::transfer

@@ -1,4 +1,4 @@
-// What a load does to the target's function libraries.
+// FunctionPlan: the changes that a load makes to the target's function libraries.
 #pragma once
 
 #include <string>
@@ -13,18 +13,19 @@ struct FunctionPlan {
   bool is_empty() const { return !flushes && codes.empty(); }
 
   bool flushes = false;
-  std::vector<std::string> codes;  // each is loaded with REPLACE
+  std::vector<std::string> codes;  // The libraries to load with FUNCTION LOAD REPLACE.
 };
 
-// The libraries of the cluster.
+// Returns the function libraries that the cluster has now.
 Result<FunctionLibraries::Codes> read_libraries(Cluster& cluster);
 
-// `replaces_all`: with Existing::kReplace, libraries that the source lacks are deleted. Errors: a library
-// would be overwritten without leave, or two have a function of one name.
+// Plans the loading of the `source` libraries. If `replaces_all` is true and `existing` is kReplace, the plan
+// deletes the libraries that the source lacks. Returns an error if a library would be overwritten without
+// permission, or if two libraries define a function with the same name.
 Result<FunctionPlan> plan_functions(Cluster& cluster, const FunctionLibraries::Codes& source,
                                     Existing existing, bool replaces_all);
 
-// Sends the plan to all shards, as steps with `position`. Repeating it changes nothing.
+// Sends the plan to all shards, in steps that store `position`. This is idempotent.
 Result<void> send_functions(LoadRun& run, const FunctionPlan& plan, const std::string& position);
 
 }  // namespace ringhold::transfer

@@ -19,7 +19,7 @@ std::string list_jobs(const std::vector<LoadSpec>& jobs) {
   return list;
 }
 
-// A title has the absolute path of an archive, so only the last part of a path is compared.
+// A job's title contains the absolute path of an archive, so only the last component of a path is compared.
 std::string phrase_of_place(std::string place) {
   while (place.size() > 1 && place.ends_with('/')) place.pop_back();
   return place.find("://") != std::string::npos ? place : place.substr(place.rfind('/') + 1);
@@ -29,7 +29,7 @@ std::string phrase_of_place(std::string place) {
 
 JobChoice::JobChoice(std::string id, const std::vector<std::string>& places, const Selection& selection)
     : id_(std::move(id)) {
-  // An id is exact, and needs nothing else.
+  // An id identifies the job exactly, so the other arguments are ignored.
   if (!id_.empty()) return;
   if (!places.empty()) phrases_.push_back(phrase_of_place(places.front()));
   const std::string options = selection.text();
@@ -76,7 +76,8 @@ Result<Report> abort_load(Cluster& cluster, const JobChoice& choice) {
   if (!chosen) return chosen.error();
   if (!*chosen) return no_such_job(open);
   target->choose_job((*chosen)->name);
-  // Shards that serve clients again keep their keys, so the others keep theirs if they have all.
+  // If some shards have already ended the job, they serve clients and keep the loaded keys. In that case,
+  // every other shard that has received all its keys keeps them too.
   const bool is_ending = is_partly_done(*target);
   DatabaseSet emptied;
   for (const TargetShard& shard : target->shards) {

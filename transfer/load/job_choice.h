@@ -1,4 +1,4 @@
-// Which job --abort or --finish means, and --abort itself.
+// Selects the job that --abort or --finish refers to, and implements --abort.
 #pragma once
 
 #include <optional>
@@ -11,25 +11,27 @@
 
 namespace ringhold::transfer {
 
-// What the command line says of a job. Where it says nothing, each job fits.
+// A filter for jobs, built from the command line. If the command line does not describe a job, every job
+// matches.
 class JobChoice {
  public:
-  // `id`: of --job, or empty. `places`: the sources that it names.
+  // `id` is the argument of --job, or empty. `places` are the sources that the command line names.
   JobChoice(std::string id, const std::vector<std::string>& places, const Selection& selection);
 
   bool fits(const LoadSpec& spec) const;
-  // The one of `jobs` that fits; nullopt if none does. The error for several lists them.
+  // Returns the matching job among `jobs`, or nullopt if no job matches. If several jobs match, returns an
+  // error that lists them.
   Result<std::optional<LoadSpec>> among(std::vector<LoadSpec> jobs) const;
 
  private:
   std::string id_;
-  std::vector<std::string> phrases_;  // of the title
+  std::vector<std::string> phrases_;  // The phrases that a job's title must contain.
 };
 
-// The error if these jobs are open, and none of them is the one that was named.
+// Returns the error for the case that none of the `open` jobs matches the command line.
 Error no_such_job(const std::vector<LoadSpec>& open);
 
-// Gives up an open job, whichever command has begun it.
+// Aborts the open job that `choice` selects, regardless of which command started the job.
 Result<Report> abort_load(Cluster& cluster, const JobChoice& choice);
 
 }  // namespace ringhold::transfer

@@ -6,7 +6,8 @@ namespace ringhold::transfer {
 
 namespace {
 
-// A shard reads the values that it is asked about, and its clients wait meanwhile.
+// The limits of one batch of lookups. A shard reads the value of each requested key, and its clients wait
+// meanwhile.
 constexpr std::size_t kProbedKeysMax = 1000;
 constexpr std::uint64_t kProbedBytesMax = 4 * limits::kMiB;
 

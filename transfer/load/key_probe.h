@@ -1,5 +1,5 @@
-// KeyProbe: asks the shards which keys of a merge's source they have, before anything is changed. For code in
-// one task.
+// KeyProbe: before a merge changes anything, asks the shards which of the source's keys already exist. It may
+// be used by only one task.
 #pragma once
 
 #include <cstdint>
@@ -15,12 +15,14 @@ namespace ringhold::transfer {
 
 class KeyProbe {
  public:
-  // The references must outlive it.
+  // The referenced objects must outlive the KeyProbe.
   KeyProbe(Cluster& cluster, const Target& target) : cluster_(cluster), target_(target) {}
 
-  // `database` and `shard`: where the record goes. `bytes`: of its items. It may wait for the shards.
+  // Queues the record's key for a lookup, and may wait for the shards. `database` and `shard` are the
+  // record's destination. `bytes` is the total size of the record's items.
   void take(const Record& record, Database database, std::size_t shard, std::uint64_t bytes);
-  // A key whose slot has just moved counts as absent.
+  // Looks up the remaining keys, and returns all keys that were found. A key whose slot has just moved counts
+  // as absent.
   Result<ExistingKeys> finish();
 
  private:
@@ -30,9 +32,9 @@ class KeyProbe {
   Cluster& cluster_;
   const Target& target_;
   std::map<std::size_t, ShardLink> links_;
-  std::map<NamedKey, std::uint64_t> open_;  // values in parts: their bytes so far
-  std::map<std::pair<std::size_t, Database>, std::vector<ExistingKeys::Key>>
-      unasked_;  // by shard and database
+  std::map<NamedKey, std::uint64_t> open_;  // For each value that is split into parts, the bytes seen so far.
+  // The keys that have not been looked up yet, by shard and database.
+  std::map<std::pair<std::size_t, Database>, std::vector<ExistingKeys::Key>> unasked_;
   std::size_t unasked_keys_ = 0;
   std::uint64_t unasked_bytes_ = 0;
   ExistingKeys found_;

@@ -16,13 +16,14 @@ namespace {
 
 constexpr char kCountOfPieces = 'k';
 
-// Any two bytes at the end of a name lead to every slot.
+// Returns a temporary key name that hashes to `slot`. Every slot can be reached by choosing the last two
+// bytes of the name.
 std::string temporary_name(Slot slot, std::uint64_t number) {
   for (std::string front = fmt::format("ringhold:loading:{}:", number);; front += '.') {
     const std::uint16_t crc = crc16(front);
     std::string name = front + "..";
     for (unsigned end = 0; end <= std::numeric_limits<std::uint16_t>::max(); ++end) {
-      // The CRC is linear: what is in front only shifts these two bytes.
+      // The CRC is linear, so the prefix only XORs these two bytes with its own CRC.
       const char tail[] = {static_cast<char>(end >> 8U), static_cast<char>(end)};
       if (crc16({tail, sizeof tail}) % kSlotCount != slot.value) continue;
       name[front.size()] = static_cast<char>((end ^ crc) >> 8U);
@@ -61,7 +62,8 @@ std::string KeySender::position() const {
   return fmt::format("{}{}:{:x}", kCountOfPieces, pieces_, order_);
 }
 
-// Skipping by count is right only if the same pieces have come as when a shard got them.
+// Counts a piece and adds it to the digest. Skipping pieces by count is correct only if the digest matches
+// the digest in the shard's position.
 Result<void> KeySender::count_piece(const Record& piece) {
   constexpr std::uint64_t kOddMultiplier = 0x9e3779b97f4a7c15;
   const auto mix = [this](std::uint64_t number) {

@@ -1,7 +1,8 @@
-// KeySender: sorts records by shard, and sends them as the steps of a run.
+// KeySender: routes records to their shards, and sends them as the steps of a LoadRun.
 //
-// It counts the pieces that it makes of the records. A step stores that count as its position, so a later
-// process that reads the same records sends each shard only what it lacks.
+// The sender cuts the records into pieces, and counts the pieces. Each step stores the current count as its
+// position. A later process that reads the same records can therefore skip the pieces that a shard already
+// has.
 #pragma once
 
 #include <cstdint>
@@ -19,10 +20,11 @@ class KeySender final : public RecordSink {
  public:
   struct Options {
     UnixMs deadlines_later_by = 0;
-    // If set, a step of that shard stores this position instead, and no record is passed over.
+    // If set, this function supplies the position for each step of a shard, instead of the count of pieces.
+    // No record is skipped in that case.
     std::function<std::string(std::size_t shard)> position;
   };
-  // The references must outlive it. `left_out`: as FitCheck has found them.
+  // The referenced objects must outlive the KeySender. `left_out` is the set of keys to skip, from FitCheck.
   KeySender(Tasks& tasks, Progress& progress, LoadRun& run, const Selection& selection,
             const std::set<SourceKey>& left_out, Options options);
 
@@ -35,12 +37,14 @@ class KeySender final : public RecordSink {
   void warn(std::string_view text) override { progress_.warn(text); }
   void advance(std::uint64_t done, std::uint64_t total) override;
 
-  // Behind all records so far. What the run's writers still have belongs before it.
+  // Returns the position after all records so far. It includes the records that are still buffered in the
+  // run's writers.
   std::string position() const;
-  // Call it after the last record. The error if the records that were skipped are not those that the shards
-  // have.
+  // Call this after the last record. Returns an error if the skipped records differ from the records that the
+  // shards already have.
   Result<void> check_order();
-  // If so, the load has to begin anew.
+  // True if the source has yielded its records in a different order than before. The load must then start
+  // over.
   bool has_other_order() const { return has_other_order_; }
 
  private:
@@ -61,11 +65,12 @@ class KeySender final : public RecordSink {
   const std::set<SourceKey>& left_out_;
   Options options_;
   std::uint64_t pieces_ = 0;
-  std::vector<std::uint64_t> applied_;  // by shard: it has the pieces before this one
+  // For each shard, the number of the first piece that the shard has not applied.
+  std::vector<std::uint64_t> applied_;
   std::map<SourceKey, OpenValue> open_;
-  std::uint64_t order_ = 0;  // a digest of the pieces so far
-  std::multimap<std::uint64_t, std::string>
-      unproved_;  // the shards' positions that lie ahead, by their counts
+  std::uint64_t order_ = 0;  // A digest of the pieces so far.
+  // The shards' stored positions that the reading has not reached and verified yet, by their count of pieces.
+  std::multimap<std::uint64_t, std::string> unproved_;
   bool has_other_order_ = false;
 };
 

@@ -42,7 +42,7 @@ std::vector<DatabasePlan> LoadPlan::databases() const {
   const DatabaseSet emptied = emptied_by(*this);
   DatabaseSet::all().for_each([&](Database database) {
     const std::uint64_t both = std::min(in_both.count(database), incoming[database.number]);
-    // Clients write during a merge.
+    // Clients keep writing during a merge, so `both` may exceed the earlier count.
     const std::uint64_t had = std::max(present[database.number], both);
     DatabasePlan plan{.database = database, .loaded = incoming[database.number]};
     if (had == 0 && plan.loaded == 0) return;

@@ -1,6 +1,6 @@
-// LoadPlan: what a restore, import or undo-flush deletes, loads and leaves in each database. The run gets its
-// databases from this value, and plan_text.h makes of it the refusal, the dry run, the question and the
-// report.
+// LoadPlan: describes what a restore, import or undo-flush deletes, loads and leaves in each database. The
+// LoadRun gets its databases from the plan. plan_text.h turns the same plan into the refusal, the output of a
+// dry run, the confirmation prompt and the report.
 #pragma once
 
 #include <array>
@@ -13,55 +13,61 @@
 
 namespace ringhold::transfer {
 
-// The databases of the target that a source stands for, beside those in which it has keys.
+// The target databases that a source covers, in addition to the databases in which it has keys.
 struct SourceScope {
-  DatabaseSet known_empty = {};    // --replace empties them, as an archive shows them
-  DatabaseSet needed = {};         // they count as if they got keys
-  DatabaseSet spare = {};          // the source may write to them later: they join the job if they are empty
-  bool has_all_functions = false;  // --replace deletes the libraries that the source lacks
+  DatabaseSet known_empty = {};  // Databases that are empty in the archive, so --replace empties them.
+  DatabaseSet needed = {};       // Databases that are treated as if they received keys.
+  // Databases that the source may write to later. The job includes them if they are empty.
+  DatabaseSet spare = {};
+  bool has_all_functions = false;  // If true, --replace deletes the libraries that the source lacks.
 };
 
 struct DatabasePlan {
   Database database;
-  std::uint64_t deleted = 0;  // keys of the target, also by overwriting
+  std::uint64_t deleted = 0;  // The number of target keys that are deleted or overwritten.
   std::uint64_t loaded = 0;
-  std::uint64_t left = 0;  // keys of the target that stay as they are
+  std::uint64_t left = 0;  // The number of target keys that stay unchanged.
 };
 
 struct LoadPlan {
   using KeyCounts = std::array<std::uint64_t, kWholeDatabases + 1>;
 
-  // Those that have keys, or get some.
+  // Returns the plan for each database that has keys or receives keys.
   std::vector<DatabasePlan> databases() const;
-  // Those that lose keys.
+  // Returns the databases that lose keys.
   DatabaseSet losing() const;
   std::vector<std::string> lost_libraries() const;
   bool deletes() const { return losing().any() || !lost_libraries().empty(); }
-  // Whether `ringhold undo-flush` can bring back what it deletes.
+  // True if `ringhold undo-flush` can bring back what this plan deletes.
   bool is_undoable() const { return existing == Existing::kReplace && why_not_kept.empty(); }
-  // The databases whose keys make it refuse.
+  // Returns the databases whose existing keys cause the load to be refused.
   DatabaseSet in_the_way() const;
-  // The plan of the same command with --replace.
+  // Returns the plan that the same command would have with --replace.
   LoadPlan with_replace() const;
-  // Gives a run its databases, and allows it to delete keys only where this plan does.
+  // Sets the databases of `run`, and allows the run to delete keys only where this plan deletes keys.
   void bind(LoadRun::Options& run) const;
-  // Takes the numbers of the target's keys. They are exact once the databases are closed.
+  // Copies the target's key counts into `present`. The counts are exact once the databases are closed to
+  // clients.
   void count(const Target& target);
 
   Existing existing = Existing::kRefuse;
-  SourceScope scope;  // `needed` includes those that get keys; `spare` has only empty ones
+  // Here, `needed` also includes the databases that receive keys, and `spare` contains only empty databases.
+  SourceScope scope;
   TenantTable tenants;
-  KeyCounts present{};  // in the target
+  KeyCounts present{};  // The number of keys in each database of the target.
   KeyCounts incoming{};
-  ExistingKeys in_both;                          // of a merge
-  std::vector<std::string> differing_libraries;  // the source has other code for them
-  std::vector<std::string> surplus_libraries;    // the source has all functions, and lacks these
-  std::string why_not_kept;                      // what --replace deletes; empty if it is kept
-  bool may_replace = true;    // the command accepts --replace, which it does not with --match
-  std::string point_in_time;  // the line that says which past state is loaded; may be empty
+  ExistingKeys in_both;  // For a merge, the keys that exist in both the source and the target.
+  // The target's libraries for which the source has different code.
+  std::vector<std::string> differing_libraries;
+  // The target's libraries that the source lacks. Set only if `scope.has_all_functions` is true.
+  std::vector<std::string> surplus_libraries;
+  // The reason why the shards do not keep the deleted data for undo-flush. Empty if they keep it.
+  std::string why_not_kept;
+  bool may_replace = true;  // False if the command does not accept --replace, which is the case with --match.
+  std::string point_in_time;  // A line of text that says which point in time is loaded. It may be empty.
 };
 
-// Within a task. `in_both` is left empty.
+// Builds the plan, but leaves `in_both` empty. This must be called from a task.
 Result<LoadPlan> make_plan(Cluster& cluster, const Target& target, const LoadRequest& request,
                            const SourceScope& scope, const Contents& contents);
 

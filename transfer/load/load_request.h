@@ -1,4 +1,4 @@
-// LoadRequest: what the command line says of a restore, import or undo-flush, apart from its source.
+// LoadRequest: the command-line options of a restore, import or undo-flush, except for its source.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +10,7 @@
 
 namespace ringhold::transfer {
 
-// What the user has allowed for databases that have keys.
+// What to do with databases that already have keys, as chosen by --replace or --merge.
 enum class Existing : std::uint8_t { kRefuse, kReplace, kKeep, kOverwrite };
 
 inline bool is_merge(Existing existing) {
@@ -18,23 +18,25 @@ inline bool is_merge(Existing existing) {
 }
 
 struct LoadRequest {
-  std::string title;    // "restore /backups"
-  std::string options;  // that the fields below do not have: " --to before-flush"
-  std::string words;    // what else tells this command from others
+  std::string title;    // The command and its source, such as "restore /backups".
+  std::string options;  // Options that have no field below, such as " --to before-flush".
+  std::string words;    // Further text that distinguishes this command from others. It only affects name().
   Selection selection;
   Existing existing = Existing::kRefuse;
   bool ttl_remaining = false;
   bool is_dry_run = false;
   bool again = false;
-  bool forgets = false;           // what it deletes is not to be kept
-  bool notes_total_keys = false;  // see LoadSpec::total_keys
-  // Whether the user agrees; it may block. Null: nobody is to be asked.
+  bool forgets = false;  // If true, the shards do not keep the deleted data for undo-flush.
+  // If true, the job records the source's number of keys. See LoadSpec::total_keys.
+  bool notes_total_keys = false;
+  // Asks the user a question, and returns true if the user agrees. It may block. If it is null, the load
+  // proceeds without asking.
   std::function<bool(std::string_view question)> confirm = {};
-  bool always_asks = false;  // also if nothing is deleted
+  bool always_asks = false;  // If true, the user is asked even if nothing is deleted.
 
-  // LoadSpec::title: what one types to repeat it.
+  // Returns the command line that repeats this load. It is used as LoadSpec::title.
   std::string command() const;
-  // LoadSpec::name
+  // Returns the job's name (LoadSpec::name), which is equal for equal command lines.
   std::uint64_t name() const;
 };
 

@@ -27,7 +27,7 @@ std::uint64_t draw_token(Cluster& cluster) {
   return cluster.tasks().world().rng.next() | 1U;
 }
 
-// False if a shard says that slots are moving.
+// Sends LOAD BEGIN to all shards. Returns false if a shard reports that slots are migrating.
 Result<bool> begin_everywhere(Cluster& cluster, const Target& target, const LoadSpec& spec,
                               std::uint64_t token) {
   bool is_moving = false;
@@ -58,8 +58,8 @@ Result<bool> begin_everywhere(Cluster& cluster, const Target& target, const Load
   return !is_moving;
 }
 
-// Ends a job of this name where that deletes no key: it has changed nothing yet, or it merges. It would hold
-// up a resize.
+// Aborts the job with this name on the shards where aborting deletes no keys: where the job has not changed
+// anything yet, or where it is a merge. If the job stayed open, it would block a resize.
 Result<void> withdraw(Cluster& cluster, std::uint64_t name) {
   const Result<Target> target = survey(cluster, name);
   if (!target) return target.error();
@@ -88,7 +88,8 @@ Error has_not_ended(const LoadSpec& other, std::string_view consequence) {
                   other.title, consequence, other.title.substr(0, other.title.find(' ')), other.id())};
 }
 
-// Returns the target as it is once all shards have begun.
+// Waits until none of the job's slots is migrating, and then begins the job. Returns the state of the target
+// after all shards have begun.
 Result<Target> begin_at_rest(Cluster& cluster, Progress& progress, const LoadRun::Options& options,
                              LoadSpec& spec, std::uint64_t token) {
   constexpr auto kLookAgain = std::chrono::milliseconds(250);
@@ -112,7 +113,7 @@ Result<Target> begin_at_rest(Cluster& cluster, Progress& progress, const LoadRun
       spec.run = (open->spec.run & ~LoadSpec::kRunOwnBits) | (spec.run & LoadSpec::kRunOwnBits);
     const Result<bool> begun = begin_everywhere(cluster, *target, spec, token);
     Result<Target> now = begun && *begun ? survey(cluster, spec.name) : Error{};
-    // Shards that were added since have none of the job's units.
+    // Ignore shards that were added in the meantime. They own none of the job's slots.
     if (now) {
       std::vector<TargetShard> shards;
       for (const TargetShard& before : target->shards) {
@@ -265,7 +266,7 @@ Result<std::unique_ptr<LoadRun>> LoadRun::resume(Cluster& cluster, Target target
   std::erase_if(members.shards, [&spec](const TargetShard& shard) { return !has_run(shard, spec.run); });
   if (const Result<bool> begun = begin_everywhere(cluster, members, spec, token); !begun)
     return begun.error();
-  // The last loader's steps may have come in until now.
+  // Read the status again, because steps of the previous loader may have arrived until BEGIN displaced it.
   for (TargetShard& shard : target.shards) {
     if (!has_run(shard, spec.run)) continue;
     ShardLink link(cluster, shard.name);
@@ -306,14 +307,15 @@ bool LoadRun::is_done(std::size_t shard) const {
 }
 
 void LoadRun::clear(const Options& options) {
-  // The shards would keep their libraries for any job with functions.
+  // If nothing is lost, tell the shards not to keep a copy for undo-flush. Otherwise they would keep their
+  // libraries for every job that loads functions.
   const bool loses_nothing = !options.loses_libraries && !target_.filled(spec_.databases).any() &&
                              std::ranges::none_of(target_.shards, [](const TargetShard& shard) {
                                return shard.cleared_by_job().any();
                              });
   for (std::size_t shard = 0; shard < shards(); ++shard) {
     writer(shard).add_phase(LoadPhase::kLoading);
-    // Also what an earlier run has filled.
+    // Use the databases of the shard's job, which include the databases that an earlier run has filled.
     if (spec_.mode == LoadMode::kClose) {
       target_.shards[shard].job->spec.databases.for_each(
           [&](Database database) { writer(shard).add_clear(database, nullptr); });
@@ -364,7 +366,7 @@ Result<LoadCounts> LoadRun::end(const std::string& position) {
   if (const Result<void> drained = drain(); !drained) return drained.error();
   if (const Result<void> ended = end_run(cluster_, target_, spec_.run, /*is_done=*/true); !ended)
     return ended.error();
-  // The load is done, whatever becomes of its figures.
+  // The load has succeeded, even if its statistics cannot be fetched.
   const Result<Target> after = survey(cluster_, spec_.name);
   if (!after) return LoadCounts();
   for (const TargetShard& shard : after->shards) {

@@ -1,7 +1,9 @@
-// LoadRun: this process's part in the job of a load, at all shards: it begins the job or takes it over, sends
-// steps, and ends it. dataserver/load/README.md has the rules. For code in one task.
+// LoadRun: drives a load job on all shards. It begins the job or takes it over from an earlier process, sends
+// the steps, and ends the job. The rules are in dataserver/load/README.md. A LoadRun may be used by only one
+// task.
 //
-// Destroying it leaves the job open, as a kill does: the same command goes on with it.
+// Destroying a LoadRun leaves the job open, as killing the process does. Repeating the command resumes the
+// job.
 #pragma once
 
 #include <cstdint>
@@ -26,60 +28,69 @@ struct ShardMark {
 class LoadRun {
  public:
   struct Options {
-    LoadSpec spec;  // without its run and mode
+    LoadSpec spec;  // begin() fills in `spec.run` and `spec.mode`.
     Existing existing = Existing::kRefuse;
-    std::chrono::microseconds patience = limits::kShardPatience;  // with a shard that takes no steps
-    std::vector<Tenant> tenants = {};                             // Selection::written_tenants
-    std::optional<LeftOutUsers> left_out_users = {};              // for the shards to remember
-    DatabaseSet replaced = {};  // unless it merges, its other databases must be empty
+    // How long to retry when a shard accepts no steps.
+    std::chrono::microseconds patience = limits::kShardPatience;
+    // The tenants that the load writes to. See Selection::written_tenants().
+    std::vector<Tenant> tenants = {};
+    // If set, the shards record whether the restore has left out users.
+    std::optional<LeftOutUsers> left_out_users = {};
+    // The databases whose keys may be deleted. Unless the load merges, its other databases must be empty.
+    DatabaseSet replaced = {};
     bool loses_libraries = false;
-    bool forgets = false;               // what it deletes is not to be kept
-    std::vector<ShardMark> marks = {};  // for the last steps
+    bool forgets = false;  // If true, the shards do not keep the deleted data for undo-flush.
+    // Marks on kept flushes, each of which is sent with the last step for its shard.
+    std::vector<ShardMark> marks = {};
   };
 
-  // In each Target, the job of this command must have been chosen.
+  // Every function that takes a Target requires that Target::choose_job() has selected this command's job.
   //
-  // The error if the target has an open job of another command that this one cannot run beside.
+  // Returns an error if the target has an open job of another command that conflicts with `spec`.
   static Result<void> check_no_other_job(const Target& target, const LoadSpec& spec);
-  // The error if begin() would refuse the target's keys.
+  // Returns an error if begin() would refuse to load because of the target's existing keys.
   static Result<void> check_existing(const Target& target, const Options& options);
-  // The error if begin() would wait in vain for slots to move.
+  // Returns an error if begin() would wait for a slot migration that cannot finish.
   static Result<void> check_moves_can_end(const Target& target, const LoadSpec& spec);
-  // The job of that name, if it is open and resume() can go on with it at each shard; else null.
+  // Returns the job with this name if it is open and every shard can resume it. Otherwise returns null.
   static const LoadJob* resumable(const Target& target, std::uint64_t name);
 
-  // Begins a new run, also in place of an earlier one of the same name. It waits while the job's slots move.
-  // Unless it merges, the databases are closed when it returns, and its first steps clear them.
+  // Begins a new run, which replaces any earlier run with the same name. Waits while the job's slots are
+  // migrating. Unless the load merges, its databases are closed to clients when this returns, and the first
+  // steps clear them.
   static Result<std::unique_ptr<LoadRun>> begin(Cluster& cluster, Progress& progress, const Options& options);
-  // Precondition: resumable(target, options.spec.name).
+  // Takes over an interrupted run. Precondition: resumable(target, options.spec.name) is not null.
   static Result<std::unique_ptr<LoadRun>> resume(Cluster& cluster, Target target, const Options& options);
 
   const Target& target() const { return target_; }
   const LoadSpec& spec() const { return spec_; }
   std::size_t shards() const { return feeds_.size(); }
-  // A step is full at this size.
+  // Returns the size at which a step should be sent.
   std::size_t step_bytes() const { return step_bytes_; }
-  // The position of the shard's last acknowledged step; empty before the first that has one.
+  // Returns the position of the shard's last acknowledged step. It is empty until a step with a position has
+  // been acknowledged.
   const std::string& position(std::size_t shard) const { return feeds_[shard]->position(); }
-  // Whether the shard had ended the run before resume(). It must get no steps.
+  // True if the shard had already ended the run before resume(). No steps may be sent to such a shard.
   bool is_done(std::size_t shard) const;
 
   StepWriter& writer(std::size_t shard) { return feeds_[shard]->writer(); }
-  // Sends what the writer has as one step, which stores `position` with it. Waits while much is
-  // unacknowledged.
+  // Sends the content of the shard's writer as one step, which also stores `position`. Waits while too many
+  // bytes are unacknowledged.
   Result<void> send(std::size_t shard, std::string position);
   std::size_t unacknowledged_bytes(std::size_t shard) const { return feeds_[shard]->unacknowledged_bytes(); }
-  // The error of a shard that takes no more steps.
+  // Returns an error if a shard has stopped accepting steps.
   Result<void> check() const;
-  // Whether beginning anew may help after an error: a cache has restarted.
+  // True if a shard has lost steps because it is a cache that has restarted. Starting the load over may then
+  // succeed.
   bool has_lost_steps() const;
   // Waits until all steps are acknowledged.
   Result<void> drain();
 
-  // Sends each shard its last step, with what its writer has, and then ends the job. Returns the sums of all
-  // shards.
+  // Sends each shard its last step, with the remaining content of its writer, and then ends the job. Returns
+  // the counts summed over all shards.
   Result<LoadCounts> end(const std::string& position);
-  // What a merge has met at all shards, once end() has succeeded.
+  // Returns the keys that already existed during a merge, on all shards. The result is valid once end() has
+  // succeeded.
   const ExistingKeys& existing_keys() const { return existing_keys_; }
 
  private:
@@ -97,17 +108,18 @@ class LoadRun {
   ExistingKeys existing_keys_;
 };
 
-// Runs a job without databases, for what `options` adds to its steps.
+// Runs a job that has no databases. Such a job only delivers the marks and the `left_out_users` of `options`.
 Result<void> run_empty_job(Cluster& cluster, Progress& progress, const std::string& title,
                            LoadRun::Options options);
 
-// Tells the shards that the users which a restore has left out are not wanted. False if none had any.
+// Tells the shards to stop warning about users that a restore has left out. Returns false if no shard had
+// recorded such users.
 Result<bool> waive_left_out_users(Cluster& cluster, Progress& progress);
 
-// Whether some shard has ended a run as done that others have open. Then it can only be ended, or gone on
-// with.
+// True if one shard has completed and ended a run that is still open on other shards. Such a run can be
+// resumed or ended, but cannot start over.
 bool is_partly_done(const Target& target);
-// The sums of the shards that have this run.
+// Returns the counts summed over the shards that have this run.
 LoadCounts counts_of(const Target& target, std::uint64_t run);
 
 }  // namespace ringhold::transfer

@@ -20,7 +20,7 @@ constexpr const char* kPartlyDone =
     "some shards have ended this load and serve clients, and it cannot be completed at the others: give it "
     "up with --abort, then repeat it with --again";
 
-// LoadSpec::note
+// The data that the loader stores in LoadSpec::note, so that a later process can resume the job.
 struct LoadNote {
   static LoadNote of(const LoadJob& job) {
     WireReader in(job.spec.note);
@@ -30,7 +30,7 @@ struct LoadNote {
     note.deadlines_later_by = static_cast<UnixMs>(in.u64());
     return note;
   }
-  // `total_keys`: see LoadSpec::total_keys; 0 leaves it out.
+  // `total_keys` is omitted if it is 0. See LoadSpec::total_keys.
   std::string encode(std::uint64_t total_keys) const {
     ByteBuffer bytes;
     WireWriter out(bytes);
@@ -57,7 +57,7 @@ void report_counts(const LoadCounts& counts, Report& report) {
       .number("expired", counts.expired);
 }
 
-// One attempt.
+// One attempt at loading a source.
 class SourceLoad {
  public:
   SourceLoad(Cluster& cluster, Progress& progress, const LoadRequest& request, Target target, bool may_resume)
@@ -71,11 +71,11 @@ class SourceLoad {
     const LoadJob* job = target_.open_job();
     if (is_partly_done(target_) && all_are_complete() && !request_.is_dry_run)
       return end_the_rest(job->spec.run);
-    // A job that has to begin anew still loads the moment that was meant when it was first asked for.
+    // A job that has to start over still loads the point in time that its first run chose.
     Result<OpenedSource> opened = open(target_, job != nullptr ? LoadNote::of(*job).moment : 0);
     if (!opened) return opened.error();
     opened_ = std::move(*opened);
-    // Tenants may have been added for it.
+    // Opening the source may have created tenants, so read the target again.
     if (!selection().written_tenants().empty()) {
       Result<Target> target = survey(cluster_, request_.name());
       if (!target) return target.error();
@@ -84,7 +84,7 @@ class SourceLoad {
     options_.spec.name = request_.name();
     if (const Result<void> narrowed = narrow_to_renamed(); !narrowed) return narrowed.error();
     if (request_.existing == Existing::kReplace) options_.spec.databases = opened_.scope.known_empty;
-    // Reading the source may take long, so what is known to collide is refused first.
+    // Reading the source may take long, so report conflicts that are already known first.
     if (const Result<void> free = LoadRun::check_no_other_job(target_, options_.spec); !free)
       return free.error();
     if (const Result<void> read = check(); !read) return read.error();
@@ -102,8 +102,9 @@ class SourceLoad {
  private:
   const Selection& selection() const { return opened_.selection ? *opened_.selection : request_.selection; }
 
-  // A renaming alone chooses no database. But whoever restores 2 as 9 beside other keys does not mean to take
-  // these back. Then this returns the selection that is meant.
+  // A renaming such as --database 2=9 does not by itself exclude the other databases. But if other databases
+  // of the target have keys, the user does not intend to roll them back. In that case, this returns a
+  // selection of only the renamed databases.
   std::optional<Selection> only_renamed() const {
     if (!opened_.is_past || !request_.selection.renames() || request_.selection.chooses_databases())
       return std::nullopt;
@@ -146,7 +147,8 @@ class SourceLoad {
     const UnixMs now = cluster_.tasks().wall_ms();
     const UnixMs later = request_.ttl_remaining ? now - opened_.moment_by_clock : 0;
     progress_.begin("checking");
-    // Otherwise the shards tell afterwards which keys a merge has met.
+    // Probe for existing keys only if they must be known in advance, or if the shards are too old to report
+    // them after the merge.
     const bool may_ask =
         request_.confirm && (request_.always_asks || request_.existing == Existing::kOverwrite);
     const bool probes = is_merge(request_.existing) &&
@@ -175,7 +177,8 @@ class SourceLoad {
     return opened_.same_if == SameLoad::kAlways || earlier.fingerprint == note_.fingerprint;
   }
 
-  // Clients may have written since, and a script that repeats the command after a kill must not undo that.
+  // Returns the job of an earlier, completed run of this command, or null. A script may repeat the command
+  // after it was killed, and loading again would undo what clients have written since.
   const LoadJob* completed_job() const {
     if (request_.again || target_.open_job() != nullptr || !target_.filled(options_.spec.databases).any())
       return nullptr;
@@ -193,7 +196,8 @@ class SourceLoad {
         "nothing was loaded now: this command was completed at {}. To load once more, say --again",
         format_time(job.changed_at)));
     report_.fields.flag("loaded", false).time("completed", job.changed_at);
-    // A running source may have had writes since, so a script must not take this for a copy.
+    // A live source may have changed since then. Report a failure, so that a script does not assume that it
+    // has a current copy.
     if (opened_.is_live) {
       report_.failure = std::move(report_.lines.back());
       report_.lines.pop_back();
@@ -201,7 +205,7 @@ class SourceLoad {
     return std::move(report_);
   }
 
-  // The age shows at a glance if the user has meant another time zone.
+  // The line includes the age, so that the user notices a mistaken time zone.
   std::string point_in_time() const {
     if (!opened_.is_past || opened_.moment_by_clock == 0) return {};
     const UnixMs age = std::max<UnixMs>(cluster_.tasks().wall_ms() - opened_.moment_by_clock, 0);
@@ -210,7 +214,7 @@ class SourceLoad {
   }
 
   Result<void> settle_plan() {
-    // Clients have gone on while the source was read.
+    // Read the target again, because clients have kept writing while the source was read.
     const Result<Target> now = survey(cluster_, request_.name());
     if (!now) return now.error();
     Result<LoadPlan> plan = opened_.own_plan ? opened_.own_plan(*now, contents_, report_)
@@ -220,7 +224,7 @@ class SourceLoad {
     plan_.in_both = std::move(in_both_);
     plan_.point_in_time = point_in_time();
     plan_.bind(options_);
-    // The shards that have ended the job have its keys.
+    // On the shards that have ended the job, the existing keys are the job's own keys.
     if (is_partly_done(target_))
       options_.spec.databases.for_each([this](Database one) { plan_.present[one.number] = 0; });
     if (opened_.own_plan || target_.open_job() != nullptr) return {};
@@ -257,14 +261,14 @@ class SourceLoad {
     return request_.is_dry_run ? foresee(merges) : Result<void>();
   }
 
-  // What only a real run would meet.
+  // Returns the errors that a real run would encounter, so that a dry run can report them.
   Result<void> foresee(bool merges) const {
     if (job_to_resume() != nullptr || (is_partly_done(target_) && all_are_complete())) return {};
     if (is_partly_done(target_)) return Error{kPartlyDone};
     Result<void> good = LoadRun::check_no_other_job(target_, options_.spec);
     if (good) good = LoadRun::check_existing(target_, options_);
     if (good) good = LoadRun::check_moves_can_end(target_, options_.spec);
-    // A merge may evict, and many of its keys may be there already.
+    // Skip the memory check for a merge. A merge may evict keys, and many of its keys may already exist.
     return good && !merges ? check_estimated_memory(contents_, target_, options_.spec.databases) : good;
   }
 
@@ -281,7 +285,7 @@ class SourceLoad {
     return std::move(report_);
   }
 
-  // Null if the load has to begin anew.
+  // Returns the job to resume, or null if the load must start from the beginning.
   const LoadJob* job_to_resume() const {
     const LoadJob* job = LoadRun::resumable(target_, options_.spec.name);
     const bool fits = job != nullptr && may_resume_ && !opened_.is_live &&
@@ -338,7 +342,7 @@ class SourceLoad {
   bool has_other_order_ = false;
   OpenedSource opened_;
   Contents contents_;
-  ExistingKeys in_both_;  // until there is a plan
+  ExistingKeys in_both_;  // Holds the probe's result until it is moved into `plan_`.
   LoadPlan plan_;
   LoadNote note_;
   LoadRun::Options options_;

@@ -1,4 +1,4 @@
-// The whole course of a restore, or of an import that does not follow its source:
+// Runs a whole restore, or an import without --follow, in these stages:
 //
 //   look at the target ─▶ check the source ─▶ plan ─▶ begin the job, or go on with it ─▶ send ─▶ end
 #pragma once
@@ -14,40 +14,46 @@
 
 namespace ringhold::transfer {
 
-// When a command counts as a repetition of a completed one with the same words.
+// How to decide whether a command repeats a completed load that had the same command line.
 enum class SameLoad : std::uint8_t {
   kByFingerprint,
-  kByMoment,  // an archive may have got other objects for the same moment
-  kAlways,    // --to '5 minutes ago'
+  kByMoment,  // Compare the point in time, because the archive may have new objects for the same time.
+  kAlways,    // Always a repetition. This is used for relative times, such as --to '5 minutes ago'.
 };
 
 struct OpenedSource {
   std::unique_ptr<Source> source;
-  // The moment that it shows, if that is known. A repeated command gets it back, and must open the same.
+  // The point in time that the source represents, or 0 if it is unknown. When the job is resumed, this value
+  // is passed to OpenSource, which must open the same point in time.
   UnixMs moment = 0;
-  UnixMs moment_by_clock = 0;  // the same for people, and for --ttl remaining
-  bool is_foreign = false;     // see FitCheck::Options::builds_values
-  // The source changes while it is read, so a repeated command cannot go on where the last one was.
+  // `moment`, converted to the wall clock that users see. It is used in messages and for --ttl remaining.
+  UnixMs moment_by_clock = 0;
+  // True if Ringhold has not written the source. See FitCheck::Options::builds_values.
+  bool is_foreign = false;
+  // True if the source changes while it is read. An interrupted load of such a source cannot be resumed.
   bool is_live = false;
   SameLoad same_if = SameLoad::kByFingerprint;
-  // It shows an earlier state of a Ringhold, so loading more than was meant takes back writes.
+  // True if the source is an earlier state of a Ringhold cluster. Loading more databases than the user
+  // intended would then undo writes.
   bool is_past = false;
   SourceScope scope = {};
-  // In place of the request's.
+  // If set, this replaces the selection of the request.
   std::optional<Selection> selection;
-  // If set, it is called when the source has been read once. It may refuse the load, or add to its options.
+  // If set, this is called after the first reading of the source. It may refuse the load, or add to the run's
+  // options.
   std::function<Result<void>(const Target&, const Contents&, LoadRun::Options&)> after_check = {};
-  // For the dry run of an import that follows: it makes and checks the plan.
+  // If set, this builds and checks the plan instead of make_plan(). The dry run of `import --follow` uses it.
   std::function<Result<LoadPlan>(const Target&, const Contents&, Report&)> own_plan = {};
-  // If set, it adds to the report how to get at the content that a merge has not loaded.
+  // If set, this adds advice to the report on how to retrieve the values that a merge has not loaded.
   std::function<void(const Target&, const LoadPlan&, Report&)> advise = {};
-  std::vector<ShardMark> marks = {};  // see LoadRun::Options
+  std::vector<ShardMark> marks = {};  // See LoadRun::Options::marks.
 };
 
-// `moment`: of the job that is gone on with; 0 for a new one.
+// Opens the source. `moment` is the point in time of the job that is being resumed, or 0 for a new job.
 using OpenSource = std::function<Result<OpenedSource>(const Target& target, UnixMs moment)>;
 
-// What cannot be loaded is a Report::failure, with the lines that name it.
+// If the source does not fit or the plan is refused, the result is a Report with `failure` set, whose lines
+// give the details.
 Result<Report> load_source(Cluster& cluster, Progress& progress, const LoadRequest& request,
                            const OpenSource& open);
 

@@ -12,7 +12,7 @@ namespace ringhold::transfer {
 
 namespace {
 
-// --json has up to limits::kExistingKeysNamedMax.
+// The number of existing keys that the text lists. The JSON report lists up to limits::kExistingKeysNamedMax.
 constexpr std::size_t kStayingKeysShown = 20;
 
 struct PlanVerbs {
@@ -40,7 +40,7 @@ std::vector<JsonObject> fields_of_plan(const LoadPlan& plan) {
   return objects;
 }
 
-// "3 keys of database 0, library 'old'"
+// Describes what the plan deletes, such as "3 keys of database 0, library 'old'".
 std::string losses_of(const LoadPlan& plan) {
   std::vector<std::string> losses;
   for (const DatabasePlan& one : plan.databases()) {
@@ -88,7 +88,7 @@ std::vector<std::string> lines_of_plan(const LoadPlan& plan, const PlanVerbs& ve
   return lines;
 }
 
-// Empty if there is none.
+// Describes what prevents the load. Returns an empty string if nothing does.
 std::string obstacle_of(const LoadPlan& plan, bool follows) {
   if (plan.existing != Existing::kRefuse) return {};
   if (plan.in_the_way().any()) return "keys in " + describe(plan.in_the_way(), plan.tenants);
@@ -132,7 +132,7 @@ void report_plan(const LoadPlan& plan, bool is_dry_run, Report& report) {
   if (is_dry_run && !plan.point_in_time.empty()) report.lines.push_back(plan.point_in_time);
   if (is_dry_run && plan.existing == Existing::kReplace && plan.losing().any())
     report.lines.push_back("would first delete the keys of " + describe(plan.losing(), plan.tenants));
-  // The sum says all about a load into one database of an empty cluster.
+  // For a load into one database of an empty cluster, the total is enough, so the details are omitted.
   if (plan.deletes() || databases.size() > 1 || (!databases.empty() && databases.front().left > 0)) {
     for (std::string& line : lines_of_plan(plan, is_dry_run ? kVerbsBefore : kVerbsAfter))
       report.lines.push_back(std::move(line));

@@ -40,7 +40,8 @@ std::optional<Database> same_database(SourceDatabase database) {
 }  // namespace
 
 Result<void> Selection::add_databases(std::string_view text) {
-  // An unset variable of a script must not choose all of them for --replace.
+  // Reject an empty argument. Otherwise an unset variable in a script would select all databases for
+  // --replace.
   if (split_at_commas(text).empty()) return Error{"it names no database"};
   for (const std::string_view word : split_at_commas(text)) {
     const std::size_t equals = word.find('=');
@@ -96,7 +97,8 @@ void Selection::take_only_renamed() {
   for (const auto& [from, to] : renamed_) only_.insert(from);
 }
 
-// By renamings, so that text() means the same at both addresses.
+// The redirection is expressed as a renaming, so that text() has the same meaning at both addresses of a
+// proxy.
 Result<void> Selection::redirect_to_one_redis() {
   int sources = 0;
   for (auto& [from, to] : renamed_) {

@@ -1,4 +1,4 @@
-// Selection: which keys of a source a command takes, and into which databases.
+// Selection: decides which keys of a source a command loads, and into which target databases.
 #pragma once
 
 #include <map>
@@ -15,34 +15,38 @@ namespace ringhold::transfer {
 
 class Selection {
  public:
-  // --database: "3" takes only that one, "0=one-redis" renames; several are separated by commas.
+  // Parses the argument of --database, a comma-separated list. "3" selects database 3, and "0=one-redis"
+  // renames database 0.
   Result<void> add_databases(std::string_view text);
   Result<void> set_match(const std::string& pattern);
-  // --skip: names of Misfit, likewise.
+  // Parses the argument of --skip, a comma-separated list of Misfit names.
   Result<void> add_skipped(std::string_view text);
   void take_only(DatabaseSet databases);
-  // Takes only the databases that are renamed. Precondition: renames().
+  // Selects only the databases that are renamed. Precondition: renames().
   void take_only_renamed();
-  // Does not take these of a Ringhold, whatever else is said.
+  // Excludes these databases of a Ringhold source, regardless of the other options.
   void leave_out(DatabaseSet databases) { left_out_.add(databases); }
-  // For the address of --one-redis: what would go into database 0 goes into one-redis.
+  // Redirects the keys for database 0 to the one-redis database. This is used when the target address is a
+  // proxy's --one-redis address.
   Result<void> redirect_to_one_redis();
 
-  // --tenant: "shop", or "shop=copy" if it has another name in the target. --database then means its numbers.
+  // Parses the argument of --tenant: "shop", or "shop=copy" if the tenant has a different name in the target.
+  // --database then refers to the tenant's own database numbers.
   Result<void> set_tenant(std::string_view text);
-  // Both are empty without that option.
+  // Both names are empty if --tenant was not given.
   const std::string& source_tenant() const { return source_tenant_; }
   const std::string& target_tenant() const { return target_tenant_; }
-  // Takes only the databases of this tenant of the source, under its numbers.
+  // Selects only the databases of this source tenant, under the numbers that the tenant uses.
   void read_from(const Tenant& tenant) { from_ = tenant; }
-  // Puts what it takes into the databases of this tenant.
+  // Directs the selected keys into the databases of this target tenant.
   void write_into(const Tenant& tenant) {
     into_ = tenant;
     written_.push_back(tenant);
   }
-  // Also takes a whole tenant of the source, into one that has all of its numbers.
+  // Additionally selects all databases of the tenant `source`, and maps them to the tenant `target`. `target`
+  // must have every database number that `source` has.
   void add_tenant(const Tenant& source, const Tenant& target);
-  // The tenants of the target that it writes to, as they were then.
+  // Returns the target tenants that the load writes to, as they were when they were added to the selection.
   const std::vector<Tenant>& written_tenants() const { return written_; }
 
   bool takes(SourceDatabase database) const {
@@ -53,36 +57,39 @@ class Selection {
   bool takes(SourceDatabase database, std::string_view key) const {
     return takes(database) && (!match_ || match_->matches(key));
   }
-  // Nullopt if Ringhold has no such database, or another one of the source is renamed to it.
+  // Returns the target of a source database. Returns nullopt if Ringhold has no such database, or if another
+  // source database is renamed to that target.
   std::optional<Database> target_of(SourceDatabase database) const;
-  // Those that it takes of a Ringhold.
+  // Returns the selected databases of a Ringhold source.
   DatabaseSet sources() const;
-  // The targets of those that it takes, among the source's databases 0 to 15, the renamed ones and, if asked
-  // for, one-redis; and the databases of whole tenants.
+  // Returns the targets of the selected source databases. It considers databases 0 to 15, the renamed
+  // databases, the databases of tenants from add_tenant() and, if `with_one_redis` is true, the one-redis
+  // database.
   DatabaseSet targets(bool with_one_redis) const;
-  // The targets of these databases of a Ringhold.
+  // Returns the targets of the given databases of a Ringhold source.
   DatabaseSet targets_of(DatabaseSet sources) const;
-  // All databases that the clients of its targets have: those of the tenant of --tenant, or else the shared
-  // ones.
+  // Returns all databases that the target's clients can use: the tenant's databases with --tenant, and
+  // otherwise the databases that belong to no tenant.
   DatabaseSet target_space() const { return into_ ? into_->all_databases() : DatabaseSet::shared(); }
-  // Whether --database has it, on either side of a renaming.
+  // True if --database mentions `database`, including on either side of a renaming.
   bool names(Database database) const;
   bool renames() const { return !renamed_.empty(); }
-  // Those that --database names, to choose or to rename them.
+  // Returns the source databases that --database selects or renames.
   std::set<SourceDatabase> named_databases() const;
   bool chooses_databases() const { return !only_.empty(); }
   bool has_match() const { return match_.has_value(); }
   bool has_only() const { return !only_.empty() || !source_tenant_.empty(); }
-  // Only then does a restore take all tenants.
+  // True if nothing is filtered or renamed. Only then does a restore include all tenants.
   bool takes_all() const { return !is_partial() && renamed_.empty(); }
-  // If so, functions are left alone.
+  // True if only a part of the source is selected. A partial load does not change the function libraries.
   bool is_partial() const { return has_match() || has_only(); }
   bool skips(Misfit reason) const { return skipped_.contains(reason); }
-  // As options, each behind a blank, without --skip. Equal for equal selections.
+  // Returns the selection as command-line options, each preceded by a space. --skip is omitted. Equal
+  // selections give equal text.
   std::string text() const;
 
  private:
-  // What --database calls it; nullopt if that option is not about it.
+  // Returns the number by which --database refers to `database`, or nullopt if --database cannot refer to it.
   std::optional<SourceDatabase> number_of(SourceDatabase database) const;
   bool takes_number(SourceDatabase number) const {
     return only_.empty() || only_.contains(number) || renamed_.contains(number);
@@ -93,7 +100,8 @@ class Selection {
   std::string target_tenant_;
   std::optional<Tenant> from_;
   std::optional<Tenant> into_;
-  std::map<SourceDatabase, Database> of_tenants_;  // see add_tenant
+  // Maps source to target databases for the tenants from add_tenant().
+  std::map<SourceDatabase, Database> of_tenants_;
   std::vector<Tenant> written_;
   std::set<SourceDatabase> only_;
   std::map<SourceDatabase, Database> renamed_;
@@ -108,12 +116,13 @@ inline DatabaseSet without(DatabaseSet databases, DatabaseSet others) {
   return DatabaseSet(databases.bits() & ~others.bits());
 }
 
-// "database 0", "databases 0, 3 and one-redis"
+// Describes a set of databases, such as "database 0" or "databases 0, 3 and one-redis".
 std::string describe(DatabaseSet databases);
-// With the names and numbers that tenants know: "database 0, and databases 0 and 3 of tenant shop"
+// Describes a set of databases with the tenants' own names and numbers, such as "database 0, and databases 0
+// and 3 of tenant shop".
 std::string describe(DatabaseSet databases, const TenantTable& tenants);
 std::string describe(Database database, const TenantTable& tenants);
-// What --database calls it.
+// Returns the name by which --database refers to `database`.
 std::string option_name(Database database, const TenantTable& tenants);
 
 }  // namespace ringhold::transfer

@@ -1,6 +1,6 @@
-// ShardFeed: sends the steps of a load to one shard, several at a time, and again until each is acknowledged.
-// The shard applies each number once, so that is safe whatever has become of the last attempt. While it
-// has nothing to send, empty steps show that the loader lives.
+// ShardFeed: sends the steps of a load to one shard. Steps are pipelined, and are resent until they are
+// acknowledged. Resending is safe, because the shard applies each step number only once. While there is
+// nothing to send, the feed sends empty steps as a heartbeat.
 #pragma once
 
 #include <cstdint>
@@ -20,24 +20,25 @@ class ShardFeed {
     std::uint64_t token = 0;
     std::uint64_t next_step = 0;
     std::string position;
-    std::uint64_t life = 0;  // ShardInfo::life
+    std::uint64_t life = 0;  // The shard's ShardInfo::life, which is used to detect a restart.
     std::size_t piece_bytes_max = limits::kStepPieceBytes;
-    bool may_leave = false;  // the shard has none of the job's units
-    bool has_ended = false;  // the shard had ended the job before, and gets no steps
+    bool may_leave = false;  // True if the shard owns none of the job's slots, so it may leave the cluster.
+    bool has_ended = false;  // True if the shard has already ended the job. It then receives no steps.
     std::chrono::microseconds patience = limits::kShardPatience;
   };
   ShardFeed(Cluster& cluster, ShardName shard, Options options);
 
-  // The operations of the next step.
+  // Returns the writer that collects the operations of the next step.
   StepWriter& writer() { return writer_; }
-  // Makes a step of them, which stores `position`. It does not wait: see unacknowledged_bytes().
+  // Queues the writer's operations as one step, which also stores `position`. This does not wait, so the
+  // caller must limit unacknowledged_bytes().
   void seal(std::string position);
   std::size_t unacknowledged_bytes() const { return bytes_; }
-  // Of the last step that is acknowledged.
+  // Returns the position of the last acknowledged step.
   const std::string& position() const { return options_.position; }
 
   const std::optional<Error>& error() const { return error_; }
-  // Whether the error says that the shard has forgotten steps, or the job: it is a cache that has restarted.
+  // True if error() means that the shard has lost steps or the whole job. This happens when a cache restarts.
   bool has_lost_steps() const { return has_lost_steps_; }
 
  private:
@@ -50,7 +51,7 @@ class ShardFeed {
   void add_step(StepWriter& writer, std::string position);
   void keep_alive();
   void run();
-  // Returns when the connection is of no more use, with the reason.
+  // Sends steps until the connection becomes unusable, and returns the reason.
   Error send_on(RespConnection& connection);
   Error on_error(const ReplyValue& reply, bool is_first);
 
@@ -58,7 +59,7 @@ class ShardFeed {
   ShardName shard_;
   Options options_;
   StepWriter writer_;
-  std::deque<Step> steps_;  // not acknowledged
+  std::deque<Step> steps_;  // The steps that are not acknowledged yet.
   std::size_t bytes_ = 0;
   MonoTime acknowledged_at_{};
   std::optional<MonoTime> failing_since_;

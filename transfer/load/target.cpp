@@ -97,7 +97,8 @@ Result<void> survey_shards(Cluster& cluster, Target& target) {
 
 }  // namespace
 
-// A shard may leave while it is being asked.
+// A shard may leave the cluster while it is being queried, so a failure is retried if the topology has
+// changed.
 Result<Target> survey(Cluster& cluster) {
   Result<Layout> layout = cluster.layout();
   while (layout) {
@@ -117,7 +118,7 @@ Result<Target> survey(Cluster& cluster, std::uint64_t name) {
 }
 
 Result<void> end_run(Cluster& cluster, const Target& target, std::uint64_t run, bool is_done) {
-  // One shard's failure must not keep the others closed.
+  // Continue after an error, so that one shard's failure does not leave the other shards' databases closed.
   Result<void> outcome;
   const Result<void> all =
       cluster.tasks().run_all(target.shards.size(), limits::kShardsAtOnce, [&](std::size_t index) {

@@ -1,4 +1,4 @@
-// Target: what all shards of a cluster said of themselves, at about one moment.
+// Target: the state that all shards of a cluster reported at about the same time.
 #pragma once
 
 #include <optional>
@@ -11,45 +11,47 @@
 namespace ringhold::transfer {
 
 struct TargetShard {
-  // The databases in which it has only the keys that its open job has loaded.
+  // Returns the databases that the chosen job has cleared on this shard. They contain only keys that the job
+  // has loaded.
   DatabaseSet cleared_by_job() const;
 
   ShardName name;
   ShardInfo info;
   LoadStatus status;
-  std::optional<LoadJob> job = {};  // among those of the status: see Target::choose_job()
+  std::optional<LoadJob> job = {};  // The job from `status` that Target::choose_job() has selected.
 };
 
 struct Target {
-  // Makes the job of that name, open or ended, the `job` of each shard that has it.
+  // Sets each shard's `job` to its job with this name, whether that job is open or has ended.
   void choose_job(std::uint64_t name);
-  // That job at some shard that has it open; null if none has.
+  // Returns the chosen job from a shard on which it is open, or null if it is open on no shard.
   const LoadJob* open_job() const;
-  // The jobs of any name that some shard has open, each once.
+  // Returns all jobs that are open on at least one shard, without duplicates.
   std::vector<LoadSpec> all_open_jobs() const;
-  // Those of `databases` that have keys on some shard.
+  // Returns the subset of `databases` that has keys on at least one shard.
   DatabaseSet filled(DatabaseSet databases) const;
-  // The keys of a database, without those that the open job has loaded in place of others.
+  // Returns the number of keys in `database`. Shards on which the chosen job has cleared the database are not
+  // counted.
   std::uint64_t keys_of_clients(Database database) const;
-  // Those of `databases` that have such keys.
+  // Returns the subset of `databases` for which keys_of_clients() is not 0.
   DatabaseSet in_use(DatabaseSet databases) const;
   bool has_level(ReleaseLevel level) const;
-  // Whether the key's shard does.
+  // True if the shard that owns `key` supports expiry times on hash fields.
   bool knows_field_deadlines(std::string_view key, Database database) const {
     return can_hold(shards[layout.owner(key, database)].info.level, kTimedHashNeeds);
   }
 
   Layout layout;
-  std::vector<TargetShard> shards;  // as in the layout
+  std::vector<TargetShard> shards;  // In the same order as `layout.shards`.
 };
 
 Result<Target> survey(Cluster& cluster);
-// With the job of that name chosen.
+// Like survey(cluster), but also chooses the job with this name.
 Result<Target> survey(Cluster& cluster, std::uint64_t name);
 Result<LoadStatus> load_status(ShardLink& link);
 
-// LOAD END at all shards whose chosen job has the run open. Errors if one cannot be reached, or does not end
-// it that way.
+// Sends LOAD END to every shard on which the chosen job is open with this run. Returns an error if a shard is
+// unreachable or refuses to end the run as requested.
 Result<void> end_run(Cluster& cluster, const Target& target, std::uint64_t run, bool is_done);
 
 }  // namespace ringhold::transfer

@@ -33,7 +33,8 @@ class RedisNetwork final : public Network {
   }
 
  private:
-  // OpenSSL calls it for each step of a verification, and goes on with the other checks if it returns 1.
+  // OpenSSL calls this for each step of a certificate verification. If it returns 1, OpenSSL continues with
+  // the remaining checks.
   static int accept_other_names(int is_accepted, X509_STORE_CTX* verification) {
     const int code = X509_STORE_CTX_get_error(verification);
     if (is_accepted == 1 || (code != X509_V_ERR_IP_ADDRESS_MISMATCH && code != X509_V_ERR_HOSTNAME_MISMATCH))
@@ -53,7 +54,7 @@ class RedisNetwork final : public Network {
   }
 
   Resolver resolver_;
-  SslContextPtr tls_;  // null: plaintext
+  SslContextPtr tls_;  // Null for plaintext.
   std::vector<std::string> names_;
 };
 

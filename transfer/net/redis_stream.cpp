@@ -9,12 +9,13 @@ namespace ringhold::transfer {
 
 namespace {
 
-// The first probe of an idle connection; libuv sends ten, a second apart, before it gives up.
+// The idle time before the first keepalive probe. libuv sends ten probes, one second apart, before it gives
+// up.
 constexpr unsigned kRedisKeepaliveSeconds = 60;
 constexpr const char* kClosedHere = "closed by this side";
 constexpr const char* kClosedThere = "closed by the peer";
 
-// libuv owns it until its callback, which may come after the stream's end.
+// libuv owns a pending write until its callback runs, which may be after the stream has been destroyed.
 struct PendingWrite {
   uv_write_t request{};
   std::string bytes;
@@ -153,7 +154,8 @@ void RedisStream::on_input_ended(Error why) {
   state_ == State::kClosing ? send_output() : end_after_input();
 }
 
-// An owner that has paused must first get the chance to read what has arrived.
+// Ends the stream after its input has ended. An owner that has paused reading first gets a chance to read the
+// buffered input.
 void RedisStream::end_after_input() {
   if (state_ != State::kOpen || !input_end_) return;
   timer_->start(limits::kCloseTimeout);
@@ -177,7 +179,7 @@ std::size_t RedisStream::unsent() const {
   return output_.size() + (socket_ == nullptr ? 0 : uv_stream_get_write_queue_size(handle()));
 }
 
-// Empty if there is nothing to send.
+// Returns the next bytes to write to the socket, or an empty string if there is nothing to send.
 std::string RedisStream::next_piece() {
   const bool is_ready = state_ != State::kHandshaking;
   const std::string_view plain = output_.view().substr(0, is_ready ? limits::kRedisWriteBytes : 0);
@@ -233,7 +235,7 @@ void RedisStream::on_written(int status) {
   if (std::exchange(is_drain_due_, false) && handler_ != nullptr) handler_->on_drained();
 }
 
-// --- The end ---
+// --- Closing ---
 
 void RedisStream::close() {
   if (state_ == State::kClosing) return;
@@ -248,7 +250,7 @@ void RedisStream::abort() {
   finish(Error{kClosedHere});
 }
 
-// The owner hears of it later, because it may be on the stack.
+// The owner is notified in a deferred call, because the owner may be the caller of this function.
 void RedisStream::finish(Error why) {
   if (state_ == State::kClosed) return;
   dispose();

@@ -1,8 +1,8 @@
 // RedisStream: an outgoing Stream on a libuv socket, in plaintext or by TLS. It lives on the resolver's loop.
 //
-// Life: connecting → (handshake) → open → (closing) → closed. Each state but open has a time-out. After a
-// failed write it goes on reading, because the peer's last bytes often say why it has left. input() keeps its
-// content after on_closed.
+// The states are connecting → (handshake) → open → (closing) → closed. The stream has a timeout while it is
+// connecting, handshaking or closing. After a failed write the stream keeps reading, because the peer's last
+// bytes often explain why it has disconnected. input() keeps its content after on_closed().
 #pragma once
 
 #include <uv.h>
@@ -20,10 +20,10 @@
 
 namespace ringhold::limits {
 
-// For the name, the connection and the handshake together. Longer than kConnectTimeout, because the server
-// may be on another continent, and no client waits.
+// The timeout for name resolution, connection and handshake together. It is longer than kConnectTimeout,
+// because the server may be on another continent, and no client is waiting.
 inline constexpr auto kRedisConnectTimeout = std::chrono::seconds(10);
-// One write copies at most this much of output().
+// The maximum number of bytes that one write copies from output().
 inline constexpr std::size_t kRedisWriteBytes = 256 * kKiB;
 
 }  // namespace ringhold::limits
@@ -32,7 +32,7 @@ namespace ringhold::transfer {
 
 class RedisStream final : public Stream {
  public:
-  // `tls`: null for plaintext.
+  // Pass null as `tls` for plaintext.
   RedisStream(Resolver& resolver, const Address& address, SSL_CTX* tls, StreamHandler& handler,
               std::chrono::milliseconds connect_timeout = limits::kRedisConnectTimeout);
   ~RedisStream() override;
@@ -74,11 +74,11 @@ class RedisStream final : public Stream {
   State state_ = State::kConnecting;
   TcpConnect* connect_ = nullptr;
   std::unique_ptr<TlsSession> tls_;
-  ByteBuffer cipher_;  // from tls_, and not written yet
+  ByteBuffer cipher_;  // Encrypted bytes from `tls_` that have not been written yet.
   std::unique_ptr<Timer> timer_;
   uv_tcp_t* socket_ = nullptr;
-  std::optional<Error> input_end_;    // why nothing more will arrive
-  std::optional<Error> write_error_;  // why nothing more can be sent
+  std::optional<Error> input_end_;    // If set, the reason why no more input will arrive.
+  std::optional<Error> write_error_;  // If set, the reason why no more output can be sent.
   bool has_tls_failed_ = false;
   bool is_paused_ = false;
   bool is_reading_ = false;
