@@ -7,7 +7,7 @@
 namespace ringhold {
 namespace {
 
-// Whether the shard may have the lock.
+// Returns true if the shard that gave this answer may be holding the lock.
 bool may_hold_lock(const StepAnswer& answer) {
   return answer.verdict == StepVerdict::kDone || answer.verdict == StepVerdict::kTooLarge ||
          answer.verdict == StepVerdict::kUnknown;
@@ -48,7 +48,7 @@ LockRequest AttemptLocks::request_for(const GroupPlan::Share& share) const {
                       .probes = share.probes.all(),
                       .is_for_group = options_.is_for_group,
                       .measured = share.measured.all()};
-  // An older shard knows no COPY, so all its copies come with the answer.
+  // A shard of an older release does not support COPY, so it has to send all copies with its answer.
   if (home_.watch.knows_groups(share.shard).value_or(false))
     request.copy_bytes_max = std::min<std::uint64_t>(request.copy_bytes_max, limits::kSmallCopyBytes);
   if (waits()) {

@@ -1,5 +1,6 @@
-// AttemptLocks: sends the LOCKs of a group, and holds the locks until they are released or an outcome stands
-// for them. Whatever is granted after that is unlocked when its answer comes.
+// AttemptLocks sends the LOCK steps of a group to its shards. It holds the granted locks until they are
+// released, or until a committed outcome takes them over. A lock that is granted after that point is unlocked
+// as soon as its answer arrives.
 //
 // Part of a GroupAttempt.
 #pragma once
@@ -15,36 +16,38 @@ class AttemptLocks {
  public:
   struct Options {
     Slot home_slot;
-    bool is_for_group = false;         // see LockRequest
-    std::uint64_t copy_bytes_max = 0;  // at each shard
-    // If set, it asks one shard after the other, and waits in line. Else it asks all at once.
+    bool is_for_group = false;         // See LockRequest.
+    std::uint64_t copy_bytes_max = 0;  // The most bytes of copies that each shard may return.
+    // If set, the shards are asked one after the other, and each LOCK may wait in line until this time.
+    // Otherwise all shards are asked at once, and no LOCK waits.
     std::optional<MonoTime> waits_until;
   };
-  // They are called in later callbacks, and may call acquire() and release().
+  // The hooks are never called from within acquire() or release(), and may call both functions.
   struct Hooks {
     std::function<void(std::size_t share, const StepAnswer& answer)> answered;
     std::function<void(std::vector<LockGrant> grants)> all_answered;
-    std::function<void()> unlocked;  // awaited_shards() has become shorter after a release
+    std::function<void()> unlocked;  // Called when awaited_shards() shrinks after a release.
   };
 
-  // `plan` outlives it.
+  // `plan` must outlive this object.
   AttemptLocks(TransactionHome& home, const GroupPlan& plan, Hooks hooks)
       : home_(home), plan_(plan), hooks_(std::move(hooks)) {}
 
-  // Releases what it has, and begins with a new id.
+  // Releases any locks that are held, and requests all locks again under a new attempt id.
   void acquire(const Options& options);
   void release();
-  // A COMMIT may have counted, so only its outcome or an ASK may end the locks.
+  // Forgets the locks without unlocking them. Call this when a COMMIT may have taken effect, because from
+  // then on only the outcome or an ASK may end the locks.
   void leave_to_outcome();
 
-  // None unless it is acquiring or holding locks.
+  // Returns the id of the attempt. The id is none unless locks are being acquired or held.
   const Id128& id() const { return id_; }
   bool waits() const { return options_.waits_until.has_value(); }
-  // When the first lock was granted; nullopt if it holds none.
+  // Returns the time at which the first lock was granted, or nullopt if no lock is held.
   std::optional<MonoTime> held_since() const {
     return held_.empty() ? std::nullopt : std::optional(held_since_);
   }
-  // The shards that have not answered a LOCK or a release.
+  // Returns the shards that have not yet answered a LOCK or a release.
   const std::multiset<Id128>& awaited_shards() const { return awaited_; }
 
  private:
@@ -58,10 +61,10 @@ class AttemptLocks {
   const Hooks hooks_;
   Options options_;
   Id128 id_;
-  std::vector<LockGrant> grants_;  // for each share
+  std::vector<LockGrant> grants_;  // One grant for each share of the plan.
   std::size_t answers_ = 0;
-  std::optional<Id128> in_line_at_;  // the shard where a LOCK may be waiting
-  std::vector<Id128> held_;          // shards
+  std::optional<Id128> in_line_at_;  // The shard at which a LOCK may be waiting.
+  std::vector<Id128> held_;          // The shards that have granted their lock.
   MonoTime held_since_{};
   std::multiset<Id128> awaited_;
   Guard guard_;

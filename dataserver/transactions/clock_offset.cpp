@@ -14,7 +14,7 @@ ClockOffset clock_offset_of(const StepAnswer& grant, const RoundTrip& trip) {
   const auto ms_of = [](MonoTime time) {
     return std::chrono::floor<std::chrono::milliseconds>(time.time_since_epoch()).count();
   };
-  // Three times in each bound were cut to milliseconds.
+  // Each bound is computed from three times that were truncated to milliseconds.
   constexpr std::int64_t kRoundingMs = 2;
   const UnixMs answered = grant.lock_time + static_cast<std::int64_t>(grant.answered_after_ms);
   const UnixMs arrived = answered - static_cast<std::int64_t>(grant.took_ms);
@@ -25,12 +25,13 @@ std::int64_t clock_shift_ms(const ClockOffset& from, const ClockOffset& to) {
   const std::int64_t least = to.least_ms - from.most_ms;
   const std::int64_t most = to.most_ms - from.least_ms;
   if (least > limits::kSameClockMax.count() || most < -limits::kSameClockMax.count()) return most;
-  // The clocks may agree, and then a date must stay as it is. But a slow answer can hide a difference.
+  // The clocks may agree, in which case an absolute expiry time must not change. But a slow answer can hide a
+  // real difference, so any uncertainty beyond kClockSkewMax is added.
   return std::max<std::int64_t>(most - limits::kClockSkewMax.count(), 0);
 }
 
-// Between clocks that differ, the last lock is placed as early as the round trips allow. So a key that is
-// alive at one shard is still alive after its deadline has been shifted to another.
+// If two clocks differ, the last lock is assumed to have happened as early as the round trips allow. This
+// ensures that a key which is alive on one shard is still alive after its expiry has been shifted to another.
 void set_common_time(std::span<LockGrant> grants) {
   const auto is_granted = [](const LockGrant& grant) { return grant.verdict == StepVerdict::kDone; };
   const auto is_older = [&](const LockGrant& grant) {
@@ -46,7 +47,7 @@ void set_common_time(std::span<LockGrant> grants) {
   }
 }
 
-// At time 0, so that nothing expires meanwhile.
+// The key is looked up at time 0, so that nothing expires during the shift.
 Result<void> shift_times_of(Store& store, std::string_view key, std::int64_t later_ms) {
   const HashedKey hashed = store.hash(key);
   Place place = store.find(hashed, 0, Use::kLook);

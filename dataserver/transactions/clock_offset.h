@@ -1,5 +1,5 @@
-// How far the clocks of a transaction's shards are apart, and how a value gets from one clock to another.
-// README.md#clocks has the rules. Pure.
+// Pure functions that estimate how far apart the clocks of a transaction's shards are, and that convert a
+// key's expiry times from one shard's clock to another's. README.md#clocks has the rules.
 #pragma once
 
 #include <span>
@@ -12,18 +12,19 @@
 
 namespace ringhold {
 
-// The bounds of a shard's time minus the home's monotonic clock.
+// Lower and upper bounds on a shard's time minus the home's monotonic clock.
 struct ClockOffset {
   std::int64_t least_ms = 0;
   std::int64_t most_ms = 0;
 };
 
-// The answer to a LOCK, with what its round trip has shown.
+// The answer to a LOCK, together with what the home has derived from that answer.
 struct LockGrant : StepAnswer {
   ClockOffset clock;
-  bool lacks_copies = false;        // they have to be fetched, and `copy_sizes` is complete
-  std::uint64_t freed_bytes = 0;    // see CopyPlan
-  std::uint64_t runs_after_ms = 0;  // see set_common_time
+  // True if the copies still have to be fetched. In that case `copy_sizes` lists every key.
+  bool lacks_copies = false;
+  std::uint64_t freed_bytes = 0;    // See CopyPlan::Share.
+  std::uint64_t runs_after_ms = 0;  // Set by set_common_time().
 
   // The time at which the transaction runs, by this shard's clock.
   UnixMs run_time() const { return lock_time + static_cast<UnixMs>(runs_after_ms); }
@@ -38,14 +39,16 @@ struct RoundTrip {
 };
 ClockOffset clock_offset_of(const StepAnswer& grant, const RoundTrip& trip);
 
-// What to add to a deadline at the shard `from`, so that it comes no earlier at the shard `to`.
+// Returns the amount to add to an expiry time of shard `from`, so that the key expires no earlier on shard
+// `to`.
 std::int64_t clock_shift_ms(const ClockOffset& from, const ClockOffset& to);
 
-// Makes all shards that have granted their locks run at one time: that of the last lock. If one of them is
-// below kLevelOfCommonTime, each runs at the time of its own lock.
+// Makes all shards that have granted their locks run the transaction at the same time, namely the time of the
+// last lock. If any shard is below kLevelOfCommonTime, each shard uses the time of its own lock.
 void set_common_time(std::span<LockGrant> grants);
 
-// Adds to the deadlines of a key and its fields, and to the times of a stream's consumers, as a move does.
+// Adds `later_ms` to the expiry times of a key and its fields, and to the timestamps of a stream's consumers.
+// A slot migration shifts the same times.
 Result<void> shift_times_of(Store& store, std::string_view key, std::int64_t later_ms);
 
 }  // namespace ringhold

@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::string_view kPartOrReplyLost =
     "-UNCERTAIN the transaction was committed, but a shard has lost its part, or the reply to it\r\n";
-// A shard that is not told of more drops their replies after some time.
+// Tokens beyond this limit are not reported to their shard, which drops their replies after a timeout.
 constexpr std::size_t kForgottenTokensMax = 1024;
 
 }  // namespace
@@ -59,7 +59,7 @@ void Completions::reconcile() {
     }
   }
   for (auto& [attempt, completion] : open_) {
-    // The router fails a step whose shard is neither answering nor busy.
+    // The router fails a step if its shard neither answers nor reports that it is busy.
     const bool is_failing =
         completion.failing_since < world_.clock.turn_time() - shard_.locks().deadline() / 4;
     if (completion.is_long && !is_failing && shard_.locks().report_work(completion.since)) continue;
@@ -96,13 +96,13 @@ Completions::Completion& Completions::begin(const std::shared_ptr<const Transact
   return completion;
 }
 
-// Once the part is executed, an UNLOCK only fetches the next page of replies.
+// Once the part has been executed, a further UNLOCK only fetches the next page of replies.
 void Completions::unlock(Completion& completion, std::size_t part) {
   const TransactionOutcome::Part& logged = completion.outcome->parts[part];
   const Part& own = completion.parts[part];
   const bool wants_reply = own.replies.size() < own.replies_wanted;
-  // The successor of a shard that has left may hold a lock of this attempt, too, and must keep it for its own
-  // part.
+  // If the shard has left the cluster, the UNLOCK goes to its successor. The successor may hold its own lock
+  // for this attempt, and must keep that lock for its own part. So the attempt id is omitted.
   const Id128 shard = steps_.present_shard(logged.shard, logged.slot);
   const UnlockStep step{.not_before = shard_.archive_time(),
                         .attempt = shard == logged.shard ? completion.outcome->attempt : Id128(),
@@ -120,7 +120,8 @@ void Completions::unlock(Completion& completion, std::size_t part) {
 void Completions::on_unlock_answer(Completion& completion, std::size_t part, StepAnswer answer) {
   Part& own = completion.parts[part];
   if (answer.verdict != StepVerdict::kDone && answer.verdict != StepVerdict::kLost) {
-    // A reply that some process has no memory for would fail for ever.
+    // If a process on the way has no memory for a reply, asking again would fail forever. So the reply is
+    // treated as lost.
     const bool is_lost =
         answer.failure == StepFailure::kAnswerTooLarge || answer.failure == StepFailure::kLasting;
     if (is_lost && own.replies.size() < own.replies_wanted) own.replies.emplace_back();

@@ -1,9 +1,9 @@
-// Completions: carries out the transactions that this shard has committed. For each outcome it sends UNLOCK
-// until every shard has answered, answers each member when its own shards have, and has the outcome
-// forgotten.
+// Completions carries out the transactions that this shard has committed. For each outcome, it repeats UNLOCK
+// until every shard has answered. It replies to each member of the group as soon as that member's shards have
+// answered. Finally it logs a FORGET, which drops the outcome.
 //
-// The present leader also completes the outcomes of earlier leaders, and retries without a limit, at
-// growing intervals.
+// The current leader also completes the outcomes of earlier leaders. Failed steps are retried without limit,
+// at growing intervals.
 #pragma once
 
 #include <map>
@@ -15,13 +15,15 @@
 
 namespace ringhold {
 
-// A sender of an ATOMIC. `done` is called once; with any status but kDone, the sender has to send it again.
+// A caller that waits for the reply to an ATOMIC. `done` is called exactly once. With any status other than
+// kDone, the caller has to send the command again.
 struct AtomicSender {
   std::function<void(ReplyStatus status, std::string_view reply)> done;
-  MonoTime until{};              // it is answered by then, or soon after
-  std::uint64_t waited_ms = 0;   // before it was sent back with kQueued
-  bool may_return = false;       // it understands kQueued, and can get more time
-  bool is_in_long_work = false;  // `until` counts only if steps fail
+  MonoTime until{};             // The caller is answered by this time, or soon after.
+  std::uint64_t waited_ms = 0;  // How long the command had waited before it was sent back with kQueued.
+  // True if the caller understands kQueued, and can resend the command with a new deadline.
+  bool may_return = false;
+  bool is_in_long_work = false;  // If true, `until` applies only while steps are failing.
 };
 
 class Completions {
@@ -29,30 +31,33 @@ class Completions {
   Completions(const World& world, LocalShard& shard, StepSender& steps, StepLog& log)
       : world_(world), shard_(shard), steps_(steps), log_(log) {}
 
-  // The senders get the reply of that member of the attempt's outcome. The messages are published before.
+  // Registers `senders` to get the reply for the given member of the attempt's outcome. `messages` are
+  // published just before that reply is delivered.
   void join(const Id128& attempt, std::size_t member, std::vector<AtomicSender> senders,
             std::vector<SentMessage> messages = {});
-  // `unlocked` is called whenever a shard of the attempt has finished.
+  // Registers `unlocked`, which is called whenever a shard of the attempt has finished its part.
   void follow(const Id128& attempt, std::function<void()> unlocked);
   std::vector<Id128> awaited_shards(const Id128& attempt) const;
-  // Takes up the outcomes of the shard, or drops all if this server leads no more. Call it at intervals, too.
+  // Starts completing all outcomes in the shard's state, or abandons them if this server is no longer the
+  // leader. Call this when the leader changes, and also at regular intervals.
   void reconcile();
   bool empty() const { return open_.empty(); }
   void report_waits(WaitReport& waits) const;
 
  private:
   struct Member {
-    std::vector<std::string> replies;  // for each of its shares
-    std::size_t missing = 0;           // shares whose shards have not finished
+    std::vector<std::string> replies;  // One reply for each of the member's shares.
+    std::size_t missing = 0;           // The number of shares whose shards have not finished.
     bool has_lost_part = false;
     std::optional<std::string> reply;
     std::vector<AtomicSender> senders;
     std::vector<SentMessage> messages;
   };
   struct Part {
-    std::vector<std::pair<std::size_t, std::size_t>> shares;  // a member, and one of its shares
+    // Pairs of a member's index and the index of one of that member's shares.
+    std::vector<std::pair<std::size_t, std::size_t>> shares;
     std::size_t replies_wanted = 0;
-    std::vector<std::string> replies;  // an empty one is lost
+    std::vector<std::string> replies;  // An empty string stands for a lost reply.
     bool is_executed = false;
     bool is_finished = false;
   };
@@ -61,10 +66,10 @@ class Completions {
     MonoTime since{};
     std::vector<Member> members;
     std::vector<Part> parts;
-    UnixMs unlocked_at = 0;  // the latest archive time of the answers
-    bool is_long = false;    // its parts may take longer than a deadline
+    UnixMs unlocked_at = 0;  // The latest archive time in the answers to UNLOCK.
+    bool is_long = false;    // True if executing the parts may take longer than a deadline.
     MonoTime failing_since = MonoTime::max();
-    std::string error;  // of the last step that has failed
+    std::string error;  // The error of the last step that failed.
     std::function<void()> unlocked;
     Guard guard;
   };
@@ -76,7 +81,7 @@ class Completions {
   void finish_part(Completion& completion, Part& part);
   void answer_member(Member& member, std::string_view reply_shape);
   void forget(Completion& completion);
-  // The tokens of the shard's locks whose replies are not needed any more. Each is returned once.
+  // Returns the tokens of the shard's locks whose replies are no longer needed. Each token is returned once.
   std::vector<std::uint64_t> take_forgotten(const Id128& shard);
   void answer_overdue(Completion& completion, std::size_t member);
 
@@ -85,8 +90,8 @@ class Completions {
   StepSender& steps_;
   StepLog& log_;
   std::uint64_t term_ = 0;
-  std::map<Id128, Completion> open_;                       // by attempt
-  std::map<Id128, std::vector<std::uint64_t>> forgotten_;  // by shard
+  std::map<Id128, Completion> open_;                       // Keyed by attempt id.
+  std::map<Id128, std::vector<std::uint64_t>> forgotten_;  // Lock tokens, keyed by shard.
 };
 
 }  // namespace ringhold

@@ -27,7 +27,8 @@ KnownCommand Coordinator::transaction_in_place(const Call& call) {
     return {};
   const auto is_served = [this](Slot slot) { return shard_.placement().ownership().owns(slot); };
   if (!std::ranges::all_of(named_slots(*inner.row, inner.args), is_served)) return {};
-  // An earlier copy of it may have found a slot elsewhere.
+  // An earlier attempt with the same stamp may have run as a transaction across shards, if one of the slots
+  // had another owner at that time.
   const Stamp& stamp = *call.stamp;
   if (by_stamp_.contains({stamp.session, stamp.sequence}) ||
       shard_.state().locks().outcome_with(stamp) != nullptr)
@@ -67,7 +68,7 @@ bool Coordinator::is_idle() const {
          shard_.state().locks().empty();
 }
 
-// These events may come while an entry is being applied.
+// The tick is deferred, because the triggering events may occur while a log entry is being applied.
 void Coordinator::tick_soon() {
   if (is_idle() || std::exchange(ticks_soon_, true)) return;
   world_.scheduler.defer(guard_.wrap([this] {

@@ -1,5 +1,6 @@
-// Coordinator: this server's part in transactions across shards. It is the home of the ATOMIC commands that
-// come to it, and takes the steps of other homes. One per server, on its loop. README.md has the protocol.
+// Coordinator handles this server's role in transactions across shards. It acts as the home of the ATOMIC
+// commands that the server receives, and it executes the steps that other homes send. There is one
+// Coordinator per server, on the server's event loop. README.md describes the protocol.
 #pragma once
 
 #include <map>
@@ -15,15 +16,16 @@ class Coordinator final : public ShardObserver {
  public:
   Coordinator(const World& world, LocalShard& shard, Router& router);
 
-  // The TRANSACT in an ATOMIC, if this shard can execute it like any other, without a lock; else no row.
+  // Returns the TRANSACT inside an ATOMIC if this shard can execute it as an ordinary transaction, without
+  // locks. Otherwise returns a command whose row is null.
   KnownCommand transaction_in_place(const Call& call);
-  // Begins an ATOMIC. The sender may be answered before this returns. Precondition: the server serves its
-  // key.
+  // Starts an ATOMIC. The sender may be answered before this function returns. Precondition: this server
+  // serves the command's first key.
   void begin(const Call& call, AtomicSender sender);
-  // Takes a TRANSACT_STEP. `done` gets the reply, in a later callback.
+  // Handles a TRANSACT_STEP. `done` receives the reply in a later callback.
   void take_step(const Call& call, std::function<void(std::string_view reply)> done);
 
-  // Every limits::kHousekeepingInterval.
+  // Call this every limits::kHousekeepingInterval.
   void tick();
   void report_waits(WaitReport& waits) const;
   CopiedKey large_copy() const { return participant_.large_copy(); }

@@ -1,9 +1,9 @@
-// CopyFetch: brings the copies that were too large for the answers to LOCKs into a store, in slices.
+// CopyFetch loads key copies that were too large for the LOCK answers into a store, a slice at a time.
 //
 //   COPY to each shard, page by page ─▶ unpack ─▶ loaded
 //
-// Unpacking costs most, so it begins when all pages have come: a value that is too large to be written is
-// refused before that. It ends at the first step that fails, or when it is destroyed.
+// Unpacking is the most expensive step, so it starts only after all pages have arrived. A value that is too
+// large to be written is refused before then. The fetch ends when a step fails, or when it is destroyed.
 //
 // Part of a GroupAttempt.
 #pragma once
@@ -18,14 +18,14 @@ namespace ringhold {
 
 class CopyFetch {
  public:
-  // One of them is called, in a later callback. It may destroy the fetch.
+  // Exactly one hook is called, in a later callback. The hook may destroy the fetch.
   struct Hooks {
     std::function<void(std::vector<LockGrant> grants)> loaded;
     std::function<void(std::size_t share, const StepAnswer& answer)> failed;
-    std::function<void(std::string_view error)> refused;  // the error is for the clients
+    std::function<void(std::string_view error)> refused;  // `error` is the reply for the clients.
   };
 
-  // All references outlive it.
+  // All references must outlive this object.
   CopyFetch(TransactionHome& home, const GroupPlan& plan, Store& store, Hooks hooks)
       : home_(home), plan_(plan), store_(store), hooks_(std::move(hooks)) {}
 
@@ -51,9 +51,9 @@ class CopyFetch {
   Id128 attempt_;
   std::vector<LockGrant> grants_;
   std::optional<CopyPlan::Transfer> transfer_;
-  std::vector<Pages> pages_;  // for each share
-  std::size_t awaited_ = 0;   // shares with more pages
-  std::size_t offset_ = 0;    // in the first page that is left
+  std::vector<Pages> pages_;  // One element for each share.
+  std::size_t awaited_ = 0;   // The number of shares that have more pages to send.
+  std::size_t offset_ = 0;    // The read position in the first remaining page.
   BackupRecord open_value_;
   Guard guard_;
 };

@@ -1,4 +1,5 @@
-// What a group has to fetch once it holds its locks, by the sizes that their answers tell. Pure.
+// Computes which copies a group has to fetch once it holds its locks, from the sizes in the LOCK answers.
+// These functions are pure.
 #pragma once
 
 #include "dataserver/transactions/clock_offset.h"
@@ -9,23 +10,26 @@ namespace ringhold {
 struct CopyPlan {
   struct Share {
     std::vector<std::string> keys;
-    std::vector<std::string> replaced;  // no command reads their values, so stand-ins will do
-    std::uint64_t freed_bytes = 0;      // of those, if the shard gets no write without losing them
+    // Keys whose values no command reads, so a one-element stand-in is enough.
+    std::vector<std::string> replaced;
+    // The size of the `replaced` keys, if any write to this shard is certain to delete them.
+    std::uint64_t freed_bytes = 0;
   };
-  // All that is fetched from one share will be written to another.
+  // Set if everything that is fetched from one share will be written to another share.
   struct Transfer {
     std::size_t from = 0;
     std::size_t to = 0;
   };
 
   std::vector<Share> shares;
-  std::uint64_t bytes = 0;  // of all copies, also those that have come with their locks
-  std::string largest_key;  // empty if no shard has told sizes
+  std::uint64_t bytes = 0;  // The size of all copies, including those that came with the LOCK answers.
+  std::string largest_key;  // Empty if no shard has reported sizes.
   std::size_t share_of_largest = 0;
   std::optional<Transfer> transfer;
 };
 
-// The position among its keys of one whose value the command replaces or leaves alone, but never reads.
+// If the command has a key whose value it may replace but never reads, returns the index of that key in
+// `command.keys`.
 std::optional<std::size_t> replaced_key_of(const TransactionPlan::Command& command);
 
 // `grants` has one element for each share.

@@ -19,19 +19,20 @@ namespace ringhold {
 
 namespace {
 
-// The copies need not grow by more than any of their owners could take.
+// Returns how far the copies may grow. There is no point in allowing more than any owner could accept.
 std::uint64_t room_for_writes(LockGrants grants) {
   const std::uint64_t most = std::ranges::max(grants, {}, &StepAnswer::room_bytes)->room_bytes;
   return std::min<std::uint64_t>(most, limits::kCopyBytesMax);
 }
 
-// LMPOP, BZPOPMIN and their kin.
+// Returns true for LMPOP, BZPOPMIN and similar commands.
 bool pops_from_one_of_several(const CommandRow& row) {
   return (row.group == CommandGroup::kList || row.group == CommandGroup::kSortedSet) &&
          row.keys.second_flags == 0 && (row.keys.flags & kKeyDelete) != 0;
 }
 
-// Each shard reads a date by its own clock, as it does that of a SET. Precondition: there are keys.
+// Returns true if the command sets an absolute expiry time. Each shard interprets that time by its own clock,
+// as it does for SET. Precondition: `keys` is not empty.
 bool names_a_date(const CommandRow& row, CommandArguments args, std::span<const std::uint32_t> keys) {
   const auto is_date = [](std::string_view word) {
     return equals_ignore_case(word, "exat") || equals_ignore_case(word, "pxat");
@@ -40,7 +41,7 @@ bool names_a_date(const CommandRow& row, CommandArguments args, std::span<const 
   return row.id == CommandId::kMsetex && std::ranges::any_of(args.subspan(options_at), is_date);
 }
 
-// Precondition: the command's keys follow each other.
+// Returns the command's arguments with `key` as the only key. Precondition: the command's keys are adjacent.
 std::vector<std::string_view> with_only_key(const CommandRow& row, CommandArguments args,
                                             std::string_view key) {
   std::vector<std::uint32_t> keys;
@@ -104,8 +105,9 @@ Result<std::string> CopyRun::execute(RespVersion resp, std::vector<SentMessage>&
   return std::string(replies.view());
 }
 
-// The command goes by the clock of its first key, which is the source of a RENAME or a COPY. Where the
-// shifted times of its shards differ, it runs at the earliest, and finds the copies as their owners would.
+// The command uses the clock of its first key, which for RENAME and COPY is the source. If the shards' times
+// still differ after shifting, the command runs at the earliest time, and sees the copies as their owners
+// would.
 CopyRun::Shifts CopyRun::prepare(const CommandRow& row, std::span<const std::uint32_t> keys,
                                  CommandContext& context) {
   const CommandArguments args = context.args;
@@ -122,13 +124,14 @@ CopyRun::Shifts CopyRun::prepare(const CommandRow& row, std::span<const std::uin
     if (later_ms != 0) shifts[args[at]] = later_ms;
     context.now = std::min(context.now, grant.run_time() - later_ms);
     if (keys.size() > 1)
-      store_.find(store_.hash(args[at]), grant.run_time(), Use::kLook);  // removes what is due
+      store_.find(store_.hash(args[at]), grant.run_time(), Use::kLook);  // Removes expired data.
     value_bytes_max = std::min(value_bytes_max, grant.value_bytes_max);
     level = std::min(level, grant.level);
   }
   store_.set_value_bytes_max(value_bytes_max);
-  // An owner that executes it again must come to the same result. The level before this one only lacks
-  // commands and options, which get a better error later.
+  // An owner that executes the command again must get the same result, so the store uses the owners' level.
+  // The level below kLevelOfRedis88 only lacks some commands and options, and a later check reports those
+  // with a clearer error.
   store_.set_level(std::max(level, kLevelOfRedis88));
   return shifts;
 }
@@ -147,7 +150,7 @@ void CopyRun::measure_changes() {
     const Entry* entry = store_.peek(store_.hash(key));
     ShareWrites& writes = writes_of(key);
     writes.growth += static_cast<std::int64_t>((entry == nullptr ? 0 : entry->bytes()) - bytes_before);
-    // However a value gets to its shard, that must be able to hold it.
+    // The owning shard's level must support the value, whether the shard receives a command or the value.
     if (entry != nullptr && !broken(Bug::kValueAboveLevel) &&
         !can_hold(grant_of(key).level, needs_of(*entry)))
       writes.needs.raise_level(kOwnLevel);
@@ -235,7 +238,7 @@ void CopyRun::before_change(const HashedKey& key) {
   changed_.try_emplace(std::string(key.bytes), entry == nullptr ? 0 : entry->bytes());
 }
 
-// The owners report expiries themselves, and have no misses.
+// Expiry and miss events are not recorded. The owners report expiries themselves, and they see no misses.
 void CopyRun::on_event(KeyEvent event, const HashedKey& key) {
   if (!is_in_handler_ || is_expiry(event) || event == KeyEvent::kMiss || event == KeyEvent::kNone) return;
   const KeyEventClass which = event == KeyEvent::kNew ? KeyEventClass::kNew : KeyEventClass::kGeneric;

@@ -1,9 +1,10 @@
-// CopyRun: executes the commands of a transaction that run at its home, on copies of their keys, and records
-// what the owners of these keys have to do.
+// CopyRun executes those commands of a transaction that run at the home, on copies of their keys. It records
+// the writes that the owners of the keys have to apply.
 //
-// A command on one key runs at the transaction's time by its owner's clock, so its owner comes to the same
-// result by executing it again. Of commands on several keys, and of those that pick at random, the owners get
-// the new values. Each copy has its times by its owner's clock, except while a command on several keys runs.
+// A single-key command runs at the transaction's time according to its owner's clock, so the owner gets the
+// same result by executing the command again. For multi-key commands and commands that pick at random, the
+// owners receive the new values instead. The expiry times of a copy are in its owner's clock, except while a
+// multi-key command is running.
 #pragma once
 
 #include <map>
@@ -18,12 +19,12 @@
 
 namespace ringhold {
 
-// What the home's commands have done to the keys of one shard.
+// The writes that the commands at the home have made to the keys of one shard.
 struct ShareWrites {
   ShareWriter writer;
   ShareNeeds needs;
-  std::int64_t growth = 0;       // of the copies so far, in bytes
-  std::int64_t peak_growth = 0;  // between two commands
+  std::int64_t growth = 0;       // The number of bytes by which the copies have grown so far.
+  std::int64_t peak_growth = 0;  // The highest value of `growth` between two commands.
 
   void add_command(CommandArguments args);
 };
@@ -31,20 +32,21 @@ struct ShareWrites {
 class CopyRun final : public KeyCopies, private KeyEventQueue, private Rng {
  public:
   struct Means {
-    Store& scratch;  // has the copies, and keeps what the run writes
+    Store& scratch;  // Holds the copies, and keeps what the run writes.
     Rng& rng;
     ScriptRunner* scripts = nullptr;
     FunctionLibraries* functions = nullptr;
     const SubscriberCounter* subscribers = nullptr;
   };
 
-  // `grants` and `writes` have one element for each share. All references outlive it.
+  // `grants` and `writes` have one element for each share. All references must outlive this object.
   CopyRun(const Means& means, const TransactionPlan& plan, LockGrants grants, std::span<ShareWrites> writes);
   ~CopyRun() override;
   CopyRun(const CopyRun&) = delete;
   CopyRun& operator=(const CopyRun&) = delete;
 
-  // Returns the replies as an array, or the error that makes the transaction void. A script may pause in it.
+  // Returns the replies as an array, or the error that aborts the transaction. A script may pause during this
+  // call.
   Result<std::string> execute(RespVersion resp, std::vector<SentMessage>& messages);
 
   bool has(std::string_view key) const override { return keys_.contains(key); }
@@ -55,16 +57,17 @@ class CopyRun final : public KeyCopies, private KeyEventQueue, private Rng {
 
  private:
   struct Event {
-    KeyEvent of_store = KeyEvent::kNone;  // kNone: a command has named it
+    KeyEvent of_store = KeyEvent::kNone;  // kNone if a command raised the event by `name`.
     std::string_view name;
     KeyEventClass which = KeyEventClass::kGeneric;
     std::string key;
   };
 
-  // For each key of a command, how far its shard's clock is ahead of the command's; none if that is 0.
+  // For each key of a command, how far its shard's clock is ahead of the command's clock. Keys with no
+  // difference are omitted.
   using Shifts = std::map<std::string_view, std::int64_t>;
 
-  // Sets the time, the level and the limits that the command's shards have in common.
+  // Sets the command's time, level and limits to values that are valid on all shards of its keys.
   Shifts prepare(const CommandRow& row, std::span<const std::uint32_t> keys, CommandContext& context);
   void shift_times(const Shifts& shifts, std::int64_t sign);
   void measure_changes();
@@ -74,7 +77,7 @@ class CopyRun final : public KeyCopies, private KeyEventQueue, private Rng {
   const LockGrant& grant_of(std::string_view key) const { return *grants_[plan_.share_of(key)]; }
   ShareWrites& writes_of(std::string_view key) { return writes_[plan_.share_of(key)]; }
 
-  // These follow the command that is running.
+  // These overrides observe the command that is running.
   std::uint64_t next() override;
   void before_change(const HashedKey& key) override;
   void on_event(KeyEvent event, const HashedKey& key) override;
@@ -90,11 +93,11 @@ class CopyRun final : public KeyCopies, private KeyEventQueue, private Rng {
   LockGrants grants_;
   std::span<ShareWrites> writes_;
   std::set<std::string_view, std::less<>> keys_;
-  UnixMs latest_ = 0;          // of the shards' run times
-  std::uint64_t ceiling_ = 0;  // of the store
+  UnixMs latest_ = 0;          // The latest of the shards' run times.
+  std::uint64_t ceiling_ = 0;  // The memory ceiling of the scratch store.
   std::string error_;
   bool is_in_handler_ = false;
-  std::map<std::string, std::size_t> changed_;  // with their bytes before
+  std::map<std::string, std::size_t> changed_;  // The changed keys, each with its previous size.
   std::vector<Event> events_;
   bool has_picked_ = false;
 };

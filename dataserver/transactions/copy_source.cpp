@@ -39,7 +39,7 @@ const SlotLock* CopySource::lock_of(const CopyStep& step) const {
   return is_held ? held->second.get() : nullptr;
 }
 
-// A later leader cannot go on where this one has stopped.
+// A new leader cannot continue a copy that its predecessor started, so it answers kLost.
 StepAnswer CopySource::answer_to(const CopyStep& step) {
   const SlotLock* lock = lock_of(step);
   if (lock == nullptr || (step.page > 0 && !open_.contains(step.token))) return {StepVerdict::kLost};

@@ -1,5 +1,5 @@
-// CopySource: answers COPY. It packs the keys of a lock one page at a time, so that the shard serves others
-// in between. Nothing changes these keys while the lock is held, so this needs no log.
+// CopySource answers COPY steps. It packs the keys of a lock one page at a time, so that the shard can serve
+// other clients in between. The keys cannot change while the lock is held, so nothing needs to be logged.
 //
 // Owned by the Participant.
 #pragma once
@@ -12,8 +12,8 @@
 
 namespace ringhold {
 
-// Whether a value of one element, with the same type and deadline, looks the same to a command that replaces
-// it.
+// Returns true if the entry can be represented by a stand-in: a value with the same type and expiry, but only
+// one element. A command that replaces the key must not be able to tell the difference.
 bool has_stand_in(const Entry& entry);
 
 class CopySource {
@@ -21,16 +21,16 @@ class CopySource {
   CopySource(Clock& clock, LocalShard& shard, StepLog& log) : clock_(clock), shard_(shard), log_(log) {}
 
   void copy(CopyStep step, StepAnswered answered);
-  // Drops what it holds for locks that have ended.
+  // Drops the state of copies whose locks have ended.
   void drop_ended();
   bool empty() const { return open_.empty(); }
 
  private:
   struct OpenCopy {
-    CopyStep request;  // the first, without the keys that have been begun
+    CopyStep request;  // The first request, minus the keys whose packing has started.
     KeyPacker packer;
     std::uint64_t pages = 0;
-    std::string last_page;  // for a COPY that comes again
+    std::string last_page;  // Kept in case the COPY is repeated.
 
     bool has_more() const { return !request.keys.empty() || !request.replaced.empty() || !packer.empty(); }
   };
@@ -43,7 +43,7 @@ class CopySource {
   Clock& clock_;
   LocalShard& shard_;
   StepLog& log_;
-  std::map<std::uint64_t, OpenCopy> open_;  // by token
+  std::map<std::uint64_t, OpenCopy> open_;  // Keyed by lock token.
   Guard guard_;
 };
 

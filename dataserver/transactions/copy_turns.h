@@ -1,4 +1,5 @@
-// CopyTurns: lets only so many transactions hold copies at a time; the others wait in their order.
+// CopyTurns is a semaphore that limits how many transactions hold copies at a time. Waiting transactions are
+// served in order of arrival.
 #pragma once
 
 #include <deque>
@@ -15,17 +16,18 @@ class CopyTurns {
   struct GiveBack {
     void operator()(CopyTurns* turns) const { turns->give_back(); }
   };
-  // It ends when it is destroyed, which must be before the CopyTurns are.
+  // Permission to hold copies. Destroying the Turn returns the permission. A Turn must not outlive its
+  // CopyTurns.
   using Turn = std::unique_ptr<CopyTurns, GiveBack>;
 
   CopyTurns(Scheduler& scheduler, std::size_t turns) : scheduler_(scheduler), free_(turns) {}
 
-  // Calls `take`, perhaps at once.
+  // Calls `take` when a turn is free, possibly before this function returns.
   void request(std::function<void(Turn)> take) {
     waiting_.push_back(std::move(take));
     if (waiting_.size() == 1) serve();
   }
-  // Null if none is free.
+  // Returns null if no turn is free.
   Turn try_take() {
     if (free_ == 0 || !waiting_.empty()) return nullptr;
     --free_;

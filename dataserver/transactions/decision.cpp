@@ -18,10 +18,10 @@ constexpr const char* kMalformedGrant = "ERR a shard has sent an invalid reply t
 constexpr const char* kPartBeyondBuffers =
     "ERR a command on keys of several slots writes more to one shard than its --buffer-memory lets through, "
     "and has written nothing; give its keys one hash tag, or use a database from 1 to 15";
-// What an UNLOCK has beside its part.
+// The most bytes that an UNLOCK needs in addition to its part.
 constexpr std::size_t kUnlockHeadBytesMax = 16 * limits::kKiB;
 
-// Returns the reply of an LMOVE or an SMOVE. Its checks come in Redis's order.
+// Returns the reply of an LMOVE or SMOVE. The checks are made in the same order as in Redis.
 Result<std::string> move_by_probes(const TransactionPlan& plan, std::span<const std::string_view> replies,
                                    RespVersion resp, std::span<ShareWrites> writes) {
   constexpr std::string_view kZero = ":0\r\n";
@@ -43,7 +43,7 @@ Result<std::string> move_by_probes(const TransactionPlan& plan, std::span<const 
   return std::string(reply);
 }
 
-// `at_home`: the replies of the commands that have run there, as an array.
+// `at_home` is an array of the replies of the commands that ran at the home.
 Result<std::string> shape_of(const TransactionPlan& plan, std::string_view at_home) {
   const Result<std::vector<std::string_view>> replies = split_aggregate(at_home);
   if (!replies) return Error{kMalformedGrant};
@@ -66,8 +66,9 @@ bool may_remove_what_it_returns(const TransactionPlan::Command& command) {
   return (flags & kKeyAccess) != 0 && ((flags & kKeyDelete) != 0 || replaces);
 }
 
-// The replies of all shards become one, which must reach the client if it holds what pops have removed.
-// Without pops, one shard may use all of the bound: a later command may delete what a read returns.
+// Returns into how many shares the limit on the reply's size is divided. The replies of all shards are
+// merged, and the merged reply must reach the client if it contains popped elements. Without pops, one shard
+// may use the whole limit, because a later command may delete the data that a read returns.
 std::size_t reply_shares_of(const TransactionPlan& plan) {
   if (std::ranges::none_of(plan.commands, may_remove_what_it_returns)) return 1;
   std::size_t shares = plan.runs_at_home() ? 1 : 0;
@@ -95,7 +96,7 @@ Result<void> check_part(const CommandRow& row, const ShareNeeds& needs, std::siz
         "first"};
   if ((needs.needs_room && grant.is_full) || needs.bytes + needs.largest_extra > grant.room_bytes)
     return Error{std::string(no_room_error(row))};
-  // An UNLOCK that cannot be received would leave the slots locked for ever.
+  // An UNLOCK that is too large to be received would leave the slots locked forever.
   if (work_bytes + kUnlockHeadBytesMax > grant.step_bytes_max) return Error{kPartBeyondBuffers};
   return {};
 }

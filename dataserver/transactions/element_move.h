@@ -1,5 +1,5 @@
-// LMOVE, SMOVE and similar commands between two slots. They need no copies: reads at the LOCK, called probes,
-// find the element, and the shards get a pop and a push. Pure.
+// Pure helpers for LMOVE, SMOVE and similar commands between two slots. These commands need no copies. Reads
+// that are sent with the LOCK, called probes, find the element. The shards then execute a pop and a push.
 #pragma once
 
 #include <optional>
@@ -17,24 +17,24 @@ struct ElementMove {
   enum class From : std::uint8_t { kFront, kBack, kSet };
   struct Probe {
     std::string_view key;
-    std::string encoded;  // by encode_arguments
+    std::string encoded;  // The read command, encoded by encode_arguments().
   };
 
   From from = From::kFront;
   std::string_view source;
   std::string_view target;
-  std::string_view element;  // of a set
+  std::string_view element;  // The member to move. Used only for sets.
 
-  // A read of the source, one of the target, and for a set one of the element. `taken`: the elements that
-  // earlier moves take from the same end of the list.
+  // Returns one read of the source, one read of the target and, for a set, a membership test of the element.
+  // `taken` is the number of elements that earlier moves take from the same end of the list.
   std::vector<Probe> probes(std::size_t taken) const;
 };
 
-// Nullopt for other commands, and for invalid options.
+// Returns nullopt if the command is not a move, or if its options are invalid.
 std::optional<ElementMove> element_move_of(const CommandRow& row, CommandArguments args);
 
-// The two commands, on one key each, that do what such a command has done to two different keys, when it has
-// moved `element`: first that on the source. Empty for other commands.
+// Returns two single-key commands that together move `element` between two different keys, as the given
+// command would. The command on the source comes first. Returns an empty vector if the command is not a move.
 std::vector<std::vector<std::string_view>> halves_of_move(const CommandRow& row, CommandArguments args,
                                                           std::string_view element);
 

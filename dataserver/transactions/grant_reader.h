@@ -1,5 +1,6 @@
-// GrantReader: reads what the answer to a LOCK says about keys: copies, probes, sizes, and a group's WATCH.
-// Nothing changes the keys of a locked slot, so the leader does this without the log.
+// GrantReader fills in those fields of a LOCK answer that describe keys: copies, probe replies, sizes, and
+// the result of a group's WATCH. The keys of a locked slot cannot change, so the leader reads them without
+// the log.
 //
 // Owned by the Participant.
 #pragma once
@@ -14,7 +15,7 @@ class GrantReader {
  public:
   GrantReader(Clock& clock, LocalShard& shard) : clock_(clock), shard_(shard) {}
 
-  // Precondition: the lock is held, and `grant` has its time, its limits and the missing slots.
+  // Precondition: the lock is held, and `grant` already has its time, its limits and the missing slots.
   void read(const LockRequest& request, StepAnswer& grant);
   CopiedKey large_copy() const { return clock_.turn_time() < large_copy_until_ ? large_copy_ : CopiedKey(); }
 

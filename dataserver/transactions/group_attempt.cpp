@@ -7,7 +7,8 @@
 namespace ringhold {
 namespace {
 
-// A server that ends abandons a paused script with its stack, so the store must forget the run on it.
+// A server that shuts down abandons a paused script together with its stack. The CopyRun lives on that stack,
+// so the deleter detaches the store from the run.
 std::shared_ptr<Store> make_store_for_copies() {
   const auto destroy = [](Store* store) {
     if (KeyEventQueue* const run = store->event_queue()) store->stop_observing(*run);
@@ -54,19 +55,21 @@ void GroupAttempt::check() {
   const std::vector<OpenTransaction*> present = members_.present();
   const bool is_void = phase_ == Phase::kReserving && !members_.is_complete(*decision_);
   if (present.empty() || is_void || is_overdue || lets_go(present)) return wind_up();
-  // The group may be waiting for a script at this shard, although it has sent no step.
+  // The group may be waiting for a script on this shard, even though it has sent no step here.
   if (shard_.work().is_busy()) home_.watch.expect_answer(shard_.served_shard());
-  // Otherwise each home in a line would find the same shard silent only when it holds the lock, one by one.
+  // Poll all shards while waiting in line. Otherwise the waiting homes would discover a silent shard one
+  // after the other, each only when it gets the lock.
   if (phase_ != Phase::kLocking || !locks_.waits()) return;
   for (const GroupPlan::Share& share : plan_.shares) home_.watch.expect_answer(share.shard);
 }
 
-// An older shard is also silent while it packs copies, so large ones are waited for. Patience grows with each
-// attempt that has let go, and with the work that would be lost.
+// Returns true if the attempt should release its locks. A shard of an older release is silent while it packs
+// copies, so an attempt with large copies keeps waiting. The timeout grows with each attempt that has given
+// up, and with the amount of work that would be lost.
 bool GroupAttempt::lets_go(const std::vector<OpenTransaction*>& present) {
   if (members_.has_large_copies() && !work_since_) return false;
   const MonoTime now = home_.world.clock.turn_time();
-  // Commands that wait for its slots are about to be refused.
+  // Commands that wait for the locked slots are about to be refused.
   if (!work_since_ && now - locks_.held_since().value_or(now) > shard_.locks().deadline() * 3 / 4)
     return true;
   MonoTime silent_since = home_.watch.silent_since(shard_.served_shard());
@@ -129,7 +132,8 @@ void GroupAttempt::on_locked(std::vector<LockGrant> grants) {
 
 // --- large copies ---
 
-// A lone transaction keeps its locks if it gets a turn at once.
+// Returns true if the home may hold these copies now. A single transaction with large copies keeps its locks
+// if a turn is free immediately.
 bool GroupAttempt::has_room_for(const CopyPlan& copies) {
   if (copies.bytes <= copy_bytes_max()) return true;
   if (copies.bytes > home_.max.copy_bytes || plan_.members.size() > 1) return false;
@@ -155,7 +159,8 @@ void GroupAttempt::fetch(std::vector<LockGrant> grants, CopyPlan copies) {
   fetch_->begin(locks_.id(), std::move(grants), std::move(copies));
 }
 
-// So a scan in one script goes on where that in another has ended. A group's scripts have the same seed.
+// The store gets the hash seed of the home slot, so that a scan in one script can continue from the cursor
+// that another script returned. All scripts of a group have the same seed.
 void GroupAttempt::prepare_store(Store& store) const {
   const std::vector<TransactionPtr>& all = members_.all();
   const auto script =
@@ -178,7 +183,7 @@ void GroupAttempt::on_copied(std::vector<LockGrant> grants) {
 
 void GroupAttempt::decide_when_possible() {
   shard_.work().when_idle(until_wound_up_.wrap([this] {
-    // A few words of a script may write megabytes.
+    // Even a short script may write megabytes, so wait until earlier decisions have freed their memory.
     if (home_.decided_bytes < home_.max.decided_bytes &&
         shard_.state().locks().outcome_bytes() < home_.max.outcome_bytes)
       return decide();
@@ -209,7 +214,8 @@ void GroupAttempt::decide() {
   script_timer_->start(limits::kMemberRunTime);
 }
 
-// A member counts as slow if two checks find it running: the first pause may come from the time of others.
+// A member counts as slow only if two consecutive checks find it running. The first pause may be due to the
+// time that earlier members have used.
 void GroupAttempt::check_script() {
   if (phase_ != Phase::kDeciding) return;
   script_timer_->start(limits::kMemberRunTime);
@@ -239,7 +245,7 @@ void GroupAttempt::on_decided() {
   reserve_from(0);
 }
 
-// One shard after the other, so that no two attempts wait for each other's room.
+// Shards are asked one after the other, so that two attempts cannot deadlock on each other's reservations.
 void GroupAttempt::reserve_from(std::size_t share) {
   while (share < plan_.shares.size() && decision_->bytes_to_reserve(share) == 0) ++share;
   if (share == plan_.shares.size()) return commit();
@@ -257,7 +263,8 @@ void GroupAttempt::commit() {
   if (!members_.is_complete(*decision_)) return wind_up();
   phase_ = Phase::kCommitting;
   CommitStep step = members_.begin_commit(*decision_);
-  // All locks were held together, if this server still leads: the log shows that.
+  // Without parts, the locks can be released now. The COMMIT only has to prove that this server is still the
+  // leader, and therefore that all locks were held at the same time.
   if (step.outcome.parts.empty()) locks_.release();
   step.outcome.attempt = committed_id_ = locks_.id();
   home_.log.commit(step, guard_.wrap([this](const StepAnswer& answer) { on_committed(answer); }));
@@ -289,7 +296,8 @@ void GroupAttempt::wind_up() {
   end_if_unlocked();
 }
 
-// The next attempt would only meet these locks. But it must not wait for a shard that it may not need.
+// The attempt ends only when its shards have unlocked, because the next attempt would run into these locks.
+// But it does not wait for a silent shard, which the next attempt may not need.
 void GroupAttempt::end_if_unlocked() {
   if (phase_ != Phase::kUnlocking) return;
   const auto is_silent = [this](const Id128& shard) { return home_.watch.is_silent(shard); };

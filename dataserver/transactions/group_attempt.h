@@ -1,9 +1,9 @@
-// GroupAttempt: one attempt to commit a group of transactions. A lone transaction is a group of one.
+// GroupAttempt is one attempt to commit a group of transactions. A single transaction is a group of one.
 //
 //   LOCK at each shard ─▶ perhaps COPY ─▶ decide ─▶ perhaps RESERVE ─▶ COMMIT ─▶ wait for open slots ─▶ ended
 //
-// Before its COMMIT it gives up if nobody is left, a shard is silent, or it has held locks for too long.
-// Members that have not ended with it return to the queue.
+// Before the COMMIT, the attempt gives up if it has no members left, if a shard is silent, or if it has held
+// its locks for too long. Members that are still open when the attempt ends return to the queue.
 //
 // Owned by the TransactionQueue.
 #pragma once
@@ -16,14 +16,14 @@ namespace ringhold {
 
 class GroupAttempt {
  public:
-  // `ended` is called once, from check() or a later callback: destroy the attempt later.
+  // `ended` is called once, from check() or from a later callback. It must not destroy the attempt directly.
   GroupAttempt(TransactionHome& home, AttemptKind kind, std::vector<PlannedTransaction> members,
                std::function<void()> ended);
   GroupAttempt(const GroupAttempt&) = delete;
   GroupAttempt& operator=(const GroupAttempt&) = delete;
 
   void begin();
-  // Call it after OpenTransaction::check() of its members, and when a shard has fallen silent.
+  // Call this after OpenTransaction::check() on the members, and when a shard has become silent.
   void check();
   const GroupMembers& members() const { return members_; }
 
@@ -47,12 +47,12 @@ class GroupAttempt {
   void decide();
   void check_script();
   void on_decided();
-  // Gets the room that this share and the later ones lack, and then commits.
+  // Reserves the memory that this share and all later shares still need, and then commits.
   void reserve_from(std::size_t share);
   void commit();
   void on_committed(const StepAnswer& answer);
 
-  // Releases all that it still holds.
+  // Releases everything that the attempt still holds.
   void wind_up();
   void end_if_unlocked();
 
@@ -65,16 +65,18 @@ class GroupAttempt {
   std::function<void()> ended_;
 
   Phase phase_ = Phase::kLocking;
-  MonoTime phase_until_{};  // of kDeciding and kUnlocking
+  MonoTime phase_until_{};  // The time limit of kDeciding and kUnlocking.
   CopyTurns::Turn turn_;
-  std::optional<MonoTime> work_since_;         // set for long work: README.md#long-work
-  MonoTime deciding_since_ = MonoTime::max();  // max unless something runs on copies
-  std::shared_ptr<Store> fetched_;             // null unless copies are fetched; shared like `decision_`
+  std::optional<MonoTime> work_since_;         // When long work began, if it has. See README.md#long-work.
+  MonoTime deciding_since_ = MonoTime::max();  // MonoTime::max() unless commands run on copies.
+  // The store for fetched copies, or null if there are none. Shared for the same reason as `decision_`.
+  std::shared_ptr<Store> fetched_;
   std::unique_ptr<CopyFetch> fetch_;
-  std::shared_ptr<GroupDecision> decision_;  // shared with its run, which may pause
-  std::unique_ptr<Timer> script_timer_;      // null unless that has paused
-  std::size_t paused_member_ = 0;            // when the timer was started
-  std::size_t decided_bytes_ = 0;            // its share of the home's
+  // Shared with the task that runs the decision, because that task may pause in a script.
+  std::shared_ptr<GroupDecision> decision_;
+  std::unique_ptr<Timer> script_timer_;  // Null unless a script has paused.
+  std::size_t paused_member_ = 0;        // The member that was running when the timer was last started.
+  std::size_t decided_bytes_ = 0;        // This attempt's contribution to TransactionHome::decided_bytes.
   Id128 committed_id_;
   Guard until_wound_up_;
   Guard guard_;

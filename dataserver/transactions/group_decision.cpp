@@ -42,7 +42,7 @@ void GroupDecision::decide(const CopyRun::Means& means, const Clock& clock) {
   drop_copies(means.scratch);
 }
 
-// The member that passes this bound still counts, so that its work is not thrown away.
+// The member that exceeds the limit is still accepted, so that its work is not wasted.
 bool GroupDecision::is_full() const {
   return bytes_ >= bytes_max_ || std::ranges::any_of(totals_, [this](const Total& total) {
            return total.growth_bytes >= bytes_max_;
@@ -51,7 +51,7 @@ bool GroupDecision::is_full() const {
 
 // --- WATCH ---
 
-// A shard compares the watched keys at the time of its own lock, and the transaction may run later.
+// A shard compares the watched keys at the time of its own lock, but the transaction may run at a later time.
 std::vector<bool> GroupDecision::find_expired_watches() const {
   std::vector<bool> has_expired(members_.size());
   for (std::size_t share = 0; share < grants_.size(); ++share) {
@@ -87,7 +87,7 @@ bool GroupDecision::may_run(const CopyRun::Means& means, const Clock& clock) {
 
 void GroupDecision::drop_copies(Store& scratch) {
   for (LockGrant& grant : grants_) std::string().swap(grant.copies);
-  // Otherwise the store may be in use by a script that has paused.
+  // If this decision loaded no copies, the store may be in use by another decision's paused script.
   if (!runs_until_) return;
   for (const GroupPlan::Share& share : plan_->shares) {
     for (const std::string& key : share.copied.all()) scratch.drop_slot(slot_of(key));
@@ -117,10 +117,10 @@ void GroupDecision::decide_member(std::size_t member, const CopyRun::Means& mean
   Result<TransactionDecision> decision =
       decide_transaction(plan, grants, *probe_replies, planned.command->resp, means, running_);
   if (decision && fits(member, *decision)) return accept(member, std::move(*decision), *reply_bytes);
-  // An earlier error, such as that of SCRIPT KILL, counts more than stop_running_member().
+  // An earlier error, for example from SCRIPT KILL, takes precedence over the error of stop_running_member().
   if (!decision && decision.error().message != members_[member].error)
     members_[member] = {Fate::kRefused, decision.error().message};
-  // Copies have no undo, so no later member may see them.
+  // Writes to copies cannot be undone, so no later member may run on the copies.
   if (plan.has_copies()) runs_until_ = MonoTime::min();
 }
 
@@ -131,16 +131,18 @@ std::optional<std::vector<std::string_view>> GroupDecision::find_probe_replies(s
   for (const ElementMove::Probe& probe : plan.move->probes(writes_.taken_before(*plan.move))) {
     const std::size_t share = plan_->members[member].shares[plan.share_of(probe.key)];
     const std::size_t position = plan_->shares[share].probes.position_of(probe.encoded);
-    // A shard stops probing when the elements are large.
+    // A shard skips the remaining probes if the elements are large.
     if (position >= grants_[share].probe_replies.size()) return std::nullopt;
     replies.emplace_back(grants_[share].probe_replies[position]);
   }
-  // A target of the wrong type is an error only if the source exists, which may have changed.
+  // A target of the wrong type is an error only if the source exists, and an earlier member may have changed
+  // that.
   if (replies[1].starts_with('-') && writes_.has(plan.move->source)) return std::nullopt;
   return replies;
 }
 
-// For each share of the member's plan. The only part at a shard may have a reply of any size.
+// Estimates the reply size for each share of the member's plan. The first part at a shard may have a reply of
+// any size.
 std::optional<std::vector<std::uint64_t>> GroupDecision::estimate_replies(std::size_t member) const {
   const GroupPlan::Member& planned = plan_->members[member];
   std::vector<std::uint64_t> bytes(planned.shares.size());
@@ -160,7 +162,8 @@ std::optional<std::vector<std::uint64_t>> GroupDecision::estimate_replies(std::s
   return bytes;
 }
 
-// decide_transaction() has checked the member by itself.
+// Returns true if the member fits beside the accepted members. decide_transaction() has already checked the
+// member on its own.
 bool GroupDecision::fits(std::size_t member, const TransactionDecision& decision) const {
   if (accepted_.empty()) return true;
   for (std::size_t own = 0; own < decision.work.size(); ++own) {
@@ -199,7 +202,7 @@ void GroupDecision::grow_measured_keys(std::size_t member, const TransactionDeci
   for (const std::string_view key : plan.written_keys(/*on_copies=*/true)) {
     MeasuredKey* size = size_of(key);
     if (size == nullptr) continue;
-    // The growth of copies is known only for each shard, so any key may have got all of it.
+    // The growth of the copies is only known per shard, so assume that each key received all of it.
     size->bytes += decision.needs[plan.share_of(key)].bytes;
     size->element_bytes = std::max(size->element_bytes, decision.needs[plan.share_of(key)].bytes);
   }
@@ -215,7 +218,8 @@ void GroupDecision::grow_measured_keys(std::size_t member, const TransactionDeci
       const std::uint64_t added = command.runs_at_home ? 0 : argument_bytes;
       MeasuredKey& size = *measured;
       size.bytes += added;
-      // A string is one element. A command with an offset may add far more than its arguments.
+      // A string counts as one element. A command with an offset may add far more bytes than its arguments
+      // have.
       if (id == CommandId::kSetrange || command.row->group == CommandGroup::kBitmap)
         size.element_bytes = size.bytes = std::max(size.bytes, needs.largest_extra);
       size.element_bytes = id == CommandId::kAppend ? size.bytes : std::max(size.element_bytes, added);
@@ -230,7 +234,7 @@ std::uint64_t GroupDecision::bytes_to_reserve(std::size_t share) const {
 }
 
 CommitStep GroupDecision::take_commit() {
-  std::vector<std::size_t> locked;  // the share of each part
+  std::vector<std::size_t> locked;  // The share index of each part.
   for (std::size_t share = 0; share < grants_.size(); ++share) {
     if (grants_[share].verdict == StepVerdict::kDone) locked.push_back(share);
   }
@@ -266,7 +270,7 @@ TransactionOutcome::Part GroupDecision::take_part(std::size_t share) {
     std::string& work = members_[member].decision.work[own];
     if (!work.empty()) parts.push_back(std::move(work));
   }
-  // A restore finds the part by the first slot of its lock.
+  // A restore identifies the part by the first slot of its lock.
   const LockGrant& grant = grants_[share];
   const auto first = std::find_if(planned.slots.begin(), planned.slots.end() - 1, [&grant](Slot slot) {
     return !std::ranges::binary_search(grant.missing, slot);

@@ -25,8 +25,8 @@ std::string too_many_copies_error(std::string_view key, std::size_t bytes_max) {
 
 }  // namespace
 
-// Copies, probes and WATCH do not show what parts write, so members with those go first. But the oldest leads
-// if it was deferred before, so that nobody is deferred for ever.
+// Copies, probes and WATCH do not reflect the writes of parts, so members that depend on them go first. But
+// if the oldest member has been deferred before, it stays in front, so that no member is deferred forever.
 GroupMembers::GroupMembers(TransactionHome& home, AttemptKind kind, std::vector<PlannedTransaction> members)
     : home_(home), kind_(kind) {
   const AttemptHistory& oldest = members.front().transaction->history();
@@ -73,7 +73,7 @@ void GroupMembers::on_lock_answer(std::size_t share, const StepAnswer& answer) {
     } else if (answer.verdict != StepVerdict::kRefused) {
       on_step_failed(member, planned.shard, answer);
     } else if (plan_->plan_of(position).row->is_read_only() && !planned.only_reads) {
-      split_or_refuse(member, answer.text);  // the shard may refuse only writes
+      split_or_refuse(member, answer.text);  // The shard may be refusing only writes.
     } else {
       member.refuse(answer.text);
     }
@@ -104,7 +104,7 @@ void GroupMembers::on_too_large(std::size_t share, std::string_view key) {
     if (has_large_copies_ || (all_.size() > 1 && std::ranges::none_of(copied, is_largest))) {
       split_or_refuse(member, too_many_copies_error(key, home_.max.copy_bytes));
     } else {
-      // Its writes would fill a group, and the copies of the others would be thrown away.
+      // This member's writes would fill a whole group, and the copies for the other members would be wasted.
       const auto replaces = [](const TransactionPlan::Command& one) {
         return replaced_key_of(one).has_value();
       };
@@ -125,7 +125,8 @@ void GroupMembers::on_share_failed(std::size_t share, const StepAnswer& answer) 
   }
 }
 
-// A link's error speaks of the step. That the step was executed says nothing of the client's command.
+// An error from the link describes the step, not the client's command. For example, it may say that the step
+// was executed, which would mislead the client.
 void GroupMembers::on_step_failed(OpenTransaction& member, const Id128& shard, const StepAnswer& answer) {
   if (answer.failure == StepFailure::kPassing) return member.pause(home_.steps.why_not_locked(shard));
   split_or_refuse(member, answer.failure == StepFailure::kAnswerTooLarge ? kCopiesBeyondBuffers
@@ -140,7 +141,7 @@ void GroupMembers::split_or_refuse(OpenTransaction& member, std::string_view err
 
 // --- the decision ---
 
-// One stamp that is no longer new would fail the whole COMMIT.
+// Each stamp is checked again, because a single stamp that is no longer new would fail the whole COMMIT.
 bool GroupMembers::begin_decision(GroupDecision& decision) {
   bool has_members = false;
   for (std::size_t member = 0; member < all_.size(); ++member) {
@@ -197,7 +198,7 @@ void GroupMembers::on_committed(const Id128& attempt, const StepAnswer& answer) 
       member->on_committed(answer);
     }
   }
-  // Alone, each gets the verdict on its own stamp.
+  // Each offending member retries alone, and so gets the verdict on its own stamp.
   for (const std::uint64_t offender : answer.offenders)
     committed_.at(offender).member->history().group_size_max = 1;
 }

@@ -1,6 +1,6 @@
-// GroupMembers: the transactions of one attempt, and what the answers to its steps mean for each of them.
-// Trouble at one shard or slot concerns only the members that name it. They end, or leave the attempt and
-// return to the queue when it is over.
+// GroupMembers holds the transactions of one attempt, and applies the answer to each step to the affected
+// members. A problem at one shard or slot affects only the members that use that shard or slot. Those members
+// either end, or leave the attempt and return to the queue when the attempt is over.
 //
 // Part of a GroupAttempt.
 #pragma once
@@ -11,9 +11,9 @@
 namespace ringhold {
 
 enum class AttemptKind : std::uint8_t {
-  kTry,      // one transaction, which waits for no lock
-  kGroup,    // from the queue; all its shards know groups
-  kInOrder,  // one transaction that names an older shard, and waits for its locks
+  kTry,      // A single transaction that does not wait for any lock.
+  kGroup,    // A group from the queue. All its shards support groups.
+  kInOrder,  // A single transaction that uses a shard of an older release, and waits for its locks.
 };
 
 struct PlannedTransaction {
@@ -27,24 +27,25 @@ class GroupMembers {
   GroupMembers(TransactionHome& home, AttemptKind kind, std::vector<PlannedTransaction> members);
 
   const std::shared_ptr<const GroupPlan>& plan() const { return plan_; }
-  // In the order of the plan, also those that have left.
+  // Returns all members in the order of the plan, including those that have left the attempt.
   const std::vector<TransactionPtr>& all() const { return all_; }
-  // Those that still take part, while the attempt is not deciding or committing.
+  // Returns the members that still take part. Not meaningful while the attempt is deciding or committing.
   std::vector<OpenTransaction*> present() const;
   bool has_large_copies() const { return has_large_copies_; }
   std::size_t deferred() const { return deferred_; }
 
-  // Takes any answer to a LOCK but kTaken.
+  // Handles any answer to a LOCK except kTaken.
   void on_lock_answer(std::size_t share, const StepAnswer& answer);
-  // `key` is empty if no single shard has too much.
+  // Handles copies that are too large. `key` is the largest key, or empty if only the total of all shards is
+  // too large.
   void on_too_large(std::size_t share, std::string_view key);
-  // Takes the answer to a COPY or a RESERVE.
+  // Handles a failed COPY or RESERVE.
   void on_share_failed(std::size_t share, const StepAnswer& answer);
 
-  // False if nobody is left.
+  // Returns false if no member is left.
   bool begin_decision(GroupDecision& decision);
   void end_decision(GroupDecision& decision);
-  // Whether all accepted members can still be committed.
+  // Returns true if all accepted members can still be committed.
   bool is_complete(const GroupDecision& decision) const;
   CommitStep begin_commit(GroupDecision& decision);
   void on_committed(const Id128& attempt, const StepAnswer& answer);
@@ -59,7 +60,7 @@ class GroupMembers {
   bool is_present(std::size_t member) const { return all_[member]->stage() == Stage::kInAttempt; }
   void on_slots_missing(std::size_t member, const Id128& shard, const StepAnswer& answer);
   void on_step_failed(OpenTransaction& member, const Id128& shard, const StepAnswer& answer);
-  // The member tries again in a group of half the size. If it was alone, it gets the error.
+  // Lets the member try again in a group of half the size. If the member was alone, refuses it with `error`.
   void split_or_refuse(OpenTransaction& member, std::string_view error);
 
   TransactionHome& home_;
@@ -68,7 +69,7 @@ class GroupMembers {
   std::shared_ptr<const GroupPlan> plan_;
   bool has_large_copies_ = false;
   std::size_t deferred_ = 0;
-  std::vector<Committed> committed_;  // in the order of the COMMIT
+  std::vector<Committed> committed_;  // In the order of the COMMIT.
 };
 
 }  // namespace ringhold

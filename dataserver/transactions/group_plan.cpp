@@ -23,7 +23,8 @@ void merge_last_member(GroupPlan& group) {
   }
 }
 
-// The elements between the two ranks of an LRANGE or the like; 0 if that depends on the key.
+// Returns the number of elements between the two ranks of an LRANGE or a similar command, or 0 if that number
+// depends on the key's length.
 std::size_t elements_in_range(CommandArguments args) {
   if (args.size() < 4) return 0;
   const auto keeps_ranks = [](std::string_view option) {
@@ -36,7 +37,7 @@ std::size_t elements_in_range(CommandArguments args) {
   return static_cast<std::size_t>(std::clamp<std::int64_t>(*last - *first, 0, INT32_MAX)) + 1;
 }
 
-// A fast command returns about one element for each argument, unless it is a pop with a count.
+// A command with the flag kFast returns about one element for each argument, unless it is a pop with a count.
 std::size_t elements_returned_by(const TransactionPlan::Command& command, const Effects& effects) {
   const CommandId id = command.row->id;
   if (id == CommandId::kLrange || id == CommandId::kZrange || id == CommandId::kZrevrange)
@@ -45,7 +46,7 @@ std::size_t elements_returned_by(const TransactionPlan::Command& command, const 
   return command.row->has(kFast) && !may_have_count ? command.args.size() - 1 : 0;
 }
 
-// Commands on bitmaps return only numbers.
+// Bitmap commands are skipped, because they return only numbers.
 void find_returned_keys(GroupPlan& group, GroupPlan::Member& member) {
   const TransactionPlan& plan = member.command->plan;
   for (const TransactionPlan::Command& command : plan.commands) {

@@ -1,4 +1,4 @@
-// The plan of a group: the plans of its members, merged into one LOCK for each shard. Pure.
+// Pure functions that merge the plans of a group's members into one LOCK for each shard.
 #pragma once
 
 #include <map>
@@ -8,7 +8,8 @@
 
 namespace ringhold {
 
-// A plan with all that it points into. It is shared, because a script that has paused may outlive its sender.
+// A plan together with the bytes that its views point into. It is shared, because a paused script may outlive
+// the sender of the command.
 struct PlannedCommand {
   std::shared_ptr<const std::string> bytes;
   std::vector<std::string_view> args;
@@ -17,16 +18,17 @@ struct PlannedCommand {
 };
 using PlannedCommandPtr = std::shared_ptr<const PlannedCommand>;
 
-// `atomic`: the arguments of an ATOMIC, by encode_arguments. The error is for the client.
+// `atomic` holds the arguments of an ATOMIC, encoded by encode_arguments(). The error is the reply for the
+// client.
 Result<PlannedCommandPtr> plan_command(std::shared_ptr<const std::string> atomic, RespVersion resp,
                                        TopologyPtr topology);
 
-// Distinct texts, in the order in which they were first added.
+// A set of strings that remembers the order of insertion.
 class DistinctTexts {
  public:
-  // Returns the text's position.
+  // Adds `text` unless it is present, and returns its position.
   std::size_t add(std::string_view text);
-  // SIZE_MAX unless it was added.
+  // Returns SIZE_MAX if `text` has not been added.
   std::size_t position_of(std::string_view text) const;
   const std::vector<std::string>& all() const { return texts_; }
 
@@ -38,38 +40,38 @@ class DistinctTexts {
 struct GroupPlan {
   struct Share {
     Id128 shard;
-    std::vector<std::size_t> members;  // that name the shard
-    std::vector<Slot> slots;           // ascending
+    std::vector<std::size_t> members;  // The members that use this shard.
+    std::vector<Slot> slots;           // In ascending order.
     bool only_reads = true;
-    std::vector<std::string> watched;   // keys, each followed by its state
-    std::vector<std::size_t> watchers;  // the member of each of these keys
+    std::vector<std::string> watched;   // The watched keys, each followed by its state at the WATCH.
+    std::vector<std::size_t> watchers;  // For each watched key, the member that watches it.
     DistinctTexts copied;
     DistinctTexts probes;
     DistinctTexts measured;
   };
   // A key whose contents a member's part may return.
   struct ReturnedKey {
-    std::size_t share = 0;     // of the member's plan
-    std::size_t position = 0;  // in `measured`
-    std::size_t elements = 0;  // 0: perhaps all of them
+    std::size_t share = 0;     // An index into the shares of the member's plan.
+    std::size_t position = 0;  // An index into `measured`.
+    std::size_t elements = 0;  // How many elements may be returned. 0 means possibly all.
   };
   struct Member {
     PlannedCommandPtr command;
-    std::vector<std::size_t> shares;    // the group's, for each share of its plan
-    std::vector<ReturnedKey> returned;  // not needed in a group of one
+    std::vector<std::size_t> shares;  // For each share of the member's plan, the index of the group's share.
+    std::vector<ReturnedKey> returned;  // Left empty in a group of one.
   };
 
-  std::vector<Member> members;  // in the order of execution
-  std::vector<Share> shares;    // in the order in which locks are waited for
+  std::vector<Member> members;  // In the order of execution.
+  std::vector<Share> shares;    // In the order in which locks are acquired.
 
   const TransactionPlan& plan_of(std::size_t member) const { return members[member].command->plan; }
-  // What the member asks of that shard. Precondition: it names it.
+  // Returns the member's own share for `shard`. Precondition: the member uses that shard.
   const TransactionPlan::Share& share_of(std::size_t member, const Id128& shard) const;
   std::size_t shares_with_copies() const;
   bool runs_at_home() const;
 };
 
-// Precondition: there is a command, and all were planned with one topology.
+// Precondition: `commands` is not empty, and all commands were planned with the same topology.
 GroupPlan plan_group(const std::vector<PlannedCommandPtr>& commands);
 
 }  // namespace ringhold

@@ -29,7 +29,8 @@ bool GroupWrites::is_changed(std::string_view key, unsigned harmless) const {
   return found != keys_.end() && (found->second.changes & ~harmless) != 0;
 }
 
-// A WATCH behind a write cannot be answered with nil either, because that write may change nothing.
+// A member that watches a key which an earlier member writes is deferred. It cannot simply be answered with
+// nil, because the earlier write may change nothing.
 bool GroupWrites::conflicts_with(const TransactionPlan& plan) const {
   if (plan.move) return conflicts_with(*plan.move);
   for (const TransactionPlan::Share& share : plan.shares) {
@@ -43,7 +44,7 @@ bool GroupWrites::conflicts_with(const TransactionPlan& plan) const {
   return false;
 }
 
-// Only the type of the target matters, and moves of the same type leave that as it is.
+// For the target, only the type matters. Earlier moves of the same type do not change that type.
 bool GroupWrites::conflicts_with(const ElementMove& move) const {
   if (is_changed(move.source, change_of_source(move))) return true;
   if (move.from != ElementMove::From::kSet)

@@ -1,5 +1,5 @@
-// GroupWrites: what the members of a group have written so far. Copies, probes and WATCH show the keys as
-// they were at the LOCK, so this says whether they still hold for the next member. Pure.
+// GroupWrites records which keys the members of a group have written so far. Copies, probes and WATCH show
+// the keys as they were at the LOCK. This class says whether that view is still valid for the next member.
 #pragma once
 
 #include <map>
@@ -9,16 +9,16 @@
 
 namespace ringhold {
 
-// The plans must outlive it.
+// The added plans must outlive this object.
 class GroupWrites {
  public:
-  // Adds a member that was accepted, and has work for some shard.
+  // Adds a member that was accepted and has work for at least one shard.
   void add(const TransactionPlan& plan);
 
-  // Whether the transaction has to wait for the next group.
+  // Returns true if the transaction has to wait for the next group.
   bool conflicts_with(const TransactionPlan& plan) const;
   bool has(std::string_view key) const { return keys_.contains(key); }
-  // The elements that earlier moves have taken from the source.
+  // Returns the number of elements that earlier moves have taken from the move's source.
   std::size_t taken_before(const ElementMove& move) const;
 
  private:
@@ -40,7 +40,8 @@ class GroupWrites {
   bool conflicts_with(const ElementMove& move) const;
 
   std::map<std::string_view, Key> keys_;
-  std::set<std::pair<std::string_view, std::string_view>> moved_;  // a set, and an element that came or went
+  // Pairs of a set's key and an element that was moved into or out of that set.
+  std::set<std::pair<std::string_view, std::string_view>> moved_;
 };
 
 }  // namespace ringhold

@@ -1,5 +1,5 @@
-// The limits of a home that follow from its --buffer-memory. They only decide what its leader proposes, and
-// applying reads none of them. So replicas may have different flags.
+// The limits of a home that are derived from its --buffer-memory. They only affect what the leader proposes,
+// and applying the log never reads them. So the replicas of a shard may run with different flags.
 #pragma once
 
 #include <algorithm>
@@ -9,7 +9,7 @@
 namespace ringhold {
 
 struct HomeLimits {
-  std::size_t copy_bytes;  // of one attempt
+  std::size_t copy_bytes;  // The most bytes of copies that one attempt may hold.
   std::size_t large_copiers;
   std::size_t small_copiers;
   std::size_t group_copy_bytes;
@@ -19,7 +19,7 @@ struct HomeLimits {
 };
 
 inline HomeLimits home_limits_for(std::size_t buffer_bytes) {
-  // As in fit_limits_into(): ordinary commands and a durable shard's largest value must fit.
+  // As in fit_limits_into(), ordinary commands and the largest value of a durable shard must always fit.
   const std::size_t whole = std::max(buffer_bytes, 32 * limits::kMiB);
   const std::size_t half_or_value = std::max(whole / 2, limits::kReplicaCommandBytesMax + limits::kMiB);
   const std::size_t copy_bytes = std::min(half_or_value, limits::kCopyBytesMax);

@@ -12,7 +12,7 @@ void LockRecovery::tick() {
   const UnixMs asks_until = shard_.log_time() - limits::kLockAskAfter.count();
   std::vector<std::shared_ptr<const SlotLock>> old;
   for (const auto& [attempt, lock] : shard_.state().locks().locks()) {
-    // An older topology may not have the home yet, which would look as if that had left.
+    // An older topology may not contain the home yet, which would look as if the home had left the cluster.
     const bool knows_home = lock->claim.version <= shard_.placement().topology().version();
     if (lock->time <= asks_until && knows_home && asked_.insert(attempt).second) old.push_back(lock);
   }
@@ -34,7 +34,7 @@ void LockRecovery::ask(const SlotLock& lock) {
       });
   const auto answered = [this, attempt = claim.attempt, home = claim.home, done](const StepAnswer& answer) {
     if (answer.verdict != StepVerdict::kDone) return done(answer);
-    // A leader that has failed leaves many such attempts, and each would keep the slot for kLockAskAfter.
+    // A failed leader may leave many waiting LOCKs behind, and each would hold the slot for kLockAskAfter.
     if (!broken(Bug::kDeadLocksGranted)) participant_.return_waiting_locks(home);
     steps_.send(shard_.served_shard(), StepKind::kUnlock, encode_step(UnlockStep{.attempt = attempt}), done);
   };

@@ -1,5 +1,6 @@
-// LockRecovery: ends the locks of this shard whose attempts are over, because their home has changed its
-// leader, or its UNLOCK was lost. Only the home knows that, so a lock stays for as long as its home is down.
+// LockRecovery releases the locks on this shard that were left behind by a finished attempt. That happens if
+// the attempt's home has changed its leader, or if an UNLOCK was lost. Only the home knows whether an attempt
+// is over, so a lock stays in place for as long as its home is down.
 #pragma once
 
 #include <set>
@@ -15,7 +16,7 @@ class LockRecovery {
   LockRecovery(const World& world, LocalShard& shard, StepSender& steps, Participant& participant)
       : world_(world), shard_(shard), steps_(steps), participant_(participant) {}
 
-  // Every limits::kHousekeepingInterval, and when the leader has changed.
+  // Call this every limits::kHousekeepingInterval, and when the leader has changed.
   void tick();
   void report_waits(WaitReport& waits) const;
 
@@ -27,7 +28,7 @@ class LockRecovery {
   LocalShard& shard_;
   StepSender& steps_;
   Participant& participant_;
-  std::set<Id128> asked_;  // attempts, until the answer has been acted on
+  std::set<Id128> asked_;  // The attempts with an ASK whose answer has not been acted on yet.
   Guard guard_;
 };
 

@@ -11,8 +11,9 @@ namespace {
 
 constexpr std::string_view kSlotsWereBusy = "CLUSTERDOWN its slots were busy; the command was not executed";
 
-// What the log keeps under a proxy's stamp that was sent back. A script can return any error after its
-// writes, but it does not know its stamp.
+// Returns the reply that the log records under a proxy's stamp when the transaction is sent back. The text
+// contains the stamp so that it cannot be forged: a script can return any error after its writes, but does
+// not know its stamp.
 std::string record_of_sending_back(const Stamp& stamp) {
   return encode_error(
       fmt::format("CLUSTERDOWN the slots of request {:x}.{} were busy; the command was not executed",
@@ -39,7 +40,8 @@ OpenTransaction::OpenTransaction(TransactionHome& home, const Call& call, Atomic
       until_(sender.until),
       ended_(std::move(ended)) {
   stamp_.sharing = StampSharing::kNone;
-  // It cannot get more time, so it has a head start of all that the others can get.
+  // This sender cannot get a new deadline, so it gets a head start of the most extra time that other senders
+  // can get.
   if (!sender.may_return) place_ -= extra_time_after_queue(UINT64_MAX);
   senders_.push_back(std::move(sender));
 }
@@ -61,8 +63,8 @@ const std::vector<Id128>& OpenTransaction::shards() {
   return shards_;
 }
 
-// It is never committed once its leader has stopped serving the home slot. So a later leader or owner knows
-// that it is over.
+// A transaction is never committed after its leader has stopped serving the home slot. So a later leader or
+// owner of the slot can be sure that the transaction is over.
 bool OpenTransaction::is_at_home() const {
   return term_ != 0 && shard_.serving_term() == term_ && shard_.leads() &&
          shard_.placement().ownership().owns(home_slot_) &&
@@ -90,7 +92,7 @@ void OpenTransaction::pause_for(std::span<const Slot> missing) {
   pause("a slot was still moving, or locked by a shard that does not answer");
 }
 
-// The one that has lasted longest.
+// Returns the obstacle that has lasted longest.
 OpenTransaction::Obstacle OpenTransaction::obstacle() {
   Obstacle oldest;
   if (home_.world.clock.turn_time() < obstacle_until_) oldest = last_obstacle_;
@@ -102,7 +104,8 @@ OpenTransaction::Obstacle OpenTransaction::obstacle() {
   return oldest;
 }
 
-// Early, because a committed transaction cannot be sent back: it would get UNCERTAIN at its deadline.
+// Returns when to send the transaction back. That is well before its deadline, because a committed
+// transaction cannot be sent back, and would get UNCERTAIN at its deadline.
 MonoTime OpenTransaction::sent_back_at() const {
   const MonoTime::duration time = until_ - came_at_;
   if (stage_ == Stage::kInAttempt)
@@ -119,7 +122,7 @@ void OpenTransaction::check() {
   if (is_in_long_work_ && stage_ == Stage::kInAttempt) return;
   const MonoTime now = home_.world.clock.turn_time();
   const Obstacle met = obstacle();
-  // An obstacle that has come late has not had its whole deadline yet.
+  // An obstacle that appeared late has not lasted for a whole deadline yet.
   const bool is_recent = met.since > came_at_ + (until_ - came_at_) / 4;
   // A shard is also silent during a long batch of short scripts.
   const bool may_be_overload = now - first_came_at() < shard_.locks().overload_grace();
@@ -174,12 +177,14 @@ void OpenTransaction::refuse(std::string_view error) {
   conclude(encode_error(error), /*is_refusal=*/true);
 }
 
-// It is kept: the change may be that of an earlier copy of this command.
+// The nil reply is recorded under the stamp, because an earlier duplicate of this command may be what changed
+// the watched key.
 void OpenTransaction::answer_nil() {
   conclude(std::string(timeout_reply(resp_)), /*is_refusal=*/false);
 }
 
-// A proxy will use a new stamp. So the error is kept under the old one, and a late copy is not executed.
+// A proxy resends the command with a new stamp. The error is recorded under the old stamp, so that a late
+// duplicate is not executed.
 void OpenTransaction::send_back() {
   status_ = ReplyStatus::kQueued;
   conclude(is_clients_stamp_ ? encode_error(kSlotsWereBusy) : record_of_sending_back(stamp_),
@@ -210,7 +215,7 @@ void OpenTransaction::begin_commit(TransactionOutcome::Member& logged, std::vect
   if (stamp_.session != 0 && reply_.size() <= ReplyRecords::reply_kept_max()) logged.reply_shape = reply_;
 }
 
-// Messages count only with the COMMIT that they were made for.
+// The Pub/Sub messages are published only with the COMMIT of the decision that produced them.
 void OpenTransaction::complete(const Id128& attempt, std::size_t member) {
   if (stage_ != Stage::kCommitting) messages_.clear();
   for (AtomicSender& sender : senders_) sender.is_in_long_work = is_in_long_work_;
@@ -232,7 +237,7 @@ void OpenTransaction::on_committed(const StepAnswer& answer) {
     case StepVerdict::kNotServed:
       return end(ReplyStatus::kNotOwner);
     default:
-      // This or an earlier copy may have been committed. The sender asks again with the same stamp.
+      // This command or an earlier duplicate may have been committed. The sender retries with the same stamp.
       return end(ReplyStatus::kNotLeader);
   }
 }

@@ -1,9 +1,10 @@
-// OpenTransaction: one ATOMIC at its home, until it is committed, refused or sent back.
+// OpenTransaction represents one ATOMIC at its home, until the command is committed, refused or sent back.
 //
-//   waiting ◀──▶ in an attempt ──▶ committing ──▶ ended; with parts, Completions has its senders then
+//   waiting ◀──▶ in an attempt ──▶ committing ──▶ ended
 //
-// It has the command, the stamp and the deadline; a GroupAttempt does the work. Every end goes through the
-// log, because only that knows whether the command was executed before. README.md#deadlines has the rules.
+// It holds the command, the stamp and the deadline, while a GroupAttempt does the work. If a committed
+// transaction has parts to execute, Completions takes over its senders. Every way of ending goes through the
+// log, because only the log knows whether the command was executed before. README.md#deadlines has the rules.
 #pragma once
 
 #include <set>
@@ -14,13 +15,13 @@
 
 namespace ringhold {
 
-// What the earlier attempts of a transaction have shown.
+// What has been learnt from the earlier attempts of a transaction.
 struct AttemptHistory {
   enum class Copies : std::uint8_t { kSmall, kMedium, kLarge };
 
-  Copies copies = Copies::kSmall;  // medium ones need a turn only outside a group
+  Copies copies = Copies::kSmall;  // Medium copies need a CopyTurns::Turn only outside a group.
   std::size_t group_size_max = SIZE_MAX;
-  int silences = 0;  // attempts that let go because a shard was silent
+  int silences = 0;  // The number of attempts that released their locks because a shard was silent.
   bool has_met_lock = false;
   bool was_deferred = false;
   bool was_queued = false;
@@ -30,25 +31,25 @@ class OpenTransaction {
  public:
   enum class Stage : std::uint8_t { kPaused, kWaiting, kInAttempt, kDeciding, kCommitting, kEnded };
 
-  // `ended` is called once, from one of its functions: release it later. Precondition: the call's keys were
-  // found.
+  // `ended` is called once, from within a member function, so it must not destroy the transaction directly.
+  // Precondition: the call's key positions are valid.
   OpenTransaction(TransactionHome& home, const Call& call, AtomicSender sender, std::function<void()> ended);
   OpenTransaction(const OpenTransaction&) = delete;
   OpenTransaction& operator=(const OpenTransaction&) = delete;
 
   Stage stage() const { return stage_; }
-  // For the stages before kCommitting.
+  // Use this only for the stages before kCommitting.
   void set_stage(Stage stage) { stage_ = stage; }
   bool is_open() const { return stage_ < Stage::kCommitting; }
   const CommandRow& row() const { return row_; }
   std::size_t bytes() const { return command_->size(); }
   Slot home_slot() const { return home_slot_; }
   const std::vector<Slot>& slots() const { return slots_; }
-  // The owners of those and the home, by the present topology.
+  // Returns the home and the owners of slots(), according to the current topology.
   const std::vector<Id128>& shards();
-  // The queue is ordered by this time.
+  // Returns the time by which the queue is ordered.
   MonoTime place() const { return place_; }
-  // When it first came, also if it was sent back since.
+  // Returns when the command first arrived, even if it has been sent back since.
   MonoTime first_came_at() const { return came_at_ - waited_; }
   bool has_returned() const { return waited_.count() > 0; }
   MonoTime until() const { return until_; }
@@ -56,41 +57,47 @@ class OpenTransaction {
   bool is_at_home() const;
   bool names_silent_shard();
 
-  // The command has come again.
+  // Adds a sender that has sent the same command again.
   void join(AtomicSender sender);
-  // Call it at intervals, and when the leader or its slots have changed.
+  // Ends the transaction if its time is up or its home has moved. Call this at regular intervals, and when
+  // the leader or the served slots have changed.
   void check();
-  // Also looks up its stamp. False if it has ended or paused.
+  // Like check(), but also looks up the stamp. Returns false if the transaction has ended or paused.
   bool may_go_on();
-  // Its plan for the next attempt. Null if it has ended or paused.
+  // Returns the plan for the next attempt, or null if the transaction has ended or paused.
   PlannedCommandPtr prepare();
-  // It has met an obstacle, and tries again after a pause. `why` is for the client, if that lasts.
+  // Pauses the transaction, which tries again later. If the obstacle persists, `why` goes into the client's
+  // error.
   void pause(std::string why);
-  // The same for slots that a LOCK has left out. If none was missing before, the obstacle is new: during a
-  // resize, a transaction on many slots may meet one short hand-over after another.
+  // Like pause(), for slots that a LOCK has left out. If none of these slots was missing before, they count
+  // as a new obstacle. During a resize, a transaction on many slots may run into one short hand-over after
+  // another.
   void pause_for(std::span<const Slot> missing);
-  // When it first met the obstacle of its last pause.
+  // Returns when the transaction first met the obstacle that caused its last pause.
   MonoTime paused_since() const { return last_obstacle_.since; }
 
-  // Its deadline does not run meanwhile. Precondition of true: may_go_on() has agreed while its attempt held
-  // all locks, and still holds them. No other copy can have been executed then: README.md#long-work.
+  // The deadline is suspended during long work. Pass true only if may_go_on() returned true while the attempt
+  // held all its locks, and the attempt still holds them. No duplicate of the command can have been executed
+  // then. See README.md#long-work.
   void set_in_long_work(bool is_in) { is_in_long_work_ = is_in; }
 
-  // These two end it without writes. An error is not kept as the reply to its stamp.
+  // These two functions end the transaction without any writes. The error of refuse() is not recorded as the
+  // reply to the stamp.
   void refuse(std::string_view error);
   void answer_nil();
 
-  // Adds its home slot and stamp. Without shares, the shape is its reply.
+  // Adds the home slot and the stamp to `logged`. If `logged` has no shares, its reply shape is the final
+  // reply.
   void begin_commit(TransactionOutcome::Member& logged, std::vector<SentMessage> messages);
-  // The COMMIT has counted, and it is that member of the attempt's outcome.
+  // Called when the COMMIT has taken effect. `member` is this transaction's index in the attempt's outcome.
   void complete(const Id128& attempt, std::size_t member);
-  // Takes any other answer to the COMMIT.
+  // Handles an answer to the COMMIT in all cases that complete() does not cover.
   void on_committed(const StepAnswer& answer);
 
  private:
   struct Obstacle {
     std::string why;
-    MonoTime since = MonoTime::max();  // max: there is none
+    MonoTime since = MonoTime::max();  // MonoTime::max() if there is no obstacle.
   };
 
   Obstacle obstacle();
@@ -104,7 +111,7 @@ class OpenTransaction {
   TransactionHome& home_;
   LocalShard& shard_;
   const CommandRow& row_;
-  const std::shared_ptr<const std::string> command_;  // shared with its plans
+  const std::shared_ptr<const std::string> command_;  // Shared with the plans, which point into it.
   const std::vector<Slot> slots_;
   const RespVersion resp_;
   Stamp stamp_;
@@ -126,14 +133,14 @@ class OpenTransaction {
   Obstacle last_obstacle_;
   MonoTime obstacle_until_{};
   std::set<Slot> missed_slots_;
-  // What its senders get if a COMMIT without shares counts.
+  // The result for the senders if a COMMIT without shares takes effect.
   ReplyStatus status_ = ReplyStatus::kDone;
   std::string reply_;
   std::vector<SentMessage> messages_;
   Guard guard_;
 };
 
-// Shared, because it may end while the queue or an attempt still lists it.
+// Shared, because a transaction may end while the queue or an attempt still refers to it.
 using TransactionPtr = std::shared_ptr<OpenTransaction>;
 
 }  // namespace ringhold

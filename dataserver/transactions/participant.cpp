@@ -78,7 +78,7 @@ bool Participant::leave_out_slots(OpenLock& open) {
   return abandoned.any();
 }
 
-// Earlier waiters may be held up by an abandoned lock, too, so a group passes them.
+// Earlier waiters may also be held up by an abandoned lock, so a group is allowed to overtake them.
 void Participant::tick() {
   bool has_waiting_group = false;
   for (auto& [attempt, open] : open_) {
@@ -121,7 +121,7 @@ void Participant::submit_lock(const Id128& attempt) {
   OpenLock& open = open_.at(attempt);
   if (shard_.serving_term() == 0) return end_lock(attempt, {});
   const bool is_for_group = open.request.is_for_group;
-  // An answer of an earlier level could not name missing slots and changed keys.
+  // At an earlier level, the answer has no fields for missing slots and changed keys.
   if (is_for_group && shard_.state().level() < kLevelOfGroups)
     return end_lock(attempt, {StepVerdict::kTaken});
   const auto moved =
@@ -136,9 +136,9 @@ void Participant::submit_lock(const Id128& attempt) {
   open.is_submitted = true;
   LockStep step = open.request.step;
   step.claim.slots = open.slots;
-  if (is_for_group) step.watched.clear();  // they are compared once the lock is held
+  if (is_for_group) step.watched.clear();  // A group's watched keys are compared once the lock is held.
   shard_.locks().begin_lock(open.slots);
-  // A hot slot is open only between two groups.
+  // Evict now, because a hot slot is unlocked only between two groups.
   if (is_for_group && !shard_.work().is_busy() && shard_.memory().needs_eviction()) shard_.evict();
   log_.submit(StepKind::kLock, encode_step(step), 0, guard_.wrap([this, attempt](StepAnswer answer) {
     const OpenLock& logged = open_.at(attempt);
@@ -153,7 +153,7 @@ void Participant::end_lock(const Id128& attempt, StepAnswer answer) {
   answer.level = shard_.state().level();
   reserved_.resize(counted_bytes_ -= open_.at(attempt).counted_bytes);
   std::vector<StepAnswered> senders = std::move(open_.extract(attempt).mapped().senders);
-  // Only the last one is still there.
+  // Only the most recent sender is still waiting for the answer.
   log_.answer_later(std::move(senders.back()), std::move(answer));
   senders.pop_back();
   for (StepAnswered& earlier : senders) log_.answer_later(std::move(earlier), {});
@@ -171,17 +171,18 @@ void Participant::add_to_grant(const LockRequest& request, StepAnswer& grant) {
   const SlotLocks::Locks& locks = shard_.state().locks().locks();
   const auto held = locks.find(request.step.claim.attempt);
   if (held == locks.end() || held->second->token != grant.token) return void(grant = {});
-  // The lock may come from an earlier copy of this LOCK, which has left out other slots.
+  // The lock may have been granted to an earlier duplicate of this LOCK, which left out different slots.
   add_missing_slots(request, held->second->claim.slots, grant);
   grant.is_full = shard_.memory().is_full();
   const std::uint64_t ceiling = shard_.memory().bound().ceiling();
-  // Earlier groups may have filled the memory just now. RESERVE waits until it has been freed.
+  // Earlier groups may have just filled the memory. RESERVE waits until eviction has freed it.
   const bool will_evict = request.is_for_group && shard_.memory().needs_eviction();
   const std::uint64_t used = will_evict ? shard_.memory().bytes_max() : shard_.store().live_bytes();
   grant.room_bytes = ceiling == 0 ? UINT64_MAX : ceiling - std::min(ceiling, used);
   grant.reserved_bytes = room_.room_of_new_lock();
   grant.step_bytes_max = world_.network.memory().message_bytes_max();
-  // Other groups need room, too, and the home can only estimate the replies.
+  // A group gets only a fraction, because other groups need room too, and the home can only estimate the
+  // replies.
   const std::size_t reply_room =
       std::min(shard_.state().locks().reply_room(), world_.network.memory().limit());
   grant.reply_room_bytes = std::max(reply_room / 16, limits::kGroupRepliesBytesMin);
@@ -193,7 +194,7 @@ void Participant::add_times(const OpenLock& lock, StepAnswer& grant) {
   const auto ms_since = [now](MonoTime time) {
     return std::chrono::floor<std::chrono::milliseconds>(now - time).count();
   };
-  // A cache's time stands still during a turn.
+  // A cache's clock does not advance during a loop turn.
   const UnixMs time = shard_.clock().at(now) + (shard_.is_durable() ? 0 : ms_since(world_.clock.turn_time()));
   grant.answered_after_ms = static_cast<std::uint64_t>(std::max<UnixMs>(time - grant.lock_time, 0));
   grant.took_ms = static_cast<std::uint64_t>(ms_since(lock.arrived_at));
@@ -213,8 +214,8 @@ void Participant::unlock(const UnlockStep& step, std::string_view body, StepAnsw
 
 // --- ASK ---
 
-// An attempt that is not running here submits no COMMIT any more. The log shows whether one has come before,
-// and that this server still leads.
+// An attempt that is not running here will never submit a COMMIT. Logging the ASK reveals whether a COMMIT
+// was submitted earlier, and proves that this server is still the leader.
 void Participant::ask(const AskStep& step, StepAnswered answered) {
   if (step.attempt.is_none()) return log_.answer_later(std::move(answered), answer_to_poll());
   const bool has_outcome =

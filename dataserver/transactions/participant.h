@@ -1,6 +1,6 @@
-// Participant: takes the steps that the home of a transaction sends to this shard: LOCK, COPY, RESERVE and
-// UNLOCK; and ASK, which comes to a home. It adds what only the leader does: waiting for a lock, and copying
-// keys.
+// Participant handles the steps that the home of a transaction sends to this shard: LOCK, COPY, RESERVE and
+// UNLOCK. It also handles ASK, which is sent to a home. It does the work that only the leader performs,
+// outside the log: waiting for locks and copying keys.
 #pragma once
 
 #include <map>
@@ -18,37 +18,38 @@ namespace ringhold {
 
 class Participant {
  public:
-  // `running`: the attempts of this server that may still commit.
+  // `running` is the set of this server's attempts that may still commit.
   Participant(const World& world, LocalShard& shard, StepLog& log, ShardWatch& watch,
               const std::set<Id128>& running)
       : world_(world), shard_(shard), log_(log), watch_(watch), running_(running) {}
 
   // `answered` may be empty.
   void handle(StepKind kind, std::string_view body, StepAnswered answered);
-  // Sends back the LOCKs of that home that wait for their slots. Those that still count come again.
+  // Sends back all LOCKs from `home` that are waiting for their slots. The home repeats those that it still
+  // needs.
   void return_waiting_locks(const Id128& home);
-  // Call it at intervals, and when a shard has fallen silent.
+  // Call this at regular intervals, and when a shard has become silent.
   void tick();
   bool is_idle() const { return open_.empty() && room_.empty() && copies_.empty(); }
   const ReservedRoom& room() const { return room_; }
   CopiedKey large_copy() const { return reader_.large_copy(); }
 
  private:
-  // A LOCK that waits, or is in the log. It may come several times meanwhile.
+  // A LOCK that is waiting for its slots or is in the log. The same LOCK may arrive again in the meantime.
   struct OpenLock {
     LockRequest request;
-    std::vector<Slot> slots;  // those of the request that are to be locked
+    std::vector<Slot> slots;  // The slots of the request that will actually be locked.
     std::vector<StepAnswered> senders;
     MonoTime arrived_at{};
     LockGate::Ticket ticket = 0;
-    std::size_t counted_bytes = 0;  // 0 unless it has had to wait
+    std::size_t counted_bytes = 0;  // 0 unless the LOCK has had to wait.
     bool is_submitted = false;
   };
 
   void lock(LockRequest request, StepAnswered answered);
   void wait_in_line(OpenLock& open);
-  // A group does without slots that are moving, or whose locks will not end soon. Returns whether the shard
-  // has such a lock.
+  // Removes from a group's LOCK the slots that are moving, and the slots whose current lock will not end
+  // soon. Returns true if the shard has such an abandoned lock.
   bool leave_out_slots(OpenLock& open);
   void return_if_waiting(Id128 attempt);
   std::string_view why_refused(const LockStep& step);
@@ -66,7 +67,7 @@ class Participant {
   StepLog& log_;
   ShardWatch& watch_;
   const std::set<Id128>& running_;
-  std::map<Id128, OpenLock> open_;  // by attempt
+  std::map<Id128, OpenLock> open_;  // Keyed by attempt id.
   ReservedRoom room_{world_.clock, shard_, log_};
   std::size_t counted_bytes_ = 0;
   BufferMemory::Reservation reserved_{world_.network.memory()};

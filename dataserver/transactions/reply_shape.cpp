@@ -11,7 +11,7 @@
 namespace ringhold {
 namespace {
 
-// The values are part of the log's format.
+// These values are written to the log, so do not renumber them.
 enum class ShapePiece : std::uint8_t { kText = 0, kReply = 1, kArray = 2, kSum = 3, kAllOk = 4 };
 
 ShapePiece piece_for(Gather how) {
@@ -20,7 +20,7 @@ ShapePiece piece_for(Gather how) {
   return how == Gather::kAllOk ? ShapePiece::kAllOk : ShapePiece::kReply;
 }
 
-// The replies are those to one key each.
+// Each element of `replies` is the reply for a single key.
 void append_merged(std::string& out, ShapePiece piece, std::span<const std::string_view> replies) {
   constexpr std::string_view kArrayOfOne = "*1\r\n";
   const auto error = std::ranges::find_if(replies, [](std::string_view one) { return one.starts_with('-'); });

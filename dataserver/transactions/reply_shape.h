@@ -1,10 +1,10 @@
-// How the replies of a transaction's parts become the client's reply. A shape stands in the log, so that a
-// new leader can answer the client, too.
+// A reply shape is a template that says how the replies of a transaction's parts are combined into the
+// client's reply. The shape is stored in the log, so that a new leader can also answer the client.
 //
 //   shape  piece ...
-//   piece  u8 0 | bytes: these, as they are
-//          u8 1 as it is, 2 as an array, 3 added up, 4 OK or the first error
-//          | v count × v part: the next reply of each of these parts
+//   piece  u8 0 | bytes                     literal bytes
+//          u8 kind | v count × v part       the next reply of each listed part, combined according to kind:
+//                                           1 unchanged, 2 as an array, 3 summed, 4 OK or the first error
 #pragma once
 
 #include <optional>
@@ -17,11 +17,12 @@
 namespace ringhold {
 
 void add_text_to_shape(std::string& shape, std::string_view text);
-// `how`: kNone for the reply of one part; for a command that was split by keys, kInOrder, kSum or kAllOk.
+// `how` is kNone for the reply of a single part. For a command that was split by keys, it is kInOrder, kSum
+// or kAllOk.
 void add_replies_to_shape(std::string& shape, Gather how, std::span<const std::size_t> parts);
 
-// `replies`: of each part an array, or an empty text if it is lost. Nullopt if the shape needs one that is
-// not there.
+// Returns the client's reply. `replies` holds one RESP array for each part, or an empty string if the part's
+// replies were lost. Returns nullopt if the shape needs a reply that is missing.
 std::optional<std::string> fill_shape(std::string_view shape, std::span<const std::string> replies);
 
 }  // namespace ringhold

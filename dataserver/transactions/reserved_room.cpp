@@ -11,7 +11,7 @@ std::uint64_t ReservedRoom::margin_bytes() const {
   return bound.ceiling() - bound.bytes_max;
 }
 
-// Locks beyond half of the margin have come without room.
+// Once locks account for half of the margin, further locks are granted without any memory.
 std::uint64_t ReservedRoom::room_of_all_locks() const {
   return std::min(shard_.state().locks().locks().size() * limits::kRoomOfLockBytes, margin_bytes() / 2);
 }
@@ -43,7 +43,7 @@ void ReservedRoom::release(const Id128& attempt) {
   serve();
 }
 
-// Another leader may have ended locks.
+// Drops the reservations of locks that have ended, possibly under another leader.
 void ReservedRoom::tick() {
   std::erase_if(reserved_, [this](const auto& one) { return !is_locked(one.first); });
   reserved_bytes_ = 0;
@@ -71,7 +71,7 @@ std::optional<StepVerdict> ReservedRoom::verdict_on(const Request& request) cons
   const MonoTime stuck_since = clock_.turn_time() - limits::kRoomPatience;
   std::uint64_t ending_soon = 0;
   for (const auto& [attempt, other] : reserved_) ending_soon += other.since > stuck_since ? other.bytes : 0;
-  // Plain writes know nothing of promises, and may fill all but the margin meanwhile.
+  // Ordinary writes ignore reservations, and may meanwhile use up everything except the margin.
   const bool is_in_margin = room_of_all_locks() + ending_soon + bytes <= margin_bytes();
   if (fits(bytes) && (is_in_margin || ending_soon == 0)) return StepVerdict::kDone;
   const bool awaits_eviction =

@@ -1,5 +1,5 @@
-// ReservedRoom: the memory that a leader has promised to the parts of transactions. An UNLOCK cannot be
-// refused, so each promise counts until its lock is gone. README.md#memory has the rules.
+// ReservedRoom tracks the memory that a leader has promised to the parts of transactions. An UNLOCK cannot be
+// refused, so each reservation counts until its lock is released. README.md#memory has the rules.
 //
 // Owned by the Participant.
 #pragma once
@@ -16,11 +16,11 @@ class ReservedRoom {
  public:
   ReservedRoom(Clock& clock, LocalShard& shard, StepLog& log) : clock_(clock), shard_(shard), log_(log) {}
 
-  // What the part of the newest lock may add without a RESERVE.
+  // Returns how many bytes the part of the newest lock may add without a RESERVE.
   std::uint64_t room_of_new_lock() const;
-  // Requests are answered in their order. Each lock has at most one that waits.
+  // Requests are answered in order of arrival. Each lock has at most one waiting request.
   void reserve(const ReserveStep& step, StepAnswered answered);
-  // Call it when an UNLOCK of the attempt has ended.
+  // Call this when an UNLOCK of the attempt has finished.
   void release(const Id128& attempt);
   void tick();
   bool empty() const { return reserved_.empty() && waiting_.empty(); }
@@ -38,19 +38,19 @@ class ReservedRoom {
   };
 
   void serve();
-  // Nullopt if it has to wait.
+  // Returns nullopt if the request has to wait.
   std::optional<StepVerdict> verdict_on(const Request& request) const;
   bool is_locked(const Id128& attempt) const { return shard_.state().locks().locks().contains(attempt); }
-  // Between --max-memory and the ceiling.
+  // Returns the number of bytes between --max-memory and the ceiling.
   std::uint64_t margin_bytes() const;
   std::uint64_t room_of_all_locks() const;
-  // Whether they fit below the ceiling, beside the keys and all that is promised.
+  // Returns true if `bytes` fit below the ceiling, in addition to the keys and all reservations.
   bool fits(std::uint64_t bytes) const;
 
   Clock& clock_;
   LocalShard& shard_;
   StepLog& log_;
-  std::map<Id128, Reservation> reserved_;  // by attempt
+  std::map<Id128, Reservation> reserved_;  // Keyed by attempt id.
   std::uint64_t reserved_bytes_ = 0;
   std::deque<Request> waiting_;
   MonoTime last_reserved_at_{};

@@ -27,7 +27,7 @@ void ShardWatch::on_answer(const Id128& shard, const StepAnswer& answer, MonoTim
   Watched& watched = shards_.at(shard);
   --watched.open_steps;
   if (answer.verdict == StepVerdict::kUnknown && answer.failure == StepFailure::kPassing) return;
-  // The estimate falls at once and rises slowly, so that one stall does not hide the next.
+  // The estimate falls immediately but rises slowly, so that one stall does not hide the next.
   watched.round_trip =
       std::min<MonoTime::duration>({world_.clock.listening_time() - sent_at,
                                     watched.round_trip + limits::kPollTick, limits::kPollRoundTripMax});
@@ -78,7 +78,7 @@ void ShardWatch::check(const Id128& shard, Watched& watched) {
   });
 }
 
-// After an error, a cache may have been restarted with an older release.
+// A lasting error clears the level, because a cache may have been restarted with an older release.
 void ShardWatch::record_level(const Id128& shard, const StepAnswer& answer) {
   std::optional<bool>& known = shards_[shard].knows_groups;
   if (answer.verdict != StepVerdict::kUnknown) known = answer.level >= kLevelOfGroups;

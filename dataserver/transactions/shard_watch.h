@@ -1,6 +1,7 @@
-// ShardWatch: what this leader has learnt about shards from their answers to steps: their levels, and which
-// of them are silent. A shard that owes an answer is polled, and its leader replies without the log. So a
-// slow disk or a LOCK that waits in line is not taken for silence. No result of a transaction depends on it.
+// ShardWatch tracks what this leader has learnt about other shards from their answers to steps: their levels,
+// and which shards are silent. A shard that owes an answer is polled, and its leader replies to the poll
+// without using the log. So a slow disk or a LOCK that waits in line is not mistaken for silence. This
+// information affects only timing, never the result of a transaction.
 //
 // Owned by the Coordinator.
 #pragma once
@@ -16,33 +17,34 @@ namespace ringhold {
 class ShardWatch {
  public:
   struct Hooks {
-    std::function<void(const Id128& shard, StepAnswered answered)> poll;  // sends one, by way of track()
-    std::function<void()> changed;                                        // a silence has begun or ended
+    // Sends a poll. The poll must pass through track(), like any other step.
+    std::function<void(const Id128& shard, StepAnswered answered)> poll;
+    std::function<void()> changed;  // Called when a shard becomes silent or answers again.
   };
 
   ShardWatch(const World& world, LocalShard& shard, Hooks hooks)
       : world_(world), shard_(shard), hooks_(std::move(hooks)) {}
 
-  // Call it for each step that is sent, and use the result in place of `answered`, which may be empty.
+  // Call this for each step that is sent, and use the result in place of `answered`. `answered` may be empty.
   StepAnswered track(const Id128& shard, StepAnswered answered);
-  // Has the shard polled unless it answers some step soon.
+  // Causes the shard to be polled unless it answers some step soon.
   void expect_answer(const Id128& shard);
   bool has_silent() const { return !silent_.empty(); }
   bool is_silent(const Id128& shard) const { return silent_.contains(shard); }
-  // When it was found silent; MonoTime::max() if it is not.
+  // Returns when the shard was found to be silent, or MonoTime::max() if it is not silent.
   MonoTime silent_since(const Id128& shard) const;
 
-  // Takes the answer to a LOCK or a poll.
+  // Records the level from the answer to a LOCK or a poll.
   void record_level(const Id128& shard, const StepAnswer& answer);
-  // Nullopt until it has answered.
+  // Returns whether the shard's level supports groups, or nullopt if the shard has not answered yet.
   std::optional<bool> knows_groups(const Id128& shard) const;
 
  private:
-  // Its times are by Clock::listening_time.
+  // All times are measured with Clock::listening_time().
   struct Watched {
     std::size_t open_steps = 0;
-    std::optional<MonoTime> quiet_since;    // nullopt: it owes no answer
-    std::optional<MonoTime> doubted_since;  // the first poll since then
+    std::optional<MonoTime> quiet_since;    // Nullopt if the shard owes no answer.
+    std::optional<MonoTime> doubted_since;  // The time of the first poll after `quiet_since`.
     MonoTime polled_at{};
     bool has_open_poll = false;
     MonoTime::duration round_trip{};
@@ -59,7 +61,7 @@ class ShardWatch {
   const Hooks hooks_;
   std::map<Id128, Watched> shards_;
   std::map<Id128, MonoTime> silent_;
-  std::unique_ptr<Timer> timer_;  // made when it is first needed
+  std::unique_ptr<Timer> timer_;  // Created on first use.
 };
 
 }  // namespace ringhold

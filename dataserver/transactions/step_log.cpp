@@ -53,8 +53,8 @@ void StepLog::answer_later(StepAnswered answered, StepAnswer answer) {
       });
 }
 
-// Only if another shard's clock is ahead of this one's. An acknowledgement for no archive does nothing else,
-// and archivers of earlier releases understand it.
+// This is needed only if another shard's clock is ahead of this shard's clock. An ArchiveAck that names no
+// archive has no other effect, and archivers of earlier releases understand it.
 void StepLog::raise_archive_time(UnixMs time) {
   if (time <= std::max(shard_.archive_time(), raised_to_) || time <= shard_.clock().fresh()) return;
   raised_to_ = time;

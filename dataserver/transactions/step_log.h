@@ -1,4 +1,5 @@
-// StepLog: has a step of a transaction applied to this server's shard: by its log, or on a cache at once.
+// StepLog applies a step of a transaction to this server's shard. On a durable shard the step goes through
+// the log. On a cache it is executed immediately.
 #pragma once
 
 #include <functional>
@@ -11,7 +12,7 @@
 
 namespace ringhold {
 
-// Called once, in a later callback.
+// Called exactly once, in a later callback.
 using StepAnswered = std::function<void(StepAnswer answer)>;
 
 class StepLog final : private ReplicaClient {
@@ -21,13 +22,14 @@ class StepLog final : private ReplicaClient {
   StepLog(const StepLog&) = delete;
   StepLog& operator=(const StepLog&) = delete;
 
-  // `not_before` is the step's own. It is never passed on to another leader.
+  // `not_before` must equal the archive time in the step's body. The step is never forwarded to another
+  // leader.
   void submit(StepKind kind, std::string body, UnixMs not_before, StepAnswered answered);
-  // No home slot of a member is handed over until it is answered.
+  // Submits a COMMIT. The members' home slots are not handed over to another shard until it is answered.
   void commit(const CommitStep& step, StepAnswered answered);
-  // For a step that is answered without being applied.
+  // Delivers the answer to a step that is not applied.
   void answer_later(StepAnswered answered, StepAnswer answer);
-  // Whether a step has been on its way for so long that no transaction could meet its deadline.
+  // Returns true if a step has been waiting for the log so long that no transaction could meet its deadline.
   bool is_stalled() const;
 
  private:
@@ -44,14 +46,14 @@ class StepLog final : private ReplicaClient {
   LocalShard& shard_;
   std::map<std::uint64_t, Submitted> submitted_;
   std::uint64_t next_tag_ = 0;
-  UnixMs raised_to_ = 0;  // by an entry that has been proposed
+  UnixMs raised_to_ = 0;  // The archive time of the last entry that raise_archive_time() proposed.
   Guard guard_;
 };
 
-// As answer_in_reply(), with the type of an error.
+// Like answer_in_reply(), but also derives StepAnswer::failure from the kind of error.
 StepAnswer typed_answer(const TypedReply& reply);
 
-// The arguments of a step; views into the parameters.
+// Returns the arguments of a TRANSACT_STEP, as views into the parameters.
 inline std::array<std::string_view, 4> step_arguments(const StepKind& kind, std::string_view shard,
                                                       std::string_view body) {
   return {command_row(CommandId::kTransactStep).name, {reinterpret_cast<const char*>(&kind), 1}, shard, body};

@@ -25,7 +25,7 @@ void StepSender::send(const Id128& shard, StepKind kind, std::string_view body, 
   sender_->submit({command_row(CommandId::kTransactStep), args}, *this, next_tag_);
 }
 
-// In the middle of the router's work.
+// The answer is deferred, because the router calls this function in the middle of its own work.
 void StepSender::on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view /*arguments*/) {
   StepAnswered answered = std::move(sent_.extract(tag).mapped());
   world_.scheduler.defer(
@@ -60,7 +60,7 @@ void StepSender::log_failure(const Id128& shard, const StepAnswer& answer) {
   log::warn("a step of a transaction has failed at shard '{}': {}", name_of(shard), step_error(answer));
 }
 
-// Retries share the ticks of one timer, so that transactions which have paused together form a group again.
+// All retries share the ticks of one timer, so that transactions which paused together form a group again.
 void StepSender::retry_later(std::function<void()> task, MonoTime failing_since) {
   if (retry_timer_ == nullptr) retry_timer_ = world_.scheduler.make_timer([this] { run_due_retries(); });
   const MonoTime now = world_.clock.turn_time();

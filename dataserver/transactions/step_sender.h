@@ -1,5 +1,5 @@
-// StepSender: takes a step of a transaction to the leader of a shard, which may be this server, and brings
-// its answer back. Steps wait for nothing but their own shard.
+// StepSender sends a step of a transaction to the leader of a shard, which may be this server, and delivers
+// the answer. A step never waits for steps to other shards.
 #pragma once
 
 #include <map>
@@ -12,7 +12,7 @@
 
 namespace ringhold {
 
-// Why a step has not had its effect, in words for people.
+// Returns a human-readable reason why a step did not take effect.
 std::string_view step_error(const StepAnswer& answer);
 
 class StepSender final : private ReplySink {
@@ -21,17 +21,17 @@ class StepSender final : private ReplySink {
              ShardWatch& watch)
       : world_(world), shard_(shard), router_(router), participant_(participant), watch_(watch) {}
 
-  // `answered` may be empty. Precondition: there is a topology.
+  // `answered` may be empty. Precondition: this server has a topology.
   void send(const Id128& shard, StepKind kind, std::string_view body, StepAnswered answered);
-  // Gives up an attempt's lock. If that fails, its shard asks for it later.
+  // Releases an attempt's lock on `shard`. If that fails, the shard later asks the home with an ASK.
   void abort(const Id128& shard, const Id128& attempt, StepAnswered answered = nullptr);
-  // The shard, or if that has left the cluster, the owner of a slot that it had. A shard leaves only after
-  // its locks and outcomes, so that one rightly knows of none.
+  // Returns `shard`, or the current owner of `slot` if the shard has left the cluster. A shard leaves only
+  // when it has no locks and no outcomes, so the new owner is right to report that it knows of none.
   Id128 present_shard(const Id128& shard, Slot slot) const;
   bool has_busy_shard() const { return router_.has_busy_shard(); }
-  // The shard's name, for people.
+  // Returns the shard's name for use in messages.
   std::string name_of(const Id128& shard) const;
-  // The words for a client whose transaction has waited for the shard in vain.
+  // Returns the error text for a client whose transaction timed out while waiting for the shard.
   std::string why_not_locked(const Id128& shard) const;
   // Calls `task` after a pause, which grows with the time since `failing_since`.
   void retry_later(std::function<void()> task, MonoTime failing_since = MonoTime::max());
@@ -50,7 +50,7 @@ class StepSender final : private ReplySink {
   std::uint64_t next_tag_ = 0;
   std::multimap<MonoTime, std::function<void()>> retries_;
   MonoTime may_warn_at_{};
-  // These two are made when they are first needed.
+  // These two members are created on first use.
   std::unique_ptr<Timer> retry_timer_;
   std::unique_ptr<Sender> sender_;
   Guard guard_;

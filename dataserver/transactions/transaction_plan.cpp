@@ -16,7 +16,7 @@ constexpr const char* kMalformedAtomic = "ERR malformed transaction";
 
 using CommandKeys = std::vector<std::string_view>;
 
-// Where the arguments do not say which keys are meant, that is the command's reply: it looks at none.
+// If the key positions are invalid, returns no keys. The command will reply with an error and touch no key.
 CommandKeys keys_named_by(const CommandRow& row, CommandArguments args) {
   std::vector<std::uint32_t> positions;
   CommandKeys keys;
@@ -32,7 +32,8 @@ bool is_in_one_slot(const CommandKeys& keys) {
                              [&keys](std::string_view key) { return slot_of(key) == slot_of(keys.front()); });
 }
 
-// A part is executed by every replica, and cannot be refused. So it has no script, and nothing costly.
+// Every replica executes a part, and a part cannot be refused. So it must not contain scripts or costly
+// commands.
 bool suits_a_part(const CommandRow& row, CommandArguments args, const CommandKeys& keys) {
   if (keys.empty() || is_script(row) || effects_of(row, args).growth.is_costly) return false;
   return row.routing == Routing::kSplit || is_in_one_slot(keys);
@@ -42,7 +43,7 @@ class Planner {
  public:
   explicit Planner(TransactionPlan& plan) : plan_(plan) {}
 
-  // False if it is malformed.
+  // Returns false if the command is malformed.
   bool read(const KnownCommand& command) {
     if (!is_envelope(*command.row)) return add(command.args);
     if (!is_transaction(*command.row) && (!runs_scripts(*command.row) || is_atomic(*command.row)))
@@ -72,7 +73,7 @@ class Planner {
     }
   }
 
-  // A command that shares a key with one that runs on copies does so, too.
+  // A command that shares a key with a command that runs on copies must also run on copies.
   void plan_copies() {
     std::multimap<std::string_view, std::size_t> users;
     std::vector<std::size_t> next;
@@ -116,7 +117,8 @@ class Planner {
   bool add(CommandArguments args) {
     const CommandRow* row = find_command_row(args);
     if (row == nullptr || row->has(kInternal) || row->id == CommandId::kWatch) return false;
-    // Only the scripts of this server can be meant.
+    // Of the commands for all shards, only script commands that do not write are allowed. They refer to the
+    // scripts of this server.
     if (row->routing == Routing::kScatter && (row->group != CommandGroup::kScripting || row->is_write()))
       return false;
     CommandKeys keys = keys_named_by(*row, args);
@@ -147,8 +149,8 @@ void ShareNeeds::add(const CommandRow& row, CommandArguments args) {
   const Effects effects = effects_of(row, args);
   add_without_bytes(effects);
   if (!effects.growth.adds) return;
-  // Every write might unpack a collection, or take a large value into its next size class. Few do, so only
-  // one is counted.
+  // Any write might unpack a compact collection, or grow a large value into its next size class. Few writes
+  // do, so only the largest such growth is counted.
   const std::uint64_t extra = effects.growth.extra_bytes;
   if (extra > std::max(limits::kUnpackedBytesMax, largest_extra)) largest_extra = extra;
   for (const std::string_view argument : args) bytes += argument.size() + limits::kGrowthPerWordBytes;
@@ -193,7 +195,8 @@ Result<TransactionPlan> plan_transaction(const KnownCommand& command, TopologyPt
   planner.make_shares();
   if (plan.shares.empty() || (!is_transaction(*plan.row) && plan.commands.size() != 1))
     return Error{kMalformedAtomic};
-  // An element can be moved without a copy of its list or set, unless other commands are to see that.
+  // An element can be moved without copying its list or set, unless later commands in the same transaction
+  // have to see the result.
   if (!is_envelope(*plan.row) && plan.commands.front().runs_at_home)
     plan.move = element_move_of(*plan.row, command.args);
   if (!plan.move) {

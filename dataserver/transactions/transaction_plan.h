@@ -1,5 +1,5 @@
-// The plan of a transaction across shards: which shard locks what, and where each command runs. A pure
-// function of the command and the topology.
+// The plan of a transaction across shards says which slots each shard locks, and where each command runs. It
+// is a pure function of the command and the topology.
 #pragma once
 
 #include <algorithm>
@@ -15,57 +15,59 @@
 
 namespace ringhold {
 
-// What the commands for one shard ask of it.
+// What a shard must provide in order to execute its commands.
 struct ShareNeeds {
   ReleaseLevel level = kFirstLevel;
   bool needs_room = false;
-  std::uint64_t bytes = 0;          // that they may add
-  std::uint64_t largest_extra = 0;  // of Growth::extra_bytes; it must fit, too, but is not reserved
+  std::uint64_t bytes = 0;  // The number of bytes that the commands may add.
+  // The largest Growth::extra_bytes of any command. This amount must also fit, but it is not reserved.
+  std::uint64_t largest_extra = 0;
 
   void raise_level(ReleaseLevel needed) { level = std::max(level, needed); }
   void add(const CommandRow& row, CommandArguments args);
-  // For a command whose growth is measured.
+  // Like add(), for a command whose growth is measured instead of estimated.
   void add_without_bytes(const Effects& effects);
 };
 
-// Views point into the arguments of the ATOMIC.
+// All views point into the arguments of the ATOMIC.
 struct TransactionPlan {
-  // What concerns one shard.
+  // The portion of the transaction that concerns one shard.
   struct Share {
     Id128 shard;
     std::vector<Slot> slots;
-    std::vector<std::string> watched;  // keys, each followed by its state
-    std::vector<std::string> copied;   // keys
-    BareTransaction commands;          // that the shard executes itself
-    ShareNeeds needs;                  // of those
+    std::vector<std::string> watched;  // The watched keys, each followed by its state at the WATCH.
+    std::vector<std::string> copied;   // The keys that are copied to the home.
+    BareTransaction commands;          // The commands that the shard executes itself.
+    ShareNeeds needs;                  // The needs of `commands`.
   };
   struct Command {
     const CommandRow* row = nullptr;
     CommandArguments args;
     std::vector<std::string_view> keys;
-    bool runs_at_home = false;  // on copies of its keys
-    std::string reply_shape;    // unless it does
+    bool runs_at_home = false;  // True if the command runs on copies of its keys.
+    std::string reply_shape;    // Set only if `runs_at_home` is false.
   };
 
   TopologyPtr topology;
-  std::vector<Share> shares;  // in the order in which locks are waited for
+  std::vector<Share> shares;  // In the order in which locks are acquired.
   std::vector<Command> commands;
-  const CommandRow* row = nullptr;  // of the command in the ATOMIC
-  std::string_view caller;          // see kAsUser
-  std::optional<ElementMove> move;  // if it is an LMOVE or the like; it has no copies then
+  const CommandRow* row = nullptr;  // The row of the command inside the ATOMIC.
+  std::string_view caller;          // See kAsUser.
+  std::optional<ElementMove> move;  // Set for LMOVE and similar commands, which need no copies.
 
-  // The position in `shares` of the key's owner.
+  // Returns the index in `shares` of the key's owner.
   std::size_t share_of(std::string_view key) const;
-  // The keys that may be written on copies, or else by parts; some may be listed twice. A script can reach
-  // every key that its transaction copies, also one that it has not declared.
+  // Returns the keys that may be written on copies if `on_copies` is true, and otherwise the keys that parts
+  // may write. A key may be listed twice. A script can write every key that its transaction copies, even a
+  // key that it has not declared.
   std::vector<std::string_view> written_keys(bool on_copies) const;
   bool has_copies() const;
   bool runs_at_home() const;
-  // Whether its decision depends on keys as they were at the LOCK: by copies, probes or WATCH.
+  // Returns true if the decision depends on keys as they were at the LOCK, through copies, probes or WATCH.
   bool reads_at_lock() const;
 };
 
-// `command` is the one in the ATOMIC. The error is for the client.
+// `command` is the command inside the ATOMIC. The error is the reply for the client.
 Result<TransactionPlan> plan_transaction(const KnownCommand& command, TopologyPtr topology);
 
 }  // namespace ringhold

@@ -13,7 +13,7 @@ std::size_t bytes_in_queue(const OpenTransaction& transaction) {
 
 }  // namespace
 
-// The members of the next group, within its bounds.
+// Collects the members of the next group, up to the group's limits.
 class TransactionQueue::NextGroup {
  public:
   NextGroup(const Store& store, const HomeLimits& max, std::size_t size_max)
@@ -23,7 +23,7 @@ class TransactionQueue::NextGroup {
   bool is_full() const {
     return members_.size() >= size_max_ || keys_ >= limits::kGroupKeysMax || bytes_ >= bytes_max_;
   }
-  // One that does not suit will lead a later group.
+  // A transaction that does not suit this group will be the first member of a later group.
   bool suits(OpenTransaction& transaction) const {
     if (empty()) return true;
     if (script_seed_ && runs_scripts(transaction.row()) &&
@@ -53,7 +53,8 @@ class TransactionQueue::NextGroup {
   std::size_t size_max_;
   std::size_t keys_ = 0;
   std::size_t bytes_ = 0;
-  std::optional<std::uint64_t> script_seed_;  // all copies are in one store, whose seed orders scans
+  // All copies share one store, whose hash seed determines the order of scans.
+  std::optional<std::uint64_t> script_seed_;
   std::vector<PlannedTransaction> members_;
 };
 
@@ -64,7 +65,7 @@ void TransactionQueue::add(const TransactionPtr& transaction) {
   bool must_queue = transaction->has_returned() || transaction->names_silent_shard();
   for (const Slot slot : transaction->slots()) must_queue = users_[slot.value]++ > 0 || must_queue;
   if (must_queue) {
-    transaction->may_go_on();  // a command that was executed before does not wait for its reply
+    transaction->may_go_on();  // A command that was executed before gets its recorded reply without queueing.
   } else if (PlannedCommandPtr command = transaction->prepare()) {
     for (const Slot slot : transaction->slots()) tried_alone_.set(slot.value);
     return start(AttemptKind::kTry, {PlannedTransaction{transaction, std::move(command)}}, Holds::kItsSlots);
@@ -73,7 +74,7 @@ void TransactionQueue::add(const TransactionPtr& transaction) {
   start_group_soon();
 }
 
-// `goes_first`: among those that came in the same turn.
+// If `goes_first` is true, the transaction goes ahead of others that arrived in the same loop turn.
 void TransactionQueue::enqueue(const TransactionPtr& transaction, bool goes_first) {
   if (transaction->is_open() && !transaction->history().was_queued) count_or_refuse(*transaction);
   if (!transaction->is_open()) return forget(*transaction);
@@ -83,7 +84,7 @@ void TransactionQueue::enqueue(const TransactionPtr& transaction, bool goes_firs
   resume_later(transaction);
 }
 
-// The queue has three eighths of --buffer-memory. The last of them is kept from large newcomers.
+// The queue may use three eighths of --buffer-memory. New large transactions may not use the last eighth.
 void TransactionQueue::count_or_refuse(OpenTransaction& transaction) {
   const bool is_preferred =
       transaction.has_returned() || transaction.bytes() < limits::kSmallTransactionBytes;
@@ -138,7 +139,8 @@ std::optional<PlannedTransaction> TransactionQueue::take(Waiting::iterator place
   return taken;
 }
 
-// In a later turn, so that the clients and commands that have waited for the last group go first.
+// The group starts in a later loop turn, so that the clients and commands that waited for the last group go
+// first.
 void TransactionQueue::start_group_soon() {
   if (group_since_ || waiting_.empty() || std::exchange(starts_soon_, true)) return;
   home_.world.scheduler.post(guard_.wrap([this] {
@@ -162,7 +164,7 @@ void TransactionQueue::start_group() {
     std::optional<PlannedTransaction> taken = take(place);
     if (!taken) continue;
     if (contends && may_join.value_or(false)) ++contenders;
-    // The answers to a try tell the levels of its shards.
+    // The answers to a single attempt reveal the levels of its shards.
     if (!may_join.has_value()) return start(AttemptKind::kTry, {*taken}, Holds::kAll);
     const AttemptKind alone = transaction.history().has_met_lock ? AttemptKind::kInOrder : AttemptKind::kTry;
     *may_join ? group.add(std::move(*taken)) : start(alone, {*taken}, Holds::kNobody);
@@ -191,7 +193,8 @@ void TransactionQueue::on_attempt_ended(std::uint64_t number, Holds holds) {
   start_group_soon();
 }
 
-// If few members get through, planning and locking for all of them again would take quadratic time.
+// If only a few members get through each time, planning and locking for all the others again would take
+// quadratic time.
 void TransactionQueue::limit_contenders(const GroupMembers& members) {
   const std::size_t settled = members.all().size() - members.deferred();
   const std::size_t wanted = members.deferred() > 0 ? 2 * settled : 4 * contenders_max_;

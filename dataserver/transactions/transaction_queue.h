@@ -1,6 +1,6 @@
-// TransactionQueue: decides which open transactions of this home make an attempt, and with whom. One that
-// meets no other tries alone. The others wait in the order of their arrival, and go as one group at a time.
-// README.md#groups has the rules.
+// TransactionQueue decides when each open transaction of this home makes an attempt, and in which group. A
+// transaction that shares no slot with another one tries alone. The other transactions wait in order of
+// arrival, and run as one group at a time. README.md#groups has the rules.
 //
 // Owned by the Coordinator.
 #pragma once
@@ -16,16 +16,16 @@ class TransactionQueue {
  public:
   explicit TransactionQueue(TransactionHome& home) : home_(home) {}
 
-  // Takes a new transaction, which may end before this returns.
+  // Adds a new transaction. The transaction may end before this function returns.
   void add(const TransactionPtr& transaction);
-  // Call it after OpenTransaction::check() of all transactions.
+  // Call this after OpenTransaction::check() on all transactions.
   void tick();
   bool is_idle() const { return waiting_.empty() && attempts_.empty(); }
   void report_waits(WaitReport& waits) const;
 
  private:
-  using Waiting = std::multimap<MonoTime, TransactionPtr>;  // by OpenTransaction::place
-  // Whom an attempt keeps waiting in the queue.
+  using Waiting = std::multimap<MonoTime, TransactionPtr>;  // Keyed by OpenTransaction::place().
+  // Which queued transactions have to wait while an attempt is running.
   enum class Holds : std::uint8_t { kNobody, kItsSlots, kAll };
   class NextGroup;
 
@@ -36,9 +36,11 @@ class TransactionQueue {
   void remove(Waiting::iterator place);
 
   bool is_ready(OpenTransaction& transaction) const;
-  // Whether all its shards know groups; nullopt if some have not said so yet.
+  // Returns whether all shards of the transaction support groups, or nullopt if a shard's level is not known
+  // yet.
   std::optional<bool> may_join_group(OpenTransaction& transaction) const;
-  // Removes it from the queue. Nullopt if it has ended or paused instead.
+  // Removes the transaction from the queue and plans it. Returns nullopt if the transaction has ended or
+  // paused instead.
   std::optional<PlannedTransaction> take(Waiting::iterator place);
   void start_group_soon();
   void start_group();
@@ -48,15 +50,18 @@ class TransactionQueue {
 
   TransactionHome& home_;
   Waiting waiting_;
-  std::size_t queued_bytes_ = 0;  // also of those that have gone on to an attempt
+  std::size_t queued_bytes_ = 0;  // Includes transactions that have left the queue for an attempt.
   BufferMemory::Reservation reserved_{home_.world.network.memory()};
   std::map<std::uint64_t, std::unique_ptr<GroupAttempt>> attempts_;
   std::uint64_t last_attempt_ = 0;
-  std::vector<std::uint32_t> users_;  // by slot: transactions in the queue or in attempts; empty at first
+  // For each slot, the number of transactions that use it, in the queue or in attempts. Allocated on first
+  // use.
+  std::vector<std::uint32_t> users_;
   SlotSet tried_alone_;
-  SlotSet contended_;                                      // the slots of members that were deferred lately
-  std::size_t contenders_max_ = limits::kGroupMembersMax;  // members of the next group on those slots
-  std::optional<MonoTime> group_since_;                    // nullopt: no group is running
+  SlotSet contended_;  // The slots of members that were recently deferred.
+  // How many members of the next group may use contended slots.
+  std::size_t contenders_max_ = limits::kGroupMembersMax;
+  std::optional<MonoTime> group_since_;  // When the running group started. Nullopt if no group is running.
   bool starts_soon_ = false;
   Guard guard_;
 };
