@@ -12,7 +12,7 @@ namespace ringhold {
 
 namespace {
 
-// What a script will write is unknown.
+// The writes of a script are not known in advance, so any script that may write is assumed to add data.
 bool may_add_to_disk(const Call& call) {
   bool adds = call.encoded.size() > limits::kDiskStepBytes;
   for_each_command(*call.row, call.args, [&adds](const CommandRow& row, Envelope::Args args) {
@@ -35,7 +35,7 @@ std::string why_not_logged(const Call& call, const AdmissionFacts& facts) {
   }
   if (!facts.has_directory && !row.is_read_only()) return std::string(kNoDirectory);
   if (!facts.has_voters && !row.is_read_only()) return std::string(kNoVoters);
-  // A flush is the last way to make room, and takes one sector.
+  // A flush is always accepted, because it is the last way to free disk space and needs only one sector.
   if (facts.disk != raft::DiskRoom::kEnough && row.id != CommandId::kFlushall &&
       row.id != CommandId::kFlushdb) {
     if (const std::string_view why = why_disk_refuses(facts.disk, may_add_to_disk(call)); !why.empty())

@@ -1,5 +1,6 @@
-// admit(): decides what becomes of a command that this server may answer: it leads, or may read as a
-// follower, and it serves the keys. The same rules apply to direct clients and to those of proxies.
+// admit() decides what happens to a command. The caller has already checked that this server serves the keys,
+// and that it is the leader or may read as a follower. The same rules apply to direct clients and to the
+// clients of proxies.
 #pragma once
 
 #include <cstdint>
@@ -32,48 +33,53 @@ inline constexpr std::string_view kOtherTenant =
     "NOPERM this server does not know the tenant of this connection";
 
 enum class Action : std::uint8_t {
-  kRun,        // execute it now
-  kRunScript,  // execute it now, in slices; the reply may come later
-  kLog,        // submit it to the log
-  kWait,       // hold it until an element, a message or a replica's acknowledgement arrives
-  kArchive,    // answer it from the shard's snapshots and log
+  kRun,        // Execute the command now.
+  kRunScript,  // Execute the command now, in time slices. The reply may come later.
+  kLog,        // Submit the command to the log.
+  kWait,       // Hold the command until an element, a message or a replica's acknowledgement arrives.
+  kArchive,    // Answer the command from the shard's snapshots and log.
   kRefuse,
 };
 
 struct Verdict {
   Action action = Action::kRun;
-  std::string error;  // for kRefuse
+  std::string error;  // Set only for Action::kRefuse.
 };
 
-// The shard's state, as far as it concerns one command.
+// The parts of the shard's state that admit() needs to decide about one command.
 struct AdmissionFacts {
-  bool is_busy = false;       // a script has been running for too long, and the command cannot pass it
-  bool deduplicates = false;  // see LocalShard
-  bool needs_log = false;     // likewise; the facts below matter only if this is true
+  // True if a script has been running for too long, and the command would have to wait for the script.
+  bool is_busy = false;
+  // See LocalShard::deduplicates.
+  bool deduplicates = false;
+  // See LocalShard::needs_log. The fields below matter only if this field is true.
+  bool needs_log = false;
   ReleaseLevel level = kOwnLevel;
-  bool has_room = true;  // in memory; or it needs none, because it was executed before
+  // True if there is enough memory, or if the command needs none because it was executed before.
+  bool has_room = true;
   bool has_directory = true;
   bool has_voters = true;
   raft::DiskRoom disk = raft::DiskRoom::kEnough;
 };
 
-// Whether a replica of that level could not decode the command from the log.
+// Returns true if the command has more arguments than a replica of `level` can decode from the log.
 inline bool has_too_many_words(const Call& call, ReleaseLevel level) {
-  constexpr std::size_t kWordsOfWakeup = 2;  // in front of a command that has waited
+  // A wake-up puts this many words in front of a blocking command.
+  constexpr std::size_t kWordsOfWakeup = 2;
   return level < kLevelOfBounds &&
          call.args.size() + (call.row->has(kBlocking) ? kWordsOfWakeup : 0) > limits::kArgumentsMax;
 }
 
-// The error for an entry that the disks have no room for; empty if they have.
+// Returns the error for a log entry that does not fit on the disks, or an empty string if the entry fits.
 inline std::string_view why_disk_refuses(raft::DiskRoom room, bool may_add_data) {
   if (room == raft::DiskRoom::kNone) return kDiskReserveIsUsedUp;
   return room == raft::DiskRoom::kReserve && may_add_data ? kDiskIsFull : std::string_view();
 }
 
-// The error for a command that the log cannot take; empty if it can.
+// Returns why the log cannot accept the command, or an empty string if the log can accept it.
 std::string why_not_logged(const Call& call, const AdmissionFacts& facts);
 
-// A pure function. Precondition: `call.encoded` is set if the command needs the log.
+// This function has no side effects. Precondition: `call.encoded` is set if the command needs the log.
 [[gnu::always_inline]] inline Verdict admit(const Call& call, const AdmissionFacts& facts) {
   const CommandRow& row = *call.row;
   if (facts.is_busy) return {Action::kRefuse, std::string(is_transaction(row) ? kTransactionBusy : kBusy)};

@@ -1,5 +1,6 @@
-// Backpressure: makes a connection wait, with its command and all later ones, while the shard cannot take
-// that command: a script runs, or the disk, eviction, the log or a migration has to catch up. One per server.
+// Backpressure pauses a connection while the shard cannot accept the connection's next command. This happens
+// while a script runs, or while the disk, eviction, the log or a slot migration has to catch up. Each server
+// has one instance.
 #pragma once
 
 #include <cstdint>
@@ -11,28 +12,30 @@
 
 namespace ringhold {
 
-// Whether a script has paused, and the command cannot pass it.
+// Returns true if a script is running, and the command cannot be executed until the script has ended.
 inline bool waits_for_script(const LongWork& work, const CommandRow& row) {
   return work.is_busy() && row.is_for_shards() && !row.passes_scripts();
 }
 
 class Backpressure final : public ShardObserver {
  public:
-  // `resume` lets all connections try again.
+  // `resume` is called to let all paused connections try again.
   Backpressure(LocalShard& shard, std::function<void()> resume) : shard_(shard), resume_(std::move(resume)) {}
 
-  // After a script has run for too long, commands wait no longer: they are refused.
+  // Returns true if the command must wait. Once a script has run for too long, commands stop waiting for the
+  // script, and are refused instead.
   bool must_wait(const CommandRow& row, Database database) {
     return record((waits_for_script(shard_.work(), row) && shard_.work().hold_up(database)) ||
                   (shard_.holds_writes() && row.is_write()) || shard_.stalls(row, database));
   }
-  // Whether must_wait() can be true for any command. A cheap check before a command is decoded.
+  // Returns false if must_wait() is false for every command. This check is cheap, and needs no decoded
+  // command.
   bool is_possible() { return shard_.work().is_busy() || shard_.holds_writes() || shard_.may_stall(); }
-  // Whether a write on all keys must wait because slots are being handed over.
+  // Returns true if a write on the whole keyspace must wait because slots are being handed over.
   bool awaits_hand_over() { return record(shard_.placement().is_handing_over()); }
 
-  // Resumes the sessions in a map by id. The first ones may use up the capacity, so the next round begins
-  // after them, at `first`.
+  // Resumes all sessions of a map whose keys are session ids, starting at the id `first`. The first sessions
+  // may use up the capacity, so `first` is advanced to let the next round start after them.
   template <typename Sessions>
   void resume_in_turn(const Sessions& sessions, std::uint64_t& first) {
     const auto resume = [this, &first](auto from, auto to) {
@@ -55,7 +58,7 @@ class Backpressure final : public ShardObserver {
   void on_log_capacity() override { resume(); }
   void on_leader_changed() override { resume(); }
 
-  // Scripts and fences are reported by their owners.
+  // Reports why connections are paused. Waits for scripts and fences are reported by their own classes.
   void report_waits(WaitReport& waits) const {
     const std::string_view why = somebody_waits_ ? shard_.why_stalled() : "";
     if (!why.empty())

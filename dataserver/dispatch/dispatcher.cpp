@@ -21,7 +21,7 @@ namespace ringhold {
 
 namespace {
 
-// A script's own copy of its command, and its reply.
+// Holds a copy of a script's command and its reply, because the script may outlive its session.
 struct ScriptJob {
   ByteBuffer bytes;
   std::vector<std::string_view> args;
@@ -33,7 +33,7 @@ bool has_client_stamp(const Call& call) {
   return call.stamp->sharing == StampSharing::kSame && call.stamp->session != 0 && !call.row->is_read_only();
 }
 
-// Whether the call is one of these commands, or a transaction with one.
+// Returns true if the call is one of the commands in `ids`, or a transaction that contains one of them.
 bool has_command(const Call& call, std::initializer_list<CommandId> ids) {
   bool is_found = false;
   for_each_command(*call.row, call.args, [&](const CommandRow& row, Envelope::Args /*args*/) {
@@ -54,7 +54,7 @@ Result<void> Dispatcher::find_keys(Call& call) {
   const bool one_slot = std::all_of(positions_.begin() + 1, positions_.end(), [&](std::uint32_t at) {
     return slot_of(call.args[at], call.database) == first;
   });
-  // Without sharding, the keys that a pattern names may be in any slot.
+  // In an unsharded database, the keys that a pattern (as in SORT) names may be in any slot.
   if (one_slot && (!row.keys.patterns || shard_.placement().is_sharded(call.database))) call.slot = first;
   return {};
 }
@@ -67,7 +67,7 @@ std::string_view Dispatcher::encode(const Call& call) {
   return encoded_.view();
 }
 
-// A flush takes the way of a script, because its reply has to wait.
+// On a cache with a journal, a flush runs like a script, because its reply has to wait for the journal.
 Verdict Dispatcher::admit_possible_flush(const Call& call, const AdmissionFacts& facts) {
   Verdict verdict = ringhold::admit(call, facts);
   if (has_command(call, {CommandId::kFlushall, CommandId::kFlushdb, CommandId::kFunctionFlush}) &&
@@ -80,7 +80,7 @@ Verdict Dispatcher::admit_to_log(Call& call, AdmissionFacts facts) {
   const CommandRow& row = *call.row;
   ShardState& state = shard_.state();
   if (call.encoded.empty()) call.encoded = encode(call);
-  // A write that was executed before takes no room, and gets the reply that it had.
+  // A write that was executed before needs no memory, and gets its stored reply.
   const auto is_repeated = [&] {
     return !row.is_read_only() &&
            (state.records().has(*call.stamp) || state.locks().outcome_with(*call.stamp) != nullptr);
@@ -92,25 +92,28 @@ Verdict Dispatcher::admit_to_log(Call& call, AdmissionFacts facts) {
   if (const raft::DiskRoom disk = shard_.disk_room(); disk != raft::DiskRoom::kEnough && !is_repeated())
     facts.disk = disk;
   Verdict verdict = ringhold::admit(call, facts);
-  // The reply has come with its slot to a shard of an older level, whose log cannot take the command.
+  // This happens if the stored reply has migrated to a shard of an older level, whose log cannot accept the
+  // command.
   if (verdict.action == Action::kRefuse && is_repeated())
     verdict.error = fmt::format(
         "UNCERTAIN the command was sent again and refused ({}); whether it took effect is unknown",
         verdict.error);
-  // Such a log does not say whose stamp it is, so the replies of commands in flight are not counted.
+  // A log of an older level does not mark the stamps of clients, so check their limit here. This check cannot
+  // count the replies of commands that are still in flight.
   if (facts.level < kLevelOfSessionKinds && verdict.action == Action::kLog && has_client_stamp(call)) {
     const std::string_view why = why_stamp_is_refused(state.records(), *call.stamp, shard_.log_time());
     if (!why.empty()) return {Action::kRefuse, std::string(why)};
   }
   const bool adds_functions = row.id == CommandId::kFunctionLoad || row.id == CommandId::kFunctionRestore;
   if (adds_functions && verdict.action == Action::kLog && !is_repeated()) {
-    // Lua checks the code here. Only the log knows which libraries there will be: it refuses a name in use.
+    // Check the code with Lua here. Earlier entries may still add libraries, so a duplicate name is refused
+    // only when the log is applied.
     const Result<NewLibraries> added = read_new_libraries(row, call.args, FunctionLibraries());
     verdict.error =
         added ? check_new_libraries(*added, state.functions(), shard_.scripts()) : added.error().message;
     if (verdict.error.empty()) return verdict;
     verdict.action = Action::kRefuse;
-    // Like Redis, name a library that is in use before any other mistake.
+    // Like Redis, report a duplicate library name in preference to any other mistake.
     if (const auto named = read_new_libraries(row, call.args, state.functions()); !named)
       verdict.error = named.error().message;
   }
@@ -132,7 +135,7 @@ void Dispatcher::submit(const Call& call, ReplicaClient& client, std::uint64_t t
     command.command.session_kind = SessionKind::kClient;
     if (may_stamp_be_refused(shard_.state().records(), *call.stamp)) command.runs_ahead = true;
   }
-  // The log has a shared stamp only where that matters, and all replicas support it.
+  // Log a stamp as shared only if the sharing matters for this command and all replicas support it.
   if (StampSharing& sharing = command.command.stamp.sharing; sharing != StampSharing::kNone && !is_chained) {
     const bool is_off = sharing == StampSharing::kSame && broken(Bug::kPartsShareRecord);
     if (is_off || shard_.log_level() < kLevelOfSharedStamps || !is_recorded_by_slot(row, call.database))
@@ -146,7 +149,7 @@ void Dispatcher::ask_archive(const Call& call, const std::function<void(std::str
 }
 
 bool Dispatcher::may_run_now(const Call& call) {
-  // The writes of a script that has paused may still be taken back.
+  // The writes of a paused script may still be rolled back, so they must not be read.
   return !has_log_ || (!shard_.work().is_busy() && !shard_.needs_log(call) &&
                        !backpressure_.must_wait(*call.row, call.database) && shard_.may_read(clock_.now()));
 }
@@ -164,7 +167,7 @@ void Dispatcher::submit_wakeup(const Call& call, ReplicaClient& client, std::uin
 
 void Dispatcher::run_script(const Call& call, MonoTime now,
                             const std::function<void(std::string_view reply)>& done) {
-  const auto job = std::make_shared<ScriptJob>();  // shared by the work and its end
+  const auto job = std::make_shared<ScriptJob>();  // Shared by the two lambdas below.
   encode_arguments(job->bytes, call.args);
   INVARIANT(decode_arguments(job->bytes.view(), job->args));
   job->stamp = *call.stamp;

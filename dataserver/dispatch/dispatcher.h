@@ -1,7 +1,7 @@
-// Dispatcher: the one way from a client's command to the shard. A session finds the command's keys, checks
-// that this server may answer for them, asks admit(), and has the verdict carried out here.
+// Dispatcher is the only path from a client's command to the shard. A session calls find_keys(), checks that
+// this server serves the keys, calls admit(), and then calls the method that carries out the verdict.
 //
-// One per server, on its loop.
+// Each server has one instance, which runs on the server's loop.
 #pragma once
 
 #include <cstdint>
@@ -24,10 +24,14 @@ class ArchiveCommands;
 // The client that has sent a command.
 struct Origin {
   TenantId tenant = kNoTenant;
-  std::uint8_t tracking = 0;  // TrackingFlags
-  std::uint64_t client = 0;   // its id at the process that it is connected to
-  std::uint64_t link = 0;     // the id of that process's connection; 0: it is connected here
-  const Address& address;     // of the link, or else of the client
+  // A combination of TrackingFlags.
+  std::uint8_t tracking = 0;
+  // The client's id at the process to which the client is connected.
+  std::uint64_t client = 0;
+  // The id of the link from that process, or 0 for a direct client.
+  std::uint64_t link = 0;
+  // The address of the link, or the address of a direct client.
+  const Address& address;
 };
 
 class Dispatcher {
@@ -40,11 +44,12 @@ class Dispatcher {
         journal_(shard.journal()),
         has_log_(shard.deduplicates()) {}
 
-  // Sets the call's keys and slot. The error is Redis's, for arguments that do not say which keys are meant.
+  // Sets the call's keys and slot. Returns Redis's error message if the arguments do not identify the keys.
   Result<void> find_keys(Call& call);
-  // Whether find_keys() may be skipped, because no slot matters to this server.
+  // Returns true if find_keys() may be skipped, because this server is a standalone cache and ignores slots.
   bool takes_any_keys() const { return !has_log_ && shard_.placement().topology().current() == nullptr; }
-  // Whether the command would have to wait for a script. After Backpressure::must_wait, it is refused then.
+  // Returns true if the command would have to wait for a script. If Backpressure::must_wait has let the
+  // command through, the script has run for too long, and the command is refused.
   bool is_too_busy_for(const CommandRow& row) const { return waits_for_script(shard_.work(), row); }
 
   // Checks the tenant, reports the command to the hooks, and gathers the facts for ringhold::admit. May set
@@ -53,7 +58,8 @@ class Dispatcher {
     if (!shard_.is_open_to(origin.tenant, call.database)) return {Action::kRefuse, std::string(kOtherTenant)};
     if (shard_.is_shutting_down() && call.row->is_write()) [[unlikely]]
       return {Action::kRefuse, std::string(kShuttingDown)};
-    // The hooks get a copy, so that other commands need no Origin in memory.
+    // The hooks take the Origin by value, so that the compiler need not store it in memory for other
+    // commands.
     if (origin.tracking != 0) on_tracked(call, origin);
     if (on_monitored) on_monitored(call, origin);
     AdmissionFacts facts{.is_busy = is_too_busy_for(*call.row), .deduplicates = has_log_};
@@ -68,27 +74,33 @@ class Dispatcher {
     facts.needs_log = !is_judged_later && shard_.needs_log(call);
     return facts.needs_log ? admit_to_log(call, facts) : ringhold::admit(call, facts);
   }
-  std::function<void(Call&, Origin)> on_tracked;          // for commands with TrackingFlags
-  std::function<void(const Call&, Origin)> on_monitored;  // empty while no client has sent MONITOR
+  // Called for each command that has TrackingFlags.
+  std::function<void(Call&, Origin)> on_tracked;
+  // Called for each command. The function is empty while no client is in MONITOR mode.
+  std::function<void(const Call&, Origin)> on_monitored;
 
-  // Action::kRun. Writes one reply, or returns what will write it. Precondition: the row is_for_shards().
+  // Carries out Action::kRun. Writes the reply, or returns a source that will write a large reply in pieces.
+  // Precondition: `call.row->is_for_shards()`.
   std::unique_ptr<ReplySource> execute(const Call& call, ReplyWriter& reply, const Caller& caller) {
     if (has_room(call)) return shard_.execute(call, reply, caller);
     reply.error(no_room_error(*call.row));
     return nullptr;
   }
-  // Action::kRunScript. Calls `done` with the reply, during this call or later. The script goes on even if
-  // its session ends. If it has flushed a cache, the reply waits until the journal has the flush.
+  // Carries out Action::kRunScript. Calls `done` with the reply, during this call or later. The script
+  // continues even if its session ends. If the script has flushed a cache, the reply waits until the flush is
+  // in the journal.
   void run_script(const Call& call, MonoTime now, const std::function<void(std::string_view reply)>& done);
-  // Action::kArchive. Calls `done` with the reply, during this call or later.
+  // Carries out Action::kArchive. Calls `done` with the reply, during this call or later.
   void ask_archive(const Call& call, const std::function<void(std::string_view reply)>& done);
-  // Action::kLog, before submit(): the reply if the command changes nothing, else empty. See IdleWrites.
+  // May be called for Action::kLog before submit(). Returns the reply if the command changes nothing, and
+  // otherwise an empty string. See IdleWrites.
   std::string_view answer_if_idle(const Call& call, MonoTime now) { return idle_writes_.answer(call, now); }
-  // Action::kLog. The outcome goes to `client`, in a later callback.
+  // Carries out Action::kLog. The outcome is passed to `client` in a later callback.
   void submit(const Call& call, ReplicaClient& client, std::uint64_t tag);
 
-  // A command of Action::kWait that is woken is executed if may_run_now(), and else submitted. Later reads of
-  // its sender do not wait for it, and the CommandObserver is not told.
+  // When a held command (Action::kWait) is woken, the caller executes it if may_run_now() is true, and
+  // otherwise calls submit_wakeup(). The sender's later reads do not wait for a submitted wake-up, and the
+  // CommandObserver is not notified of it.
   bool may_run_now(const Call& call);
   void submit_wakeup(const Call& call, ReplicaClient& client, std::uint64_t tag);
 
@@ -107,10 +119,12 @@ class Dispatcher {
   LocalShard& shard_;
   Backpressure& backpressure_;
   ArchiveCommands& archive_;
-  CacheJournal* const journal_;           // null unless this is a cache with a backup file
-  const bool has_log_;                    // saves a cache the virtual calls that ask for the log
-  std::vector<std::uint32_t> positions_;  // Call::keys
-  ByteBuffer encoded_;                    // Call::encoded
+  // Null unless the shard is a cache with a backup file.
+  CacheJournal* const journal_;
+  // True if the shard is durable. The copy spares a cache several virtual calls for each command.
+  const bool has_log_;
+  std::vector<std::uint32_t> positions_;  // The storage behind Call::keys.
+  ByteBuffer encoded_;                    // The storage behind Call::encoded.
   IdleWrites idle_writes_{shard_};
 };
 

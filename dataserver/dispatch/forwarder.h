@@ -1,5 +1,5 @@
-// Forwarder: the way to leaders and other shards, for commands that this server may not execute. Without a
-// topology, it knows only this server's shard. One per server.
+// Forwarder owns the routes to the leaders of all shards, for commands that this server may not execute
+// itself. Without a topology, it knows only this server's shard. Each server has one instance.
 #pragma once
 
 #include <cstdint>
@@ -17,16 +17,16 @@ class Forwarder final : public ShardObserver {
   Router& router() { return router_; }
   const Router& router() const { return router_; }
   LeaderWatch& leaders() { return leaders_; }
-  // Whether there is a topology or, without one, a list of this shard's replicas.
+  // Returns true if there is a topology, or at least a list of this shard's replicas.
   bool can_forward() const { return router_.topology() != nullptr; }
-  // Makes that true for a cache without a topology, which then forwards to itself.
+  // Gives a standalone cache a route to itself, so that can_forward() becomes true.
   void reach_itself();
-  // The shard that lists this server, as the router knows it; null if there is none.
+  // Returns the shard that lists this server in the router's topology, or null if there is none.
   const Shard* own_shard() const;
   void count_forwarded() { ++forwarded_; }
   std::uint64_t forwarded() const { return forwarded_; }
 
-  // Call it at intervals, too: not every change of the members is announced.
+  // Must also be called periodically, because not every change of the members is announced.
   void on_members_changed() override;
   void on_leader_changed() override { on_members_changed(); }
   void on_topology_changed() override { router_.on_topology_changed(); }
@@ -38,7 +38,8 @@ class Forwarder final : public ShardObserver {
   LocalShard& shard_;
   Router router_;
   LeaderWatch leaders_;
-  raft::Membership members_;  // that the router uses while there is no topology
+  // The members that the router uses while there is no topology.
+  raft::Membership members_;
   std::uint64_t forwarded_ = 0;
 };
 

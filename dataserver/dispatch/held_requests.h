@@ -1,7 +1,9 @@
-// HeldRequests: requests that a leader holds until something happens: blocking commands, subscriptions, WAIT.
+// HeldRequests is the interface for requests that a leader holds until something happens: blocking commands,
+// subscriptions and WAIT.
 //
-// A request is named by its connection's handler and its number on that connection. Held requests are not in
-// the log: a server that loses the leadership or the slot returns them, and the sender tries the next one.
+// A request is identified by its connection's handler and by its number on that connection. Held requests are
+// not in the log. A server that loses the leadership or the slot sends them back, and the sender retries them
+// at the next leader.
 #pragma once
 
 #include <cstdint>
@@ -18,30 +20,33 @@ namespace ringhold {
 class HeldRequestHandler {
  public:
   virtual ~HeldRequestHandler() = default;
-  // With any status but kDone, nothing was taken, and the request can be sent to another server. Only a
-  // subscription may end during the call that cancels it.
+  // Called when a request ends. Any status other than kDone means that no element was taken, so the request
+  // can be sent to another server. Only a subscription may end during the call that cancels it.
   virtual void on_wait_ended(std::uint64_t request, ReplyStatus status, std::string_view reply) = 0;
-  // See HeldRequest::is_unannounced.
+  // Called when the sender can be told that its request waits. See HeldRequest::is_unannounced.
   virtual void on_waiting(std::uint64_t request) = 0;
   virtual void on_message(std::vector<std::uint64_t> requests, std::string_view channel,
                           std::string_view text) = 0;
-  // Whether the connection has received something recently.
+  // Returns true if the connection has received data recently.
   virtual bool is_alive() const = 0;
   virtual std::size_t unsent() const = 0;
-  // False if the connection comes from a proxy.
+  // Returns true if the connection comes from a data server, and false if it comes from a proxy.
   virtual bool is_data_server() const = 0;
 };
 
-// The views are valid during HeldRequests::add only.
+// The views in this struct are valid only during HeldRequests::add.
 struct HeldRequest {
-  std::span<const std::string_view> args;  // as received
-  std::string_view encoded;                // the same (encode_arguments), after with_last_ids()
+  // The arguments as they were received.
+  std::span<const std::string_view> args;
+  // The arguments in the format of encode_arguments(), after with_last_ids() has resolved `$`.
+  std::string_view encoded;
   RespVersion resp = RespVersion::k2;
   Database database;
-  Stamp stamp;  // none on a cache
+  Stamp stamp;  // Empty on a cache.
   std::uint64_t sender = 0;
-  UnixMs since = 0;  // when the client began to wait, here or at an earlier leader
-  // The sender has not been told that it waits. on_waiting() follows once no earlier attempt has an element.
+  UnixMs since = 0;  // When the client began to wait, here or at an earlier leader.
+  // True if the sender has not been told yet that the request waits. on_waiting() is called once it is
+  // certain that no earlier attempt has taken an element.
   bool is_unannounced = false;
 };
 
@@ -50,7 +55,8 @@ class HeldRequests {
   virtual ~HeldRequests() = default;
   // Precondition: the server leads its shard and serves the request's keys.
   virtual void add(const HeldRequest& held, HeldRequestHandler& handler, std::uint64_t request) = 0;
-  // Ends the request as soon as possible; it still gets its callback. Ignores a request that is not held.
+  // Ends the request as soon as possible. The request still gets its callback. Does nothing if the request is
+  // not held.
   virtual void cancel(HeldRequestHandler& handler, std::uint64_t request) = 0;
   // Drops all requests of a connection that has closed. No callbacks follow.
   virtual void forget(HeldRequestHandler& handler) = 0;

@@ -12,7 +12,8 @@ namespace ringhold {
 
 namespace {
 
-// The number of words tells `SET key value` from `SET key value NX`. Longer commands share a kind.
+// A command's kind includes its number of words, which distinguishes `SET key value` from `SET key value NX`.
+// All commands of one name with at least this many words share a kind.
 constexpr std::size_t kKindsOfCommand = 8;
 // Scripts are told apart by a hash of their text or name.
 constexpr std::size_t kKindsOfScripts = 1024;
@@ -44,8 +45,8 @@ std::string_view IdleWrites::answer(const Call& call, MonoTime fresh_now) {
   return reply_.view();
 }
 
-// For most commands, whether their first key exists decides whether they change anything. So each kind has
-// two budgets.
+// For most commands, the existence of the first key decides whether they change anything. So each kind has
+// one budget for existing keys and one for missing keys.
 TrialBudget& IdleWrites::budget_of(const Call& call) {
   const std::size_t kind = call.row->id == CommandId::kCallScript
                                ? kind_of_script(call)
@@ -57,12 +58,13 @@ TrialBudget& IdleWrites::budget_of(const Call& call) {
 }
 
 bool IdleWrites::may_read(const Call& call, MonoTime fresh_now) {
-  // In a log of a lower level, a script's calls may be refused.
+  // If the log has a lower level, it might refuse a script's calls that a trial would allow.
   if (shard_.log_level() < kOwnLevel || shard_.work().is_busy() || shard_.state().loader().restricts())
     return false;
   if (!shard_.may_read(fresh_now) && !broken(Bug::kIdleWithoutLease)) return false;
   if (shard_.follows_write(call.sender, call.slot) && !broken(Bug::kIdleOvertakesWrite)) return false;
-  // WATCH returns the number of commands so far, and a batch that has run ahead may be taken back.
+  // WATCH returns the number of commands applied so far. That number is not final while a batch has been
+  // executed before its commit, because the batch may be rolled back.
   if (call.row->id == CommandId::kWatch && shard_.batch_ahead() != 0) return false;
   const Store& store = shard_.store();
   return std::ranges::none_of(call.keys, [&](std::uint32_t at) {
@@ -78,7 +80,7 @@ bool IdleWrites::run_trial(const Call& call, MonoTime fresh_now) {
     return is_reply_of_trial(reply_.view());
   };
   if (!runs_scripts(*call.row)) return shard_.store().try_without_change(std::ref(execute));
-  // Lua needs the stack of LongWork.
+  // Lua must run on the separate stack that LongWork provides.
   bool is_idle = false;
   const bool has_ended =
       shard_.work().run([&] { is_idle = shard_.store().try_without_change(std::ref(execute)); }, nullptr);

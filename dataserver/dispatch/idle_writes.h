@@ -1,8 +1,8 @@
-// IdleWrites: lets the leader of a durable shard answer a write that changes nothing as it answers a read,
-// without a commit. It runs the command's own handler on trial, and the store refuses the first change.
-// ../README.md#writes-that-change-nothing has the rules.
+// IdleWrites lets the leader of a durable shard answer a write that changes nothing like a read, without a
+// commit. It runs the command's normal handler as a trial, which the store aborts at the first change. The
+// rules are in ../README.md#writes-that-change-nothing.
 //
-// Owned by the Dispatcher.
+// The Dispatcher owns the only instance.
 #pragma once
 
 #include <cstddef>
@@ -19,9 +19,10 @@ class IdleWrites {
  public:
   explicit IdleWrites(LocalShard& shard);
 
-  // The reply, which is valid until the next call; or empty if the command has to be submitted. `fresh_now`
-  // was read from the clock after the command had arrived. Preconditions: the verdict is Action::kLog, the
-  // keys are not locked, and no other attempt of this command has been sent.
+  // Returns the reply, which is valid until the next call. Returns an empty string if the command has to be
+  // submitted to the log. `fresh_now` must have been read from the clock after the command arrived.
+  // Preconditions: the verdict is Action::kLog, the keys are not locked, and no other attempt of this command
+  // has been sent.
   std::string_view answer(const Call& call, MonoTime fresh_now);
 
  private:
@@ -30,7 +31,8 @@ class IdleWrites {
   [[gnu::noinline]] bool run_trial(const Call& call, MonoTime fresh_now);
 
   LocalShard& shard_;
-  std::vector<TrialBudget> budgets_;  // by kind of command; empty on a cache
+  // Holds two budgets for each kind of command (see budget_of). Empty on a cache.
+  std::vector<TrialBudget> budgets_;
   ByteBuffer reply_;
 };
 

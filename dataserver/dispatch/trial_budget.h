@@ -1,6 +1,6 @@
-// TrialBudget: limits the work that failed trials waste. A trial that fails costs several times as much as a
-// write, so each kind of command has an account: a failure is charged to it, and a success pays a part back.
-// A kind whose account is empty is tried again in the next period.
+// TrialBudget limits the work that is wasted on failed trials (see IdleWrites). A failed trial costs several
+// times as much as a write, so each kind of command has a credit. A failure reduces the credit, and a success
+// restores a part of it. If the credit is used up, the next trial is allowed after kPeriod.
 #pragma once
 
 #include <algorithm>
@@ -14,7 +14,7 @@ namespace ringhold {
 class TrialBudget {
  public:
   static constexpr std::chrono::milliseconds kPeriod{250};
-  // So many successes save about as much work as one failure costs.
+  // One failure costs about as much work as this many successes save.
   static constexpr int kFailureCost = 8;
   static constexpr int kFirstCredit = 4 * kFailureCost;
   static constexpr int kCreditMax = 16 * kFailureCost;

@@ -101,7 +101,8 @@ void AdminCommands::answer_ready(const Request& request) const {
   }
 }
 
-// SAVE, BGSAVE [SCHEDULE] and LASTSAVE. Both kinds of saving run in the background; SAVE answers at the end.
+// Executes SAVE, BGSAVE [SCHEDULE] and LASTSAVE. SAVE also writes the file in the background, but replies
+// only when the file is complete.
 void AdminCommands::execute_backup(const Request& request) {
   const CommandId id = request.row.id;
   const Args args = request.args;
@@ -111,7 +112,8 @@ void AdminCommands::execute_backup(const Request& request) {
     return replies.error("ERR this server makes no backups: start it with --backup FILE");
   if (id == CommandId::kLastsave) return replies.write().integer(backups->state().last_success_s);
   if (id == CommandId::kSave) {
-    replies.hold();  // or the client's later writes would get into the file
+    // Pause the client, so that its later writes do not get into the file.
+    replies.hold();
     return backups->save(request.guard.watch(),
                          [&replies, answer = defer_outcome(request)](const Result<void>& outcome) {
                            answer(outcome);
@@ -132,7 +134,7 @@ void AdminCommands::execute_member(const Request& request) {
     return host_.invite(*invitee, defer_outcome(request));
   }
   if (row.id == CommandId::kMemberTransfer && shard_.follows() && forwarder_.can_forward()) {
-    // Only the leader can execute it.
+    // Only the leader can transfer the leadership, so forward the command.
     const Shard* own = forwarder_.own_shard();
     const auto slot = own == nullptr ? std::nullopt : forwarder_.router().topology()->first_slot(*own);
     if (!slot) return request.cluster.answer_no_leader();
@@ -147,19 +149,19 @@ void AdminCommands::execute_member(const Request& request) {
 void AdminCommands::execute_cluster(const Request& request) {
   const CommandRow& row = request.row;
   const bool is_clustered = placement_.topology().current() != nullptr;
-  // Two of these are specific to Ringhold, so a client that sends them may not know Redis Cluster. The same
-  // holds if there is no cluster.
+  // A client that sends a CLUSTER command to a cluster is assumed to understand -MOVED. Two commands are
+  // specific to Ringhold, so they do not show that the client knows Redis Cluster.
   const bool is_own = row.id == CommandId::kClusterStatus || row.id == CommandId::kArchiveTopology;
   if (!is_own && is_clustered) request.client.knows_cluster = true;
-  // A server that was restarted will be part of its cluster in a moment: a client that was told that there is
-  // none would give up.
+  // A restarted server receives its topology in a moment. Ask the client to retry, because the client would
+  // give up if it were told that there is no cluster.
   if (!is_clustered && needs_topology(row) && request.cluster.awaits_topology())
     return request.cluster.answer_no_topology();
   const auto answer = [this, &row](Args words, ReplyWriter& writer) {
     ClusterCommandContext context = info_.cluster_context(row, words, writer);
     execute_cluster_command(context);
   };
-  // These commands have no arguments.
+  // The commands that list the leaders take no arguments, so the delayed answer needs no copy of them.
   if (is_clustered && is_about_leaders(row))
     return request.cluster.answer_with_leaders([answer](ReplyWriter& writer) { answer({}, writer); });
   ReplyWriter writer = request.replies.write();

@@ -1,5 +1,5 @@
-// AdminCommands: direct clients' commands about this server, its backups, its shard and its cluster (INFO,
-// CONFIG, SAVE, MEMBER, CLUSTER, …). One per server.
+// AdminCommands executes the commands in which a direct client asks about this server, its backups, its shard
+// or its cluster (INFO, CONFIG, SAVE, MEMBER, CLUSTER, …). Each server has one instance.
 #pragma once
 
 #include "common/process/server_commands.h"
@@ -10,11 +10,12 @@ namespace ringhold {
 
 class AdminCommands {
  public:
-  // The server, for the commands that concern other clients or other servers.
+  // The server implements this interface for the commands that concern other clients or other servers.
   class Host {
    public:
     virtual ~Host() = default;
-    // See Joiner; empty at a cache.
+    // Returns why this replica has not caught up with its shard yet. Returns an empty string if the replica
+    // has caught up, or if the shard is a cache.
     virtual std::string why_not_caught_up() const = 0;
     virtual WorkerSnapshot snapshot(const ServerNeeds& needs) = 0;
     virtual void apply(const ServerEffects& effects) = 0;
@@ -27,10 +28,10 @@ class AdminCommands {
     ClientState& client;
     ReplyStream& replies;
     ForwardingClient& cluster;
-    const Guard& guard;  // of the client's session
+    const Guard& guard;  // Expires when the client's session is destroyed.
   };
 
-  // `durable` is `shard`, or null at a cache.
+  // `durable` points to the same object as `shard`, or is null if the shard is a cache.
   AdminCommands(const Clock& clock, const DataServerOptions& options, LocalShard& shard,
                 DurableShard* durable, const Forwarder& forwarder, ProcessState& process,
                 const ServerInfo& info, Host& host)

@@ -48,7 +48,7 @@ void DataSession::on_rights_lost() {
 
 namespace {
 
-// Whether the command changes the protocol, the role or the database of its connection.
+// Returns true if the command changes the protocol, the role or the database of its connection.
 bool changes_client(const CommandRow& row) {
   return row.id == CommandId::kHello || row.id == CommandId::kAuth || row.id == CommandId::kReset ||
          row.id == CommandId::kSelect;
@@ -68,15 +68,15 @@ bool DataSession::must_wait(const CommandRow& row) {
   if (backpressure_.must_wait(row, client().database_of(row))) return true;
   if (row.routing == Routing::kScatter) {
     if (changes_what_moves(row) && backpressure_.awaits_hand_over()) return true;
-    // These are answered, or checked, without the log.
+    // Script management commands are answered or checked without the log, so they could overtake writes.
     if (submitted_ > 0 && row.group == CommandGroup::kScripting && !row.passes_scripts()) return true;
   }
-  // Commands that the replica returns are sent to another leader with the client's present settings, so these
-  // must not change before.
+  // If the replica returns a command, the command is forwarded to the new leader with the client's current
+  // settings. So the settings must not change while commands are unanswered.
   if (submitted_ > 0 && changes_client(row)) return true;
   // While a forwarded command is in flight, its reply will resume this session.
   const bool is_forwarding = !cluster_.idle();
-  // These have to show what this client has written before.
+  // SAVE and INFO must reflect all earlier writes of this client.
   if ((row.id == CommandId::kSave || row.id == CommandId::kInfo) && (submitted_ > 0 || is_forwarding))
     return true;
   if (row.id == CommandId::kShutdown && (submitted_ > 0 || is_forwarding)) return true;
@@ -93,7 +93,7 @@ bool DataSession::must_wait(const CommandRow& row) {
   return !read_gate_.open(shard_, fresh_time(), position(), received());
 }
 
-// As in Redis: the transaction could not be executed now either.
+// As in Redis, a command is not queued in MULTI if it could not be executed now either (BUSY or OOM).
 std::string_view DataSession::why_not_queued(const CommandRow& row, Args args) {
   const bool needs_keys = dispatcher_.is_too_busy_for(row) || row.id == CommandId::kPing;
   if (needs_keys && awaits_script()) return kBusy;
@@ -116,7 +116,8 @@ void DataSession::execute(const CommandRow& row, Args args) {
     }
     forwarder_.reach_itself();
     if (row.id == CommandId::kSendMessage && answer_unheard_message(row, args)) return;
-    // Each further message would wait for another commit. In the pipeline, later writes pass them.
+    // If this message has waited for a commit, each further message would wait for another one. Send the
+    // client's later writes through the forwarding pipeline, too, where they can overtake messages.
     if (std::exchange(has_held_command_, false)) own_in_pipeline_ = true;
     return forwarder_.can_forward() ? forward(row, args) : cluster_.answer_no_leader();
   }
@@ -124,8 +125,10 @@ void DataSession::execute(const CommandRow& row, Args args) {
   row.routing == Routing::kScatter ? execute_on_keyspace(row, args) : execute_about_server(row, args);
 }
 
-// Messages go through a link to this server itself, which keeps them in order with those of scripts and slows
-// their sender down. A message without a receiver needs neither. False if it has to take the link.
+// Answers a PUBLISH at once if the message has no receiver. Returns false if the message has to be forwarded.
+//
+// A message normally travels over a link from this server to itself. The link keeps the message in order with
+// the messages of scripts, and slows down a fast sender. A message without a receiver needs neither.
 bool DataSession::answer_unheard_message(const CommandRow& row, Args args) {
   const bool is_next = !has_held_command_ && submitted_ == 0 && cluster_.idle() && nothing_to_overtake();
   if (!is_next || !shard_.leads() || shard_.follows() || cluster_.awaits_topology() ||
@@ -153,10 +156,14 @@ void DataSession::execute_about_server(const CommandRow& row, Args args) {
   admin_.execute({row, args, mutable_client(), replies(), cluster_, guard_});
 }
 
-// A forwarded command could overtake those that the replica has not answered yet. A command may be forwarded
-// because another server leads now, because earlier ones were, or because its keys are on several shards.
-// That cannot be in a whole database, and a client that knows Redis Cluster gets an error then. A push
-// waits for earlier writes on other shards in the pipeline, which does not know those that the replica has.
+// Returns true if the command might be forwarded. Such a command must wait until the replica has answered the
+// client's earlier commands, because it could overtake them. The main reasons to forward are:
+// - Another server is the leader now.
+// - Earlier commands of the client were forwarded.
+// - The keys may be on several shards. This cannot happen in an unsharded database, and a client that knows
+//   Redis Cluster gets an error instead.
+// - The command is a push. The forwarding pipeline makes a push wait for earlier writes on other shards, but
+//   the pipeline does not know the writes that were submitted to the replica.
 bool DataSession::may_be_forwarded(const CommandRow& row) {
   return !shard_.leads() || !nothing_to_overtake() || row.has(kBlocking) ||
          row.group == CommandGroup::kPubsub || row.routing == Routing::kShard ||
@@ -165,7 +172,7 @@ bool DataSession::may_be_forwarded(const CommandRow& row) {
           !client().database.is_whole() && !client().knows_cluster);
 }
 
-// Whether the command is a push, and earlier commands of its client are under way to other shards.
+// Returns true if the command is a push, and earlier commands of its client are in flight to other shards.
 bool DataSession::follows_forwarded(const CommandRow& row) const {
   return !cluster_.idle() && is_push(row) && !client().knows_cluster;
 }
@@ -173,11 +180,11 @@ bool DataSession::follows_forwarded(const CommandRow& row) const {
 void DataSession::execute_on_keyspace(const CommandRow& row, Args args) {
   if (placement_.topology().remembered() != nullptr) return cluster_.answer_no_topology();
   const Database database = client().database_of(row);
-  // All keys of a whole database are in one place.
+  // All keys of an unsharded database are on one shard, so any slot of the database identifies that shard.
   const Slot home{static_cast<std::uint16_t>(first_slot(database))};
   const bool is_elsewhere = is_of_one_shard(row, database) && !placement_.ownership().owns(home);
   if (client().tenant != nullptr) {
-    // A tenant's FLUSHALL is not for this shard alone.
+    // A tenant's command, such as FLUSHALL, may concern other shards, too.
     own_in_pipeline_ = true;
     return forwarder_.can_forward() ? forward(row, args) : cluster_.answer_no_leader();
   }
@@ -193,7 +200,8 @@ void DataSession::execute_on_keyspace(const CommandRow& row, Args args) {
   cluster_.submit_to_shard(row, args, client().stamp, own->name, replies().defer());
 }
 
-// A stale value must not get into a cache, where it would stay.
+// Returns true if a follower may answer the command from its own keys. A client with tracking is never
+// answered by a follower, because a stale value would stay in the client's cache.
 bool DataSession::may_answer_as_follower(const CommandRow& row) const {
   return row.is_read_only() && client().tracking == 0 && (client().readonly || allows_stale_reads_) &&
          shard_.is_current(fresh_time()) &&
@@ -202,7 +210,8 @@ bool DataSession::may_answer_as_follower(const CommandRow& row) const {
 
 void DataSession::execute_on_keys(const CommandRow& row, Args args) {
   if (cluster_.awaits_topology()) return cluster_.answer_no_topology();
-  // Each further command over several keys would wait for another commit. In the pipeline, none does.
+  // If this command has waited for a commit, each further command on several keys would wait for another one.
+  // The forwarding pipeline avoids these waits.
   const bool goes_by_pipeline = (std::exchange(has_held_command_, false) || follows_forwarded(row)) &&
                                 submitted_ == 0 && !client().knows_cluster && forwarder_.can_forward();
   Call call = make_call(row, args, client().database);
@@ -214,8 +223,8 @@ void DataSession::execute_on_keys(const CommandRow& row, Args args) {
   }
   if (const Result<void> found = dispatcher_.find_keys(call); !found)
     return replies().error(found.error().message);
-  // A standalone server is a plain Redis server: one command may name keys of several slots. The same holds
-  // in a whole database, wherever that is.
+  // A standalone server behaves like a plain Redis server, so one command may name keys of several slots. An
+  // unsharded database allows this, too, on whichever shard it is.
   const bool has_shards = placement_.is_sharded(call.database);
   const bool redirects = client().knows_cluster && (has_shards || broken(Bug::kMovedForADatabase));
   const bool is_owned = placement_.owns(call);
@@ -232,20 +241,20 @@ void DataSession::execute_on_keys(const CommandRow& row, Args args) {
     run_here(call);
   } else if (redirects && (!is_owned || !shard_.leads()) &&
              !(shard_.leads() && placement_.ownership().is_awaited(first))) {
-    // Not during a hand-over: then no server serves the slot.
+    // A leader that waits for the slot's hand-over does not redirect, because no server serves the slot then.
     redirect(first);
   } else if (!forwarder_.can_forward()) {
     cluster_.answer_no_leader();
   } else {
-    // This includes commands on this server's own slots while earlier ones are still in flight, which
-    // they must not overtake.
+    // A command on this server's own slots is forwarded, too, if it could otherwise overtake earlier commands
+    // that are still in flight.
     own_in_pipeline_ = own_in_pipeline_ || is_owned || !call.slot;
     forward(row, args);
   }
 }
 
 void DataSession::run_here(Call& call) {
-  // Only the commands of links can wait for a lock.
+  // Only a command that arrives over a link can wait for a lock, so forward the command to this server.
   if (shard_.locks().is_active() && shard_.leads() && shard_.locks().blocks(call)) [[unlikely]]
     return forward_in_order(call);
   const Verdict verdict =
@@ -253,7 +262,7 @@ void DataSession::run_here(Call& call) {
   if (verdict.action == Action::kRefuse) return replies().error(verdict.error);
   if (verdict.action == Action::kRunScript) return run_script(call);
   if (verdict.action == Action::kLog) {
-    // A command with its client's own stamp may be a retry.
+    // A command with a stamp from its client may be a retry, so it must go through the log.
     const std::string_view reply =
         call.stamp->session == 0 ? dispatcher_.answer_if_idle(call, fresh_time()) : std::string_view();
     if (!reply.empty()) return replies().write().raw(reply);
@@ -275,13 +284,15 @@ void DataSession::run_script(const Call& call) {
   }));
 }
 
-// This server's own part of a split command is forwarded, too. Until it and all later commands are back,
-// commands on this server's slots take the same way.
+// Returns true if a command can be executed here without overtaking a forwarded command of this client.
+//
+// When a command is split among shards, the part for this server is forwarded, too. Until the pipeline is
+// idle again, all commands on this server's slots must then be forwarded.
 bool DataSession::nothing_to_overtake() {
   if (cluster_.idle()) {
     own_in_pipeline_ = false;
   } else if (pipeline_version_ != placement_.topology().version()) {
-    own_in_pipeline_ = true;  // since then, slots may have become ours
+    own_in_pipeline_ = true;  // Slots may have moved to this server since the commands were forwarded.
   }
   return !own_in_pipeline_ && cluster_.settled();
 }
@@ -320,14 +331,14 @@ std::string why_not_done(CommandEnd end, std::string_view text) {
 
 }  // namespace
 
-// The outcome of a command from the replica.
+// Called by the replica with the outcome of a submitted command.
 void DataSession::on_end(std::uint64_t tag, CommandEnd end, std::string_view text, const Stamp& stamp) {
   --submitted_;
   if (end == CommandEnd::kDone) {
     if (replies().was_slow(tag)) replies().record_slow(tag, {});
     replies().complete(tag, text);
   } else if (end == CommandEnd::kMoved && forwarder_.can_forward()) {
-    // Later commands of this client wait until these are sent.
+    // Pause the client's later commands until the returned commands have been forwarded.
     if (moved_.empty()) replies().hold();
     moved_.push_back({tag, std::string(text), stamp});
   } else {
@@ -342,7 +353,8 @@ void DataSession::on_end(std::uint64_t tag, CommandEnd end, std::string_view tex
   resume();
 }
 
-// Keeps the order in which the client has sent the commands: the replica may have returned them in another.
+// Forwards the commands in `moved_`. The replica may have returned them in any order, so they are first
+// sorted into the order in which the client sent them.
 void DataSession::send_moved() {
   std::vector<Moved> moved = std::exchange(moved_, {});
   std::sort(moved.begin(), moved.end(), [](const Moved& a, const Moved& b) { return a.ticket < b.ticket; });

@@ -1,9 +1,9 @@
-// DataSession: a RESP client of a data server.
+// DataSession serves a RESP client that is connected directly to a data server.
 //
-// Commands on keys of this server's slots are executed here if it leads its shard; writes go through the log.
-// All others are forwarded to the leader of the shard that owns the keys, which may be this server's own
-// shard. Without a topology, the shard's log tells where its replicas are. A client that has shown that it
-// knows Redis Cluster gets -MOVED instead.
+// If this server leads its shard and owns a command's slots, the command is executed here, and a write goes
+// through the log. Any other command on keys is forwarded to the leader of the shard that owns the keys,
+// which may be this server's own shard. While there is no topology, the shard's log supplies the addresses of
+// the replicas. A client that has shown that it knows Redis Cluster gets -MOVED instead of being forwarded.
 //
 // Commands on the whole keyspace (SCAN, DBSIZE, …) apply to this shard's keys, as at a node of Redis Cluster.
 #pragma once
@@ -18,12 +18,13 @@ namespace ringhold {
 
 class DataSession;
 
-// What a session needs from its server.
+// The services that a DataSession needs from its server.
 class DataSessionHost : public SessionOwner {
  public:
   virtual void request_shutdown(const ShutdownOptions& options, const ShutdownDone& done) = 0;
   virtual UserKeeper& user_keeper() = 0;
-  // From now on the session needs report_held() at intervals: other clients' writes make such a reply grow.
+  // Called when the session begins to write a large reply in pieces. Writes by other clients can increase the
+  // memory that the unfinished reply holds, so the host must call report_held() periodically from now on.
   virtual void on_slow_reply(DataSession& session) = 0;
 };
 
@@ -49,7 +50,8 @@ class DataSession final : public RespSession, private BytesOwner, private Replic
   bool overloaded() const override { return cluster_.overloaded(); }
   bool has_unsent() const override { return cluster_.has_unsent(); }
   std::size_t bytes_in_flight() const override { return cluster_.bytes_in_flight(); }
-  std::size_t request_copies() const override { return 1; }  // into the store, or for the log
+  // A request is copied once, either into the store or into the log.
+  std::size_t request_copies() const override { return 1; }
   void prepare(std::span<const Args> requests) override;
   void on_gone() override;
   void on_rights_lost() override;
@@ -79,7 +81,7 @@ class DataSession final : public RespSession, private BytesOwner, private Replic
   bool may_be_forwarded(const CommandRow& row);
   bool follows_forwarded(const CommandRow& row) const;
   void forward(const CommandRow& row, Args args);
-  // Sends a command through the pipeline, behind those that the replica has not answered yet.
+  // Forwards a command as soon as the replica has answered all earlier commands of this client.
   void forward_in_order(const Call& call);
   void send_moved();
   void redirect(Slot slot);
@@ -94,14 +96,21 @@ class DataSession final : public RespSession, private BytesOwner, private Replic
   const ServerInfo& info_;
   AdminCommands& admin_;
   DataSessionHost& host_;
-  const bool allows_stale_reads_;  // --reads local
+  const bool allows_stale_reads_;  // True if the server runs with --reads local.
   ForwardingClient cluster_;
-  bool own_in_pipeline_ = false;      // a forwarded command in flight may concern this server's slots
-  bool has_held_command_ = false;     // the next one has waited for the replica: a message, or several keys
-  TopologyVersion pipeline_version_;  // the topology when the first of those in flight was forwarded
-  std::size_t submitted_ = 0;         // commands that the replica has not answered yet
-  bool has_lost_rights_ = false;      // since one of those was submitted
-  // Commands that another leader must execute. They are sent when the replica has answered all others.
+  // True if a forwarded command that is still in flight may touch this server's slots.
+  bool own_in_pipeline_ = false;
+  // True if the next command had to wait for the replica's replies, because the command publishes a message,
+  // names several keys or pushes an element.
+  bool has_held_command_ = false;
+  // The topology version at the time when the forwarding pipeline was last idle.
+  TopologyVersion pipeline_version_;
+  // The number of commands that were submitted to the replica and have not been answered yet.
+  std::size_t submitted_ = 0;
+  // True if the client has lost permissions since one of the unanswered commands was submitted.
+  bool has_lost_rights_ = false;
+  // A command that another leader must execute. It is forwarded once the replica has answered all other
+  // commands of this client.
   struct Moved {
     Ticket ticket;
     std::string arguments;

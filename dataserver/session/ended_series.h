@@ -1,7 +1,8 @@
-// EndedSeries: the series of one link in which a command was late (cluster/upstream/README.md#late-commands).
-// The later commands of such a series are sent back, so their sender can retry all of them in their order.
+// EndedSeries remembers, for one link, each series of commands in which a command has missed its deadline
+// (cluster/upstream/README.md#late-commands). All later commands of an ended series are sent back unexecuted,
+// so that the sender can retry them in their original order.
 //
-// Pure. Owned by a PeerSession.
+// The class does no I/O. Each PeerSession owns one instance.
 #pragma once
 
 #include <cstdint>
@@ -18,18 +19,18 @@ class EndedSeries {
   struct Command {
     std::uint64_t client = 0;
     std::uint32_t series = 0;
-    std::uint64_t number = 0;  // on the link
+    std::uint64_t number = 0;  // The request number on the link.
   };
 
   bool empty() const { return ended_.empty(); }
-  // Whether the command's series has ended.
+  // Returns true if the command's series has ended.
   bool has(const Command& command) const { return ended_.contains({command.client, command.series}); }
-  // Returns the status with which the command must be sent back, or nothing if it may be executed.
-  // `ends_series`: it is late, and its sender will retry it.
+  // Returns the status with which the command must be sent back, or nullopt if the command may be executed.
+  // `ends_series` is true if the command has missed its deadline and its sender will retry it.
   std::optional<ReplyStatus> judge(const Command& command, bool ends_series);
 
  private:
-  // The numbers of the first and the last command that were sent back.
+  // The request numbers of the first and the last command of a series that were sent back.
   struct Span {
     std::uint64_t first = 0;
     std::uint64_t last = 0;
@@ -37,8 +38,10 @@ class EndedSeries {
 
   void forget_old(std::uint64_t number);
 
-  std::map<std::pair<std::uint64_t, std::uint32_t>, Span> ended_;  // by client and series
-  std::uint64_t forgets_at_ = 0;                                   // a command's number
+  // The key is the client and the series.
+  std::map<std::pair<std::uint64_t, std::uint32_t>, Span> ended_;
+  // The request number at which forget_old() is next called.
+  std::uint64_t forgets_at_ = 0;
 };
 
 }  // namespace ringhold

@@ -29,7 +29,8 @@ void ForwardingClient::answer_with_leaders(const std::function<void(ReplyWriter&
     ReplyWriter writer = replies().write();
     return answer(writer);
   }
-  replies().hold();  // one at a time: a reply may be long
+  // The reply may be large, so pause the client to let only one reply wait at a time.
+  replies().hold();
   forwarder_.leaders().when_known(guard_.wrap([this, answer, ticket = replies().defer()] {
     replies().complete_with(ticket, answer);
     replies().release();

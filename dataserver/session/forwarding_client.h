@@ -1,5 +1,5 @@
-// ForwardingClient: the ClusterClient of a data server's direct client. It also knows whether there is a
-// route to other servers yet, and answers with the right error if there is none.
+// ForwardingClient is the ClusterClient through which a data server forwards the commands of one direct
+// client. It also knows whether there is a route to other servers yet, and writes the right error if not.
 #pragma once
 
 #include <map>
@@ -20,7 +20,7 @@ class ForwardingClient final : public ClusterClient {
         channels_(channels) {}
   ~ForwardingClient() override { drop_subscriptions(); }
 
-  // Whether the server is, or was, part of a cluster whose topology it has not received yet.
+  // Returns true if this server is or was part of a cluster, but has not received the current topology yet.
   bool awaits_topology() const {
     return placement_.topology().remembered() != nullptr ||
            (placement_.topology().current() == nullptr && placement_.ownership().count() == 0 &&
@@ -45,7 +45,8 @@ class ForwardingClient final : public ClusterClient {
   const Placement& placement_ = shard_.placement();
   Forwarder& forwarder_;
   ChannelRegistry& channels_;
-  std::map<std::uint64_t, ChannelName> subscribed_;  // as given to ChannelRegistry::add_own
+  // The client's subscriptions by id, as they were passed to ChannelRegistry::add_own.
+  std::map<std::uint64_t, ChannelName> subscribed_;
   Guard guard_;
 };
 

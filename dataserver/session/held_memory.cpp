@@ -8,7 +8,7 @@
 namespace ringhold {
 
 std::size_t bytes_to_hold(const CommandRow& row, std::span<const std::string_view> args) {
-  // The nodes of the maps that a name stands in, here and in its holder.
+  // These constants estimate the map nodes that store a channel or key name, here and in HeldRequests.
   constexpr std::size_t kSubscriptionBytes = 512;
   constexpr std::size_t kWaitBytesPerWord = 384;
   constexpr std::size_t kNameCopies = 4;
@@ -18,7 +18,7 @@ std::size_t bytes_to_hold(const CommandRow& row, std::span<const std::string_vie
     bytes += kNameCopies * argument.size();
     longest = std::max(longest, argument.size());
   }
-  // XREADGROUP has its group in the queue of each stream.
+  // XREADGROUP stores the name of its group in the wait queue of each stream.
   if (row.id == CommandId::kXreadgroupWait) bytes += args.size() * longest;
   if (!row.has(kPubSub)) return bytes + kWaitBytesPerWord * args.size();
   const bool is_pattern = args[2].starts_with(static_cast<char>(ChannelKind::kPattern));

@@ -1,6 +1,7 @@
-// HeldMemory: counts the waiting commands and subscriptions that a data server holds, by client, and keeps
-// them within their share of --buffer-memory. When that is full, the client that holds most loses all that it
-// has there, so no client can use up the room of the others. One per server.
+// HeldMemory counts, for each client, the memory of the blocking commands and subscriptions that a data
+// server holds. It keeps the total within a share of --buffer-memory. When the share is full, all requests of
+// the client that uses the most memory are evicted, so no client can crowd out the others. Each server has
+// one instance.
 #pragma once
 
 #include <cstddef>
@@ -17,28 +18,29 @@
 
 namespace ringhold {
 
-// An upper bound of what a data server needs to hold this command.
+// Returns an upper bound of the memory that a data server needs to hold this command.
 std::size_t bytes_to_hold(const CommandRow& row, std::span<const std::string_view> args);
 
 class HeldMemory {
  public:
-  // A client, by the number of its link and its number there.
+  // Identifies a client by the id of its link and by its id on that link.
   using Name = std::pair<std::uint64_t, std::uint64_t>;
-  // Ends a request, which does not count any more.
+  // Called to end an evicted request. The request has already been removed from the count.
   using Evict = std::function<void(std::uint64_t link, std::uint64_t request)>;
 
   HeldMemory(BufferMemory& memory, Evict evict)
       : bytes_max_(limits::link_share(memory.limit())), reserved_(memory), evict_(std::move(evict)) {}
 
-  // False if the request must be refused, because its own client would hold most.
+  // Counts a request, and evicts larger clients if necessary. Returns false if the request must be refused,
+  // because there is no room and its own client would use the most memory.
   bool add(Name client, std::uint64_t request, std::size_t bytes);
-  // Ignores a request that does not count.
+  // Stops counting a request. Does nothing if the request is not counted.
   void remove(Name client, std::uint64_t request);
 
  private:
   struct Client {
     std::size_t bytes = 0;
-    std::map<std::uint64_t, std::size_t> requests;  // the bytes of each
+    std::map<std::uint64_t, std::size_t> requests;  // Maps a request's number to its bytes.
   };
   void set_bytes(Name name, Client& client, std::size_t bytes);
 
@@ -46,7 +48,7 @@ class HeldMemory {
   BufferMemory::Reservation reserved_;
   Evict evict_;
   std::map<Name, Client> clients_;
-  std::set<std::pair<std::size_t, Name>> by_bytes_;  // the clients
+  std::set<std::pair<std::size_t, Name>> by_bytes_;  // The clients, ordered by their bytes.
   std::size_t bytes_ = 0;
 };
 

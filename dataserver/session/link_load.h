@@ -1,8 +1,9 @@
-// LinkLoad: finds out whether commands queue on a link without their sender seeing any progress: large
-// requests are still arriving, or the link waits until other links have sent their replies. The server then
-// says on this link that it is busy. Pure.
+// LinkLoad detects that commands are queuing on a link while their sender sees no progress. This happens
+// while large requests are still arriving, or while the link waits for other links to send their replies. The
+// server then sends a busy signal on this link. The class does no I/O.
 //
-// Unsent output does not count. The sender sees replies arrive, and a flood of messages may never end.
+// Unsent output does not count as load, because the sender sees replies arrive, and because a flood of
+// Pub/Sub messages may never end.
 #pragma once
 
 #include <algorithm>
@@ -16,7 +17,7 @@ namespace ringhold {
 class LinkLoad {
  public:
   struct Sample {
-    bool has_input = false;  // such as the beginning of a frame
+    bool has_input = false;  // True if there is unprocessed input, such as an incomplete frame.
     bool awaits_memory = false;
   };
 
@@ -36,9 +37,12 @@ class LinkLoad {
  private:
   static constexpr int kPatientTicks = limits::kTransferPatience / limits::kHousekeepingInterval;
 
-  std::bitset<8> occupied_;  // at the last ticks
-  int patient_ticks_ = 0;    // for how long an incomplete request still counts as arriving
-  bool had_input_ = false;   // at the last tick
+  // Holds one bit for each recent tick, which is set if the link was receiving or waiting for memory.
+  std::bitset<8> occupied_;
+  // The number of further ticks for which an incomplete request still counts as arriving.
+  int patient_ticks_ = 0;
+  // True if there was unprocessed input at the previous tick.
+  bool had_input_ = false;
   bool has_received_ = false;
 };
 

@@ -12,8 +12,11 @@
 namespace ringhold {
 namespace {
 
-// Its transaction is committed, and its slots stay locked until it is taken. The home has checked its size,
-// but perhaps against another leader's flags. The beginning of the command is enough.
+// Returns true if the command is the UNLOCK step of a transaction across shards. Only the beginning of the
+// command has to be present.
+//
+// This step should not be refused, because its transaction is committed, and the slots stay locked until the
+// step is executed. The home shard has checked the step's size, but perhaps against another leader's limits.
 bool is_unlock_step(const CommandMessage& command) {
   const auto args = first_arguments(command.arguments);
   return args[0] == command_row(CommandId::kTransactStep).name &&
@@ -46,7 +49,8 @@ bool LinkMemory::has_room_for_replies() {
   return bytes <= limits::link_share(memory_.limit());
 }
 
-// In the order in which they came: else the link that has just sent its reply would take the room again.
+// Resumes the links in the order in which they were paused. Otherwise the link that has just sent its reply
+// would take the free memory again.
 void LinkMemory::resume_waiting() {
   for (std::size_t left = waiting_.size(); left > 0 && !waiting_.empty() && has_room_for_replies(); --left) {
     Link& link = *links_.at(waiting_.front());
@@ -95,7 +99,7 @@ bool LinkMemory::Link::queue_up() {
   return true;
 }
 
-// A script that is skipped stays unknown here: the command that names it gets NOSCRIPT.
+// If a frame with a script's text is skipped, the command that calls the script later gets NOSCRIPT.
 std::size_t LinkMemory::Link::await_frame(std::size_t missing) {
   if (gate_.admits(stream_, missing)) {
     if (gate_.is_receiving()) watch_progress();
@@ -138,14 +142,14 @@ bool LinkMemory::Link::send(const EventMessage& event) {
   ByteBuffer head;
   write_event_head(head, event);
   const std::string_view pieces[] = {head.view(), event.text};
-  // Small messages go on for longer, so that a flood of large ones costs only its own subscribers.
+  // Small messages have a higher limit, so that a flood of large messages affects only its own subscribers.
   const std::size_t limit = all_.memory_.limit();
   const bool is_small = head.size() + event.text.size() < limits::kCountedStepBytes;
   const bool is_sent =
       stream_.unsent() <= (is_small ? limit : limits::link_share(limit)) && stream_.send_shared(pieces);
   if (stream_.unsent() > limits::kOutputHighBytes) watch_progress();
   if (is_sent || event.requests.empty()) return is_sent;
-  // Later, because the registry is going through its subscriptions.
+  // Defer the eviction, because the ChannelRegistry is iterating over its subscriptions.
   if (to_evict_.empty())
     all_.world_.scheduler.defer(
         guard_.wrap([this] { std::ranges::for_each(std::exchange(to_evict_, {}), hooks_.evict); }));
@@ -162,7 +166,8 @@ void LinkMemory::Link::watch_progress() {
   stall_timer_->start(limits::kStalledLinkTime);
 }
 
-// After a long turn of this loop, the other end has had no chance yet.
+// Closes the link if it has made no progress while memory is short. Time in which this server's own loop was
+// busy does not count, because the peer could not make progress then.
 void LinkMemory::Link::close_if_stalled() {
   const ByteBuffer& input = stream_.input();
   const std::size_t unsent = stream_.unsent();

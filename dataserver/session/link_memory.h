@@ -1,12 +1,13 @@
-// LinkMemory: keeps what a data server holds for its proxies within --buffer-memory. A link carries the
-// commands of many clients, so it is the client that gets an error, and the link that waits.
+// LinkMemory keeps the memory that a data server uses for its links within --buffer-memory. A link carries
+// the commands of many clients, so a shortage of memory fails single requests or pauses the link:
 //
-//   large frames that arrive          FrameGate: they wait for memory, or get an error
-//   replies that have not left        no link executes commands while they fill their share
-//   waiting commands, subscriptions   HeldMemory: the client with most loses its own
-//   messages that have not left       their subscriptions end
+// - A large incoming frame waits for memory, or gets an error (FrameGate).
+// - While unsent replies fill their share of the memory, no link executes commands.
+// - If blocking commands and subscriptions fill their share, the largest client is evicted (HeldMemory).
+// - If a Pub/Sub message cannot be buffered, its subscriptions are ended.
 //
-// Only a link whose other end has stopped is closed. One per server; each PeerSession has a Link.
+// A link is closed only if its peer has stopped making progress. Each server has one LinkMemory, and each
+// PeerSession has one Link.
 #pragma once
 
 #include <cstdint>
@@ -31,7 +32,7 @@ class LinkMemory {
 
   explicit LinkMemory(const World& world);
   void report_waits(WaitReport& waits) const;
-  // Whether no link may execute commands until replies have left.
+  // Returns true if links are paused until unsent replies have left.
   bool holds_up_links() const { return !waiting_.empty(); }
 
  private:
@@ -42,9 +43,12 @@ class LinkMemory {
   BufferMemory& memory_;
   HeldMemory held_;
   std::map<std::uint64_t, Link*> links_;
-  std::set<std::uint64_t> backlogged_;  // links that may have much unsent
-  std::deque<std::uint64_t> waiting_;   // for those
-  MonoTime waiting_since_{};            // since one was last resumed
+  // The links that may have a large amount of unsent output.
+  std::set<std::uint64_t> backlogged_;
+  // The links that are paused until the backlogged links have sent their output, oldest first.
+  std::deque<std::uint64_t> waiting_;
+  // The time when the first link was paused, or when a link was last resumed.
+  MonoTime waiting_since_{};
   const std::unique_ptr<Timer> timer_;
 };
 
@@ -52,7 +56,8 @@ class LinkMemory::Link {
  public:
   struct Hooks {
     std::function<void()> resume;
-    std::function<void(std::uint64_t request)> evict;  // cancels it for lack of memory
+    // Cancels a request for lack of memory.
+    std::function<void(std::uint64_t request)> evict;
     std::function<void(const CommandMessage& command, std::string_view reply)> refuse;
   };
 
@@ -63,19 +68,21 @@ class LinkMemory::Link {
   Link& operator=(const Link&) = delete;
 
   // --- frames ---
-  // Whether the link must not execute commands now. If so, it is resumed later.
+  // Returns true if the link must not execute commands now. In that case Hooks::resume is called later.
   bool must_wait() { return (!all_.backlogged_.empty() || !all_.waiting_.empty()) && queue_up(); }
-  // The frame at the front of the input lacks so many bytes. Returns the bytes that it has dropped.
+  // Called when the first frame of the input is incomplete and needs `missing` more bytes. A frame for which
+  // there is no memory is refused and skipped. Returns the number of input bytes that were dropped.
   std::size_t await_frame(std::size_t missing);
-  // These two are FrameGate's.
+  // See FrameGate::drop_skipped and FrameGate::settle.
   std::size_t drop_skipped() { return gate_.drop_skipped(stream_); }
   void settle() { gate_.settle(stream_); }
 
   // --- replies ---
-  // Call it when the link stops because much is unsent.
+  // Must be called when the link stops executing commands because too much output is unsent.
   void on_backlog();
-  // Returns `reply` if the link has room for it, and else an error to send in its place.
-  // A write's reply may also use `spare_bytes`, which include all that the write has removed from the store.
+  // Returns `reply` if the link has memory for it, and otherwise an error to send instead. The reply to a
+  // write may exceed the limit by `spare_bytes`, which include the memory that the write has freed in the
+  // store.
   std::string_view fitted(std::string_view reply, bool has_changed_nothing, std::uint64_t spare_bytes);
 
   // --- held requests and messages ---
@@ -84,9 +91,10 @@ class LinkMemory::Link {
     return all_.held_.add({id_, message.client}, message.request, bytes);
   }
   void release(std::uint64_t client, std::uint64_t request) { all_.held_.remove({id_, client}, request); }
-  // Sends the message, or ends its subscriptions soon. False if it is neither sent nor has any.
+  // Sends a Pub/Sub message or an invalidation. If there is no memory for a message, its subscriptions are
+  // ended later in this turn. Returns false if the event was not sent and has no subscriptions to end.
   bool send(const EventMessage& event);
-  // The connection has closed.
+  // Releases the link's resources. Called when the connection has closed.
   void forget();
 
  private:
@@ -101,10 +109,11 @@ class LinkMemory::Link {
   Stream& stream_;
   const Hooks hooks_;
   FrameGate gate_;
-  std::set<std::uint64_t> to_evict_;  // subscriptions that have missed a message
+  // The subscriptions that have missed a message and must be ended.
+  std::set<std::uint64_t> to_evict_;
   const std::unique_ptr<Timer> stall_timer_;
-  // When that timer was started.
-  MonoTime watched_at_{};  // by Clock::listening_time
+  // The next four fields record the state of the link at the time when `stall_timer_` was started.
+  MonoTime watched_at_{};  // Measured by Clock::listening_time.
   std::size_t input_generation_ = 0;
   std::size_t input_bytes_ = 0;
   std::size_t unsent_ = 0;

@@ -17,7 +17,7 @@ void execute_for_merge(Dispatcher& dispatcher, const Store& store, const Call& c
   ReplyWriter plain_writer(plain, reply.version());
   dispatcher.execute(unstamped, plain_writer, {});
   const auto halves = split_aggregate(plain.view());
-  if (!halves || halves->size() != 2) return reply.raw(plain.view());  // an error reply
+  if (!halves || halves->size() != 2) return reply.raw(plain.view());  // The reply is an error.
   const auto keys = split_aggregate((*halves)[1]);
   INVARIANT(keys.ok());
   reply.array(2);

@@ -1,5 +1,5 @@
-// The replies of SCAN and RANDOMKEY to a peer, which merges them with those of other shards
-// (cluster/upstream/merge.h) and needs more than a client gets:
+// A peer merges the SCAN and RANDOMKEY replies of several shards (cluster/upstream/merge.h). For the merge,
+// the peer needs more data than a client gets, so these commands have special replies on a link:
 //
 //   SCAN       [next cursor, [key, position, ...]]    position: the cursor at which a scan would find the key
 //   RANDOMKEY  [key or null, number of keys]
@@ -13,7 +13,7 @@ inline bool is_merged_by_keys(const CommandRow& row) {
   return row.gather == Gather::kScan || row.gather == Gather::kRandom;
 }
 
-// Dispatcher::execute for these commands.
+// Executes SCAN or RANDOMKEY like Dispatcher::execute, but writes the reply in the format above.
 void execute_for_merge(Dispatcher& dispatcher, const Store& store, const Call& call, ReplyWriter& reply);
 
 }  // namespace ringhold

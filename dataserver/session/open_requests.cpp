@@ -9,7 +9,8 @@ namespace ringhold {
 
 namespace {
 
-// The other requests need no reply from a link that closes: Goodbye says that they were not executed.
+// Returns true if the request must be answered before its link closes. Other requests need no reply, because
+// the Goodbye message tells the sender that they were not executed.
 bool is_reply_owed(const OpenRequest& request) {
   return request.stage == OpenRequest::Stage::kRunning ||
          (request.stage == OpenRequest::Stage::kAwaitsLocks && !request.row->has(kBlocking));
@@ -35,7 +36,8 @@ OpenRequests::Handle OpenRequests::add(const CommandMessage& message, const Call
   return handle;
 }
 
-// The call may differ from the message: a read has lost its run's stamp, or an ATOMIC was unwrapped.
+// Copies the arguments and the stamp's session from the call, because they may differ from the message. A
+// read does not keep the stamp of its run, and an ATOMIC may have been unwrapped.
 OpenRequest::Copy& OpenRequests::keep_copy(Handle handle, const CommandMessage& message, const Call& call) {
   OpenRequest::Copy& copy = *(table_[handle].copy = std::make_unique<OpenRequest::Copy>());
   copy = {message, std::string(encoded_arguments(call.args).view())};
@@ -122,7 +124,8 @@ void OpenRequests::cancel(std::uint64_t number, bool is_evicted) {
   request.is_evicted = request.is_evicted || is_evicted;
   if (request.stage == Stage::kHeld) return holders_.of(*request.row).cancel(session_, number);
   if (request.stage == Stage::kAwaitsTime) return messages_->expire();
-  // A write may be a retry, whose outcome only the log knows. So it resumes, and is refused there.
+  // A write may be a retry, whose outcome only the log knows. So the write is resumed, and the log refuses it
+  // unless it was executed before.
   if (!request.row->has(kBlocking)) return locks_.expire(request.copy->ticket);
   if (!is_evicted && !request.copy->is_announced) return finish(found->second, ReplyStatus::kTooLate, {});
   finish(found->second, ReplyStatus::kDone, timeout_reply(request.copy->message.resp));

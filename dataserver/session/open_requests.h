@@ -1,13 +1,14 @@
-// OpenRequests: the requests of one link that were accepted and have no reply yet. The table has their
-// copies, memory and tenants. Whoever keeps a request waiting has only a handle, and says when it goes on.
+// OpenRequests is the table of one link's requests that were accepted and have no reply yet. The table owns
+// the copy of each request, and records its memory and its tenant. The component that makes a request wait
+// keeps only a handle, and uses the handle to resume or finish the request.
 //
-//   added by         it waits for                                       and leaves by
+//   added by         the request waits for                              removed by
 //   start()          the log, a script, the archive or a transaction    finish()
 //   hold()           an element, a message or followers (HeldRequests)  finish()
 //   await_locks()    its slots (LockGate)                               resume()
 //   await_time()     subscribers to find this server (HeldMessages)     resume()
 //
-// Part of a PeerSession. A command that is answered at once never enters the table.
+// Each PeerSession owns one table. A command that is answered at once never enters the table.
 #pragma once
 
 #include <map>
@@ -24,35 +25,39 @@ namespace ringhold {
 struct OpenRequest {
   enum class Stage : std::uint8_t { kFree, kRunning, kHeld, kAwaitsLocks, kAwaitsTime };
   struct Copy {
-    CommandMessage message;  // has the deadline, and a view of `arguments`
+    CommandMessage message;  // Its arguments are a view of the string below.
     std::string arguments;
     LockGate::Ticket ticket = 0;
-    bool is_announced = false;  // its sender has got kWaits
+    bool is_announced = false;  // True if the sender has been told that the command waits (kWaits).
     std::size_t bytes() const { return arguments.size() + LockGate::kWaiterBytes; }
   };
 
-  std::uint64_t number = 0;  // the sender's name for it
+  std::uint64_t number = 0;  // The number that the sender has given to the request.
   std::uint64_t client = 0;
   const CommandRow* row = nullptr;
   MonoTime since{};
   TopologyVersion version;
   TenantId tenant = kNoTenant;
   Stage stage = Stage::kFree;
-  bool is_tracked = false;                          // its client caches what it reads
-  bool is_evicted = false;                          // it is being cancelled for lack of memory
-  bool may_end_series = false;                      // see CommandMessage
-  ReplyStatus late_status = ReplyStatus::kTooLate;  // what it gets if the log calls it too late
+  // True if the client uses tracking, and so caches what it reads.
+  bool is_tracked = false;
+  // True if the request is being cancelled for lack of memory.
+  bool is_evicted = false;
+  // See CommandMessage::may_end_series.
+  bool may_end_series = false;
+  // The status to send if the log reports that the request has missed its deadline.
+  ReplyStatus late_status = ReplyStatus::kTooLate;
   std::uint32_t series = 0;
-  std::unique_ptr<Copy> copy;  // null unless it will be resumed
+  std::unique_ptr<Copy> copy;  // Null unless the request will be resumed.
 };
 
 class OpenRequests {
  public:
   using Handle = std::uint64_t;
-  // Both calls are about a request that has just left the table.
+  // The owner of the table. Both callbacks receive a request that has just been removed from the table.
   class Session : public HeldRequestHandler {
    public:
-    // Executes its copy. `is_late`: see LockGate::Waiter.
+    // Executes the request from its copy. `is_late` is true if the request has timed out waiting for a lock.
     virtual void on_resumed(const OpenRequest& request, bool is_late) = 0;
     virtual void on_finished(const OpenRequest& request, ReplyStatus status, std::string_view reply) = 0;
   };
@@ -62,17 +67,20 @@ class OpenRequests {
       : world_(world), locks_(locks), holders_(holders), memory_(memory), session_(session) {}
 
   Handle start(const CommandMessage& message, const Call& call);
-  // Returns the holder that the caller must add the request to, or null if there is no memory for it.
+  // Adds a request that will be held. Returns the holder to which the caller must pass the request, or null
+  // if there is no memory for the request.
   HeldRequests* hold(const CommandMessage& message, const Call& call);
-  // `announced`: the ticket of a command that waits on after kWaits.
+  // Adds a request that waits for locked slots. If the command has already waited and its sender has just
+  // been sent kWaits, `announced` is the command's previous ticket.
   void await_locks(const CommandMessage& message, const Call& call, LockGate::Ticket announced = 0);
-  // False if the PUBLISH need not wait: the time has come, and no earlier one waits.
+  // Adds a PUBLISH that must not be delivered before `until`. Returns false, and adds nothing, if that time
+  // has come and no earlier PUBLISH is waiting.
   bool await_time(const CommandMessage& message, const Call& call, MonoTime until);
 
   const OpenRequest& operator[](Handle handle) const { return table_[handle]; }
-  // Whether a blocking command that its client has sent after this request is waiting here.
+  // Returns true if the same client has sent a blocking command after `request` that is now waiting here.
   bool is_followed_by_wait(const OpenRequest& request) const;
-  // Whether the link has to stay open for a reply.
+  // Returns true if the link has to stay open because a request still needs its reply.
   bool owes_replies() const { return owed_ > 0; }
 
   void set_late_status(Handle handle, ReplyStatus status) { table_[handle].late_status = status; }
@@ -80,11 +88,12 @@ class OpenRequests {
   void finish(Handle handle, ReplyStatus status, std::string_view reply) {
     session_.on_finished(take(handle), status, reply);
   }
-  // The next two ignore a number that is not waiting.
+  // Finishes the held request with this number. Does nothing if no such request is held.
   void finish_held(std::uint64_t number, ReplyStatus status, std::string_view reply);
-  // Ends the wait as soon as possible. The request still gets a reply.
+  // Ends the wait of a request as soon as possible. The request still gets a reply. Does nothing if the
+  // request is not waiting.
   void cancel(std::uint64_t number, bool is_evicted = false);
-  // Cancels the requests of dropped tenants, whose databases others may get.
+  // Cancels the requests of deleted tenants, because their databases may be given to other tenants.
   void cancel_dropped(const Ownership& ownership);
   // Drops all requests without replies, because the link has closed.
   void clear();
@@ -101,11 +110,12 @@ class OpenRequests {
   const RequestHolders holders_;
   LinkMemory::Link& memory_;
   Session& session_;
-  std::vector<OpenRequest> table_;  // by handle
+  std::vector<OpenRequest> table_;  // Indexed by handle.
   std::vector<Handle> free_;
-  std::map<std::uint64_t, Handle> waiting_;  // by number: the requests that can be cancelled
+  // Maps the number of each request that can be cancelled to its handle.
+  std::map<std::uint64_t, Handle> waiting_;
   std::size_t owed_ = 0;
-  std::unique_ptr<HeldMessages> messages_;  // null until a PUBLISH has to wait
+  std::unique_ptr<HeldMessages> messages_;  // Null until a PUBLISH has to wait.
 };
 
 }  // namespace ringhold

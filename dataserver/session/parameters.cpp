@@ -12,11 +12,11 @@ namespace ringhold {
 
 namespace {
 
-// A limit of a packed encoding. Each is also added under its name from before Redis 7.
+// Adds a size limit of a packed encoding. A listpack limit is also added under its old ziplist name.
 void add_encoding_parameter(ConfigTable& config, Store& store, const std::string& name,
                             std::uint32_t EncodingLimits::*limit) {
   const auto get = [&store, limit] { return std::int64_t{store.options().encoding.*limit}; };
-  // A value that is too large for the encoding is reduced, as CONFIG GET then shows.
+  // A value that is too large for the encoding is clamped, and CONFIG GET shows the clamped value.
   const auto set = [&store, limit](std::int64_t value) {
     store.encoding().*limit = static_cast<std::uint32_t>(std::min(value, limits::kPackedItemsMax));
   };
@@ -28,8 +28,8 @@ void add_encoding_parameter(ConfigTable& config, Store& store, const std::string
   }
 }
 
-// list-max-listpack-size. The store counts only bytes. A positive value, a number of items in Redis, means
-// 8 KiB, which is Redis's limit in that case, too.
+// Adds list-max-listpack-size. The store limits list nodes by bytes only. In Redis, a positive value is a
+// number of items. Here any positive value means 8 KiB, which is also Redis's byte limit in that case.
 void add_list_node_size(ConfigTable& config, Store& store) {
   constexpr std::array<std::uint32_t, 5> kSizes = {4096, 8192, 16384, 32768, 65536};
   const auto shown = std::make_shared<std::int64_t>(-2);
@@ -44,8 +44,8 @@ void add_list_node_size(ConfigTable& config, Store& store) {
   }
 }
 
-// XADD and XTRIM with `~` depend on this size. All replicas must get the same result from the log, so a
-// durable shard ignores changes.
+// Adds stream-node-max-entries. The results of XADD and XTRIM with `~` depend on this size. All replicas must
+// get the same results from the log, so a durable shard ignores changes.
 void add_stream_node_size(ConfigTable& config, Store& store, bool is_durable) {
   const auto shown = std::make_shared<std::int64_t>(store.options().encoding.stream_entries);
   config.add(config_integer(
@@ -70,7 +70,7 @@ void add_parameters(ProcessState& process, const DataServerOptions& options, Loc
         // A running script keeps the limit that it began with.
         shard.work().when_idle([&shard, bytes] { shard.store().set_value_bytes_max(bytes); });
       },
-      // The range includes the value of --value-bytes-max.
+      // Widen the range if necessary, so that it includes the value of --value-bytes-max.
       {.min = static_cast<std::int64_t>(std::min<std::uint64_t>(limits::kMiB, options.value_bytes_max)),
        .max = static_cast<std::int64_t>(
            std::max<std::uint64_t>(limits::kBulkBytesMax, options.value_bytes_max))}));

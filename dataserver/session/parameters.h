@@ -1,4 +1,4 @@
-// The parameters of a data server that CONFIG shows and sets at run time.
+// Defines the parameters of a data server that CONFIG GET shows and CONFIG SET changes.
 #pragma once
 
 #include <string>
@@ -8,7 +8,7 @@
 
 namespace ringhold {
 
-// Adds them to `process.config`. All arguments must outlive its use.
+// Adds the parameters to `process.config`. All arguments must stay valid while the table is in use.
 void add_parameters(ProcessState& process, const DataServerOptions& options, LocalShard& shard,
                     KeyspaceNotifications& notifications);
 

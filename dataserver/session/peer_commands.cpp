@@ -1,4 +1,4 @@
-// PeerSession: the way of a command from its frame to its reply.
+// The part of PeerSession that takes a command from its frame to its reply.
 #include <fmt/format.h>
 
 #include "cluster/upstream/request.h"
@@ -25,7 +25,7 @@ Stamp stamp_of(const CommandMessage& message) {
   return {message.session, message.sequence, message.acknowledged_below, message.deadline, message.sharing};
 }
 
-// For a command that was not executed now.
+// Returns the reply status for a submitted command that the replica did not execute.
 ReplyStatus status_of(const OpenRequest& request, CommandEnd end) {
   if (end == CommandEnd::kChainBroken) return ReplyStatus::kChainBroken;
   return end == CommandEnd::kTooLate ? request.late_status : ReplyStatus::kNotLeader;
@@ -55,7 +55,7 @@ ReplyStatus status_of(const OpenRequest& request, CommandEnd end) {
 // `row` is null if the command is unknown.
 void PeerSession::handle_command(const PeerCommand& command, const CommandRow* row) {
   const CommandMessage& message = command.message;
-  // A sender with an older topology gets the new one before the refusal.
+  // If the sender has an older topology, send the new topology before any refusal.
   if (message.version < placement_.topology().version()) {
     peer_.known_version = std::max(peer_.known_version, message.version);
     parts_.control.show_topology(peer_);
@@ -75,7 +75,8 @@ void PeerSession::handle_command(const PeerCommand& command, const CommandRow* r
 [[gnu::always_inline]] inline void PeerSession::dispatch(const CommandMessage& message, Call& call,
                                                          bool is_late, bool is_announced) {
   const Verdict verdict = dispatcher_.admit(call, origin_of(message));
-  // The log refuses what meets a lock, unless it has been executed before.
+  // The command has timed out waiting for a lock. A write still goes to the log, which returns the stored
+  // reply if the write was executed before, and otherwise refuses it.
   if (is_late && verdict.action != Action::kLog && shard_.locks().is_locked(call)) {
     return verdict.action == Action::kWait ? write_reply(message.request, ReplyStatus::kTooLate)
                                            : write_error(message, kSlotIsLocked);
@@ -87,7 +88,7 @@ void PeerSession::handle_command(const PeerCommand& command, const CommandRow* r
   }
   switch (verdict.action) {
     case Action::kRun:
-      // Such a transaction takes the way of a script, because its reply has to wait.
+      // A transaction that publishes runs like a script, because its reply has to wait for its messages.
       if (is_transaction(*call.row) && is_publishing_transaction(*call.row, call.args)) [[unlikely]]
         return dispatcher_.run_script(call, timer_.read_at(), reply_later(message, call));
       if (call.row->id != CommandId::kSendMessage) return answer(message.request, call);
@@ -106,7 +107,8 @@ void PeerSession::handle_command(const PeerCommand& command, const CommandRow* r
   }
 }
 
-// Returns false, and does nothing, unless the script puts back elements that this server has taken.
+// Dispatches a script that puts back elements which this server has popped for a blocked client, after adding
+// the details that RecentTakes has recorded. Returns false, and does nothing, for any other script.
 bool PeerSession::dispatch_put_back(const CommandMessage& message, const Call& call) {
   const std::vector<std::string> added =
       parts_.blocked.recent_takes().complete_put_back(call.args, call.database);
@@ -154,7 +156,7 @@ void PeerSession::begin_atomic(const CommandMessage& message, Call& call) {
   };
   const LockGate& gate = shard_.locks();
   const std::chrono::milliseconds extra = extra_time_after_queue(message.waited);
-  // A client's own stamp cannot be renewed, so it must have time left for another round.
+  // A stamp from the client cannot be renewed, so its deadline must leave time for another round.
   const bool can_get_time = message.sharing != StampSharing::kSame || call.row->is_read_only() ||
                             message.deadline > shard_.log_time() + (gate.deadline() + extra).count();
   parts_.coordinator.begin(call, {.done = peer_.guard.wrap(done),
@@ -165,7 +167,7 @@ void PeerSession::begin_atomic(const CommandMessage& message, Call& call) {
 
 // --- commands that are answered at once ---
 
-// Executes the command, which writes its reply into the frame.
+// Executes the command, and lets it write its reply directly into the outgoing frame.
 void PeerSession::answer(std::uint64_t request, const Call& call) {
   ReplyWriter reply(replies_.begin(request), call.resp);
   execute(call, reply);
@@ -173,8 +175,8 @@ void PeerSession::answer(std::uint64_t request, const Call& call) {
   process_.stats.record_output(replies_.end());
 }
 
-// Only a first attempt is answered without the log: an earlier one might still take effect afterwards. If the
-// reply is lost, the retry is either executed, which is then the only execution, or gets this reply.
+// Only a first attempt is answered without the log, because an earlier attempt might still take effect after
+// the reply. If the reply is lost, the retry either gets the same reply or is the only execution.
 [[gnu::always_inline]] inline bool PeerSession::answer_if_idle(const CommandMessage& message,
                                                                const Call& call) {
   if (!message.is_first_attempt || message.sharing != StampSharing::kNone || refused_.is_full() ||
@@ -210,7 +212,7 @@ void PeerSession::execute(const Call& call, ReplyWriter& reply) {
   }
 }
 
-// The peer may have subscribers, so the reply follows the message.
+// Writes the reply after the message, because the sending peer may have subscribers of its own.
 void PeerSession::publish(std::uint64_t request, const Call& call) {
   const auto kind = static_cast<ChannelKind>(call.args[2].empty() ? 'c' : call.args[2].front());
   const std::string reply = fmt::format(
@@ -239,7 +241,7 @@ void PeerSession::hold(const CommandMessage& message, const Call& call, bool is_
   if (holder == nullptr) return write_refusal(message, kNoBufferMemory);
   const std::string known =
       with_last_ids(shard_.store(), *call.row, call.args, call.database, shard_.log_time());
-  // kWaits lets the sender forget its earlier attempts, so it must not come before their outcome.
+  // kWaits lets the sender forget its earlier attempts, so delay kWaits until their outcome is known.
   const bool announces_later = !is_announced && holder == &parts_.blocked && call.row->is_write() &&
                                call.row->id != CommandId::kOffer &&
                                parts_.blocked.may_have_taken(*call.stamp);
@@ -263,7 +265,8 @@ std::function<void(std::string_view)> PeerSession::reply_later(const CommandMess
   });
 }
 
-// The reply to a tracked command never waits: an invalidation of what it has read would overtake it.
+// Delays the reply to a script or transaction until its messages are delivered. The reply to a client with
+// tracking is never delayed, because an invalidation of the keys that it has read could overtake the reply.
 void PeerSession::finish_after_messages(std::uint64_t handle, std::string_view reply) {
   const OpenRequest& request = requests_[handle];
   const CommandRow& row = *request.row;
@@ -280,12 +283,14 @@ void PeerSession::on_end(std::uint64_t handle, CommandEnd end, std::string_view 
   if (end != CommandEnd::kDone) return requests_.finish(handle, status_of(requests_[handle], end), {});
   if (row.routing == Routing::kScatter && row.is_read_only() && !has_keys_of(requests_[handle].version))
     return requests_.finish(handle, ReplyStatus::kNotOwner, {});
-  // The log has ordered a SCAN after its client's writes, but its reply lacks what a proxy needs for merging.
+  // A SCAN went through the log only to follow its client's writes. That reply lacks the data that a proxy
+  // needs for merging, so execute the command again here.
   is_merged_by_keys(row) ? requests_.resume(handle) : finish_executed(handle, text);
 }
 
-// Whether the command can block, and end with nil, without having seen its keys. It cannot if it only looks
-// once, if an earlier attempt has taken an element, or if kWaits must say which ID `$` stands for.
+// Returns true if a blocking command may start to wait, and time out with nil, while its keys are still
+// locked. This is not allowed if the command only checks its keys once, if an earlier attempt has taken an
+// element, or if kWaits must report the stream ID that `$` stands for.
 bool PeerSession::may_time_out_unseen(const Call& call) {
   if (!call.row->has(kBlocking)) return false;
   const WaitingCommand command = unwrap_waiting(*call.row, call.args);
@@ -294,8 +299,8 @@ bool PeerSession::may_time_out_unseen(const Call& call) {
          with_last_ids(shard_.store(), *call.row, call.args, call.database, shard_.log_time()).empty();
 }
 
-// The tenant, the slot or the leadership may have gone meanwhile. A read needs no new confirmation of the
-// leader: it has had one since it came.
+// While the request waited, this server may have lost the tenant, the slot or the leadership, so these are
+// checked again. A read needs no new confirmation of the leadership, because it had one after it arrived.
 void PeerSession::on_resumed(const OpenRequest& request, bool is_late) {
   if (!peer_.is_open()) return;
   CommandMessage message = request.copy->message;
@@ -354,7 +359,8 @@ void PeerSession::on_finished(const OpenRequest& request, ReplyStatus status, st
     process_.stats.record_call(row.id, static_cast<std::uint64_t>(usec), reply);
   }
   stream_.flush();
-  // A cancelled waiter may end in the middle of another command, and has not kept the link open.
+  // A request that waited for a lock may be cancelled in the middle of another command. It did not keep the
+  // link open, so do not close the link here.
   if (is_finishing_ && request.stage != OpenRequest::Stage::kAwaitsLocks) close_if_done();
 }
 

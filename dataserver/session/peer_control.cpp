@@ -21,7 +21,7 @@ namespace ringhold {
 namespace {
 
 std::vector<SlotSize> largest_slots(const Store& store) {
-  std::vector<SlotSize> largest;  // descending
+  std::vector<SlotSize> largest;  // Sorted by descending size.
   std::uint64_t least = kLargeSlotBytesMin;
   for (std::uint16_t slot = 0; slot < kSlotCount; ++slot) {
     const std::uint64_t bytes = store.slot_bytes(Slot{slot});
@@ -64,8 +64,9 @@ void PeerControl::remove(const PeerConnection& peer) {
   if (peer.reply_bytes_max < limits::kReplyBytesMax) update_reply_bound();
 }
 
-// What a pop removes exists only in its reply. Wake-ups and the parts of transactions across shards do not
-// know which peer will pass it on, so the peer with the least memory decides.
+// Limits replies to the size that the peer with the least memory accepts. A popped element exists only in its
+// reply, so the reply must be deliverable. Wake-ups and the parts of transactions across shards do not know
+// which peer will deliver their reply.
 void PeerControl::update_reply_bound() {
   std::uint64_t least = 0;
   for (const auto& [id, peer] : peers_) {
@@ -138,7 +139,7 @@ void PeerControl::on_message(PeerConnection& peer, const HelloMessage& hello) {
   peer.client.name = hello.name;
   peer.reply_bytes_max = hello.reply_bytes_max;
   if (peer.reply_bytes_max < limits::kReplyBytesMax) update_reply_bound();
-  // Older connections of the link execute nothing more, even if they have received it.
+  // Abort older connections of the same link, so that they do not execute commands that they have buffered.
   for (const auto& [id, other] : peers_) {
     if (other->link != peer.link || other->link_generation >= peer.link_generation || !other->is_open())
       continue;
@@ -182,7 +183,7 @@ void PeerControl::on_message(PeerConnection& peer, const EditMessage& edit) {
 
 void PeerControl::on_message(PeerConnection& peer, const JoinMessage& join) {
   if (replica() != nullptr && replica()->leads() && join.level < replica()->level_to_join()) {
-    // The server keeps asking.
+    // The joining server asks repeatedly, so log the warning only once.
     if (!std::exchange(peer.is_too_old, true))
       log::warn("{} cannot join this shard: its release does not support the shard's log; upgrade it",
                 join.address);
@@ -205,7 +206,7 @@ void PeerControl::on_message(PeerConnection& /*peer*/, const LeaderZonesMessage&
 }
 
 void PeerControl::on_message(PeerConnection& peer, const TransferMessage& transfer) {
-  // An older proxy would spread the leaders over all zones again.
+  // An older proxy does not know leader-zones, and would spread the leaders over all zones again.
   if (peer.level < kLevelOfLeaderZones && !process_.leader_zones.empty() && !is_draining_) return;
   if (joiner_ != nullptr) joiner_->members().on_transfer(transfer);
 }
@@ -252,15 +253,16 @@ void PeerControl::show_topology(PeerConnection& peer) {
   peer.stream->flush();
 }
 
-// Only the server that made the topology sends it, or a proxy would get it from each of 1,000 servers. The
-// others report their version, so a peer that has missed it finds out.
+// Only the server that made the topology sends it, because a proxy would otherwise receive a copy from every
+// server. The other servers report only their version, so a peer that has missed the topology finds out.
 void PeerControl::announce_topology(const TopologyPtr& before) {
   if (!authority_.has_made_topology(before))
     return send_to_all([this](PeerConnection& peer) { write_pong(peer); });
   for (const auto& [id, peer] : peers_) show_topology(*peer);
 }
 
-// A cache leads itself; the address shows whether it is listed twice.
+// A cache has no term, and reports itself as the leader. The address lets a proxy detect a cache that is
+// listed twice.
 LeaderMessage PeerControl::leadership() const {
   LeaderMessage message = shard_.leadership();
   if (message.term == 0) message.leader = shard_.placement().self().text();
@@ -283,10 +285,12 @@ void PeerControl::on_load_changed() {
 }
 
 void PeerControl::tick() {
-  // A busy signal would make proxies hold back the commands that can be served.
+  // During long work on locked slots, send pongs. A busy signal would make proxies hold back the commands on
+  // other slots, too.
   if (shard_.locks().has_long_work()) send_to_all([this](PeerConnection& peer) { write_pong(peer); });
   on_load_changed();
-  // The loop runs, so its streams send no busy signal, but commands wait all the same.
+  // Streams send the busy signal by themselves only while the loop is stalled. Commands can also be delayed
+  // while the loop runs, so send the signal here in those cases.
   const bool is_saturated = process_.turns.take_waited_time() >= limits::kBusyAfter;
   const bool is_log_busy =
       replica() != nullptr && (replica()->awaits_busy_replica() || replica()->has_backlog());
@@ -330,7 +334,8 @@ void PeerControl::write_pong(PeerConnection& peer, std::uint64_t ping) {
   const StoreStats& stats = store.stats();
   const std::int64_t average_ttl_ms = store.average_ttl_ms(shard_.log_time());
   const control::Self self = shard_.identity();
-  // A new leader's store may lack the end of its log. Proxies ignore a number of keys without `applied`.
+  // A new leader may not have applied its whole log yet, so its number of keys may be wrong. It then sends 0
+  // as its applied index, which makes proxies ignore the number of keys.
   const bool knows_keys = replica() != nullptr && (!replica()->leads() || replica()->leads_with_all());
   PongMessage pong{topology_.version(),
                    shard_.log_time(),
@@ -383,7 +388,7 @@ void PeerControl::write_pong(PeerConnection& peer, std::uint64_t ping) {
       pong.cache->version = applied->version;
     }
   }
-  // These two are sent only with the usage.
+  // The wire format can carry the large slots and the cache's identity only together with the usage.
   if ((!pong.large_slots.empty() || pong.cache) && !pong.usage) pong.usage.emplace();
   pong.ping = ping;
   if (ping != 0) pong.resident_bytes = options_.probe->usage().resident_bytes;

@@ -1,7 +1,8 @@
-// PeerControl: everything on the connections of proxies and other data servers that is not about keys: the
-// greeting, pings, topologies, edits, requests to join, and the reports of this server's state.
+// PeerControl handles all messages from proxies and other data servers that are not about keys: the
+// handshake, pings, topologies, edits and requests to join. It also reports this server's state to the peers.
 //
-// One per server; it outlives the PeerSessions, which own the connections and pass these messages on.
+// Each server has one instance. It outlives the PeerSessions, which own the connections and pass these
+// messages on.
 #pragma once
 
 #include <cstdint>
@@ -29,20 +30,24 @@ struct ProcessState;
 
 struct PeerConnection {
   bool is_open() const { return !is_closing && !is_gone; }
-  // Logs the reason, sends it, and closes.
+  // Logs the reason, sends it to the peer, and closes the connection.
   void refuse(const std::string& reason);
 
   std::unique_ptr<Stream> stream;
-  ClientState client;  // for the slow log; the name is that of the Hello
+  // Identifies the peer in the slow log. The name comes from the Hello message.
+  ClientState client;
   std::uint64_t link = 0;
   std::uint64_t link_generation = 0;
-  ReleaseLevel level = kFirstLevel;  // check it before sending anything that older releases do not know
-  TopologyVersion known_version;     // the peer's, as far as it has said
+  // The peer's level. Check it before sending anything that older releases do not understand.
+  ReleaseLevel level = kFirstLevel;
+  // The topology version that the peer has last reported.
+  TopologyVersion known_version;
   TopologyVersion shown_version;
-  std::uint64_t reply_bytes_max = 0;  // see HelloMessage
+  std::uint64_t reply_bytes_max = 0;  // See HelloMessage::reply_bytes_max.
   LinkLoad load;
   bool has_greeted = false;
-  bool is_too_old = false;  // to join the shard; already logged
+  // True once it has been logged that the peer's release is too old to join the shard.
+  bool is_too_old = false;
   bool is_closing = false;
   bool is_gone = false;
   Guard guard;
@@ -50,27 +55,28 @@ struct PeerConnection {
 
 class PeerControl final : public ShardObserver {
  public:
-  // `joiner` and `durable` are null at a cache.
+  // `joiner` and `durable` are null if the shard is a cache.
   PeerControl(const DataServerOptions& options, LocalShard& shard, DurableShard* durable,
               ProcessState& process, const ServerInfo& info, Authority& authority, Joiner* joiner,
               const SlotMigrator& migrator, SlotImporter& importer);
 
   void add(PeerConnection& peer) { peers_.emplace(peer.client.id, &peer); }
   void remove(const PeerConnection& peer);
-  // False if the frame is malformed or unexpected.
+  // Handles one frame. Returns false if the frame is malformed or unexpected.
   bool handle(PeerConnection& peer, const Frame& frame);
   // Executes a command that is about this server, not about keys.
   void execute(const Call& call, ReplyWriter& reply);
 
-  // Sends the topology if the peer has an older one.
+  // Sends the topology if the peer has an older version.
   void show_topology(PeerConnection& peer);
-  // Writes this server's state: its topology version, counters, and what it refuses.
+  // Writes a Pong with this server's state: its topology version, its counters, and the commands it refuses.
   void write_pong(PeerConnection& peer, std::uint64_t ping = 0);
-  // Tells all peers of a new topology. `before`: the previous one, or null.
+  // Notifies all peers of a new topology. `before` is the previous topology, or null if there was none.
   void announce_topology(const TopologyPtr& before);
-  // Call it every limits::kHousekeepingInterval.
+  // Must be called every limits::kHousekeepingInterval.
   void tick();
-  // The name of a connected proxy or server that does not support that level; empty if all do.
+  // Returns the name of a connected proxy or server that does not support `level`, or an empty string if all
+  // peers support it.
   std::string older_peer(ReleaseLevel level) const;
 
   void on_leader_changed() override;
@@ -91,7 +97,7 @@ class PeerControl final : public ShardObserver {
   void on_message(PeerConnection& peer, const LeaderZonesMessage& message);
   void update_reply_bound();
   SiteFigures site(ReleaseLevel peer_level, bool with_disk) const;
-  // Calls `write` for each peer that has greeted and is open, and sends what it wrote.
+  // Calls `write` for each open peer that has completed the handshake, and flushes the peer's stream.
   template <typename Write>
   void send_to_all(Write write);
   LeaderMessage leadership() const;
@@ -108,7 +114,9 @@ class PeerControl final : public ShardObserver {
   const SlotMigrator& migrator_;
   SlotImporter& importer_;
   std::map<std::uint64_t, PeerConnection*> peers_;
-  std::pair<bool, bool> refused_{};  // commands on keys, and those that need memory, as last reported
+  // The state that was last reported to the peers. The first value is true if commands on keys are refused
+  // (BUSY). The second value is true if commands that need memory are refused (OOM).
+  std::pair<bool, bool> refused_{};
   bool is_draining_ = false;
 };
 

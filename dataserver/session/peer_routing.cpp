@@ -1,4 +1,4 @@
-// PeerSession: whether a command has come to the right server at the right time.
+// The part of PeerSession that checks whether a command has reached the right server in time.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -13,14 +13,14 @@
 
 namespace ringhold {
 
-// Finds the call's keys, and checks that its sender has picked the right server at the right time.
-// If not, it writes the reply.
+// Finds the call's keys, and checks that the command has reached the right server in time. If a check fails,
+// writes the reply and returns false.
 bool PeerSession::accept(const CommandMessage& message, Call& call) {
   const auto send_back = [&](ReplyStatus status) {
     write_reply(message.request, status);
     return false;
   };
-  // One client's invalid command must not close the link of all others: it gets an error reply.
+  // An invalid command gets an error reply. Closing the link would affect all other clients on it.
   const auto refuse = [&](std::string_view error) {
     write_error(message, error);
     return false;
@@ -35,7 +35,7 @@ bool PeerSession::accept(const CommandMessage& message, Call& call) {
   if (!shard_.leads_in(message.term)) return send_back(ReplyStatus::kNotLeader);
   const bool ends_series = message.may_end_series && message.deadline < shard_.log_time();
   if ((ends_series || !ended_series_.empty()) && is_sent_back_with_series(message, ends_series)) return false;
-  // Only the log knows what became of a command with a stamp.
+  // A stamped command may have been executed before, so only the log can decide whether it is too late.
   if (!message.may_end_series && (call.stamp->session == 0 || message.term == 0) &&
       is_overdue(message.deadline))
     return send_back(ReplyStatus::kTooLate);
@@ -59,7 +59,7 @@ bool PeerSession::accept(const CommandMessage& message, Call& call) {
   return serves_keys(message, call) || is_shard_offer(row, call.args) || send_back(ReplyStatus::kNotOwner);
 }
 
-// Writes the reply if it returns true.
+// If the command belongs to an ended series or ends its series, sends the command back and returns true.
 bool PeerSession::is_sent_back_with_series(const CommandMessage& message, bool is_late) {
   const EndedSeries::Command command{message.client, message.series, message.request};
   const std::optional<ReplyStatus> status = ended_series_.judge(command, is_late);
@@ -67,7 +67,9 @@ bool PeerSession::is_sent_back_with_series(const CommandMessage& message, bool i
   return status.has_value();
 }
 
-// A blocking command that is waiting may get its element at any moment, and would overtake what is sent back.
+// Returns true if a submitted command should be sent back with its series. A command is not recalled while a
+// later blocking command of its client waits. The blocking command may get its element at any moment, and
+// would then overtake the recalled command.
 bool PeerSession::recall(std::uint64_t handle, bool is_late) {
   const OpenRequest& request = requests_[handle];
   const EndedSeries::Command command{request.client, request.series, request.number};
@@ -78,10 +80,11 @@ bool PeerSession::recall(std::uint64_t handle, bool is_late) {
   return status.has_value();
 }
 
-// For commands that end no series. Those of a burst have nearly the same deadline. If one is late, the rest
-// go back with it, so that none overtakes it and its sender can retry them all.
+// Returns true if a command that cannot end a series must be sent back as late. The commands of a burst have
+// nearly the same deadline. If one command is late, the rest of the burst is sent back, too, so that no
+// command overtakes the late one and the sender can retry them all.
 bool PeerSession::is_overdue(UnixMs deadline) {
-  // With a short --deadline, a fixed span would also return new commands.
+  // With a short --deadline, a fixed span would also send back new commands.
   const auto span = std::min(limits::kLinkQueueTime, shard_.locks().deadline() / 8);
   if (deadline >= missed_deadline_ && deadline < missed_deadline_ + span.count()) return true;
   if (deadline >= shard_.log_time()) return false;
@@ -89,8 +92,9 @@ bool PeerSession::is_overdue(UnixMs deadline) {
   return true;
 }
 
-// Whether the sender has allowed a command by users that have changed since. It checks the command again with
-// the new topology. The bound only rises, so later commands of the same client are sent back, too.
+// Returns true if the sender authorised a command with a topology whose users have changed since. The sender
+// then checks the command again with the new topology. The required version only rises, so later commands of
+// the same client are sent back, too.
 bool PeerSession::has_outdated_users(TopologyVersion version) {
   const MonoTime now = world_.clock.turn_time();
   if (users_required_ <= version && version < placement_.users_since() && now >= keeps_required_until_) {
@@ -100,14 +104,18 @@ bool PeerSession::has_outdated_users(TopologyVersion version) {
   return version < users_required_;
 }
 
-// A shard's name may have passed to another shard, and a lone server may have become part of a cluster.
+// Returns true if the shard that a command names is this server's shard. The command names the shard by id,
+// because a name may have passed to another shard. A standalone server may also have joined a cluster.
 bool PeerSession::is_meant(std::string_view shard) const {
   return placement_.topology().current() == nullptr ? shard == kOnlyShard
                                                     : shard == shard_.served_shard().hex();
 }
 
-// A command over several keys is refused as a whole, although this shard may still own some of their slots:
-// later commands of its client that were sent by the same topology must not overtake it there.
+// Returns true if this server serves all keys of the command.
+//
+// A command on several keys is refused as a whole, even if this shard still owns some of its slots. Later
+// commands of the same client must not overtake it on those slots. So the client is recorded in `bounced_`,
+// and all its commands are refused until the sender uses a newer topology.
 bool PeerSession::serves_keys(const CommandMessage& message, const Call& call) {
   const bool is_bounced = bounced_.contains(message.client);
   // A sender without a topology assumes that this is the only shard.
@@ -118,13 +126,15 @@ bool PeerSession::serves_keys(const CommandMessage& message, const Call& call) {
   // If a slot is being handed over, a newer topology will show the outcome.
   const bool gets_newer_topology =
       message.version < placement_.topology().version() || placement_.is_handing_over();
-  // The hand-over has ended without one. On a new link, the sender repeats the client's commands in order.
+  // The hand-over has ended without a newer topology, so the client would be refused for ever. Close the
+  // link. The sender then repeats the client's commands in order on a new link.
   if (is_bounced && !gets_newer_topology && !is_finishing_) {
     world_.scheduler.defer(peer_.guard.wrap([this] {
       if (peer_.is_open()) finish();
     }));
   }
-  // The sender of a held message may have that topology already.
+  // If the command has waited here, its sender may already use a newer topology. Do not record the client
+  // then.
   if (gets_newer_topology && message.version >= sent_version_) bounced_.insert(message.client);
   return false;
 }
@@ -137,7 +147,8 @@ bool PeerSession::serves_keyspace(const CommandMessage& message, const CommandRo
   return is_covered && !(changes_what_moves(row) && parts_.backpressure.awaits_hand_over());
 }
 
-// A fence waits for the commands that were accepted before its slots were closed.
+// Returns true if this server still serves the keys of a command that has waited. Slots that are closed for a
+// hand-over count until their fence is applied, because the fence waits for commands accepted earlier.
 bool PeerSession::still_serves(const CommandMessage& message, const Call& call) {
   if (call.row->routing == Routing::kScatter) return has_keys_of(message.version);
   const std::optional<Fence>& fence = shard_.state().moves().fence();
@@ -149,8 +160,8 @@ bool PeerSession::still_serves(const CommandMessage& message, const Call& call) 
   });
 }
 
-// Whether the store has exactly the slots that this topology gives the shard. An entry of the log drops or
-// adopts keys a moment before its topology is in use.
+// Returns true if the store holds exactly the slots that topology `version` assigns to this shard. A log
+// entry drops or adopts keys shortly before its topology comes into use.
 bool PeerSession::has_keys_of(TopologyVersion version) {
   const TopologyPtr& applied = shard_.state().moves().topology();
   return version.is_none() || (placement_.ownership().covers(version) &&

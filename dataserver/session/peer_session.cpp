@@ -49,7 +49,7 @@ void PeerSession::resume() {
   timer_.begin();
   handle_received();
   memory_.settle();
-  // The input may change before the next call.
+  // Drop the decoded commands, because they point into the input, which may change before the next call.
   commands_.forget();
   shard_.store().read_ahead({});
   timer_.settle();
@@ -80,7 +80,7 @@ void PeerSession::handle_received() {
   }
 }
 
-// Decodes the next commands, and has their keys read from memory together.
+// Decodes the next commands, and prefetches their keys together.
 void PeerSession::read_commands() {
   static_assert(CommandReader::kWindowMax <= kKeysAhead);
   commands_.read(stream_.input().view());
@@ -133,7 +133,7 @@ void PeerSession::consume(std::size_t bytes) {
   const std::size_t capacity = stream_.input().capacity();
   const bool was_taken = std::exchange(is_taken_, false);
   stream_.input().consume(was_taken ? 0 : bytes);
-  // Commands that were read ahead have moved, or have been freed.
+  // If the input buffer has moved or was freed, the decoded commands point to invalid memory.
   if (was_taken || stream_.input().capacity() != capacity) commands_.forget();
 }
 
@@ -143,14 +143,14 @@ LargeBytes PeerSession::take(std::string_view bytes) {
   return memory;
 }
 
-// Later commands and frames wait with this one, which keeps their order.
+// While a command waits, all later commands and frames of the link wait, too, which keeps them in order.
 bool PeerSession::must_wait(const CommandRow& row, Database database) {
   if (parts_.backpressure.is_possible() && parts_.backpressure.must_wait(row, database)) return true;
   return row.is_read_only() &&
          !reads_.open(shard_, timer_.read_at(), consumed_, consumed_ + stream_.input().size());
 }
 
-// Pings may be stuck after a command that waits for a script, so pongs are sent unasked.
+// Pings may be queued behind a command that waits for a script, so send pongs without being asked.
 void PeerSession::report_waiting() {
   if (!shard_.work().is_busy()) return;
   parts_.control.write_pong(peer_);
@@ -173,16 +173,17 @@ bool PeerSession::handle(const Frame& frame) {
 void PeerSession::on_message(std::vector<std::uint64_t> requests, std::string_view channel,
                              std::string_view text) {
   if (!peer_.is_open()) return;
-  // By the topology, the peer knows that the channel has moved here (PatternOrder).
+  // Send the topology first, so that the peer knows that the channel has moved here (PatternOrder).
   parts_.control.show_topology(peer_);
   const EventMessage event{std::move(requests), channel, text};
-  // Invalidations that have no room become one of all keys.
+  // If there is no memory for an invalidation, send an empty event instead, which invalidates all keys.
   if (!memory_.send(event)) write_message(stream_.output(), EventMessage{});
   process_.stats.record_output(kFrameHeaderBytes + event.requests.size() + channel.size() + text.size());
   stream_.flush();
 }
 
-// Writes with NOLOOP repeat their invalidations. A link that is closed invalidates all its keys.
+// Writes with NOLOOP repeat their invalidations, so the backlog needs a limit. Closing the link is safe,
+// because the peer then invalidates all its keys.
 void PeerSession::invalidate(std::string_view keys) {
   invalidation_bytes_ = std::min(invalidation_bytes_, stream_.unsent()) + keys.size();
   if (invalidation_bytes_ <= limits::kMessagesWaitingMax) return on_message({}, {}, keys);
@@ -193,15 +194,16 @@ bool PeerSession::is_alive() const {
   return world_.clock.listening_time() - received_at_ < limits::kPeerSilenceMax;
 }
 
-// --- the end ---
+// --- closing ---
 
-// Deferred, because a frame may be in the middle of being handled.
+// The close is deferred, because this function may be called while a frame is being handled.
 bool PeerSession::on_outdated() {
   if (is_finishing_ || std::exchange(is_renewal_, true)) return true;
   world_.scheduler.defer(peer_.guard.wrap([this] {
     if (peer_.is_open()) finish();
   }));
-  // A LOCK that is owed a reply may wait for an UNLOCK that is no longer read. Lost steps are sent again.
+  // An unanswered LOCK may wait for an UNLOCK that this session no longer reads. So close the link after a
+  // timeout. The sender repeats the steps that were lost.
   renewal_timer_ = world_.scheduler.make_timer([this] {
     if (!carries_steps_ || !peer_.is_open()) return;
     peer_.is_closing = true;

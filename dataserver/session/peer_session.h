@@ -1,8 +1,8 @@
-// PeerSession: a connection from a proxy, or from a forwarding data server, by ringhold-peer/1.
+// PeerSession serves one ringhold-peer/1 connection from a proxy or from a forwarding data server.
 //
-// Life: accepted → Hello → commands and other messages, in the order in which they come → closed. It keeps
-// each client's commands in order, and leaves the other messages to PeerControl. Replies are written straight
-// into the stream's output, and leave in one TLS write per loop turn.
+// The peer first sends Hello, and then commands and other messages, which are handled in their order of
+// arrival. The session keeps each client's commands in order, and passes the other messages to PeerControl.
+// Replies are written directly into the stream's output, and leave in one TLS write per loop turn.
 #pragma once
 
 #include <cstdint>
@@ -49,21 +49,23 @@ class PeerSession final : private StreamHandler,
     Publisher& publisher;
   };
 
-  // `closed` is called once, from one of the session's callbacks: destroy the session later.
+  // `closed` is called once, from within one of the session's callbacks, so it must not destroy the session
+  // immediately.
   PeerSession(std::uint64_t id, std::unique_ptr<Stream> stream, const World& world, const Parts& parts,
               std::function<void()> closed);
   ~PeerSession() override;
 
-  // Handles what has been received. Call it at the start, and when Backpressure lets commands continue.
+  // Handles the received input. Must be called once at the start, and whenever Backpressure lets commands
+  // continue.
   void resume();
-  // Answers what has been received, says Goodbye, closes.
+  // Answers the commands that have been received, sends Goodbye, and closes the connection.
   void finish();
   void on_tenants_changed() { requests_.cancel_dropped(placement_.ownership()); }
-  // See KeyTracking::Send.
+  // Sends the peer an invalidation of tracked keys. See KeyTracking::Send.
   void invalidate(std::string_view keys);
 
  private:
-  // --- peer_session.cpp: frames, messages to subscribers, and the end ---
+  // --- peer_session.cpp: frames, messages to subscribers, and closing ---
   void on_input() override;
   void on_drained() override { resume(); }
   void on_closed(const Error& why) override;
@@ -72,13 +74,14 @@ class PeerSession final : private StreamHandler,
   LargeBytes take(std::string_view bytes) override;
   void handle_received();
   void read_commands();
-  // These take what stands at the front of the input. False if the session cannot go on now.
+  // These two functions handle the first command or frame of the input. They return false if the session
+  // cannot continue now.
   bool take_command(const PeerCommand& command);
   bool take_frame();
   void consume(std::size_t bytes);
   bool must_wait(const CommandRow& row, Database database);
   void report_waiting();
-  // False if the frame is malformed or unexpected.
+  // Returns false if the frame is malformed or unexpected.
   bool handle(const Frame& frame);
   void on_message(std::vector<std::uint64_t> requests, std::string_view channel,
                   std::string_view text) override;
@@ -107,26 +110,31 @@ class PeerSession final : private StreamHandler,
     return {message.tenant, message.tracking, message.client, peer_.client.id, peer_.client.address};
   }
   void handle_command(const PeerCommand& command, const CommandRow* row);
-  // `is_late`: it has waited for a lock in vain. `is_announced`: see OpenRequest::Copy.
+  // `is_late` is true if the command has timed out waiting for a lock. `is_announced` is true if the sender
+  // has already received kWaits.
   void dispatch(const CommandMessage& message, Call& call, bool is_late = false, bool is_announced = false);
-  // False if the command is to be dispatched now; it may have become the one that an ATOMIC carried.
+  // Handles a command that is part of a transaction across shards, or that must wait for a lock. Returns
+  // false if the caller should dispatch the command now. In that case an ATOMIC is replaced by the command
+  // inside it.
   bool meets_transactions(const CommandMessage& message, Call& call);
   bool dispatch_put_back(const CommandMessage& message, const Call& call);
   void begin_atomic(const CommandMessage& message, Call& call);
   void answer(std::uint64_t request, const Call& call);
-  // For a command that would be submitted to the log. False if it still has to be.
+  // Answers a write without the log if the write changes nothing. Returns false if it must still be
+  // submitted.
   bool answer_if_idle(const CommandMessage& message, const Call& call);
   void record_answer(const Call& call, std::string_view reply);
   void execute(const Call& call, ReplyWriter& reply);
   void publish(std::uint64_t request, const Call& call);
   void write_reply(std::uint64_t request, ReplyStatus status, std::string_view reply = {});
-  // Every command that is refused before the log ends here. `reply` is in RESP, and `error` is its text.
+  // Every command that is refused before it reaches the log is answered by one of these two functions.
+  // `reply` is encoded in RESP, whereas `error` is plain text.
   void write_refusal(const CommandMessage& message, std::string_view reply);
   void write_error(const CommandMessage& message, std::string_view error);
   void hold(const CommandMessage& message, const Call& call, bool is_announced);
   bool may_time_out_unseen(const Call& call);
   std::function<void(std::string_view)> reply_later(const CommandMessage& message, const Call& call);
-  // Answers a request that was executed, after the messages that it may have published.
+  // Sends the reply to an executed request, after any Pub/Sub messages that the request has published.
   void finish_executed(std::uint64_t handle, std::string_view reply);
   void finish_after_messages(std::uint64_t handle, std::string_view reply);
   void on_end(std::uint64_t handle, CommandEnd end, std::string_view text, const Stamp& stamp) override;
@@ -149,15 +157,23 @@ class PeerSession final : private StreamHandler,
   FrameParser parser_;
   CommandReader commands_;
   ReplyFrames replies_{stream_.output()};
-  TopologyVersion sent_version_;        // the newest topology by which a command on this link was sent
-  std::uint64_t sent_term_ = 0;         // likewise
-  std::set<std::uint64_t> bounced_;     // clients with a refused command that was sent by it: see serves_keys
-  std::uint64_t consumed_ = 0;          // bytes of finished commands and other frames
-  std::uint64_t last_position_ = 0;     // when finishing: frames from here on are not executed
-  std::size_t invalidation_bytes_ = 0;  // at most so many are unsent
-  TopologyVersion users_required_;      // commands that were sent by older topologies are sent back
+  // The newest topology version with which a command on this link was sent.
+  TopologyVersion sent_version_;
+  // The term with which the latest commands on this link were sent.
+  std::uint64_t sent_term_ = 0;
+  // The clients that have had a command refused under `sent_version_`. See serves_keys().
+  std::set<std::uint64_t> bounced_;
+  // The number of input bytes that have been handled.
+  std::uint64_t consumed_ = 0;
+  // While the session is finishing, frames from this input position on are not executed.
+  std::uint64_t last_position_ = 0;
+  // An upper bound of the bytes of invalidations that are still unsent.
+  std::size_t invalidation_bytes_ = 0;
+  // Commands that were sent with an older topology version than this are sent back.
+  TopologyVersion users_required_;
   MonoTime keeps_required_until_{};
-  UnixMs missed_deadline_ = 0;  // of the first command of the last late burst
+  // The deadline of the first command in the most recent late burst. See is_overdue().
+  UnixMs missed_deadline_ = 0;
   LinkMemory::Link memory_{
       process_.links,
       peer_.client.id,
@@ -171,13 +187,17 @@ class PeerSession final : private StreamHandler,
   ReadGate reads_{world_.scheduler, [this] { resume(); }};
   CommandTimer timer_{world_.clock, process_.stats, process_.slowlog};
   std::unique_ptr<Timer> renewal_timer_;
-  std::unique_ptr<Timer> busy_timer_;  // null: it has never waited for a script
+  std::unique_ptr<Timer> busy_timer_;  // Null until a command has had to wait for a script.
   MonoTime received_at_{};
-  bool is_queued_ = false;  // waiting for its share of a later turn (TurnShare)
-  bool is_taken_ = false;   // the current frame's memory was handed on
+  // True while the session waits for its share of a later loop turn (TurnShare).
+  bool is_queued_ = false;
+  // True if take() has handed the memory of the current frame to a new owner.
+  bool is_taken_ = false;
   bool is_finishing_ = false;
-  bool carries_steps_ = false;  // of transactions across shards
-  bool is_renewal_ = false;     // see GoodbyeMessage
+  // True if the link has carried steps of transactions across shards.
+  bool carries_steps_ = false;
+  // True if the connection closes only to be replaced by a new one. See GoodbyeMessage.
+  bool is_renewal_ = false;
 };
 
 }  // namespace ringhold

@@ -1,4 +1,4 @@
-// ProcessState: the counters, logs and settings of a data server that are not about its shard.
+// ProcessState holds the counters, logs and settings of a data server that do not belong to its shard.
 #pragma once
 
 #include "cluster/admin/cluster_reply_cache.h"
@@ -38,8 +38,10 @@ struct ProcessState {
   ProcessFacts facts;
   LinkMemory links;
   UsageGauge usage;
-  std::optional<CopyProgress> copy;  // ArchiveCommands::progress, as of the last tick
-  ServerEvents* const events;        // null: the server keeps none
+  // The value of ArchiveCommands::progress at the last tick.
+  std::optional<CopyProgress> copy;
+  // Null if the server does not record events.
+  ServerEvents* const events;
 };
 
 }  // namespace ringhold

@@ -12,7 +12,8 @@ namespace ringhold {
 
 namespace {
 
-// Each refusal carries the key, so a long one is replaced. Every slot has a number of at most six digits.
+// Returns `key` if it is short, and otherwise a short key in the same slot, because each refusal stores a
+// copy of the key. For every slot, some number of at most six digits hashes to that slot.
 std::string short_key_beside(std::string_view key) {
   constexpr std::size_t kShortKeyBytes = 256;
   if (key.size() <= kShortKeyBytes) return std::string(key);
@@ -32,13 +33,13 @@ bool RefusedWrites::is_acknowledged(const Refusal& refusal, const Stamp& later) 
   return refusal.stamp.session == later.session && refusal.stamp.sequence < later.acknowledged_below;
 }
 
-// Other stamps need no record. A chain ends at a command without one, later commands wait for a flush, and a
-// client's own stamps are ordered by replica/client_order.h.
+// Shared stamps need no record. A chain stops at the first command that has no stored reply. Later commands
+// wait for a flush. Stamps from clients are ordered by replica/client_order.h.
 void RefusedWrites::add(const Stamp& stamp, std::string_view reply, const Call* idle) {
   if (stamp.session == 0 || stamp.sharing != StampSharing::kNone || !shard_.deduplicates() ||
       shard_.log_level() < kLevelOfBounds || broken(Bug::kRefusalNotLogged))
     return;
-  // A sender has no more commands than this in flight on one link, so it has received the oldest refusal.
+  // A sender has at most this many commands in flight on one link, so it has received any older refusal.
   const std::size_t in_flight_max = limits::kUpstreamQueueRequestsMax + limits::kRunCommandsMax;
   while (!empty() && (is_acknowledged(refusals_.front(), stamp) || refusals_.size() > in_flight_max)) pop();
   const bool is_same = !empty() && *refusals_.back().reply == reply;
@@ -60,13 +61,13 @@ RefusedWrites::Refusal RefusedWrites::pop() {
   return refusal;
 }
 
-// Whether an entry that names this key now is ahead of any fence for it.
+// Returns true if a log entry that names this key now precedes any fence for the key's slot.
 bool RefusedWrites::is_open(const NamedKey& key) const {
   return shard_.placement().ownership().owns(slot_of(key.name, key.database));
 }
 
-// The refusals name the slot of `next`, so no fence stops them that does not also stop that command. If one
-// may do so, they are logged again before the command that follows.
+// The refusals are logged under the slot of `next`, so a fence can stop them only if it also stops `next`. If
+// a fence may stop them, the refusals are kept, and are logged again before the following command.
 void RefusedWrites::log_before(const Call& next) {
   if (next.keys.empty() || next.row->has(kPubSub)) return;
   const NamedKey next_key{next.database, short_key_beside(next.args[next.keys.front()])};

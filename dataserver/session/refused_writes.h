@@ -1,12 +1,12 @@
-// RefusedWrites: the stamped writes of one link that were refused before they reached the log. A write that
-// was answered as a read, because it changed nothing, counts as refused here.
+// RefusedWrites remembers the stamped writes of one link that were refused before they reached the log. A
+// write that changed nothing and was answered like a read also counts as refused here.
 //
-// If the link breaks before a refusal arrives, the sender repeats the write, and its reason may be gone by
-// then. It must not take effect after a later command that was executed meanwhile. So the refusals enter the
-// log, as the replies of their stamps, just before the link's next command does. A refusal itself waits for
-// nothing, and one that is acknowledged first costs no entry.
+// If the link breaks before a refusal arrives, the sender repeats the write, and the reason for the refusal
+// may be gone by then. The repeated write must not take effect after a later command that was executed in the
+// meantime. So just before the link's next command enters the log, each refusal is logged as the reply to its
+// stamp. The refusal itself is sent at once, and it needs no log entry if the sender acknowledges it first.
 //
-// Owned by a PeerSession.
+// Each PeerSession owns one instance.
 #pragma once
 
 #include <cstddef>
@@ -27,23 +27,25 @@ class RefusedWrites final : private ReplicaClient {
   RefusedWrites(const RefusedWrites&) = delete;
   RefusedWrites& operator=(const RefusedWrites&) = delete;
 
-  // `reply` is in RESP. `idle` is the command, if that was answered as a read.
+  // Records a refusal. `reply` is encoded in RESP. If the write was answered like a read because it changed
+  // nothing, `idle` points to the command.
   void add(const Stamp& stamp, std::string_view reply, const Call* idle = nullptr);
-  // Whether it holds so many large replies that no further write should be answered as a read.
+  // Returns true if so many large replies are held that no further write should be answered like a read.
   bool is_full() const { return large_bytes_ > limits::kMiB; }
   bool empty() const { return refusals_.empty(); }
-  // Call it before `next` is submitted to the log, or begins to wait for an element.
+  // Submits the recorded refusals to the log. Must be called before `next` is submitted or starts to block.
   void log_before(const Call& next);
 
  private:
   struct Refusal {
     Stamp stamp;
-    std::shared_ptr<const std::string> reply;  // shared, since a flood of refusals has one reason
-    // Only for a large reply, which moves to another shard with the slot that its entry names.
+    // The reply is shared, because a flood of refusals usually has a single reason.
+    std::shared_ptr<const std::string> reply;
+    // Set only for a large reply. When slots migrate, the stored reply moves with the slot of this key.
     std::optional<NamedKey> key;
   };
 
-  // Whether a later stamp says that the sender has received the refusal.
+  // Returns true if the stamp `later` shows that the sender has received the refusal.
   static bool is_acknowledged(const Refusal& refusal, const Stamp& later);
   void push(Refusal refusal);
   Refusal pop();
@@ -51,8 +53,10 @@ class RefusedWrites final : private ReplicaClient {
   void on_end(std::uint64_t tag, CommandEnd end, std::string_view text, const Stamp& stamp) override;
 
   LocalShard& shard_;
-  std::deque<Refusal> refusals_;  // oldest first
-  std::size_t large_bytes_ = 0;   // of the replies that have a key
+  // The oldest refusal is first.
+  std::deque<Refusal> refusals_;
+  // The total size of the replies whose Refusal::key is set.
+  std::size_t large_bytes_ = 0;
   std::size_t submitted_ = 0;
 };
 

@@ -16,7 +16,7 @@ void report_script_calls(LocalShard& shard, ProcessState& process, const Clock& 
   hooks.on_denial = [&, client_with = std::move(client_with)](
                         const acl::User& user, const acl::Denial& denial, const CommandRow& script) {
     const MonoTime now = clock.turn_time();
-    // Little is known of a proxy's client.
+    // For a client of a proxy, this server knows only the id and the user.
     ClientState client{.id = shard.noloop_client() & ~kWithoutNoloop,
                        .user = user.name(),
                        .connected_at = now,

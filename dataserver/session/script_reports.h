@@ -1,4 +1,4 @@
-// Enters what scripts call into the process's statistics and its ACL LOG.
+// Records the commands that scripts call in the process's statistics, and their denials in the ACL LOG.
 #pragma once
 
 #include <cstdint>
@@ -9,7 +9,8 @@
 
 namespace ringhold {
 
-// `client_with`: the client of this server that has this id, or null. The rest must outlive all scripts.
+// `client_with` returns the direct client that has the given id, or null if there is none. The other
+// arguments must outlive all scripts.
 void report_script_calls(LocalShard& shard, ProcessState& process, const Clock& clock,
                          std::function<const ClientState*(std::uint64_t id)> client_with);
 

@@ -70,7 +70,8 @@ void ServerEvents::on_transfer_command(const Call& call, std::uint64_t client) {
   job_clients_[*run] = client;
 }
 
-// All shards get the same token. An export has no time of a backup.
+// A backup sends the same token to all shards, so their events get the same id. An export has no backup time,
+// and is not recorded.
 void ServerEvents::record_backup(std::string_view argument, std::uint64_t client) {
   const std::optional<ArchiveAck> ack = decode_archive_ack(argument);
   if (!ack) return;
@@ -120,7 +121,7 @@ void ServerEvents::record_leadership() {
                .shard = name});
 }
 
-// Each shard, and each later leader, records the same events. They have the job's own time.
+// Every shard and every later leader records the same events, because id and time come from the job itself.
 void ServerEvents::record_jobs() {
   std::map<std::uint64_t, std::string_view> before = std::exchange(job_states_, {});
   for (const LoadJob& job : shard_.state().loader().jobs()) {

@@ -1,7 +1,8 @@
-// ServerEvents: a data server's part in the cluster's events (cluster/events/README.md). It records what its
-// clients do, and what only a shard's leader sees: elections, flushes by scripts, backups and loads.
+// ServerEvents records a data server's share of the cluster's events (cluster/events/README.md). These are
+// the actions of its clients, and the things that only a shard's leader sees: elections, flushes by scripts,
+// backups, restores and imports.
 //
-// One per server that keeps events, on its loop. It outlives the sessions.
+// A server that records events has one instance, which runs on the server's loop and outlives the sessions.
 #pragma once
 
 #include <cstdint>
@@ -22,21 +23,21 @@ class ServerEvents final : public EventSink {
  public:
   ServerEvents(const World& world, LocalShard& shard);
 
-  // Call it when the data directory is locked and read.
+  // Opens the event file. Must be called after the data directory has been locked and read.
   void open_file(const std::string& data_dir);
-  // Saves the last events. `done` is called in a later callback.
+  // Saves the remaining events. `done` is called in a later callback.
   void finish(std::function<void()> done);
-  // Call it every limits::kHousekeepingInterval, and before a proxy gets the newest events.
+  // Must be called every limits::kHousekeepingInterval, and before the newest events are sent to a proxy.
   void tick();
 
-  // Adds to a flush that it has reached only this shard, if that is so.
+  // Records a flush event. If the flush has reached only this shard, the event's text says so.
   void report(ClusterEvent event) override;
   EventCallers& callers() override { return log_.callers(); }
   events::EventLog& log() { return log_; }
-  // A command of Routing::kShard has reached this leader. `client`: CommandMessage::client.
+  // Called when a command with Routing::kShard reaches this leader. `client` is CommandMessage::client.
   void on_transfer_command(const Call& call, std::uint64_t client);
 
-  // False if the message is malformed.
+  // Returns false if the message is malformed.
   bool on_message(PeerConnection& peer, const EventsMessage& message);
   void send_now() { exchange_.send_now(); }
   void send_now(const PeerConnection& peer) { exchange_.send_now(&peer); }
@@ -54,9 +55,12 @@ class ServerEvents final : public EventSink {
   events::EventExchange exchange_{world_, log_};
   std::unique_ptr<events::EventFile> file_;
   std::uint64_t recorded_term_ = 0;
-  std::uint64_t recorded_period_ = 0;  // the id of the last event about a continuous backup's period
-  std::map<std::uint64_t, std::string_view> job_states_;  // as recorded, by LoadSpec::run
-  std::map<std::uint64_t, std::uint64_t> job_clients_;    // that have last begun or ended them
+  // The id of the last event that reported the period which a continuous backup covers.
+  std::uint64_t recorded_period_ = 0;
+  // The last recorded state of each job, by LoadSpec::run.
+  std::map<std::uint64_t, std::string_view> job_states_;
+  // The client that has last begun or ended each job, by LoadSpec::run.
+  std::map<std::uint64_t, std::uint64_t> job_clients_;
 };
 
 }  // namespace ringhold

@@ -12,7 +12,7 @@ namespace ringhold {
 
 namespace {
 
-// Of a job's title and of its error, which are in every pong: enough for a few sentences.
+// A job's title and error are sent in every pong, so each is cut to the length of a few sentences.
 constexpr std::size_t kJobTextBytesMax = 500;
 
 }  // namespace
@@ -32,7 +32,8 @@ TransferFigures ServerInfo::transfers() const {
   TransferFigures figures;
   figures.backup_at = shard_.state().claims().backup_at();
   figures.is_followed = shard_.state().claims().is_followed();
-  const bool reports_progress = process_.usage.usage().has_value();  // they travel together
+  // A pong can carry the progress only together with the usage.
+  const bool reports_progress = process_.usage.usage().has_value();
   if (reports_progress) figures.copy = process_.copy;
   const ShardLoader& loader = shard_.state().loader();
   figures.left_out_users = loader.left_out_users();
@@ -66,7 +67,7 @@ ReplicationFigures ServerInfo::replication_info() const {
     if (leader.ok()) {
       info.leader = *leader;
     } else if (durable_ == nullptr && !shard_.placement().is_misplaced()) {
-      info.leader = forwarder_.own_shard()->replicas.front();  // a cache's first replica serves
+      info.leader = forwarder_.own_shard()->replicas.front();  // A cache is served by its first replica.
     }
   } else if (durable_ != nullptr && durable_->leads()) {
     const raft::Core& core = *replica()->core();
@@ -157,15 +158,15 @@ ShardHealth ServerInfo::shard_health(const Shard& shard) const {
   return health;
 }
 
-// The status of one of the shard's replicas, as this one knows it.
+// Returns the status of one of the shard's replicas, as this replica sees it.
 ReplicaStatus ServerInfo::replica_status(const raft::Member& member) const {
   const raft::Core& core = *replica()->core();
   ReplicaStatus status{member.address, "follower", "unknown"};
   if (core.leader() == member.id) {
     status.role = "leader";
   } else if (!core.is_settled_voter(member.id)) {
-    // Operators may stop a leader when they see a follower, so a replica without a committed vote is not
-    // shown as one.
+    // An operator who sees a follower may decide to stop the leader. So a replica is shown as a learner until
+    // its promotion to voter is committed.
     status.role = "learner";
   }
   status.is_voter = member.role == raft::MemberRole::kVoter;

@@ -1,4 +1,5 @@
-// ServerInfo: what a data server reports about itself in INFO, CLUSTER and METRICS. It only reads.
+// ServerInfo gathers what a data server reports about itself in INFO, CLUSTER and METRICS. It changes
+// nothing.
 #pragma once
 
 #include <string>
@@ -24,26 +25,27 @@ class ServerInfo {
     ReplicationFigures replication;
   };
 
-  // `durable` is `shard`, or null at a cache.
+  // `durable` points to the same object as `shard`, or is null if the shard is a cache.
   ServerInfo(const Clock& clock, LocalShard& shard, const DurableShard* durable, const Forwarder& forwarder,
              ProcessState& process)
       : clock_(clock), shard_(shard), durable_(durable), forwarder_(forwarder), process_(process) {}
 
-  // The parts that are not needed stay empty.
+  // Fills only the parts of the snapshot that `needs` asks for.
   Snapshot snapshot(ServerNeeds needs) const;
-  // The leader and the dead replicas of a shard, as far as this server knows.
+  // Returns the leader and the dead replicas of a shard, as far as this server knows them.
   ShardHealth shard_health(const Shard& shard) const;
-  // The cluster as this server sees it, with the stats of its own shard only.
+  // Returns this server's view of the cluster. Only its own shard has statistics.
   ClusterStatus cluster_status() const;
   ClusterCommandContext cluster_context(const CommandRow& row, std::span<const std::string_view> args,
                                         ReplyWriter& reply) const;
-  // Empty if this server does not lead.
+  // Returns how far each follower is behind, or nothing if this server is not the leader.
   std::vector<FollowerLag> follower_lags() const;
-  // Empty unless the server has the log of a shard.
+  // Returns the members of the shard, or nothing if this server has no log.
   std::vector<MemberFigures> members() const;
-  // The shard's newest backup and its open job.
+  // Returns the time of the shard's newest backup, and its unfinished restores and imports.
   TransferFigures transfers() const;
-  // The age of the backup if this server leads, and the figures of its replica once that has started.
+  // Writes the backup and job metrics if this server is the leader, and the replica's metrics once the
+  // replica has started.
   void write_replica_metrics(MetricsWriter& out) const;
 
  private:

@@ -1,7 +1,8 @@
-// ShutdownCommand: SHUTDOWN at a data server. One per server.
+// ShutdownCommand executes SHUTDOWN at a data server. Each server has one instance.
 //
-// It saves while the server still serves, so that it can refuse if that fails; only then it asks for the
-// stop. Meanwhile a cache refuses writes, so that the file has all that were acknowledged.
+// The backup file is saved while the server is still running, so that SHUTDOWN can fail if the save fails.
+// Only then is the server asked to stop. A cache refuses writes during the save, so the file contains every
+// acknowledged write.
 #pragma once
 
 #include <functional>
@@ -19,9 +20,9 @@ class ShutdownCommand {
   ShutdownCommand(LocalShard& shard, CacheBackups* file, std::function<void()> stop)
       : shard_(shard), file_(file), stop_(std::move(stop)) {}
 
-  // A ShutdownHandler.
+  // Has the signature of a ShutdownHandler.
   void execute(const ShutdownOptions& options, const ShutdownDone& done);
-  // Whether the server is stopping without a save, and so need not wait for an endless script.
+  // Returns true if the server is stopping without a save, and so need not wait for an endless script.
   bool discards() const { return discards_; }
 
  private:
@@ -32,10 +33,13 @@ class ShutdownCommand {
   LocalShard& shard_;
   CacheBackups* const file_;
   const std::function<void()> stop_;
-  std::vector<ShutdownDone> waiting_;  // for the save; one for each connection at most
-  bool is_forced_ = false;             // by one of them
+  // The SHUTDOWN commands that wait for the save. Each connection has at most one.
+  std::vector<ShutdownDone> waiting_;
+  // True if one of the waiting commands has the option FORCE.
+  bool is_forced_ = false;
   bool discards_ = false;
-  Guard saving_;  // is replaced when nobody waits for that save any more
+  // Guards the callback of the running save. It is replaced when no command waits for that save any more.
+  Guard saving_;
 };
 
 }  // namespace ringhold

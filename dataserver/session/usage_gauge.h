@@ -1,4 +1,4 @@
-// UsageGauge: samples the processor time and the memory of a data server, once a second.
+// UsageGauge samples the CPU time and the memory of a data server once a second.
 #pragma once
 
 #include <chrono>
@@ -14,7 +14,7 @@ namespace ringhold {
 
 class UsageGauge {
  public:
-  // Call it every limits::kHousekeepingInterval.
+  // Must be called every limits::kHousekeepingInterval.
   void sample(const ProcessProbe& probe, std::uint64_t memory_limit_bytes, MonoTime now) {
     const std::chrono::duration<double> elapsed = now - sampled_at_;
     if (usage_ && elapsed < std::chrono::seconds(1)) return;
@@ -28,16 +28,16 @@ class UsageGauge {
     cpu_seconds_ = cpu_seconds;
     sampled_at_ = now;
   }
-  // Call it after sample().
+  // Must be called after sample(), which resets the value.
   void set_copied(CopiedKey key) {
     if (usage_) usage_->copied = std::move(key);
   }
-  // Likewise.
+  // Must be called after sample(), which resets the value.
   void set_backup_failure(const std::string& why) {
-    constexpr std::size_t kBytesMax = 500;  // it is in every pong
+    constexpr std::size_t kBytesMax = 500;  // The text is sent in every pong.
     if (usage_) usage_->backup_failure = why.substr(0, kBytesMax);
   }
-  // Nullopt if the probe knows nothing, as in the simulator.
+  // Returns nullopt if the probe has no measurements, as in the simulator.
   const std::optional<ServerUsage>& usage() const { return usage_; }
 
  private:
