@@ -19,23 +19,25 @@ using CommandSet = std::bitset<kCommandCount>;
 
 inline constexpr const char* kRuleSyntaxError = "Syntax error";
 
-// The reader that a text of rules is written for. Peers may run an older release: see README.md.
+// The reader for whom rules are written as text. Peers may run an older release, so they get a form that
+// every release accepts (see README.md).
 enum class Audience : std::uint8_t { kPeople, kPeers };
 
-// The commands of each category, by its name without '@'.
+// Returns the commands of each ACL category. The map's keys are the category names without '@'.
 const std::map<std::string, CommandSet, std::less<>>& categories();
 
 class CommandRules {
  public:
-  // Precondition: the rule begins with '+' or '-'. Errors have Redis's words.
+  // Applies one rule. Errors use the same wording as Redis.
+  // Precondition: the rule begins with '+' or '-'.
   Result<void> apply(std::string_view given);
 
   bool allows(CommandId id) const { return allowed_[static_cast<std::size_t>(id)]; }
-  // Whether a rule such as +select|1 allows it with this first argument.
+  // Returns true if a rule such as +select|1 allows the command with this first argument.
   bool allows_with(CommandId id, std::string_view first) const;
   bool allows_all() const { return begins_with_all_ && rules_.empty(); }
   bool allows_all_of(const CommandRules& other) const;
-  // Rules that give the same: "-@all +get".
+  // Returns a list of rules that allows the same commands, for example "-@all +get".
   std::string text(Audience audience = Audience::kPeople) const;
 
  private:
@@ -45,7 +47,8 @@ class CommandRules {
   CommandSet allowed_;
   std::set<std::pair<CommandId, std::string>> first_arguments_;
   bool begins_with_all_ = false;
-  std::vector<std::string> rules_;  // since +@all or -@all, without those that later ones have replaced
+  // The rules since the last +@all or -@all. A rule is dropped when a later rule replaces it.
+  std::vector<std::string> rules_;
 };
 
 }  // namespace ringhold::acl

@@ -8,19 +8,19 @@
 namespace ringhold::acl {
 
 struct Denial {
-  // Where several selectors refuse a command, the one that came furthest in this order gives the reason.
+  // If several selectors refuse a command, the reason that comes last in this list is reported.
   enum class Reason : std::uint8_t { kNone, kDatabase, kCommand, kArguments, kKey, kSortPattern, kChannel };
 
   Reason reason = Reason::kNone;
-  std::uint32_t position = 0;    // of the key or channel among the arguments
-  std::string_view object = {};  // the command's name, the key, the channel, or the option of SORT
+  std::uint32_t position = 0;    // The index of the refused key or channel among the arguments.
+  std::string_view object = {};  // The refused command name, key, channel or SORT option.
 
   explicit operator bool() const { return reason != Reason::kNone; }
-  // The reason as ACL LOG names it.
+  // Returns the reason as ACL LOG shows it.
   std::string_view reason_name() const;
-  // A sentence in Redis's words. Only one that `names_object` has the key or the channel.
+  // Returns the message that Redis would give. It includes the key or channel only if `names_object` is true.
   std::string text(std::string_view user, bool names_object = false) const;
-  // The same with its error code.
+  // Returns text() preceded by its error code.
   std::string error(std::string_view user) const;
 };
 

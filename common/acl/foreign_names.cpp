@@ -9,8 +9,9 @@ namespace ringhold::acl {
 
 namespace {
 
-// Names stay here when Ringhold gains them, because older releases refuse their rules.
-// A command stands for all its subcommands. Those of Redis 7.0 are in common/command/absent_commands.cpp.
+// A name stays in this list after Ringhold implements the command, because older releases still refuse rules
+// for it. A command includes all its subcommands. The missing commands of Redis 7.0 are listed in
+// common/command/absent_commands.cpp.
 constexpr std::string_view kForeignNames =
     // Redis 8.8
     "@array arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset "
@@ -20,12 +21,12 @@ constexpr std::string_view kForeignNames =
     // Valkey 9.1
     "client|capa client|import-source cluster|cancelslotmigrations cluster|flushslot "
     "cluster|getslotmigrations cluster|migrateslots clusterscan commandlog script|show "
-    // Their Sentinels. The address of --sentinel has this command, but checks no rules.
+    // Sentinel. Ringhold has this command at the --sentinel address, but checks no rules there.
     "sentinel "
-    // The modules that their packages may have
+    // The categories of the modules that are packaged with Redis or Valkey.
     "@bloom @cms @cuckoo @json @search @tdigest @timeseries @topk";
 
-// The commands of those modules have these names in front of a dot.
+// The commands of the modules begin with one of these prefixes and a dot.
 constexpr std::string_view kModulePrefixes = "_ft bf cf cms ft json search tdigest timeseries topk ts";
 
 bool is_listed(std::string_view list, std::string_view name) {

@@ -1,5 +1,6 @@
-// The commands and categories that rules from Redis 8 and Valkey 9 may name although Ringhold lacks them.
-// Such a rule is kept, and has no effect until a release has the command. Other unknown names are mistakes.
+// The commands and categories of Redis 8 and Valkey 9 that Ringhold lacks, but accepts in ACL rules. A rule
+// with one of these names is kept, and has no effect until a release implements the command. Any other
+// unknown name is an error.
 #pragma once
 
 #include <string_view>

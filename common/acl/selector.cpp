@@ -23,7 +23,7 @@ Error pattern_after_all(std::string_view kind, std::string_view list) {
       kind, list)};
 }
 
-// What stands in front of a pattern's first special character.
+// Returns the part of a pattern before its first special character.
 std::string_view plain_head(std::string_view pattern) {
   return pattern.substr(0, pattern.find_first_of("*?[\\"));
 }
@@ -66,7 +66,7 @@ Result<void> Selector::apply(std::string_view rule) {
   return {};
 }
 
-// ~PATTERN, %R~PATTERN, %W~PATTERN or %RW~PATTERN.
+// Applies a rule of the form ~PATTERN, %R~PATTERN, %W~PATTERN or %RW~PATTERN.
 Result<void> Selector::add_keys(std::string_view rule) {
   if (has_all_keys_) return pattern_after_all("keys", "patterns");
   const std::size_t tilde = std::min(rule.find('~'), rule.size());
@@ -120,7 +120,7 @@ Denial Selector::check(const Request& request, CommandId checked_as) const {
   return has_all_keys_ ? Denial() : check_keys(request);
 }
 
-// Precondition: some database is not allowed.
+// Precondition: at least one database is forbidden.
 bool Selector::allows_databases_of(const Request& request) const {
   const CommandRow& row = request.row;
   if (row.id == CommandId::kFlushall || row.routing == Routing::kShard) return false;
@@ -138,7 +138,7 @@ bool Selector::allows_database(std::int64_t number) const {
 
 Denial Selector::check_keys(const Request& request) const {
   const auto& [row, args, database] = request;
-  // Backups and restores carry any key.
+  // The commands of backups and restores can access any key.
   if (row.routing == Routing::kShard) return {Reason::kKey, 0, "*"};
   thread_local std::vector<std::uint32_t> positions;
   if (!key_positions(row, args, positions)) return {Reason::kArguments, 0, row.name};
@@ -159,7 +159,7 @@ bool Selector::allows_key(std::string_view key, std::uint16_t flags) const {
          });
 }
 
-// The patterns of SORT lead to keys that nobody knows beforehand.
+// The BY and GET patterns of SORT can lead to any key, so they need the right to read all keys.
 Denial Selector::check_sort(Words args) const {
   const auto reads_all = [](const Pattern& one) { return one.text == "*" && (one.rights & kReadRight) != 0; };
   if (std::any_of(keys_.begin(), keys_.end(), reads_all)) return {};
@@ -199,7 +199,9 @@ bool Selector::allows_all_of(const Selector& other) const {
          (has_all_channels_ || (!other.has_all_channels_ && covers(channels_, other.channels_)));
 }
 
-// A pattern is covered by itself, by a prefix with a star, or, if it is a plain name, by one that matches it.
+// Returns true if each pattern in `narrow` is covered by a pattern in `wide`. A pattern is covered by an
+// equal pattern, or by a prefix of it followed by a star. A literal name is also covered by any pattern that
+// matches it.
 bool Selector::covers(const std::vector<Pattern>& wide, const std::vector<Pattern>& narrow) {
   std::map<std::string_view, unsigned> rights;
   for (const Pattern& one : wide) rights[one.text] = one.rights;

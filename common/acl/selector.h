@@ -1,5 +1,5 @@
-// Selector: one set of commands, keys, channels and databases. A user may do what one of its selectors allows
-// as a whole.
+// Selector: a set of allowed commands, keys, channels and databases. A user may execute a command if a single
+// one of the user's selectors allows all of it.
 #pragma once
 
 #include <algorithm>
@@ -16,25 +16,25 @@
 
 namespace ringhold::acl {
 
-// A command in its full form, whose number of arguments has been checked.
+// A command to check. Short forms have been expanded, and the number of arguments has been validated.
 struct Request {
   const CommandRow& row;
   Words args;
-  int database = 0;  // the selected one, by the number that the client knows
+  int database = 0;  // The selected database, as the client numbers it.
 };
 
-// The characters that separate rules, and that no rule or name may have.
+// The characters that separate rules. No rule or name may contain them.
 inline constexpr std::string_view kBlanks{" \t\r\n\v\f\0", 7};
 
 class Selector {
  public:
-  // Errors have Redis's words.
+  // Applies one rule. Errors use the same wording as Redis.
   Result<void> apply(std::string_view rule);
 
-  // `checked_as`: the command that the selector must allow.
+  // Checks the request. `checked_as` is the command that the rules must allow, for example SET for REST PUT.
   Denial check(const Request& request, CommandId checked_as) const;
-  // True only if check() allows the command. It knows just the usual case: one key, which a rule such as
-  // ~shop:* allows.
+  // A fast path for the usual case: a command with one key that a rule such as ~shop:* allows. If it returns
+  // true, check() allows the command too. If it returns false, the caller must use check().
   bool plainly_allows(const Request& request) const {
     const KeySpec& keys = request.row.keys;
     const bool has_one_key =
@@ -47,21 +47,22 @@ class Selector {
              return key.starts_with(prefix.front()) && key.starts_with(prefix);
            });
   }
-  // A client's pattern must be one of the rules, letter by letter.
+  // If `is_pattern` is true, `name` must be exactly equal to one of the allowed patterns.
   bool allows_channel(std::string_view name, bool is_pattern) const;
-  // `flags`: KeyFlag.
+  // `flags` holds the KeyFlag bits that say how the command uses the key.
   bool allows_key(std::string_view key, std::uint16_t flags) const;
   bool allows_database(std::int64_t number) const;
   bool allows_everything() const;
-  // True only if it allows whatever `other` allows. It compares patterns in the usual cases only.
+  // Returns true only if this selector allows everything that `other` allows. The test is conservative: it
+  // may return false for unusual patterns.
   bool allows_all_of(const Selector& other) const;
 
-  // The parts as ACL GETUSER shows them. That of databases is empty if all are allowed.
+  // These functions return the fields of ACL GETUSER. databases_text() is empty if all databases are allowed.
   std::string commands_text() const { return commands_.text(); }
   std::string keys_text() const;
   std::string channels_text() const;
   std::string databases_text() const;
-  // Rules that make a new selector equal to this one.
+  // Returns the rules that recreate this selector.
   std::string text(Audience audience) const;
 
  private:
@@ -85,7 +86,8 @@ class Selector {
   bool has_all_keys_ = false;
   bool has_all_channels_ = false;
   std::vector<Pattern> keys_;
-  std::vector<std::string> prefixes_;  // of those that give both rights, and are plain up to a last star
+  // The prefixes of the key patterns that have the form PREFIX* and allow both reading and writing.
+  std::vector<std::string> prefixes_;
   std::vector<Pattern> channels_;
   std::bitset<kSelectableDatabases> databases_ = std::bitset<kSelectableDatabases>().set();
 };

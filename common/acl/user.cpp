@@ -17,7 +17,7 @@ namespace ringhold::acl {
 
 namespace {
 
-// The command that REST GET stands for, by the type of the value.
+// For each value type, the command whose permission REST GET needs.
 constexpr std::pair<ValueType, CommandId> kWholeReads[] = {{ValueType::kString, CommandId::kGet},
                                                            {ValueType::kList, CommandId::kLrange},
                                                            {ValueType::kHash, CommandId::kHgetall},
@@ -83,7 +83,7 @@ Result<void> User::apply_rule(std::string_view rule) {
     return {};
   }
   if (is("reset")) {
-    // Leaving its tenant would give it other keys.
+    // The user stays in its tenant, because leaving would give it access to different keys.
     std::string tenant = tenant_;
     *this = User(name_);
     tenant_ = std::move(tenant);
@@ -128,7 +128,7 @@ Result<void> User::add_selector(std::string_view rules) {
   Selector& selector = selectors_.emplace_back();
   for (const std::string_view rule : words_of(rules)) {
     if (Result<void> applied = selector.apply(rule); !applied) return applied;
-    // In the user's text it would end the selector.
+    // When the user's text is parsed again, this parenthesis would end the selector.
     if (rule.ends_with(')'))
       return Error{"A rule in a selector cannot end with ')'; in a pattern, write [)]"};
   }
@@ -149,7 +149,7 @@ Denial User::check(const Request& request) const {
     return {Denial::Reason::kCommand, 0, request.row.name};
   switch (request.row.id) {
     case CommandId::kClientStamp:
-      return {};  // without it, the write behind it could be executed twice
+      return {};  // Always allowed, because the next write could be executed twice without its stamp.
     case CommandId::kRestPut:
       return check_as(request, CommandId::kSet);
     case CommandId::kRestDelete:

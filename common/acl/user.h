@@ -1,4 +1,4 @@
-// User: a name with its ways to log in and its selectors. Immutable once it is shared.
+// User: an ACL user, with a name, credentials and selectors. A User must not be modified once it is shared.
 #pragma once
 
 #include <memory>
@@ -15,23 +15,23 @@ inline constexpr std::string_view kDefaultUser = "default";
 
 // Splits a line at blanks.
 std::vector<std::string_view> words_of(std::string_view line);
-// Whether it is 64 hex digits in lower case.
+// Returns true if `text` consists of 64 lower-case hex digits.
 bool is_sha256(std::string_view text);
 
 struct RuleError {
-  std::size_t index = 0;  // of the word with which the rule begins
-  std::string rule;       // may have a password
-  std::string cause;      // empty: a selector is not closed
+  std::size_t index = 0;  // The index of the rule's first word.
+  std::string rule;       // The rule's text, which may contain a password.
+  std::string cause;      // The message. It is empty if the error is a missing ')'.
 };
 
 class User {
  public:
-  // It is off, and may do nothing.
+  // Creates a user that is disabled and has no rights.
   explicit User(std::string name);
-  // The user that caller_text() describes; nullopt if this release does not understand the text.
+  // Parses the result of caller_text(). Returns nullopt if this release does not understand the text.
   static std::optional<User> from_caller_text(std::string_view text);
 
-  // After an error the user is half changed: apply rules to a copy.
+  // Applies the rules in order. An error leaves the user partly changed, so apply rules to a copy.
   std::optional<RuleError> apply(Words rules);
 
   const std::string& name() const { return name_; }
@@ -39,33 +39,34 @@ class User {
   bool needs_no_password() const { return needs_no_password_; }
   bool logs_in_by_certificate() const { return by_certificate_; }
   bool is_admin() const { return is_admin_; }
-  // Empty if it belongs to none.
+  // Returns the name of the user's tenant, or an empty string if the user has no tenant.
   const std::string& tenant() const { return tenant_; }
-  // Its duration does not reveal how much of the password is right.
+  // Compares in constant time, so the duration does not reveal how much of the password is right.
   bool has_password(std::string_view password) const;
 
   Denial check(const Request& request) const;
-  // For REST GET and HEAD: the names of the types whose values the user may not read at that key, with
-  // commas.
+  // For REST GET and HEAD, returns the value types that the user may not read at the request's key, as a
+  // comma-separated list of names.
   std::string hidden_types(const Request& request) const;
   bool allows_channel(std::string_view name, bool is_pattern) const;
   bool may_read(std::string_view key, std::int64_t database) const;
   bool allows_database(std::int64_t number) const;
-  // Whether its selectors allow everything.
+  // Returns true if the user's first selector allows everything.
   bool is_unrestricted() const { return selectors_.front().allows_everything(); }
-  // True only if its selectors allow whatever those of `other` allow.
+  // Returns true only if this user's selectors allow everything that the selectors of `other` allow.
   bool allows_all_of(const User& other) const;
 
   std::vector<std::string_view> flags() const;
   const std::vector<std::string>& password_hashes() const { return hashes_; }
-  // The first one is that of the rules outside parentheses.
+  // The first selector holds the rules that were given outside parentheses.
   const std::vector<Selector>& selectors() const { return selectors_; }
-  // Its line in ACL LIST and in files.
+  // Returns the user's line in ACL LIST and in the users file.
   std::string text(Audience audience = Audience::kPeople) const {
     return "user " + name_ + " " + rules_text(audience);
   }
   std::string rules_text(Audience audience = Audience::kPeople) const;
-  // Name and selectors. They go with a script to its shard, which checks the script's calls.
+  // Returns the user's name and selectors as text. The text is sent with a script, so that the shard can
+  // check the script's calls.
   const std::string& caller_text() const { return caller_text_; }
 
  private:
@@ -81,7 +82,7 @@ class User {
   bool needs_no_password_ = false;
   bool by_certificate_ = false;
   bool is_admin_ = false;
-  bool skips_sanitizing_ = false;  // only shown: RESTORE checks every payload
+  bool skips_sanitizing_ = false;  // This flag is only displayed. RESTORE always validates its payload.
   std::vector<std::string> hashes_;
   std::vector<Selector> selectors_{1};
   std::string caller_text_;

@@ -18,7 +18,7 @@ const UserSet::Entry& open_default() {
   return entry;
 }
 
-// "CREATED EDITED user NAME RULE...". False if it is not understood.
+// Decodes the line "CREATED EDITED user NAME RULE...". Returns false if the line is not understood.
 bool decode_user(Words words, UserSet& set) {
   if (words.size() < 4 || words[2] != "user") return false;
   const std::string name(words[3]);
@@ -29,12 +29,14 @@ bool decode_user(Words words, UserSet& set) {
   return is_understood;
 }
 
-// Times stand among the ids of requests, where every release keeps them.
+// Times are stored in the list of request ids, because every release preserves that list. A time is
+// recognised by its range.
 bool is_request_time(std::uint64_t number) {
   return number >> 32U != 0 && number >> 44U == 0;
 }
 
-// A file has none of the numbers in front of a user's line, and must count the same.
+// Returns the encoded size of the users. The numbers before each line count as a fixed size, because a users
+// file lacks them and must have the same size as the running set.
 std::size_t bytes_of_users(const UserSet& set) {
   constexpr std::size_t kNumbersBytes = 5;
   std::size_t bytes = 0;
@@ -43,7 +45,7 @@ std::size_t bytes_of_users(const UserSet& set) {
   return bytes;
 }
 
-// Whether `next` may have a user, a password or a right that `before` lacks.
+// Returns true if `next` may have a user, a password or a right that `before` lacks.
 bool may_grant_more(const UserSet& next, const UserSet& before) {
   return std::ranges::any_of(next.users, [&before](const auto& one) {
     const UserSet::Entry* old = before.find(one.first);

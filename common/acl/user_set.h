@@ -1,5 +1,5 @@
-// UserSet: the users of a cluster, or of a standalone server, and the certificates that are revoked. A value;
-// loops share it as a UserSetPtr. Its text is a field of the topology: see README.md.
+// UserSet: the users of a cluster or a standalone server, and the revoked certificates. It is a value type,
+// which event loops share as a UserSetPtr. The encoded set is a field of the topology (see README.md).
 #pragma once
 
 #include <cstdint>
@@ -22,61 +22,67 @@ namespace ringhold::acl {
 struct UserSet {
   struct Entry {
     UserPtr user;
-    // The change that made it. A user that was deleted and made again is another one, also for a process that
-    // has not seen the set between the two.
+    // The number of the change that created the user. With it, a process can tell that a user was deleted and
+    // created again, even if the process never saw the set in between.
     std::uint64_t created = 0;
-    bool is_edited = false;  // by a command, since a file was last applied
+    bool is_edited = false;  // True if a command has changed the user since a file was last applied.
   };
 
-  std::uint64_t change = 0;    // counts the changes; 0: no user has ever been defined
-  std::uint64_t revision = 0;  // the highest of a file that was applied
+  std::uint64_t change = 0;    // The number of changes so far. It is 0 if no user has ever been defined.
+  std::uint64_t revision = 0;  // The highest revision of any users file that was applied.
   std::map<std::string, Entry, std::less<>> users;
   TenantTable tenants;
-  std::vector<std::string> deleted;            // by commands, since a file was last applied; the oldest first
-  std::set<std::string, std::less<>> revoked;  // "sha256:" and the hash of a public key
-  std::vector<std::uint64_t> requests;         // see record_request; the oldest first
-  bool is_partial = false;  // it has lines of a later release, and must not be changed here
+  // The users that commands have deleted since a file was last applied, oldest first.
+  std::vector<std::string> deleted;
+  // The revoked public keys, each as "sha256:" and the key's hash.
+  std::set<std::string, std::less<>> revoked;
+  // The ids and times of recent changes, oldest first. See record_request().
+  std::vector<std::uint64_t> requests;
+  // True if the set had lines that only a later release understands. This process must not change such a set.
+  bool is_partial = false;
 
   bool empty() const { return users.empty() && revoked.empty() && tenants.all().empty(); }
-  // Whether commands have changed users since a file was last applied.
+  // Returns true if commands have changed users or tenants since a file was last applied.
   bool has_edits() const;
-  // Whether somebody has seen to what a restore has left out.
+  // Returns true if an operator has since defined the users or revocations that a restore left out.
   bool makes_up_for(LeftOutUsers left_out) const;
-  // Null if there is none. Unless `default` is defined, it may do everything and needs no password.
+  // Returns null if there is no such user. The user `default` always exists. Unless it has been defined, it
+  // may do everything and needs no password.
   const Entry* find(std::string_view name) const;
 
-  // The commands. Errors are replies; after one, the set must be dropped.
+  // The following functions implement the ACL commands. An error's message is the reply for the client. After
+  // an error, the caller must discard the set.
   Result<void> set_user(std::string_view name, Words rules);
-  // False if there was no such user.
+  // Returns false if there was no such user.
   Result<bool> delete_user(std::string_view name);
   Result<void> set_tenant(std::string_view name, Words settings);
-  // Deletes its users, and keeps its keys. False if there was no such tenant.
+  // Removes a tenant and deletes its users, but keeps its keys. Returns false if there was no such tenant.
   Result<bool> remove_tenant(std::string_view name);
-  // Gives up the keys of a tenant that was removed. Likewise.
+  // Discards a removed tenant together with its keys. Returns false if there was no such tenant.
   Result<bool> drop_tenant(std::string_view name);
-  // What must hold for a whole set. The error is a sentence.
+  // Checks the conditions that involve the whole set. The error is a message without an error code.
   Result<void> check() const;
-  // The same for a set that is to replace `before`: it may outgrow limits::kUsersBytesMax only by changes
-  // that grant nothing.
+  // Like check(), for a set that is to replace `before`. In addition, the set may grow beyond
+  // limits::kUsersBytesMax only if the change grants no new rights.
   Result<void> check_change_from(const UserSet& before) const;
 
   // Counts a change, and records its random id and its time.
   void record_request(std::uint64_t id, UnixMs now);
-  // When the change that followed number `known` was made, or else the earliest later one with a recorded
-  // time.
+  // Returns the time of the change after change number `known`. If that time was not recorded, returns the
+  // earliest recorded time of a later change.
   std::optional<UnixMs> time_of_change_after(std::uint64_t known) const;
 
   std::string encode() const;
-  // Fails closed: a user whose line is not understood is off, and may do nothing.
+  // Decoding fails closed: a user whose line is not understood is disabled and has no rights.
   static UserSet decode(std::string_view text);
 };
 
 using UserSetPtr = std::shared_ptr<const UserSet>;
 
-// The level that a process needs to read a topology with these encoded users.
+// Returns the release level that a process needs to read a topology with these encoded users.
 ReleaseLevel level_of_users(std::string_view encoded);
 Result<void> check_user_name(std::string_view name);
-// "sha256:HASH" in its canonical form.
+// Parses "sha256:HASH", and returns it in lower case.
 Result<std::string> parse_key_hash(std::string_view text);
 
 }  // namespace ringhold::acl

@@ -14,7 +14,8 @@ namespace ringhold::acl {
 
 namespace {
 
-// A word that is no rule may be the rest of a password with a blank.
+// Describes an error without revealing a password. An invalid word after a password may be the second half of
+// a password that contains a space.
 std::string describe_mistake(const RuleError& error, Words rules) {
   const bool follows_password = error.index > 0 && rules[error.index - 1].find_first_of("><") == 0;
   const bool may_be_secret = error.rule.find_first_of("><#!") != std::string::npos ||
@@ -45,7 +46,7 @@ Result<void> parse_tenant(Words words, UserSet& set) {
   return set.tenants.check();
 }
 
-// "# revision 12" is a comment to Redis.
+// The revision is written as "# revision 12", so that Redis treats it as a comment.
 Result<void> parse_comment(std::string_view text, UserSet& set) {
   const std::vector<std::string_view> words = words_of(text);
   if (words.size() != 2 ||
@@ -61,7 +62,7 @@ Result<void> parse_comment(std::string_view text, UserSet& set) {
 Result<void> check_plain_text(std::string_view line) {
   if (!check_utf8(line))
     return Error{"it is not UTF-8, and its code page is unknown; save the file as UTF-8"};
-  // Such a blank would join two rules, and the second one would silently not count.
+  // A Unicode space would join two rules into one word, and the second rule would silently have no effect.
   for (const std::string_view blank : {"\u00A0", "\u200B", "\u202F", "\u3000"}) {
     if (line.find(blank) != std::string_view::npos)
       return Error{"it has a non-breaking, wide or invisible space; type a plain one"};
@@ -69,7 +70,8 @@ Result<void> check_plain_text(std::string_view line) {
   return {};
 }
 
-// In a line that begins with this word, \xNN stands for a byte. In others, a backslash belongs to a pattern.
+// In a line that begins with this word, \xNN stands for a byte. In all other lines, a backslash is part of a
+// pattern.
 constexpr std::string_view kEscapedWord = "escaped";
 
 std::string as_line_of_file(const std::string& line) {
@@ -117,11 +119,11 @@ Result<void> parse_users_line(std::string_view line, UserSet& set) {
   return {};
 }
 
-// What a line defines: "user" or "tenant", and the name.
+// The thing that a line defines: its kind ("user" or "tenant") and its name.
 using Subject = std::pair<std::string_view, std::string>;
 constexpr std::string_view kTenantWord = "tenant";
 
-// Empty if the set does not define it.
+// Returns the line that defines `subject`, or an empty string if the set does not define it.
 std::string line_of(const UserSet& set, const Subject& subject) {
   if (subject.first == kTenantWord) {
     const Tenant* tenant = set.tenants.find(subject.second);

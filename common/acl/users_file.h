@@ -1,4 +1,4 @@
-// The file of --acl-file: its format, and when it may replace the running users.
+// The users file (--acl-file): its format, and the rules for when it may replace the running users.
 #pragma once
 
 #include <cstdint>
@@ -9,22 +9,26 @@
 
 namespace ringhold::acl {
 
-// `bytes` are in any encoding that read_text knows. Errors name the line and the cause, and never a password.
+// `bytes` may be in any encoding that read_text() supports. An error names the line and the cause, but never
+// contains a password.
 Result<UserSet> parse_users_file(std::string_view bytes);
-// `revision`: 0 for none. A line that parse_users_file would not take as text is written with escapes.
+// A `revision` of 0 omits the revision line. A line that is not valid text is written with escapes.
 std::string format_users_file(const UserSet& set, std::uint64_t revision);
 
-// With this line, a file counts as newer than the running users whenever it is read, as one with a higher
-// revision does. To Redis and to older releases it is a comment.
+// A file that contains this line always counts as newer than the running users, as if it had a higher
+// revision. Redis and older releases treat the line as a comment.
 inline constexpr std::string_view kAlwaysNewestLine = "# always the newest";
 
-// For people: the users and revocations in which two sets differ; empty if they mean the same.
+// Returns a readable list of the users, tenants and revocations in which two sets differ. The result is empty
+// if the sets are equivalent.
 std::string describe_difference(const UserSet& a, const UserSet& b);
 
-// Why `file` must not replace the running users; empty if it may. `basis` is what the file had when it last
-// agreed with them, or when the process started; null for ACL LOAD, by which the operator chooses the file.
+// Returns the reason why `file` must not replace the running users, or an empty string if it may. `basis` is
+// the file's content when it last matched the running users, or when the process started. `basis` is null for
+// ACL LOAD, because there the operator explicitly chooses the file.
 std::string why_file_refused(const UserSet& running, const UserSet& file, const UserSet* basis);
-// Gives `next`, a copy of the running set with its new number, the content of the file.
+// Replaces the users in `next` with the content of the file. `next` is a copy of the running set that already
+// has its new change number.
 void replace_by_file(UserSet& next, const UserSet& file);
 
 }  // namespace ringhold::acl

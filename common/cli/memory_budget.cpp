@@ -5,8 +5,8 @@
 namespace ringhold {
 
 MemoryBudget memory_budget(ServerKind kind, std::uint64_t limit_bytes) {
-  // What a server needs whatever its keys: a replica has the end of its log, batches, and replies for
-  // retries.
+  // A server needs this much memory even without keys. A durable replica needs more, because it holds the end
+  // of its log, batches of writes, and replies for retries.
   const std::uint64_t fixed = (kind == ServerKind::kDurable ? 128 : 16) * limits::kMiB;
   MemoryBudget budget;
   if (limit_bytes == 0) return budget;

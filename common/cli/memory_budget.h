@@ -1,5 +1,6 @@
-// How a server divides the memory that its cgroup allows, where its flags do not say. The parts follow from
-// the rule in docs/operations.md, "What to plan for".
+// Divides the memory limit of a server's cgroup among keys, buffers and scripts. The result provides the
+// defaults for flags that were not given. The shares follow the rule in docs/operations.md, "What to plan
+// for".
 #pragma once
 
 #include <cstdint>
@@ -9,14 +10,14 @@
 namespace ringhold {
 
 struct MemoryBudget {
-  std::uint64_t keys_bytes = 0;  // 0: no limit
+  std::uint64_t keys_bytes = 0;  // 0 means no limit.
   std::uint64_t buffer_bytes = limits::kBufferBytesTotal;
   std::uint64_t script_bytes = limits::kScriptMemoryBytesMax;
 };
 
 enum class ServerKind : std::uint8_t { kProxy, kCache, kDurable };
 
-// `limit_bytes` 0: there is no limit.
+// A `limit_bytes` of 0 means that the cgroup has no limit.
 MemoryBudget memory_budget(ServerKind kind, std::uint64_t limit_bytes);
 
 }  // namespace ringhold

@@ -12,21 +12,22 @@ namespace ringhold {
 // What happens if an option is given although it has no effect.
 enum class IfUnused : std::uint8_t {
   kWarn,
-  kRefuse,  // going on could lose data, or do something other than what was asked
+  kRefuse,  // Continuing could lose data, or do something other than what the user asked for.
 };
 
-// An option may be in several rows. It has an effect only if all of them say so.
+// An option may appear in several rows. The option has an effect only if all its rows say so.
 struct OptionUse {
-  std::string_view names;  // long names without their dashes, separated by blanks
+  std::string_view names;  // The options' long names without dashes, separated by spaces.
   bool has_effect = true;
-  std::string_view reason;  // completes "--NAME has no effect ...", such as "without --data-dir"
+  // The end of the message "--NAME has no effect ...", for example "without --data-dir".
+  std::string_view reason;
   IfUnused if_unused = IfUnused::kWarn;
 };
 
-// What the options in the file of --config are meant for.
+// Says whether the options in the --config file are meant for the current mode or for all modes.
 enum class FileOptions : std::uint8_t {
   kForThisMode,
-  kForAllModes,  // they are defaults, so those that the present mode does not use are not reported
+  kForAllModes,  // The options are defaults, so unused options are not reported.
 };
 
 }  // namespace ringhold

@@ -36,7 +36,7 @@ class Descriptor {
   int fd_;
 };
 
-// Up to the first newline or the end.
+// Reads up to the first newline or the end of the input.
 Result<std::string> read_first_line(int fd) {
   std::string line;
   char byte = 0;
@@ -51,8 +51,8 @@ Result<std::string> read_first_line(int fd) {
   return line;
 }
 
-// The same of a file that somebody saved as text. Not a byte beyond the line is read: commands may follow in
-// the same pipe.
+// Like read_first_line(), but detects the text's encoding and converts it to UTF-8. It reads no byte beyond
+// the line, because commands may follow in the same pipe.
 Result<std::string> read_saved_line(int fd) {
   TextDecoder decoder;
   std::string text;
@@ -77,7 +77,8 @@ Result<std::string> read_saved_line(int fd) {
   return text;
 }
 
-// Switches a terminal's echo off while it lives. A signal switches it on again before it takes its course.
+// Turns off a terminal's echo for the lifetime of the object. If a signal arrives, echo is restored before
+// the signal takes effect.
 class HiddenTyping {
  public:
   HiddenTyping(int terminal, const termios& shown) : terminal_(terminal), shown_(shown) {

@@ -1,5 +1,5 @@
-// Where the client's password comes from: never from the command line, which everybody on the machine can
-// read.
+// Reads the client's password from a file or the terminal. Passwords are never taken from the command line,
+// because every user of the machine can read that.
 #pragma once
 
 #include <string>
@@ -8,17 +8,16 @@
 
 namespace ringhold {
 
-// Whether a file of that mode is unfit for passwords. Its group may read it: that is how Kubernetes gives a
-// Secret to a process.
+// Returns true if a file with this mode is too open to hold passwords. Read access for the group is allowed,
+// because Kubernetes mounts a Secret that way.
 inline bool is_open_to_others(unsigned mode) {
   return (mode & 0037U) != 0;
 }
 
-// The first line of the file at `path`, in UTF-8 whatever the file was saved as. A file that others may read
-// is refused.
+// Returns the first line of the file at `path`, converted to UTF-8. Fails if other users can read the file.
 Result<std::string> read_password_file(const std::string& path);
 
-// Asks on the terminal, without showing what is typed.
+// Asks for a password on the terminal, with echo turned off.
 Result<std::string> prompt_password(const std::string& prompt);
 
 }  // namespace ringhold

@@ -55,7 +55,7 @@ Result<void> PasswordFile::start() {
 
 void PasswordFile::reload() {
   if (path_.empty()) return;
-  refusal_.clear();  // the operator has asked, so the reason is logged again
+  refusal_.clear();  // The operator asked for a reload, so a repeated error is logged again.
   check();
 }
 

@@ -1,5 +1,5 @@
-// PasswordFile: a server's --password-file, which is read again when it changes. If it is not valid then, the
-// log says why, and the old passwords stay in use. Lives on the main loop.
+// PasswordFile: a server's --password-file, which is reloaded when it changes. If the new content is invalid,
+// the reason is logged and the old passwords stay in use. The object lives on the main loop.
 #pragma once
 
 #include <memory>
@@ -12,7 +12,8 @@
 
 namespace ringhold {
 
-// Errors: the file is missing, invalid, or open to other users. An empty path gives one without users.
+// Fails if the file is missing, invalid or open to other users. An empty path yields an Authenticator without
+// users.
 Result<std::shared_ptr<const Authenticator>> load_password_file(const std::string& path);
 
 class PasswordFile {
@@ -20,22 +21,23 @@ class PasswordFile {
   // An empty `path` means that there are no users.
   PasswordFile(World world, std::string path);
 
-  // Errors: those of load_password_file.
+  // Loads the file and starts watching it. Fails in the same cases as load_password_file().
   Result<void> start();
-  // Checks the file now (SIGHUP).
+  // Reloads the file now. Called on SIGHUP.
   void reload();
   void report_waits(WaitReport& waits) const { report_refused_file(waits, refusal_); }
   std::shared_ptr<const Authenticator> authenticator() const { return authenticator_; }
 
  private:
-  // Returns whether the file has another content than the one that was in use.
+  // Reads the file. Returns true if its content differs from the content that was in use.
   Result<bool> read();
   void check();
 
   std::string path_;
-  std::shared_ptr<Authenticator> authenticator_ = std::make_shared<Authenticator>();  // shared with all loops
-  std::string digest_;                                                                // of the content in use
-  std::string refusal_;  // why the file on disk is not in use; empty if it is
+  // All event loops share this object.
+  std::shared_ptr<Authenticator> authenticator_ = std::make_shared<Authenticator>();
+  std::string digest_;   // The SHA-256 of the content that is in use.
+  std::string refusal_;  // The reason why the file on disk is not in use, or empty if it is in use.
   WatchedFiles file_;
 };
 

@@ -1,4 +1,5 @@
-// Apart from stream_options.cpp, which is in the client library: that must not need xxhash.
+// This function is separate from stream_options.cpp, because that file is part of the client library, which
+// must not depend on xxhash.
 #include "common/base/checksum.h"
 #include "common/command/stream_options.h"
 

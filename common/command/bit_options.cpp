@@ -41,7 +41,8 @@ std::optional<Overflow> overflow_named(std::string_view word) {
   return std::nullopt;
 }
 
-// Takes GET, SET or INCRBY with its values from the front of `words`. Returns the error, or null.
+// Consumes GET, SET or INCRBY and its values from the front of `words`. Returns an error message, or null on
+// success.
 const char* take_bitfield_step(std::span<const std::string_view>& words, std::uint64_t bytes_max,
                                BitfieldStep& step) {
   using Action = BitfieldStep::Action;

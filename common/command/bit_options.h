@@ -1,4 +1,4 @@
-// The arguments of BITFIELD and BITOP, and offsets of bits.
+// Parsers for bit offsets and for the arguments of BITFIELD and BITOP.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +12,8 @@
 
 namespace ringhold {
 
-// An offset within a string of `bytes_max`. If `field_bits` is not 0, "#3" means 3 * field_bits.
+// Parses a bit offset that must lie within a string of `bytes_max` bytes. If `field_bits` is not 0, "#3"
+// means 3 * field_bits.
 std::optional<std::uint64_t> parse_bit_offset(std::string_view text, std::uint64_t bytes_max,
                                               unsigned field_bits = 0);
 
@@ -26,7 +27,8 @@ struct BitfieldStep {
 };
 struct BitfieldSteps {
   std::vector<BitfieldStep> steps;
-  std::uint64_t bytes_written = 0;  // where the last field ends that is changed; 0: none is
+  // The end of the last modified field, in bytes. It is 0 if the command only reads.
+  std::uint64_t bytes_written = 0;
 };
 Result<BitfieldSteps> parse_bitfield(std::span<const std::string_view> args, std::uint64_t bytes_max);
 

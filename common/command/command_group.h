@@ -7,7 +7,7 @@
 namespace ringhold {
 
 enum class CommandGroup : std::uint8_t {
-  kNone,  // no row has it
+  kNone,  // No command belongs to this group.
   kBitmap,
   kCluster,
   kConnection,

@@ -1,8 +1,10 @@
-// Effects: what a command will do, as far as its row and its arguments tell. Access rules, upgrades, memory
-// bounds and waiting clients all ask here, and read no arguments themselves.
+// Effects: what a command will do, as far as its row in the command table and its arguments tell. The code
+// for access rules, upgrades, memory limits and blocked clients uses this description instead of parsing
+// arguments itself.
 //
-// They follow from the row, unless it names a function (CommandRow::effects). Arguments that do not parse
-// have the row's own effects. tests/unit/effects holds them against what each handler really does.
+// The effects follow from the row's flags, and the row may name a function that refines them
+// (CommandRow::effects). If the arguments are invalid, the row's default effects apply. The tests in
+// tests/unit/effects compare the effects with what each handler really does.
 #pragma once
 
 #include <cstddef>
@@ -15,11 +17,13 @@
 
 namespace ringhold {
 
-// The memory that a command takes. Unless it `is_costly`, that is known to be little: limits::kGrowthPerByte
-// for each byte of its arguments, `extra_bytes`, and its reply.
+// The memory that a command may need. Unless `is_costly` is set, the amount is small and bounded:
+// limits::kGrowthPerByte for each byte of the arguments, plus `extra_bytes`, plus the reply.
 struct Growth {
-  bool adds = false;       // to the store
-  bool is_costly = false;  // its keys decide how much it takes, for a moment or for good: SORT, COPY
+  bool adds = false;  // True if the command may add data to the store.
+  // True if the memory that the command needs, temporarily or permanently, depends on the values of its keys.
+  // Examples are SORT and COPY.
+  bool is_costly = false;
   std::uint64_t extra_bytes = 0;
 
   bool is_none() const { return !adds && !is_costly; }
@@ -31,39 +35,44 @@ struct Growth {
 };
 
 struct Effects {
-  ReleaseLevel level = kFirstLevel;  // of the first release that supports it with these options
-  bool is_valid = true;              // false: it will fail, whatever the keys hold
+  // The level of the first release that supports the command with these options.
+  ReleaseLevel level = kFirstLevel;
+  bool is_valid = true;  // False if the command will fail regardless of what its keys hold.
   bool only_reads = false;
-  bool needs_room = false;            // it is refused at --max-memory
-  std::uint16_t first_key_flags = 0;  // KeyFlag
+  bool needs_room = false;            // True if the command is refused once --max-memory is reached.
+  std::uint16_t first_key_flags = 0;  // KeyFlag bits.
   std::uint16_t other_key_flags = 0;
   Growth growth;
-  std::size_t pushed = 0;  // the elements that it may add to its first key, if the arguments say that
+  // The number of elements that the command may add to its first key, or 0 if the arguments do not tell.
+  std::size_t pushed = 0;
 
   std::uint16_t flags_of_key(std::size_t number) const {
     return number == 0 ? first_key_flags : other_key_flags;
   }
 };
 
-// For an envelope (envelopes.h), those of all commands in it. A script's calls are checked as it makes them.
+// Returns the effects of a command. For an envelope (envelopes.h), it combines the effects of all commands
+// inside. A script's calls are not included, because they are checked when the script makes them.
 Effects effects_of(const CommandRow& row, std::span<const std::string_view> args);
 
-// Whether a log of that level cannot take the command.
+// Returns true if the command is too new to be written to a log of the given level.
 inline bool needs_level_above(ReleaseLevel level, const CommandRow& row,
                               std::span<const std::string_view> args) {
   return level < kOwnLevel && effects_of(row, args).level > level;
 }
 
-// Whether it is a SORT or the like that stores nothing.
+// Returns true for a command with an optional destination, such as SORT, that was given no destination.
 inline bool stores_nothing(const CommandRow& row, std::span<const std::string_view> args) {
   return row.has(kMayStore) && effects_of(row, args).only_reads;
 }
 
-// Visits the keys that may get elements for which clients wait, with their number, or 1 if that is unknown.
+// Calls `visit` for each key to which the command may add elements that blocked clients wait for. `count` is
+// the number of elements, or 1 if the number is unknown.
 void for_each_pushed_key(const CommandRow& row, std::span<const std::string_view> args,
                          const std::function<void(std::string_view key, std::size_t count)>& visit);
 
-// For rows whose syntax needs no parser: LPUSH and ZADD; RENAME.
+// Effects functions for commands that need no parser. The first is for commands like LPUSH and ZADD, and the
+// second for RENAME.
 void push_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
 void rename_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
 

@@ -12,7 +12,7 @@ Envelope::Envelope(const CommandRow& row, Args args) {
   if (is_transaction(row)) {
     layout_ = Layout::kCounted;
     rest_ = args.subspan(1);
-    take_counted(1);  // the keys: the session that made it knows them
+    take_counted(1);  // Skip the keys. The session that built the envelope knows them.
     watched_ = take_counted(2);
     if (ok_ && rest_.size() >= 3 && rest_[1] == kAsUser && rest_[0] == "2") caller_ = take_counted(1)[1];
   } else if (row.id == CommandId::kScriptWrites) {
@@ -45,7 +45,7 @@ Envelope::Args Envelope::take_counted(std::size_t factor) {
   return taken;
 }
 
-// The format is that of dataserver/commands/command_writes.h.
+// Decodes one command in the format of dataserver/commands/command_writes.h.
 Envelope::Args Envelope::take_encoded() {
   decoded_.clear();
   for (std::size_t left = take_varint(); left > 0 && ok_; --left) {
@@ -56,7 +56,7 @@ Envelope::Args Envelope::take_encoded() {
   return decoded_;
 }
 
-// A count or a length, so it cannot be more than the bytes that follow.
+// Reads a count or a length. A value greater than the number of remaining bytes is malformed.
 std::size_t Envelope::take_varint() {
   std::size_t number = 0;
   for (unsigned shift = 0; shift < 64 && !encoded_.empty(); shift += 7) {
@@ -92,7 +92,7 @@ std::vector<Slot> named_slots(const CommandRow& row, Envelope::Args args) {
     if (!key_positions(one, words, positions)) return;
     for (const std::uint32_t at : positions) slots.push_back(slot_of(words[at]));
   };
-  // A transaction's own keys are of all its slots.
+  // The key list of a TRANSACT already covers all the slots of its commands.
   is_transaction(*outer.row) ? add_keys(*outer.row, outer.args)
                              : for_each_command(*outer.row, outer.args, add_keys);
   std::sort(slots.begin(), slots.end());

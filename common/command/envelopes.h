@@ -19,8 +19,9 @@
 
 namespace ringhold {
 
-// Stands, with acl::User::caller_text, before the script of CALL_SCRIPT and as the first command of a
-// transaction with scripts, if the caller has restrictions. No command has this name.
+// Marks the caller of a script whose rights are restricted, and is followed by acl::User::caller_text(). The
+// pair precedes the script in CALL_SCRIPT, and is the first command of a transaction that contains scripts.
+// No real command has this name.
 inline constexpr std::string_view kAsUser = "as_user";
 
 inline bool is_envelope(const CommandRow& row) {
@@ -36,33 +37,33 @@ class Envelope {
 
   // `args` begins with the name. Precondition: is_envelope(row), and the arity was checked.
   Envelope(const CommandRow& row, Args args);
-  // The keys that a transaction watches, each followed by its state.
+  // Returns the keys that a transaction watches, each followed by its state.
   Args watched() const { return watched_; }
-  // Empty if there is no kAsUser.
+  // Returns the text after kAsUser, or an empty string if the envelope names no caller.
   std::string_view caller() const { return caller_; }
-  // The next command; of SCRIPT_WRITES, it is valid until the next call. False at the end, and where the
-  // envelope is malformed: then ok() is false, too.
+  // Reads the next command. For SCRIPT_WRITES, `command` is valid only until the next call. Returns false at
+  // the end, or if the envelope is malformed. In the second case, ok() returns false too.
   bool next(Args& command);
   bool ok() const { return ok_; }
 
  private:
   enum class Layout : std::uint8_t { kOne, kCounted, kEncoded };
 
-  // So many arguments as the next one says, times `factor`.
+  // Consumes a count, and then returns the next count * `factor` arguments.
   Args take_counted(std::size_t factor);
   Args take_encoded();
   std::size_t take_varint();
 
   Layout layout_ = Layout::kOne;
   Args rest_;
-  std::string_view encoded_;  // the rest of SCRIPT_WRITES
+  std::string_view encoded_;  // The unread part of the writes in SCRIPT_WRITES.
   std::vector<std::string_view> decoded_;
   Args watched_;
   std::string_view caller_;
   bool ok_ = true;
 };
 
-// The command in CALL_SCRIPT, TAKE_TURN or ATOMIC.
+// Returns the command inside CALL_SCRIPT, TAKE_TURN or ATOMIC.
 inline Envelope::Args only_command_in(const CommandRow& row, Envelope::Args args) {
   Envelope::Args command;
   Envelope(row, args).next(command);
@@ -74,13 +75,14 @@ struct KnownCommand {
   const CommandRow* row = nullptr;
   Envelope::Args args;
 };
-// The command in an ATOMIC; any other command as it is. The row is null if the command in it is unknown.
+// Returns the command inside an ATOMIC, or any other command unchanged. The row is null if the inner command
+// is unknown.
 inline KnownCommand without_atomic(const CommandRow& row, Envelope::Args args) {
   if (!is_atomic(row)) return {&row, args};
   const Envelope::Args inner = only_command_in(row, args);
   return {find_command_row(inner), inner};
 }
-// The first two arguments of an ATOMIC around the command, and then its own.
+// Returns the arguments of an ATOMIC that contains the command: the envelope's name, `key`, and then `args`.
 std::vector<std::string_view> wrap_in_atomic(const CommandRow& row, Envelope::Args args,
                                              std::string_view key);
 
@@ -96,8 +98,8 @@ void for_each_command(const CommandRow& row, Envelope::Args args, const Visit& v
   }
 }
 
-// The slots in database 0 of all keys that the command names, also of those that it watches and that its
-// scripts declare. They ascend, and are distinct.
+// Returns the slots in database 0 of all keys that the command names, in ascending order and without
+// duplicates. This includes watched keys and the keys that scripts declare.
 std::vector<Slot> named_slots(const CommandRow& row, Envelope::Args args);
 
 }  // namespace ringhold

@@ -68,7 +68,7 @@ class FieldOptionReader : public OptionReader {
   }
 
  private:
-  // Reads a time option, or the flag that the command takes instead of one.
+  // Reads an expiry option, or the flag `flag_name` (PERSIST or KEEPTTL) that the command accepts instead.
   void read_expiry(std::string_view flag_name, bool& flag) {
     const std::string_view word = next();
     const auto is = [word](std::string_view name) { return is_keyword(word, name); };
@@ -104,10 +104,11 @@ class FieldOptionReader : public OptionReader {
   UnixMs now_;
   FieldOptions& options_;
   bool has_several_rules_ = false;
-  bool is_replicated_ = false;  // options may be repeated, too
+  bool is_replicated_ = false;  // A replicated command may repeat options, and its expiry is capped.
 };
 
-// The error of Redis 7.4 for invalid words after the time of HEXPIRE. It expects them in one order.
+// Returns the error that Redis 7.4 gives for invalid arguments after the time of HEXPIRE. That version
+// expects the arguments in a fixed order.
 const char* hexpire_mistake(std::span<const std::string_view> words) {
   if (ExpireRule().flag_of(words.front()) != nullptr) words = words.subspan(1);
   if (!equals_ignore_case(words[0], "fields")) return kFieldsMisplaced;
@@ -145,7 +146,7 @@ FieldOptions parse_field_access(std::span<const std::string_view> args, FieldAcc
   return options;
 }
 
-// At time 0, the parser accepts every deadline that it can accept later.
+// Parses with a current time of 0, at which the parser accepts every expiry that it could accept later.
 void hsetex_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects) {
   if (has_keyword(args, "nx") || has_keyword(args, "xx"))
     effects.level = std::max(row.level, parse_field_access(args, FieldAccess::kSet, 0, kOwnLevel).level);

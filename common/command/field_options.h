@@ -1,4 +1,4 @@
-// The arguments of the hash commands that have `FIELDS numfields ...`, with the errors of Redis 8.
+// Parsers for the hash commands that take `FIELDS numfields ...`. The error messages match Redis 8.
 #pragma once
 
 #include <optional>
@@ -9,14 +9,14 @@
 
 namespace ringhold {
 
-// The conditions under which a key or a field takes a new deadline.
+// The conditions under which a key or a field gets a new expiry.
 struct ExpireRule {
   bool nx = false;
   bool xx = false;
   bool gt = false;
   bool lt = false;
 
-  // Null if the word is none of the four.
+  // Returns the flag that `word` names, or null if the word is not NX, XX, GT or LT.
   bool* flag_of(std::string_view word) {
     return equals_ignore_case(word, "nx")   ? &nx
            : equals_ignore_case(word, "xx") ? &xx
@@ -28,7 +28,7 @@ struct ExpireRule {
 };
 
 struct FieldOptions : ParsedOptions {
-  std::span<const std::string_view> fields;  // in HSETEX, each is followed by its value
+  std::span<const std::string_view> fields;  // In HSETEX, each field is followed by its value.
   std::optional<UnixMs> deadline;
   bool persists = false;               // PERSIST
   bool keeps_deadlines = false;        // KEEPTTL
@@ -37,14 +37,15 @@ struct FieldOptions : ParsedOptions {
   ExpireRule rule;
 };
 
-// key FIELDS numfields field ...
+// Parses `key FIELDS numfields field ...`, and returns the fields.
 Result<std::span<const std::string_view>> parse_plain_fields(std::span<const std::string_view> args);
 
 // These commands take options before or after the fields. Relative times count from `now`.
 FieldOptions parse_hexpire(std::span<const std::string_view> args, TimeUnit unit, TimeBase base, UnixMs now,
                            ReleaseLevel level);
-// HGETEX, HSETEX, and an HSETEX that another server has executed. Valkey allows later deadlines, which are
-// capped.
+// The command that parse_field_access() parses: HGETEX, HSETEX, or an HSETEX that is replicated from another
+// server. In a replicated HSETEX, an expiry beyond Ringhold's limit is capped, because Valkey allows later
+// times.
 enum class FieldAccess : std::uint8_t { kGet, kSet, kReplicatedSet };
 FieldOptions parse_field_access(std::span<const std::string_view> args, FieldAccess access, UnixMs now,
                                 ReleaseLevel level);

@@ -8,7 +8,7 @@ namespace ringhold {
 
 namespace {
 
-// The first that has a command counts.
+// If several entries match a command, the first entry wins.
 constexpr ForeignType kForeignTypes[] = {
     {"an array", "arrays", "",
      "arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset "

@@ -1,5 +1,5 @@
-// The types of Redis 8 and its modules that Ringhold does not have. Errors of their commands and the reports
-// of an import name them by this one table.
+// The data types of Redis 8 and its modules that Ringhold does not have. Command errors and import reports
+// take the names of these types from this table.
 #pragma once
 
 #include <string>
@@ -10,15 +10,15 @@ namespace ringhold {
 struct ForeignType {
   std::string_view one;
   std::string_view many;
-  // These have blanks between their words.
-  std::string_view module_types;  // as RDB files name them
-  std::string_view commands;      // a word that ends in a dot stands for all commands that begin so
+  // The next two fields are lists that are separated by spaces.
+  std::string_view module_types;  // The type's names in RDB files.
+  std::string_view commands;  // The type's commands. A word that ends in a dot is a prefix of command names.
 
-  // Completes the sentence "the key does not fit: ...".
+  // Returns the end of the message "the key does not fit: ...".
   std::string misfit() const;
 };
 
-// These return null if there is none.
+// These two functions return null if no foreign type matches.
 const ForeignType* foreign_type_of_command(std::string_view name);
 const ForeignType* foreign_type_of_module(std::string_view module_type);
 

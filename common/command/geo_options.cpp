@@ -19,7 +19,7 @@ class GeoSearchReader : OptionReader {
   void read() {
     const std::string_view command = next();
     if (id_ == CommandId::kGeosearchstore) search_.store_at = next();
-    next();  // the searched key
+    next();  // Skip the searched key.
     if (id_ == CommandId::kGeoradius || id_ == CommandId::kGeoradiusRo) {
       read_center();
       read_radius();

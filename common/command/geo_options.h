@@ -17,13 +17,13 @@ Result<double> parse_geo_unit(std::string_view unit);
 struct GeoSearch : ParsedOptions {
   enum class Order : std::uint8_t { kNone, kNearest, kFarthest };
 
-  geo::Area area;   // the center of a polygon is not set
-  double unit = 1;  // in metres
+  geo::Area area;   // For a polygon, the center is not set.
+  double unit = 1;  // The length of the unit in metres.
   bool with_distance = false;
   bool with_score = false;
   bool with_position = false;
   Order order = Order::kNone;
-  std::int64_t count = 0;  // 0: all
+  std::int64_t count = 0;  // 0 means no limit.
   bool takes_any = false;
   std::optional<std::string_view> store_at;
   bool stores_distances = false;

@@ -6,7 +6,8 @@ namespace ringhold {
 
 namespace {
 
-// The words that may be paths; of JSON.MSET, every third of them.
+// Returns the arguments that may be paths. For JSON.MSET, only every third of the returned arguments is a
+// path.
 std::span<const std::string_view> path_words(const CommandRow& row, std::span<const std::string_view> args) {
   if (row.id == CommandId::kJsonMget) return args.last(1);
   const auto rest = args.subspan(static_cast<std::size_t>(row.keys.first) + 1);
@@ -17,12 +18,12 @@ std::span<const std::string_view> path_words(const CommandRow& row, std::span<co
 }  // namespace
 
 void json_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects) {
-  // A byte more may take the largest document into its next size class.
+  // One more byte may push a document of the maximum size into the next allocation size class.
   if (effects.growth.adds) effects.growth.extra_bytes = 4 * limits::kMiB;
   const auto paths = path_words(row, args);
   for (std::size_t i = 0; i < paths.size(); i += row.id == CommandId::kJsonMset ? 3 : 1) {
     if (may_match_several(paths[i])) effects.growth.is_costly = true;
-    // What a filter finds tells something about the value.
+    // The result of a filter reveals something about the value, so a filter counts as a read.
     if (paths[i].find('?') == std::string_view::npos) continue;
     effects.first_key_flags |= kKeyAccess;
     effects.other_key_flags |= kKeyAccess;

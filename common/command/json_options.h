@@ -1,4 +1,4 @@
-// What the paths of JSON commands say about their effects.
+// Derives the effects of JSON commands from their paths.
 #pragma once
 
 #include <span>
@@ -8,7 +8,8 @@
 
 namespace ringhold {
 
-// False only if the path has at most one match. It is not parsed, so a name such as ["a:b"] gives true.
+// Returns false only if the path has at most one match. The path is not parsed, so a name such as ["a:b"]
+// also gives true.
 inline bool may_match_several(std::string_view path) {
   return path.find_first_of("*?,:") != std::string_view::npos || path.find("..") != std::string_view::npos;
 }

@@ -14,14 +14,15 @@
 namespace ringhold {
 
 struct ParsedOptions {
-  std::string error;                 // empty if the arguments are valid
-  ReleaseLevel level = kFirstLevel;  // the highest that an option before the error needs
+  std::string error;                 // The first error, or empty if the arguments are valid.
+  ReleaseLevel level = kFirstLevel;  // The highest level that any option before the error needs.
 };
 
 inline bool is_keyword(std::string_view word, std::string_view name) {
   return word.size() == name.size() && equals_ignore_case(word, name);
 }
-// Lets effects_of() skip a parser if the option that matters cannot be there.
+// Returns true if any word equals `name`. effects_of() uses this test to skip a parser when the relevant
+// option is absent.
 inline bool has_keyword(std::span<const std::string_view> words, std::string_view name) {
   return std::ranges::any_of(words, [name](std::string_view word) { return is_keyword(word, name); });
 }
@@ -34,7 +35,7 @@ class OptionReader {
 
   std::size_t left() const { return words_.size(); }
   bool has_more() const { return !words_.empty() && parsed_.error.empty(); }
-  // Precondition: that many words are left.
+  // Precondition: at least `count` words are left.
   std::span<const std::string_view> next(std::size_t count) {
     return std::exchange(words_, words_.subspan(count)).first(count);
   }

@@ -15,7 +15,7 @@ bool take_end(const CommandRow& row, std::string_view word, bool& is_front) {
   return is_front || equals_ignore_case(word, is_list ? "right" : "max");
 }
 
-// numkeys key [key ...] end [COUNT count]. Returns the error, or null.
+// Parses `numkeys key [key ...] end [COUNT count]`. Returns an error message, or null on success.
 const char* take_counted_keys(const CommandRow& row, std::span<const std::string_view> words,
                               PopOptions& pop) {
   const std::int64_t keys = parse_int64(words[0]).value_or(0);
@@ -31,7 +31,8 @@ const char* take_counted_keys(const CommandRow& row, std::span<const std::string
   return options.size() > 2 ? errors::kSyntax : nullptr;
 }
 
-// The reply may be several times as large as the elements were, and a batch may have thousands of these.
+// Popping many elements counts as costly. The reply may be several times larger than the stored elements, and
+// one batch may contain thousands of such commands.
 bool takes_many(std::int64_t count) {
   return count > static_cast<std::int64_t>(limits::kFewElements);
 }

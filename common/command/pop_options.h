@@ -1,5 +1,5 @@
-// The arguments of the commands that take elements out of one of several lists or sorted sets, or move them,
-// whether they wait (BLPOP, BLMOVE, BZMPOP) or not (LMOVE, LMPOP).
+// Parses the commands that pop or move elements from one of several lists or sorted sets. This covers
+// blocking commands (BLPOP, BLMOVE, BZMPOP) and non-blocking commands (LMOVE, LMPOP).
 #pragma once
 
 #include <cstdint>
@@ -11,18 +11,18 @@
 namespace ringhold {
 
 struct PopOptions {
-  std::span<const std::string_view> keys;  // that it takes from
-  // LEFT or MIN. These two are set only where the arguments name an end.
+  std::span<const std::string_view> keys;  // The keys that the command pops from.
+  // True for LEFT or MIN. `from_front` and `to_front` are set only if the arguments name an end.
   bool from_front = false;
   bool to_front = true;
   std::int64_t count = 1;
 };
 
-// Checks the time-out, too, which wait_time() returns.
+// Also validates the timeout, but does not return it. Use wait_time() for that.
 Result<PopOptions> parse_pop(const CommandRow& row, std::span<const std::string_view> args);
 
 void pop_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
-// For LPOP and SPOP: key [count].
+// The effects function for LPOP and SPOP, whose arguments are `key [count]`.
 void counted_pop_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
 
 }  // namespace ringhold

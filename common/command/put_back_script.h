@@ -1,15 +1,16 @@
-// The script that returns popped elements to their key, and the layout of its arguments. A proxy sends it
-// (cluster/upstream/put_back.h), and the leader adds what only it knows (dataserver/blocking/recent_takes.h).
+// The script that returns popped elements to their key, and the layout of its arguments. A proxy sends the
+// script (cluster/upstream/put_back.h). The leader appends `expiry` and `earlier`, which only the leader
+// knows (dataserver/blocking/recent_takes.h).
 //
 //   CALL_SCRIPT key EVAL script numkeys key [target] session side rank count item ... [expiry earlier ...]
 //
-//   target    the list into which the element was moved
-//   session   that of the blocking command's stamp
-//   side      LEFT or RIGHT, where the elements were taken; ZSET if the items are scores and members.
-//             EXPIRY if a plain push has returned them: then the only item is their number
-//   rank      1 if the element was pushed to the left of the target, -1 if to its right
-//   expiry    that of the key when the elements were taken, or 0. It is set only if the key is gone
-//   earlier   elements that were taken before these and have been put back. They stay in front
+//   target    The list into which the element was moved.
+//   session   The session in the blocking command's stamp.
+//   side      LEFT or RIGHT for the end from which the elements were taken, or ZSET if the items are scores and
+//             members. EXPIRY means that a plain push has returned the elements; the only item is their number.
+//   rank      1 if the element was pushed to the left of the target, or -1 if it was pushed to the right.
+//   expiry    The key's expiry when the elements were taken, or 0. It is applied only if the key is gone.
+//   earlier   Elements that were taken before these and have already been put back. They stay in front.
 #pragma once
 
 #include <cstddef>
@@ -19,13 +20,13 @@ namespace ringhold {
 
 inline constexpr std::size_t kPutBackTextAt = 3;
 inline constexpr std::size_t kPutBackKeyCountAt = 4;
-// Positions after the keys.
+// These positions count from the first argument after the keys.
 inline constexpr std::size_t kPutBackSessionAt = 0;
 inline constexpr std::size_t kPutBackSideAt = 1;
 inline constexpr std::size_t kPutBackCountAt = 3;
 inline constexpr std::size_t kPutBackItemsAt = 4;
 
-// A moved element leaves its target last, so a failure in between cannot lose it.
+// A moved element is removed from its target list last, so a failure partway through cannot lose the element.
 inline constexpr std::string_view kPutBackScript = R"(-- Ringhold: put back what a client has not received
 local key, target, side, rank, last = KEYS[1], KEYS[2], ARGV[2], ARGV[3], 4 + ARGV[4]
 if side == 'EXPIRY' then

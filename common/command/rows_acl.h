@@ -1,4 +1,4 @@
-// The rows of ACL. Included by command_table.cpp alone.
+// The command table's rows for ACL. Only command_table.cpp includes this file.
 #pragma once
 
 #include "common/command/row_parts.h"

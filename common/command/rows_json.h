@@ -1,5 +1,5 @@
-// The rows of the commands on JSON documents. Included by command_table.cpp alone. `since` is the version of
-// Redis's module.
+// The command table's rows for JSON documents. Only command_table.cpp includes this file. `since` is a
+// version of Redis's JSON module.
 #pragma once
 
 #include "common/command/json_options.h"

@@ -1,4 +1,5 @@
-// The rows of ARCHIVE and LOAD, which ringhold-transfer sends. Included by command_table.cpp alone.
+// The command table's rows for ARCHIVE and LOAD, which ringhold-transfer sends. Only command_table.cpp
+// includes this file.
 //
 // Their first argument names a shard (kShardArgument). The encoded arguments and replies are described in
 // dataserver/archive and dataserver/load.

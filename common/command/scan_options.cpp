@@ -36,7 +36,7 @@ Result<ScanOptions> parse_scan_options(std::span<const std::string_view> words, 
   return options;
 }
 
-// It stays valid: the options do not matter where the key is missing.
+// Invalid options do not clear `is_valid`, because the command ignores its options if the key is missing.
 void scan_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects) {
   const bool is_hash = row.id == CommandId::kHscan;
   const auto options =

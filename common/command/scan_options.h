@@ -13,16 +13,17 @@
 namespace ringhold {
 
 struct ScanOptions {
-  std::size_t count = 10;  // at least 1
+  std::size_t count = 10;  // Always at least 1.
   std::optional<Glob> pattern;
-  std::optional<std::string_view> type;  // only for SCAN
-  bool has_values = true;                // only for HSCAN and ZSCAN
+  std::optional<std::string_view> type;  // Only SCAN has this option.
+  bool has_values = true;                // False after NOVALUES (HSCAN) or NOSCORES (ZSCAN).
 
   bool matches(std::string_view name) const { return !pattern || pattern->matches(name); }
 };
 
 enum class ScanOf : std::uint8_t { kKeys, kFields, kMembers, kScoredMembers };
-// [MATCH pattern] [COUNT count], for keys [TYPE type], for fields [NOVALUES], for scored members [NOSCORES].
+// Parses [MATCH pattern] [COUNT count]. SCAN also accepts [TYPE type], HSCAN accepts [NOVALUES], and ZSCAN
+// accepts [NOSCORES].
 Result<ScanOptions> parse_scan_options(std::span<const std::string_view> words, ScanOf of);
 
 void scan_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);

@@ -1,4 +1,4 @@
-// Kinds of commands for all shards (Routing::kScatter).
+// Predicates on the commands that are sent to all shards (Routing::kScatter).
 #pragma once
 
 #include "common/command/command_table.h"
@@ -9,12 +9,13 @@ inline bool is_flush(const CommandRow& row) {
   return row.id == CommandId::kFlushall || row.id == CommandId::kFlushdb;
 }
 
-// Every shard has all libraries of functions.
+// Returns true if the command changes the function libraries, of which every shard has a full copy.
 inline bool changes_functions(const CommandRow& row) {
   return row.routing == Routing::kScatter && row.group == CommandGroup::kScripting && row.is_write();
 }
 
-// Whether it changes something that goes along with slots, and so must wait while they are handed over.
+// Returns true if the command changes state that migrates with slots. Such a command must wait while slots
+// are handed over.
 inline bool changes_what_moves(const CommandRow& row) {
   return !row.is_read_only() || row.id == CommandId::kScriptLoad || row.id == CommandId::kScriptFlush;
 }

@@ -21,8 +21,9 @@ constexpr ExpireWord kExpireWords[] = {{"ex", TimeUnit::kSeconds, TimeBase::kNow
                                        {"exat", TimeUnit::kSeconds, TimeBase::kEpoch},
                                        {"pxat", TimeUnit::kMilliseconds, TimeBase::kEpoch}};
 
-// "EX 10" and its like. False if it is no such option, or one of another kind was given already. As in Redis,
-// the same one may be repeated, and the last counts.
+// Applies an expiry option such as "EX 10". Returns false if `word` is not an expiry option, or if a
+// different expiry option was already given. As in Redis, the same option may be repeated, and the last value
+// wins.
 bool take_expire(StringOptions& options, std::string_view word, std::string_view value) {
   for (const ExpireWord& known : kExpireWords) {
     if (!equals_ignore_case(word, known.word)) continue;
@@ -92,7 +93,7 @@ std::optional<StringOptions> parse_getex_options(std::span<const std::string_vie
   return options;
 }
 
-// Unlike those of SET, none may be repeated.
+// Unlike SET, INCREX allows no option to be repeated.
 std::optional<IncrementOptions> parse_increx_options(std::span<const std::string_view> words) {
   IncrementOptions options;
   StringOptions times;
@@ -129,17 +130,19 @@ void set_effects(const CommandRow& /*row*/, std::span<const std::string_view> ar
   if (options->comparison) effects.level = options->comparison->is_ifeq() ? kLevelOfWaiting : kLevelOfRedis74;
 }
 
-// A string that grows gets up to half of its size in reserve, until it consists of pages.
+// A growing string reserves up to half of its size as spare capacity, until it is large enough to be stored
+// in pages.
 void append_effects(const CommandRow& /*row*/, std::span<const std::string_view> /*args*/, Effects& effects) {
   effects.growth.extra_bytes = limits::kLargeBytesMin / 2;
 }
 
-// A comparison tells something about the value.
+// A comparison reveals something about the value, so it counts as a read.
 void delex_effects(const CommandRow& /*row*/, std::span<const std::string_view> args, Effects& effects) {
   effects.first_key_flags = args.size() == 2 ? kKeyRm | kKeyDelete : kKeyRw | kKeyAccess | kKeyDelete;
 }
 
-// REST PUT key value [option value ...]: any option but EX is a condition.
+// The syntax is REST PUT key value [option value ...]. Every option except EX is a condition, which reads the
+// value.
 void rest_put_effects(const CommandRow& /*row*/, std::span<const std::string_view> args, Effects& effects) {
   const auto options = args.subspan(4);
   if (options.empty() || (options.size() == 2 && equals_ignore_case(options[0], "ex")))

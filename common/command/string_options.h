@@ -1,5 +1,5 @@
-// The options of SET, MSETEX, GETEX, DELEX and INCREX. Like all parsers of this folder, these see no store
-// and write no reply.
+// Parsers for the options of SET, MSETEX, GETEX, DELEX and INCREX. Like all parsers in this folder, they
+// neither access the store nor write a reply.
 #pragma once
 
 #include <cstdint>
@@ -21,12 +21,12 @@ struct ExpireArgument {
   TimeBase base = TimeBase::kNow;
 };
 
-// How SET and DELEX compare a key's string with the word behind the option.
+// Says how SET and DELEX compare a key's value with the argument of IFEQ, IFNE, IFDEQ or IFDNE.
 struct Comparison {
   bool wants_equal = true;
   bool by_digest = false;
   bool operator==(const Comparison&) const = default;
-  // IFEQ is older than the others.
+  // IFEQ needs a lower release level than the other comparisons.
   bool is_ifeq() const { return wants_equal && !by_digest; }
 };
 std::optional<Comparison> comparison_named(std::string_view word);
@@ -44,12 +44,12 @@ struct StringOptions {
   bool reads_value() const { return get || comparison; }
 };
 
-// `words` are the options alone. Nullopt is a syntax error: two contradict each other, or one is unknown at
-// that level.
+// `words` holds only the options. Returns nullopt for a syntax error: two options conflict, or an option is
+// unknown at `level`.
 std::optional<StringOptions> parse_set_options(std::span<const std::string_view> words, ReleaseLevel level);
 std::optional<StringOptions> parse_getex_options(std::span<const std::string_view> words);
 
-// Numbers are still text: how they are read depends on `is_float`.
+// The options of INCREX. The numbers are kept as text, because `is_float` decides how they are parsed.
 struct IncrementOptions {
   std::optional<std::string_view> by;
   bool is_float = false;
@@ -58,7 +58,7 @@ struct IncrementOptions {
   bool saturates = false;
   std::optional<ExpireArgument> expire;
   bool persist = false;
-  bool keeps_deadline = false;  // ENX: `expire` is only for a key that has none
+  bool keeps_deadline = false;  // ENX: `expire` applies only to a key that has no expiry yet.
 };
 std::optional<IncrementOptions> parse_increx_options(std::span<const std::string_view> words);
 

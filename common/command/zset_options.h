@@ -1,4 +1,4 @@
-// Scores, and the arguments of ZUNION, ZINTER, ZDIFF, ZINTERCARD and their STORE variants.
+// Parsers for scores and for the arguments of ZUNION, ZINTER, ZDIFF, ZINTERCARD and their STORE variants.
 #pragma once
 
 #include <cctype>
@@ -13,8 +13,8 @@
 
 namespace ringhold {
 
-// A double as scores are read: neither blanks nor anything else around it, no NaN, and nothing too large or
-// too small for a double.
+// Parses a score. Rejects surrounding spaces or other characters, NaN, and values that overflow or underflow
+// a double.
 inline std::optional<double> parse_score(std::string_view text) {
   if (text.empty() || std::isspace(static_cast<unsigned char>(text.front())) != 0) return std::nullopt;
   const std::string terminated(text);
@@ -30,8 +30,8 @@ enum class ZsetOperation : std::uint8_t { kUnion, kIntersection, kDifference, kC
 enum class ZsetTarget : std::uint8_t { kReply, kKey };
 
 struct ZsetCombination : ParsedOptions {
-  std::span<const std::string_view> keys;  // empty if numkeys is invalid
-  std::vector<double> weights;             // empty, or one for each key
+  std::span<const std::string_view> keys;  // Empty if numkeys is invalid.
+  std::vector<double> weights;             // Empty, or one weight for each key.
   zsets::Aggregate aggregate = zsets::Aggregate::kSum;
   bool with_scores = false;
   std::int64_t limit = 0;

@@ -1,8 +1,8 @@
-// LoopSync: decides whether a synced write runs on the loop itself instead of on the file's thread.
+// LoopSync: decides whether a synced write runs on the event loop itself instead of on the file's thread.
 //
-// On a fast disk, the hand-over to a thread and back costs as much CPU time as the write. But nothing else
-// runs on the loop meanwhile, so it is used only while syncs are fast, and only while its owner allows it.
-// Pure; one per UvDisk, on its loop.
+// On a fast disk, switching to a thread and back costs as much CPU time as the write. But a write on the loop
+// blocks all other work, so it is chosen only while syncs are fast and the owner allows it. The class does no
+// I/O. Each UvDisk has one LoopSync, which is used on the disk's loop.
 #pragma once
 
 #include <algorithm>
@@ -18,21 +18,24 @@ namespace ringhold {
 
 class LoopSync {
  public:
-  // For so long a read may have to wait. Network disks take longer.
+  // A sync counts as fast up to this duration, which is how long it may delay a client's read. Network disks
+  // take longer.
   static constexpr std::chrono::microseconds kFastTime{300};
-  // No disk writes much more in that time.
+  // The largest write that runs on the loop. No disk writes much more within kFastTime.
   static constexpr std::size_t kBytesMax = 256 * limits::kKiB;
-  // After a slow sync, the thread must have seen so many fast ones in a row.
+  // After a slow sync, this many consecutive syncs on the thread must be fast before the loop is used again.
   static constexpr std::size_t kFastSyncsMin = 8;
-  // After a slow sync on the loop, the thread also takes over for a multiple of the excess time. So a disk
-  // that is slow only now and then takes at most a twentieth of the loop's time in this way.
+  // After a slow sync on the loop, writes also stay on the thread for this multiple of the time by which the
+  // sync exceeded kFastTime. So occasional slow syncs take at most a twentieth of the loop's time.
   static constexpr int kPauseFactor = 20;
   static constexpr std::chrono::minutes kPauseMax{10};
 
-  // Asked before each write. If it is null, all writes use the thread.
+  // Called before each write to ask whether the loop may be used. If the function is null, all writes use the
+  // thread.
   std::function<bool()> is_allowed;
 
-  // Whether this write runs on the loop. At most one of each turn does, because its end may start the next.
+  // Returns true if this write should run on the loop. At most one write in each loop turn does, because the
+  // completion of a write may start the next write.
   bool begin(std::size_t bytes, MonoTime turn) {
     if (fast_syncs_ < kFastSyncsMin || bytes > kBytesMax || turn < paused_until_ || turn == last_turn_ ||
         !is_allowed || !is_allowed())

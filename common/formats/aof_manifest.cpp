@@ -24,7 +24,7 @@ std::string_view without_byte_order_mark(std::string_view text) {
   return text.substr(text.starts_with(kMark) ? kMark.size() : 0);
 }
 
-// Takes the first line off `text`. Empty for a comment.
+// Removes the first line from `text` and returns it trimmed. Returns an empty string for a comment.
 std::string_view take_manifest_line(std::string_view& text) {
   constexpr std::string_view kSpace = " \t\r";
   std::string_view line = text.substr(0, text.find('\n'));

@@ -1,10 +1,10 @@
-// Reads the manifest that Redis 7 and Valkey keep beside their append-only files. Each line has pairs of
-// words:
+// Reads the manifest that Redis 7 and Valkey keep beside their append-only files. Each line consists of name
+// and value pairs:
 //
 //   file appendonly.aof.2.base.rdb seq 2 type b
 //   file "with a space.2.incr.aof" seq 2 type i startoffset 0
 //
-// Types: b the base, i commands that follow it, h a file that is no longer needed.
+// The type is b for the base file, i for a file of commands that follow the base, and h for an obsolete file.
 #pragma once
 
 #include <string>
@@ -15,11 +15,11 @@
 
 namespace ringhold::aof {
 
-// Whether a file that begins with these bytes is meant to be one.
+// Returns true if a file that begins with these bytes looks like a manifest.
 bool is_manifest(std::string_view beginning);
 
-// The names of the files that are to be loaded, in order; not empty. They have no directory. Errors begin
-// with "line N: " if they are about one.
+// Returns the names of the files to load, in order and without a directory. The list is never empty. An error
+// about a specific line begins with "line N: ".
 Result<std::vector<std::string>> read_manifest(std::string_view text);
 
 }  // namespace ringhold::aof

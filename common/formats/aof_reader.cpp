@@ -11,9 +11,9 @@ namespace ringhold::aof {
 
 namespace {
 
-// A mark, 20 digits, CR and LF.
+// A header consists of '*' or '$', up to 20 digits, CR and LF.
 constexpr std::size_t kHeaderBytesMax = 23;
-// Redis reads no longer one.
+// Redis does not accept longer annotations.
 constexpr std::size_t kAnnotationBytesMax = 1024;
 constexpr std::string_view kLineEnd = "\r\n";
 

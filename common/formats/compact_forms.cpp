@@ -115,7 +115,7 @@ void Ziplist::read(std::uint8_t first, Text& text) {
 }
 
 Zipmap::Zipmap(std::string_view bytes) : CompactForm(bytes) {
-  take(1);  // the count
+  take(1);  // Skip the count.
 }
 
 bool Zipmap::next(Text& text) {

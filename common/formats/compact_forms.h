@@ -1,7 +1,8 @@
-// The four kinds of strings that are whole collections: intsets, listpacks, ziplists and zipmaps.
+// Readers for the four encodings in which Redis stores a whole collection as one string: intsets, listpacks,
+// ziplists and zipmaps.
 //
-// next() gives the next item, which may be a view of the bytes. It returns false at the end and at a mistake;
-// ok() tells which.
+// Each reader's next() yields the next item, which may be a view into the input. It returns false at the end
+// of the collection and on an error. ok() distinguishes the two cases.
 #pragma once
 
 #include <cstdint>
@@ -25,7 +26,7 @@ class CompactForm {
   }
   std::size_t left() const { return left_.size(); }
   bool is_next(char byte) const { return left_.starts_with(byte); }
-  // Past the end, it fails and returns nothing.
+  // Consumes and returns the next bytes. If too few are left, it fails and returns an empty view.
   std::string_view take(std::uint64_t bytes);
   std::uint8_t byte() { return static_cast<std::uint8_t>(little(1)); }
   std::uint64_t little(unsigned bytes) { return little_endian(take(bytes)); }
@@ -51,10 +52,11 @@ class Listpack : public CompactForm {
   static constexpr std::string_view kMistake = "a listpack is damaged";
   explicit Listpack(std::string_view bytes, Scope scope = Scope::kAll);
   bool next(Text& text);
-  // The bytes that repeat the size of an item behind it, as Redis 7.0 writes them.
+  // Returns the size of the back-length field, which follows an item and repeats its size, as Redis 7.0
+  // writes it.
   static unsigned back_length_bytes(std::size_t item_bytes);
-  // Whether Redis 7.0 begins them with a zero, which Redis 8.8 and Valkey 9 leave out. Neither reads the
-  // other's.
+  // Returns true for the item sizes whose back-length has two encodings. Redis 7.0 writes a leading zero byte
+  // that Redis 8.8 and Valkey 9 omit, and neither side can read the other's encoding.
   static bool has_two_back_lengths(std::size_t item_bytes) {
     return item_bytes == 16383 || item_bytes == 2097151 || item_bytes == 268435455;
   }
@@ -65,7 +67,7 @@ class Listpack : public CompactForm {
   Scope scope_;
 };
 
-// Of Redis before 7.0.
+// The encoding that Redis used before 7.0.
 class Ziplist : public CompactForm {
  public:
   static constexpr std::string_view kMistake = "a ziplist is damaged";
@@ -76,7 +78,7 @@ class Ziplist : public CompactForm {
   void read(std::uint8_t first, Text& text);
 };
 
-// A hash of Redis before 2.6: fields and values in turn.
+// The hash encoding that Redis used before 2.6. Fields and values alternate.
 class Zipmap : public CompactForm {
  public:
   static constexpr std::string_view kMistake = "a zipmap is damaged";

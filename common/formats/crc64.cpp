@@ -8,9 +8,10 @@ namespace ringhold::rdb {
 
 namespace {
 
-// Slicing by 8: table N has the effect of a byte that N more bytes follow.
+// Tables for the slicing-by-8 algorithm. Table N gives the contribution of a byte that is followed by N more
+// bytes.
 constexpr auto kCrcTables = [] {
-  constexpr std::uint64_t kPolynomial = 0x95AC9329AC4BC9B5U;  // its bits in reverse
+  constexpr std::uint64_t kPolynomial = 0x95AC9329AC4BC9B5U;  // In reversed bit order.
   std::array<std::array<std::uint64_t, 256>, 8> tables{};
   for (std::uint64_t i = 0; i < 256; ++i) {
     std::uint64_t rest = i;

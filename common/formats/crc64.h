@@ -6,7 +6,7 @@
 
 namespace ringhold::rdb {
 
-// `crc` is the checksum of all bytes before these.
+// To checksum data in pieces, pass the checksum of all previous bytes as `crc`.
 std::uint64_t crc64(std::string_view bytes, std::uint64_t crc = 0);
 
 }  // namespace ringhold::rdb

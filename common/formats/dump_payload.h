@@ -1,9 +1,8 @@
-// The payload of DUMP and RESTORE: a value as RDB files have it, which tools and other servers understand,
-// too.
+// The payload of DUMP and RESTORE. It holds a value in RDB encoding, so other servers and tools can read it.
 //
 //   | type byte | value | version, 2 bytes | CRC-64, 8 bytes |
 //
-// The version only tells the dialect of the type byte.
+// The version is used only to decide whether the type byte has Redis's or Valkey's meaning.
 #pragma once
 
 #include <cstdint>
@@ -23,18 +22,19 @@ using rdb::Item;
 using rdb::Scope;
 using rdb::Type;
 
-// Reads a payload, which may come from anywhere.
+// Reads a payload, which may be untrusted.
 class Reader {
  public:
   Reader(std::string_view payload, const rdb::ReadOptions& options) : payload_(payload), options_(options) {}
 
-  // Whether the checksum is right, and the version within the scope.
+  // Returns true if the checksum is correct and the version is within the Scope of the options.
   bool is_intact() const;
-  // Whether its version is far beyond those that Redis and Valkey write.
+  // Returns true if the version is far higher than any that Redis or Valkey writes.
   bool has_odd_version() const;
-  // Nullopt if the type byte is unknown, or not within the scope.
+  // Returns nullopt if the type byte is unknown or outside the Scope of the options.
   std::optional<Type> type() const;
-  // An error has offset and cause; the visitor has had what came before the mistake.
+  // Passes the value to `visitor`. An error states the offset and the cause. The visitor has then already
+  // received everything before the error.
   Result<void> read(rdb::ValueVisitor& visitor) const;
 
  private:
@@ -45,17 +45,17 @@ class Reader {
   rdb::ReadOptions options_;
 };
 
-// Writes a payload: its items after begin(), in order.
+// Writes a payload. Call begin(), write the items in order, and call finish().
 class Writer : public rdb::Writer {
  public:
-  // A string is its only item. A stream has none: a StreamWriter follows.
+  // A string has exactly one item. For a stream, `items` is ignored, and a StreamWriter writes the content.
   void begin(Type value_type, std::size_t items);
   std::string finish() &&;
 };
 
-// FUNCTION DUMP has the code of libraries instead of a value.
+// Returns the payload of FUNCTION DUMP, which holds the code of libraries instead of a value.
 std::string write_libraries(std::span<const std::string_view> codes);
-// An error has Redis's text.
+// Parses a payload of FUNCTION DUMP. Errors use the same wording as Redis.
 Result<std::vector<std::string>> read_libraries(std::string_view payload, Scope scope = Scope::kAll);
 
 }  // namespace ringhold::dumps

@@ -8,7 +8,7 @@ namespace ringhold::rdb {
 bool unpack_lzf(std::string_view& packed, std::string& out, LzfStop stop) {
   constexpr std::size_t kRunsEnd = 32;
   constexpr std::size_t kLongReference = 7;
-  constexpr std::size_t kReferenceBytesMax = 264;  // which three bytes stand for
+  constexpr std::size_t kReferenceBytesMax = 264;  // The most output that a three-byte reference yields.
   std::size_t size = out.size();
   out.resize(std::max(size, std::min(stop.out_above, size + packed.size() * (kReferenceBytesMax / 3))) +
              kReferenceBytesMax);

@@ -1,6 +1,8 @@
-// LZF, which Redis compresses strings with: runs of new bytes, and references to earlier ones.
+// A decompressor for LZF, with which Redis compresses strings. LZF data consists of literal runs and of
+// back-references to earlier output.
 //
-// liblzf unpacks only whole strings, into memory of the size that the input claims.
+// liblzf is not used, because it only decompresses whole strings, into a buffer of the size that the input
+// claims.
 #pragma once
 
 #include <cstddef>
@@ -9,18 +11,18 @@
 
 namespace ringhold::rdb {
 
-// How far a reference may reach back.
+// The maximum distance of a back-reference.
 inline constexpr std::size_t kLzfWindowBytes = 8192;
-// The longest run, with its first byte.
+// The size of the longest literal run, including its control byte.
 inline constexpr std::size_t kLzfStepBytesMax = 33;
 
 struct LzfStop {
-  std::size_t packed_left = 0;  // when no more than this is left
-  std::size_t out_above = 0;    // when the output is longer than this
+  std::size_t packed_left = 0;  // Stop when at most this many input bytes are left.
+  std::size_t out_above = 0;    // Stop when the output is longer than this.
 };
 
-// Consumes `packed` and appends to `out`, which has at least the window of what came before. False: it is
-// malformed.
+// Consumes `packed` and appends the result to `out`. `out` must contain the previous output, or at least its
+// last kLzfWindowBytes. Returns false if the input is malformed.
 bool unpack_lzf(std::string_view& packed, std::string& out, LzfStop stop);
 
 }  // namespace ringhold::rdb

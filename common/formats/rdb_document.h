@@ -1,8 +1,8 @@
 // JSON documents as the modules of Redis and Valkey save them: the module type ReJSON-RL.
 //
-//   encoding 2   the text, and what an early release knew of a search index
-//   encoding 3   the text. Valkey writes it, and Ringhold
-//   encoding 4   CBOR (common/json/cbor.h), from Redis 8.8 on
+//   encoding 2   The text, followed by search index data that early releases of the module saved.
+//   encoding 3   Only the text. Valkey and Ringhold write this encoding.
+//   encoding 4   CBOR (common/json/cbor.h). Redis writes this encoding from 8.8 on.
 #pragma once
 
 #include <string_view>
@@ -16,9 +16,10 @@ namespace ringhold::rdb {
 
 inline constexpr std::string_view kDocumentModuleType = type_row(ValueType::kJson).name;
 
-// Reads what follows the module type. The visitor gets canonical text, or learns why the value does not fit.
+// Reads the data after the module type. The visitor receives the canonical text, or the reason why Ringhold
+// cannot store the value.
 void read_document(Input& in, std::uint64_t encoding, ValueVisitor& visitor);
-// Writes what follows the type byte Form::kModule, and in a file the key.
+// Writes the data that follows the type byte Form::kModule. In an RDB file, the key comes between the two.
 void write_document(Writer& out, std::string_view text);
 
 }  // namespace ringhold::rdb

@@ -6,7 +6,7 @@ namespace ringhold::rdb {
 
 namespace {
 
-// An ID has nine of these characters in six bits each, and ten bits of encoding.
+// A module type's ID consists of nine of these characters, of six bits each, and a ten-bit encoding version.
 constexpr std::string_view kModuleAlphabet =
     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
@@ -53,9 +53,9 @@ void skip_key_metadata(Input& in) {
 void skip_array(Input& in) {
   enum Tag : std::uint64_t { kString, kInteger, kDouble, kShortString };
   std::uint64_t left = in.length();
-  if (in.length() != 0) in.length();  // where the next element is inserted
+  if (in.length() != 0) in.length();  // Skip the insertion position.
   for (; left > 0 && in.ok(); --left) {
-    in.length();  // the index
+    in.length();  // Skip the index.
     const std::uint64_t tag = in.length();
     if (tag == kString || tag == kShortString) {
       in.skip_text();
@@ -76,7 +76,7 @@ std::string read_library(Input& in, Opcode opcode) {
   if (opcode == Opcode::kLibrary) return next();
   const std::string name = next();
   const std::string engine = next();
-  if (in.length() != 0) in.skip_text();  // a description
+  if (in.length() != 0) in.skip_text();  // Skip the description.
   return fmt::format("#!{} name={}\n{}", engine, name, next());
 }
 

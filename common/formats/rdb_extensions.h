@@ -1,4 +1,4 @@
-// What modules and functions have in an RDB, and the types that Ringhold lacks.
+// Reads or skips the parts of an RDB file that belong to modules, functions and types that Ringhold lacks.
 #pragma once
 
 #include <string>
@@ -9,9 +9,9 @@
 
 namespace ringhold::rdb {
 
-// What a module's value or data begins with.
+// The header of a module's value or auxiliary data.
 struct ModuleType {
-  std::string name;  // nine characters
+  std::string name;  // Always nine characters.
   std::uint64_t encoding = 0;
 };
 ModuleType read_module_type(Input& in);
@@ -25,14 +25,14 @@ enum ModulePart : std::uint8_t {
   kDoublePart,
   kStringPart
 };
-// Skips the rest, in which an opcode precedes each part.
-// Returns the first numbers among them.
+// Skips the rest of a module's data, in which an opcode precedes each part. Returns the first two integers
+// among the parts.
 std::vector<std::uint64_t> skip_module_parts(Input& in);
-// Skips what modules have attached to the next key.
+// Skips the metadata that modules have attached to the next key.
 void skip_key_metadata(Input& in);
 void skip_array(Input& in);
 
-// The code of a library of functions. Precondition: the opcode is kLibrary or kEarlyLibrary.
+// Returns the code of a function library. Precondition: the opcode is kLibrary or kEarlyLibrary.
 std::string read_library(Input& in, Opcode opcode);
 
 }  // namespace ringhold::rdb

@@ -68,7 +68,7 @@ class FileParser {
     switch (opcode) {
       case Opcode::kDeadlineMs:
         key_.deadline = static_cast<std::int64_t>(in_.little(8));
-        if (key_.deadline == -1) key_.deadline.reset();  // as Redis takes it
+        if (key_.deadline == -1) key_.deadline.reset();  // Redis treats -1 as no expiry.
         return;
       case Opcode::kDeadlineSeconds:
         key_.deadline = with_sign(in_.little(4), 4) * 1000;
@@ -117,7 +117,8 @@ class FileParser {
 
   void skip_module_data() {
     const std::string name = read_module_type(in_).name;
-    // The first number says when it was saved. Redis's search module goes on with how many indexes it has.
+    // The first number says whether the data was saved before or after the keys. In Redis's search module,
+    // the second is the number of indexes.
     const std::vector<std::uint64_t> numbers = skip_module_parts(in_);
     if (!in_.ok()) return;
     if (name != "ft_index0" || numbers.size() < 2) {
@@ -155,7 +156,7 @@ class FileParser {
     const std::uint64_t checksum = in_.checksum();
     const std::uint64_t stored = version_ >= kFirstVersionWithChecksum ? in_.little(sizeof checksum) : 0;
     if (!in_.ok()) return in_.error();
-    // Zero stands for none: rdbchecksum no.
+    // A stored checksum of zero means that the file was written with `rdbchecksum no`.
     if (stored != 0 && stored != checksum)
       return Error{fmt::format("at byte {}: the checksum is wrong: the data before it is damaged", offset)};
     return checksum;

@@ -1,4 +1,4 @@
-// The numbers in RDB files and DUMP payloads: the forms of values, and the opcodes between them.
+// The constants of RDB files and DUMP payloads: versions, the type bytes of values, and opcodes.
 #pragma once
 
 #include <cstdint>
@@ -7,20 +7,20 @@
 
 namespace ringhold::rdb {
 
-// The version that Ringhold writes: that of Redis 7.0.
+// The version that Ringhold normally writes, which is that of Redis 7.0.
 inline constexpr std::uint16_t kVersion = 10;
-// That of Redis 7.4, for the payload of a hash whose fields have deadlines.
+// The version of Redis 7.4. It is used for the payload of a hash whose fields can expire.
 inline constexpr std::uint16_t kVersionOfTimedHashes = 12;
-// That of Redis 8.8, for the payload of a stream with producers or released entries.
+// The version of Redis 8.8. It is used for the payload of a stream with producers or released entries.
 inline constexpr std::uint16_t kVersionOfReleasedEntries = 14;
-// From this version on, a DUMP payload is Valkey's.
+// A DUMP payload with this version or a higher one comes from Valkey.
 inline constexpr std::uint16_t kFirstValkeyVersion = 80;
 
-// Redis and Valkey have given different meanings to the same numbers, from type 22 on.
+// From 22 on, Redis and Valkey give different meanings to the same type bytes.
 enum class Dialect : std::uint8_t { kRedis, kValkey };
 
-// The numbers are those of the forms in which these types are written. kOther is a module's, as
-// a JSON document is, or none of Ringhold's.
+// The type of a value, regardless of its encoding. Each number is the type byte with which Ringhold writes
+// that type. kOther covers module types, including JSON documents, and types that Ringhold lacks.
 enum class Type : std::uint8_t {
   kString = 0,
   kList = 1,
@@ -31,7 +31,8 @@ enum class Type : std::uint8_t {
   kStream = 19
 };
 
-// The numbers are Redis's type bytes. In the compact forms, a whole collection is one string.
+// The encoding of a value. The numbers are Redis's type bytes. In the compact forms, a whole collection is
+// stored as one string.
 enum class Form : std::uint8_t {
   kString = 0,
   kList = 1,
@@ -51,25 +52,25 @@ enum class Form : std::uint8_t {
   kHashInListpack = 16,
   kZsetInListpack = 17,
   kListpacks = 18,
-  kStream2 = 19,  // adds counts of entries
+  kStream2 = 19,  // Adds entry counters.
   kSetInListpack = 20,
-  kStream3 = 21,  // adds when a consumer was active
+  kStream3 = 21,  // Adds the time at which each consumer was last active.
   kEarlyTimedHash = 22,
   kEarlyTimedHashInListpack = 23,
-  kTimedHash = 24,  // its fields may have deadlines
+  kTimedHash = 24,  // A hash whose fields can expire.
   kTimedHashInListpack = 25,
-  kStream4 = 26,  // adds idempotent producers
-  kStream5 = 27,  // adds pending entries without a consumer
+  kStream4 = 26,  // Adds idempotent producers.
+  kStream5 = 27,  // Adds pending entries that have no consumer.
   kArray = 28,
-  kValkeyTimedHash = 128,  // Valkey's 22
+  kValkeyTimedHash = 128,  // Stored as type byte 22 in Valkey's dialect.
 };
 
 enum class Opcode : std::uint8_t {
   kEnterpriseIdle = 107,
-  kKeyMetadata = 243,  // in Valkey's dialect: a slot import
+  kKeyMetadata = 243,  // In Valkey's dialect, this opcode marks a slot import.
   kSlotInfo = 244,
   kLibrary = 245,
-  kEarlyLibrary = 246,  // of the release candidates of Redis 7.0
+  kEarlyLibrary = 246,  // Written by the release candidates of Redis 7.0.
   kModuleData = 247,
   kIdle = 248,
   kFrequency = 249,
@@ -81,7 +82,7 @@ enum class Opcode : std::uint8_t {
   kEnd = 255,
 };
 
-// Nullopt if the type byte is unknown.
+// Returns nullopt if the type byte is unknown.
 constexpr std::optional<Form> form_of(std::uint8_t byte, Dialect dialect) {
   constexpr std::uint8_t kUnused = 8;
   const auto form = static_cast<Form>(byte);

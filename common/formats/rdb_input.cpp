@@ -124,7 +124,7 @@ Input::Head Input::read_head(std::uint64_t bytes_max) {
     head.kind = Head::Kind::kCompressed;
     head.stored = length();
     head.size = length();
-    // At worst, each byte is a run of its own.
+    // In the worst case, LZF stores each byte as a separate run of two bytes.
     if (head.stored / 2 > head.size) fail(kBadLzf);
     if (head.size > options_.unpacked_bytes_max - unpacked_) fail("the strings unpack to too many bytes");
     unpacked_ += head.size;
@@ -185,9 +185,9 @@ void Input::pieces(const TakePiece& take) {
 }
 
 void Input::unpack_pieces(const Head& head, const TakePiece& take) {
-  constexpr std::size_t kPackedBytes = 16 * limits::kKiB;  // read at a time
+  constexpr std::size_t kPackedBytes = 16 * limits::kKiB;  // The amount of input read at a time.
   std::string packed;
-  std::string out;  // the window, and behind it the next piece
+  std::string out;  // Holds the LZF window, followed by the next piece.
   std::size_t window = 0;
   std::uint64_t unread = head.stored;
   std::uint64_t given = 0;

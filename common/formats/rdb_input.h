@@ -1,8 +1,8 @@
-// Input: the numbers and strings of an RDB file or a DUMP payload, which may come from anywhere.
+// Input: reads numbers and strings from an RDB file or a DUMP payload, which may be untrusted.
 //
-// The first mistake is kept with its offset. From then on every read returns zero or nothing, so callers
-// check ok() in their loops and at the end. Memory grows with the bytes that arrive, never with a length that
-// the input claims.
+// The first error is recorded with its offset. After it, every read returns zero or an empty string, so
+// callers check ok() in their loops and at the end. Memory use grows only with the bytes that actually
+// arrive, never with a length that the input claims.
 #pragma once
 
 #include <cstddef>
@@ -19,39 +19,44 @@
 
 namespace ringhold::rdb {
 
-// What a reader accepts. Logs of earlier levels must be applied as they were at first.
+// The formats that a reader accepts. kRedis70 exists so that logs of earlier levels replay exactly as they
+// first ran.
 enum class Scope : std::uint8_t { kRedis70, kAll };
 
 struct ReadOptions {
-  // Of an element or a compact collection, once it is unpacked; a longer one is a mistake.
+  // The maximum size of an element or a compact collection after decompression. A longer one is an error.
   std::uint64_t text_bytes_max = limits::kBulkBytesMax;
-  // Of all compressed strings together: a few bytes may hold many.
+  // The maximum total size of all compressed strings after decompression. It guards against a small input
+  // that expands hugely.
   std::uint64_t unpacked_bytes_max = std::numeric_limits<std::uint64_t>::max();
-  // The memory that reading a value may take.
+  // The memory that may be used to read a value.
   std::uint64_t room_bytes = std::numeric_limits<std::uint64_t>::max();
-  // A string value comes in pieces of about this size, and may then have any length. 0: it comes whole.
+  // If this is not 0, a string value is delivered in pieces of about this size, and may have any length. If
+  // it is 0, the value is delivered whole.
   std::size_t piece_bytes = 0;
   Scope scope = Scope::kAll;
-  // False, as in logs below kLevelOfRedis88: documents do not fit, streams lose their producers, and released
-  // entries go to a consumer without a name.
+  // This is false for logs below kLevelOfRedis88. Then JSON documents are rejected, streams lose their
+  // producers, and released entries are given to a consumer with an empty name.
   bool keeps_redis88 = true;
-  // False, as in logs below kLevelOfJsonFilters: packed floats lose digits, and a document that is not UTF-8
-  // counts as damaged.
+  // This is false for logs below kLevelOfJsonFilters. Then packed floats lose digits, and a document that is
+  // not UTF-8 counts as damaged.
   bool has_exact_documents = true;
 };
 
-// A string that is kept as small as the input had it.
+// A string that is kept as the input stored it, which may be compressed.
 struct StoredText {
   std::string bytes;
-  std::optional<std::uint64_t> unpacked_size;  // if it is compressed
+  std::optional<std::uint64_t> unpacked_size;  // Set only if `bytes` is compressed.
 
-  // False if it is malformed. `text` may become a view of this.
+  // Puts the uncompressed string into `text`, which may become a view into this object. Returns false if the
+  // compressed data is malformed.
   bool unpack(Text& text) const;
 };
 
 class Input {
  public:
-  // Returns the next bytes; none at the end. It is called only when a byte is needed.
+  // Returns the next bytes of the input, or an empty string at the end. It is called only when another byte
+  // is needed.
   using ReadMore = std::function<Result<std::string>()>;
 
   Input(std::string_view bytes, const ReadOptions& options)
@@ -63,7 +68,7 @@ class Input {
 
   const ReadOptions& options() const { return options_; }
   bool ok() const { return !error_; }
-  // It begins with "at byte N: ". Precondition: !ok().
+  // Returns the error, which begins with "at byte N: ". Precondition: !ok().
   Error error() const { return {error_.value_or("")}; }
   void fail(std::string_view cause);
   void fail_for_room() {
@@ -71,16 +76,17 @@ class Input {
     fail("there is too little memory to read it");
   }
   bool lacks_room() const { return lacks_room_; }
-  // Call it before so many bytes are kept. They count four times, for growing buffers and copies.
+  // Charges `bytes` against ReadOptions::room_bytes, and fails if too little is left. Call it before keeping
+  // the bytes. They are charged four times, to allow for growing buffers and copies.
   void take_room(std::uint64_t bytes) {
     if (bytes > options_.room_bytes / 4) return fail_for_room();
     options_.room_bytes -= 4 * bytes;
   }
 
   std::uint64_t offset() const { return chunk_offset_ + chunk_.size() - left_.size(); }
-  // Of all bytes up to the offset.
+  // Returns the checksum of all bytes before offset().
   std::uint64_t checksum() const;
-  // What has arrived behind the offset.
+  // Returns the bytes after offset() that have already arrived.
   std::string_view rest() const { return left_; }
 
   std::uint8_t byte() {
@@ -92,31 +98,32 @@ class Input {
   }
   std::uint64_t little(unsigned bytes);
   std::uint64_t big(unsigned bytes);
-  // A number in the encoding of lengths.
+  // Reads a number in RDB's length encoding.
   std::uint64_t length();
   void skip(std::uint64_t bytes);
 
-  // What these put into `text` is valid until the next read, or after Text::keep() for longer.
+  // raw() and text() fill `text` with bytes that are valid until the next read. Call Text::keep() to keep
+  // them longer.
   void raw(std::uint64_t bytes, Text& text);
   void text(Text& text);
 
   StoredText stored_text(std::uint64_t bytes_max);
   void skip_text();
-  // Gives a string to `take`, in one piece or more.
+  // pieces() reads a string, and passes it to `take` in one or more pieces.
   using TakePiece = std::function<void(std::string_view piece, bool is_last)>;
   void pieces(const TakePiece& take);
 
  private:
   struct Length {
     std::uint64_t value = 0;
-    bool is_special = false;  // then the value names the encoding of a string
+    bool is_special = false;  // If true, `value` is not a length, but names a string encoding.
   };
-  // How a string is stored.
+  // The header of a string, which says how the string is stored.
   struct Head {
     enum class Kind : std::uint8_t { kPlain, kInteger, kCompressed };
     Kind kind = Kind::kPlain;
-    std::uint64_t stored = 0;  // the bytes that follow
-    std::uint64_t size = 0;    // once it is unpacked; 0 for an integer
+    std::uint64_t stored = 0;  // The number of bytes that follow the header.
+    std::uint64_t size = 0;    // The size after decompression, or 0 for an integer.
   };
 
   bool refill();
@@ -130,9 +137,9 @@ class Input {
   ReadMore read_more_;
   std::string buffer_;
   std::string_view chunk_;
-  std::string_view left_;  // of the chunk
+  std::string_view left_;  // The unread part of chunk_.
   std::uint64_t chunk_offset_ = 0;
-  std::uint64_t chunk_checksum_ = 0;  // of all before the chunk
+  std::uint64_t chunk_checksum_ = 0;  // The checksum of all bytes before chunk_.
   std::uint64_t unpacked_ = 0;
   Text packed_;
   Text piece_;

@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::size_t kNoConsumer = std::numeric_limits<std::size_t>::max();
 
-// Sorts by a member; false if two have the same.
+// Sorts the elements by a member. Returns false if two elements have the same value of that member.
 template <typename Element, typename Member>
 bool sort_uniquely(std::vector<Element>& elements, Member Element::*member) {
   std::sort(elements.begin(), elements.end(),
@@ -84,12 +84,13 @@ class StreamParser {
     if (stream_.last < top_) in_.fail("a stream has an entry behind its last ID");
     stream_.added = std::max(stated_length, length_);
     if (form_ == Form::kStream1) return;
-    id();  // of the first entry
+    id();  // Skip the ID of the first entry.
     stream_.max_deleted = id();
     stream_.added = std::max(in_.length(), length_);
   }
 
-  // The first form has no counts. Redis derives them where it can, as if no entry had been deleted.
+  // Form::kStream1 has no counters. Like Redis, this derives them where possible, assuming that no entry was
+  // deleted.
   std::int64_t derived_read(const EntryId& last) const {
     if (length_ == 0 || last == stream_.last) return static_cast<std::int64_t>(stream_.added);
     if (last > first_) return -1;
@@ -148,7 +149,8 @@ class StreamParser {
     if (!sort_uniquely(by_name, &Consumer::name)) in_.fail("a group has the same consumer twice");
   }
 
-  // Redis saves the settings of every stream. Only one that has used them has producers here.
+  // Redis saves the idempotency settings of every stream. `producers` is set only if the stream has used or
+  // changed them.
   void read_producers() {
     Producers read{.seconds = in_.length(), .each_max = in_.length()};
     std::set<std::pair<std::string, std::string>> seen;
@@ -168,8 +170,8 @@ class StreamParser {
   }
 
   void skip_producers() {
-    in_.length();  // for how long the IDs of a producer are kept
-    in_.length();  // and how many
+    in_.length();  // The time for which a producer's IDs are kept.
+    in_.length();  // The number of IDs that are kept for each producer.
     for (std::uint64_t producers = in_.length(); producers > 0 && in_.ok(); --producers) {
       in_.skip_text();
       for (std::uint64_t left = in_.length(); left > 0 && in_.ok(); --left) {
@@ -177,8 +179,8 @@ class StreamParser {
         id();
       }
     }
-    in_.length();  // IDs ever added
-    in_.length();  // duplicates
+    in_.length();  // The number of IDs ever added.
+    in_.length();  // The number of duplicates.
   }
 
   Input& in_;

@@ -1,7 +1,7 @@
-// A stream as RDB has it: nodes of entries, and behind them the last ID and the consumer groups.
+// A stream in RDB encoding: nodes of entries, followed by the last ID and the consumer groups.
 //
-// Whoever rebuilds a stream needs the last ID first, so a stream is read as a whole. Its nodes stay as small
-// as the input had them.
+// Rebuilding a stream requires the last ID first, so a stream is read into memory as a whole. Its nodes stay
+// compressed if the input stored them that way.
 #pragma once
 
 #include <compare>
@@ -18,10 +18,11 @@
 
 namespace ringhold::rdb {
 
-// What is held of one stream. Without a limit, a damaged count would draw a whole file into memory.
+// The memory that one stream may use while it is read. Without a limit, a damaged count could pull a whole
+// file into memory.
 inline constinit limits::Knob kStreamBytesMax = 4096 * limits::kMiB;
-// Names and values of one entry. Each takes about 100 bytes while the entry is read, and as few as 2 in a
-// node.
+// The maximum number of names and values in one entry. Each takes about 100 bytes while the entry is read,
+// but as few as 2 bytes in a node.
 inline constexpr std::uint64_t kEntryFieldsMax = 1024 * limits::kKiB;
 
 struct EntryId {
@@ -44,8 +45,10 @@ struct Pending {
   static constexpr std::size_t kReleased = SIZE_MAX - 1;
 
   EntryId id;
-  std::size_t consumer = 0;       // an index into the group's consumers, or kReleased
-  std::int64_t delivered_at = 0;  // of released entries it only says which came first
+  // An index into the group's consumers, or kReleased if XNACK has taken the entry from its consumer.
+  std::size_t consumer = 0;
+  // For a released entry, this is not a time, and only gives the order of release.
+  std::int64_t delivered_at = 0;
   std::uint64_t deliveries = 0;
 
   bool is_released() const { return consumer == kReleased; }
@@ -54,16 +57,17 @@ struct Pending {
 struct Group {
   std::string name;
   EntryId last;
-  std::int64_t read = -1;  // entries up to there; -1: not known
+  std::int64_t read = -1;  // The number of entries up to `last`, or -1 if it is unknown.
   std::vector<Consumer> consumers = {};
-  std::vector<Pending> pending = {};  // by ID
+  std::vector<Pending> pending = {};  // Sorted by ID.
 
-  // For a reader that knows no released entries: they go to a consumer with the empty name, since nobody
-  // would get them again if they were dropped. Returns whether there were any.
+  // Assigns all released entries to a consumer with an empty name, for readers that do not support released
+  // entries. Dropping the entries would mean that they are never delivered again. Returns true if there were
+  // any.
   bool give_released_to_nameless();
 };
 
-// What XADD with IDMP has left.
+// The record that XADD with IDMP keeps to recognise a duplicate.
 struct Produced {
   std::string producer;
   std::string name;
@@ -74,47 +78,50 @@ struct Producers {
   std::uint64_t each_max = 100;
   std::uint64_t added = 0;
   std::uint64_t duplicates = 0;
-  std::vector<Produced> entries = {};  // those of one producer are together, and no names come twice
+  // The entries of one producer are adjacent, and no pair of producer and name occurs twice.
+  std::vector<Produced> entries = {};
 };
 
-// All of a stream but its entries.
+// Everything in a stream except its entries.
 struct StreamState {
   EntryId last;
   EntryId max_deleted;
   std::uint64_t added = 0;
-  std::vector<Group> groups;  // by name
+  std::vector<Group> groups;  // Sorted by name.
   std::optional<Producers> producers = {};
 
-  // The oldest that holds all of it.
+  // Returns the oldest form that can hold this state.
   Form form() const;
 };
 
-// What the input had, and a StreamState cannot hold.
+// The information in the input that a StreamState cannot hold.
 struct StreamLosses {
   bool active_times = false;
-  bool wrong_length = false;  // Redis loads a stream whose length is not the number of its entries
+  // True if the stated length differs from the number of entries. Redis loads such streams.
+  bool wrong_length = false;
 };
 
 struct StreamNode {
-  EntryId base;  // the IDs of its entries are relative to this one
+  EntryId base;  // The IDs of the node's entries are relative to this ID.
   StoredText listpack;
 };
 
-// `fields` has names and values in turn, and is valid during the call. False stops the walk.
+// `fields` holds alternating names and values, and is valid only during the call. Returning false stops the
+// iteration.
 using VisitEntry = std::function<bool(const EntryId& id, std::span<const std::string_view> fields)>;
 
-// Once it has been read without a mistake, it is consistent: IDs ascend up to the last one, names are unique,
-// and each pending entry has one consumer or is released.
+// A stream that was read without an error is consistent: IDs ascend up to the last ID, names are unique, and
+// each pending entry has one consumer or is released.
 struct Stream : StreamState {
   std::vector<StreamNode> nodes;
   StreamLosses losses;
-  bool is_too_large = false;  // for kStreamBytesMax; then nodes are missing
+  bool is_too_large = false;  // True if the stream exceeds kStreamBytesMax. Its nodes have then been dropped.
 
-  // False if it was stopped.
+  // Returns false if `visit` stopped the iteration.
   bool visit_entries(const VisitEntry& visit) const;
 };
 
-// Precondition: the form is one of a stream.
+// Precondition: `form` is one of the stream forms.
 Stream read_stream(Input& in, Form form);
 
 }  // namespace ringhold::rdb

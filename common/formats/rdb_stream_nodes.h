@@ -1,8 +1,8 @@
-// The entries in a node of a stream, which is a listpack:
+// Reads the entries in a node of a stream. A node is a listpack with a header, followed by its entries:
 //
-//   live entries | deleted entries | N | N names | 0
-//   flags | ms - base | number - base | N values, or: M | M names and values | items of this entry     each
-//   entry
+//   header   live entries | deleted entries | N | N names | 0
+//   entry    flags | ms - base | number - base | fields | the entry's number of listpack items
+//   fields   N values if the entry has the header's names, and otherwise M | M names and values
 #pragma once
 
 #include <cstdint>
@@ -14,13 +14,14 @@
 
 namespace ringhold::rdb {
 
-// Reuses its memory from node to node.
+// Reads the entries of nodes. One reader can be used for many nodes, and reuses its memory.
 class NodeReader {
  public:
-  // Visits the entries that are not deleted. False if the node is malformed, or if `visit` stopped.
+  // Visits the entries that are not deleted. Returns false if the node is malformed, or if `visit` returned
+  // false.
   bool read(const StreamNode& node, const VisitEntry& visit);
 
-  // An entry with more fields fails, and sets `lacks_room`.
+  // If an entry has more fields than this, read() fails and sets `lacks_room`.
   std::uint64_t fields_with_room = kEntryFieldsMax;
   bool lacks_room = false;
 

@@ -1,4 +1,4 @@
-// StreamWriter. rdb_stream_nodes.h has the layout of a node.
+// The implementation of StreamWriter. The layout of a node is described in rdb_stream_nodes.h.
 #include <algorithm>
 #include <map>
 
@@ -22,7 +22,7 @@ void end_listpack_item(Writer& out, std::size_t start) {
     out.little((size >> 7 * (left - 1) & 0x7FU) | (left == bytes ? 0U : 0x80U), 1);
 }
 
-// `number` counts as signed.
+// `number` is interpreted as a signed integer.
 void put_listpack_number(Writer& out, std::uint64_t number) {
   const std::size_t start = out.bytes().size();
   if (number < 0x80) {
@@ -78,7 +78,8 @@ void put_group(Writer& out, const Group& group, Form form) {
     out.text(group.consumers[i].name);
     out.little(static_cast<std::uint64_t>(group.consumers[i].seen_at), 8);
     if (form == Form::kStream5)
-      out.little(static_cast<std::uint64_t>(group.consumers[i].seen_at), 8);  // when it was active
+      // The time of the consumer's last activity, which Ringhold does not track separately.
+      out.little(static_cast<std::uint64_t>(group.consumers[i].seen_at), 8);
     out.length(owned[i].size());
     for (const EntryId& id : owned[i]) put_raw_entry_id(out, id);
   }
@@ -133,7 +134,7 @@ void StreamWriter::add(const EntryId& id, std::span<const std::string_view> fiel
 }
 
 void StreamWriter::close_node() {
-  constexpr std::size_t kFrameBytes = 7;  // size, count and end of a listpack
+  constexpr std::size_t kFrameBytes = 7;  // A listpack's size, count and end marker.
   constexpr std::size_t kCountUnknown = 65535;
   Writer head;
   put_listpack_number(head, entry_count_);

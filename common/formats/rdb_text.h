@@ -1,4 +1,4 @@
-// Text: a string of an RDB, which may be stored as it is, as an integer, or compressed.
+// Text: a string from RDB data, where it may be stored literally, as an integer, or compressed.
 #pragma once
 
 #include <array>
@@ -9,7 +9,8 @@
 
 namespace ringhold::rdb {
 
-// A view of the input if possible, or else bytes of its own, whose memory the next string reuses.
+// A Text is a view into the input where possible. Otherwise it owns its bytes, and reuses that memory for the
+// next string.
 class Text {
  public:
   std::string_view view() const {
@@ -25,13 +26,13 @@ class Text {
     digit_count_ = static_cast<std::uint8_t>(end - digits_.data());
     place_ = Place::kDigits;
   }
-  // Empties it, to be filled by the caller.
+  // Returns the owned buffer, emptied, for the caller to fill.
   std::string& own() {
     place_ = Place::kOwn;
     own_.clear();
     return own_;
   }
-  // Makes it independent of the input.
+  // Copies the bytes if they are a view, so that they stay valid after the next read.
   void keep() {
     if (place_ == Place::kInput) own().append(view_);
   }
@@ -59,7 +60,7 @@ inline std::uint64_t big_endian(std::string_view bytes) {
   return value;
 }
 
-// Precondition: `bytes` is 1 to 8.
+// Sign-extends a value of `bytes` bytes. Precondition: `bytes` is 1 to 8.
 inline std::int64_t with_sign(std::uint64_t value, unsigned bytes) {
   const unsigned unused = 64 - 8 * bytes;
   return static_cast<std::int64_t>(value << unused) >> unused;

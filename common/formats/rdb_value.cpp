@@ -127,7 +127,7 @@ class ValueParser {
     if (!items.ok()) in_.fail(Items::kMistake);
   }
 
-  // A list in nodes, each of which is one item or many.
+  // Reads a list that is stored in nodes, each of which holds one item or a compact collection of items.
   void read_quicklist() {
     constexpr std::uint64_t kOneItem = 1;
     constexpr std::uint64_t kManyItems = 2;
@@ -151,7 +151,8 @@ class ValueParser {
           .deadline = has_deadline ? std::clamp<std::int64_t>(deadline, 1, limits::kFieldDeadlineMax) : -1});
   }
 
-  // In Redis's forms, 0 stands for no deadline, and 1 for the earliest.
+  // In Redis's forms, a field's time is 0 for no expiry, and otherwise 1 plus its distance from the earliest
+  // expiry.
   void read_timed_hash() {
     const std::uint64_t earliest = form_ == Form::kTimedHash ? in_.little(sizeof(std::int64_t)) : 1;
     for (std::uint64_t left = in_.length(); left > 0 && in_.ok(); --left) {
@@ -171,7 +172,7 @@ class ValueParser {
   }
 
   void read_timed_listpack() {
-    // The earliest deadline decides nothing: it stays after HPERSIST.
+    // The earliest expiry is skipped, because it is unreliable: it remains after HPERSIST.
     if (form_ == Form::kTimedHashInListpack) in_.skip(sizeof(std::int64_t));
     Listpack items(whole());
     Text time;

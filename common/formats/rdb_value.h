@@ -17,15 +17,18 @@ struct Item {
   std::string_view name;
   std::string_view value = {};
   double score = 0;
-  // Whether the hash is in a form that allows deadlines. One that is out of range becomes the nearest.
+  // True if the hash is stored in a form that allows fields to expire.
   bool may_expire = false;
-  std::int64_t deadline = -1;  // ms, from 1 to limits::kFieldDeadlineMax; -1: none
+  // The field's expiry in milliseconds, or -1 if it has none. It is clamped to the range from 1 to
+  // limits::kFieldDeadlineMax.
+  std::int64_t deadline = -1;
 };
 
 enum class Unfit : std::uint8_t { kOtherType, kTooLarge, kNotExact };
 
-// A value causes calls of only one of these functions, and an empty collection none. Views are valid during
-// the call. False stops the reading: the input fails.
+// Receives a value. Depending on its type, a value causes calls of string_piece(), item(), stream() or
+// document(). An empty collection causes no call. Views are valid only during the call. Returning false stops
+// the reading, and makes the Input fail.
 class ValueVisitor {
  public:
   virtual ~ValueVisitor() = default;
@@ -33,16 +36,17 @@ class ValueVisitor {
   virtual bool item(const Item& item) = 0;
   virtual bool stream(const Stream& stream) = 0;
   virtual bool document(std::string_view canonical_text) = 0;
-  // Comes before document() if the source has saved another text than the canonical one.
+  // Called before document() if the source saved a text that differs from the canonical text.
   virtual void original_document(std::string_view /*text*/) {}
-  // The value was skipped. `detail` is a clause, such as "the stream is too large".
+  // Called when the value was skipped because Ringhold cannot store it. `detail` is a clause such as "the
+  // stream is too large".
   virtual bool unfit(Unfit reason, std::string_view detail) = 0;
   virtual bool foreign(const ForeignType& type) { return unfit(Unfit::kOtherType, type.misfit()); }
-  // Reading a DUMP payload has failed at ReadOptions::room_bytes.
+  // Called when reading a DUMP payload failed because it exceeded ReadOptions::room_bytes.
   virtual void out_of_room() {}
 };
 
-// After a mistake, the visitor has had what came before it.
+// Reads one value. After an error, the visitor has already received everything before the error.
 void read_value(Input& in, Form form, ValueVisitor& visitor);
 
 // Makes the input fail if a visitor has returned false.

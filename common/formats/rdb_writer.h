@@ -27,43 +27,43 @@ class Writer {
   void big(std::uint64_t value, unsigned bytes);
   void raw(std::string_view bytes) { out_ += bytes; }
   void library(std::string_view code);
-  // A value of Form::kTimedHash, which needs Redis 7.4: its head, and then each field. A deadline of -1 is
-  // none.
+  // These two functions write a value of Form::kTimedHash, which needs Redis 7.4: first the header, and then
+  // each field. A `deadline` of -1 means that the field does not expire.
   void timed_hash(std::uint64_t fields, std::int64_t earliest);
   void timed_field(std::string_view name, std::string_view value, std::int64_t deadline);
-  // A field of Form::kValkeyTimedHash, whose head is its length.
+  // Writes a field of Form::kValkeyTimedHash. The header of that form is just the number of fields.
   void valkey_timed_field(std::string_view name, std::string_view value, std::int64_t deadline);
 
   std::string_view bytes() const { return out_; }
-  // Leaves the writer empty.
+  // Returns the output, and leaves the writer empty.
   std::string take();
 
  private:
   std::string out_;
-  std::int64_t earliest_ = 0;  // of the last timed_hash
+  std::int64_t earliest_ = 0;  // The earliest expiry that was last passed to timed_hash().
 };
 
 // Packs the entries of a stream into nodes.
 class StreamWriter {
  public:
-  // `fields` has names and values in turn. Precondition: the IDs ascend, and there is a field.
+  // `fields` holds alternating names and values. Precondition: IDs ascend, and `fields` is not empty.
   void add(const EntryId& id, std::span<const std::string_view> fields);
-  // Writes the value in state.form(), without that type byte. Precondition: each pending entry is released,
-  // or has one of its group's consumers.
+  // Writes the value in the form state.form(), without the type byte. Precondition: each pending entry is
+  // released, or belongs to one of its group's consumers.
   void finish(const StreamState& state, Writer& out);
-  // Whether a field has one of the three sizes for which no encoding suits all of Redis and Valkey. It gets
-  // that of Redis 7.0.
+  // Returns true if a field has one of the three sizes that no single encoding makes readable for all
+  // versions of Redis and Valkey. Such a field is written as Redis 7.0 writes it.
   bool has_unportable_field() const { return has_unportable_field_; }
 
  private:
   void close_node();
 
-  Writer nodes_;  // that are closed
+  Writer nodes_;  // The encoded nodes that are complete.
   std::uint64_t node_count_ = 0;
   std::uint64_t length_ = 0;
   EntryId first_;
   bool has_unportable_field_ = false;
-  // The open node.
+  // The following fields describe the node that is being filled.
   EntryId base_;
   std::vector<std::string> names_;
   Writer entries_;

@@ -1,4 +1,5 @@
-// HttpStream after GET /resp: the session's input and output pass unchanged, in WebSocket frames.
+// The part of HttpStream that runs after GET /resp. It carries the session's input and output unchanged in
+// WebSocket frames.
 #include <utility>
 
 #include "common/http/http_stream.h"
@@ -13,7 +14,8 @@ void HttpStream::begin_tunnel() {
   plan_ = {};
 }
 
-// Not at once: the session may be in the middle of a reply, and must not be given its next command there.
+// The flush is deferred, because the session may be in the middle of a reply and must not be given its next
+// command there.
 void HttpStream::flush_tunnel() {
   if (std::exchange(tunnel_->is_flush_due, true)) return;
   world_.scheduler.defer(guard_.wrap([this] {
@@ -33,7 +35,8 @@ bool HttpStream::write_frame() {
 }
 
 bool HttpStream::read_frame() {
-  // Even a paused session must hear that its client has left.
+  // A paused session reads no frames, unless the input has ended: the session must learn that its client has
+  // left.
   if ((session_paused_ && !has_input_ended_) || closing_ || tunnel_->has_client_left) return false;
   const std::size_t before = input().size();
   switch (tunnel_->reader.step(outer_->input(), input(), outer_->output())) {
@@ -49,7 +52,7 @@ bool HttpStream::read_frame() {
     case WebSocketReader::Status::kClose:
       break;
   }
-  // The session answers what it has, and then closes the stream.
+  // The session answers the commands that it has received, and then closes the stream.
   tunnel_->has_client_left = true;
   if (!handler_->on_goodbye()) state_ = State::kEnd;
   return true;

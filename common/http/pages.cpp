@@ -20,9 +20,9 @@ constexpr MovedPage kMovedPages[] = {{"replicas.md", "replication"},
                                      {"ring.md", "concepts"},
                                      {"differences-from-redis.md", "redis-compatibility"}};
 
-// A page may do what it needs and nothing else, whatever text gets into it: it runs only files of this
-// server, and cannot turn text into markup. No other page can frame it, or keep a handle to its window.
-// Its URL may contain the secret of a gateway, so it is never sent as a Referer.
+// These headers limit the damage that injected text can do. A page runs only scripts from this server, and
+// cannot turn text into markup. No other page can frame it or keep a handle to its window. The page's URL may
+// contain a gateway's secret, so the URL is never sent as a Referer.
 constexpr std::string_view kPageHeaders =
     "Content-Security-Policy: default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; "
     "img-src 'self' data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; "
@@ -30,7 +30,7 @@ constexpr std::string_view kPageHeaders =
     "X-Frame-Options: DENY\r\n"
     "Cross-Origin-Opener-Policy: same-origin\r\n"
     "Referrer-Policy: no-referrer\r\n";
-// An SVG that is opened by itself is a document, too.
+// An SVG file that is opened directly is a document too, so it also needs a security policy.
 constexpr std::string_view kPictureHeaders =
     "Content-Security-Policy: default-src 'none'; style-src 'unsafe-inline'; frame-ancestors 'none'\r\n";
 
@@ -65,7 +65,8 @@ std::optional<HttpAnswer> dashboard_answer(std::string_view name, const HttpPage
   return file_answer(name, bytes);
 }
 
-// /docs/metrics.md is the file, /docs/metrics the same to be read in a browser, /docs/ the index.
+// /docs/metrics.md returns the Markdown file, /docs/metrics returns the page that renders it, and /docs/ is
+// the index.
 std::optional<HttpAnswer> manual_answer(std::string_view name, const HttpPages& pages) {
   const bool is_file = name.find('.') != std::string_view::npos;
   const std::string file = is_file ? std::string(name) : std::string(name.empty() ? "index" : name) + ".md";

@@ -1,4 +1,4 @@
-// The pages that a process has in itself, the dashboard and the manual, as answers. Pure.
+// Builds the HTTP responses for the pages that are compiled into the program: the dashboard and the manual.
 #pragma once
 
 #include <optional>
@@ -10,7 +10,8 @@ namespace ringhold {
 
 inline constexpr std::string_view kDashboardPrefix = "/dashboard/";
 
-// The answer to a GET of `path`; nullopt if that is not the address of such a page or of its files.
+// Returns the response to a GET of `path`, or nullopt if the path belongs to neither the dashboard nor the
+// manual.
 std::optional<HttpAnswer> page_answer(std::string_view path, const HttpPages& pages);
 
 }  // namespace ringhold

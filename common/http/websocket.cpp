@@ -14,9 +14,9 @@ constexpr unsigned kFinalFrameBit = 0x80;
 constexpr unsigned kReservedFrameBits = 0x70;
 constexpr unsigned kOpcodeBits = 0x0f;
 constexpr unsigned kMaskedBit = 0x80;
-// The longest payload whose length fits into a frame's second byte, and the longest of a control frame.
+// The longest payload whose length fits into a frame's second byte. It is also the limit for control frames.
 constexpr unsigned kShortPayloadMax = 125;
-// In that byte: the length follows in two bytes, or in eight.
+// These values of the second byte mean that the length follows in two or eight bytes.
 constexpr unsigned kLengthInTwoBytes = 126;
 constexpr unsigned kLengthInEightBytes = 127;
 
@@ -62,7 +62,7 @@ WebSocketReader::Status WebSocketReader::step(ByteBuffer& in, ByteBuffer& data, 
   return Status::kGoOn;
 }
 
-// A control frame is short, and is read with its head.
+// Reads a frame's header. A control frame is short, so its payload is read here too.
 WebSocketReader::Status WebSocketReader::read_head(ByteBuffer& in, ByteBuffer& out) {
   const std::string_view head = in.view();
   if (head.size() < 2) return Status::kNeedMore;

@@ -1,5 +1,5 @@
-// The WebSocket protocol (RFC 6455) at a server, as a carrier of a byte stream: the bounds of messages mean
-// nothing, so no message is ever collected. There are no extensions. Pure.
+// The server side of the WebSocket protocol (RFC 6455), used to carry a byte stream. Message boundaries are
+// ignored, so messages are never reassembled. Extensions are not supported. This code does no I/O.
 #pragma once
 
 #include <array>
@@ -13,7 +13,8 @@
 
 namespace ringhold {
 
-// The value of Sec-WebSocket-Accept for a Sec-WebSocket-Key; nullopt if that is not 16 bytes in base64.
+// Returns the value of Sec-WebSocket-Accept for a Sec-WebSocket-Key, or nullopt if the key is not 16 bytes in
+// base64.
 std::optional<std::string> websocket_accept(std::string_view key);
 
 enum class WebSocketOpcode : std::uint8_t {
@@ -25,7 +26,7 @@ enum class WebSocketOpcode : std::uint8_t {
   kPong = 10,
 };
 
-// The payloads of a Close frame: the status 1000 and 1002.
+// The payloads of Close frames with the status codes 1000 and 1002.
 inline constexpr std::string_view kWebSocketNormalEnd = "\x03\xe8";
 inline constexpr std::string_view kWebSocketProtocolError = "\x03\xea";
 
@@ -36,14 +37,14 @@ void append_websocket_frame(ByteBuffer& out, WebSocketOpcode opcode, std::string
 class WebSocketReader {
  public:
   enum class Status : std::uint8_t {
-    kNeedMore,  // nothing was consumed
+    kNeedMore,  // The input is incomplete, and nothing was consumed.
     kGoOn,
-    kClose,  // the client has ended the connection
-    kError,  // the client has broken the protocol
+    kClose,  // The client has closed the connection.
+    kError,  // The client has violated the protocol.
   };
 
-  // Consumes one frame of `in`, or as much of its payload as there is. Appends payload to `data`, and the
-  // answer to a ping to `out`.
+  // Consumes one frame from `in`, or as much of its payload as has arrived. Appends the payload to `data`.
+  // For a ping, appends the pong to `out`.
   Status step(ByteBuffer& in, ByteBuffer& data, ByteBuffer& out);
 
  private:
@@ -53,7 +54,7 @@ class WebSocketReader {
   std::uint64_t payload_left_ = 0;
   std::array<char, 4> mask_{};
   std::size_t mask_at_ = 0;
-  bool is_in_message_ = false;  // a continuation frame is due
+  bool is_in_message_ = false;  // True if the next data frame must be a continuation frame.
 };
 
 }  // namespace ringhold

@@ -1,5 +1,5 @@
-// Budget: the work and the memory that one command may spend on documents. Once one of them is spent, every
-// function that takes the budget returns early, and its result means nothing.
+// Budget: the work and memory that one command may spend on JSON documents. Once any part of the budget is
+// exhausted, every function that takes the budget returns early, and its result is meaningless.
 #pragma once
 
 #include <algorithm>
@@ -12,24 +12,27 @@ namespace ringhold::json {
 
 class Budget {
  public:
-  // Steps and matches run out on all replicas alike. Memory has a bound only where one server decides.
+  // The resource that ran out. Steps and matches run out at the same point on all replicas. Memory is limited
+  // only where a single server decides the outcome.
   enum class Lack : std::uint8_t { kNothing, kSteps, kMatches, kMemory };
 
   explicit Budget(std::uint64_t memory_bytes = UINT64_MAX) : bytes_(memory_bytes) {}
 
-  // These return false if the budget is spent.
+  // These functions charge the budget, and return false if it is exhausted.
   bool step(std::uint64_t count) { return take(steps_, count, Lack::kSteps); }
   bool add_match() { return take(matches_, 1, Lack::kMatches); }
   bool hold(std::uint64_t bytes) { return take(bytes_, bytes, Lack::kMemory); }
-  // For one more item of a vector, which holds its old and its doubled memory while it grows.
+  // Charges for one more item in a vector. A growing vector holds both its old and its doubled buffer, so
+  // each item counts three times.
   template <typename Item>
   bool hold_item() {
     return hold(3 * sizeof(Item));
   }
-  // For memory that was held only for a while.
+  // To release temporary memory, save bytes_left() and later pass it to restore_bytes().
   std::uint64_t bytes_left() const { return bytes_; }
   void restore_bytes(std::uint64_t bytes) { bytes_ = bytes; }
-  // Leaves at most `count` steps. Returns the others, for give_back_steps().
+  // Reduces the remaining steps to at most `count`. Returns the number of steps removed, which
+  // give_back_steps() restores.
   std::uint64_t set_aside_steps_above(std::uint64_t count) {
     const std::uint64_t others = steps_ - std::min(steps_, count);
     steps_ -= others;

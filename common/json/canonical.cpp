@@ -31,7 +31,8 @@ std::size_t digits_end(std::string_view text, std::size_t at) {
   return at;
 }
 
-// True for most numbers, which need not be converted then. A double keeps any 15 digits.
+// A quick test that is true for most numbers, and saves converting them. It relies on a double preserving any
+// 15 decimal digits.
 bool is_surely_canonical(std::string_view number) {
   const bool is_negative = number.starts_with('-');
   if (is_negative) number.remove_prefix(1);
@@ -42,7 +43,7 @@ bool is_surely_canonical(std::string_view number) {
   return (number.back() != '0' || number.size() == whole + 2) && !number.starts_with("0.00000");
 }
 
-// The four digits behind "\u" at `at`.
+// Parses the escape "\uXXXX" at `at`.
 std::optional<std::uint32_t> code_unit_at(std::string_view text, std::size_t at) {
   if (at + 6 > text.size() || text.substr(at, 2) != "\\u") return std::nullopt;
   std::uint32_t unit = 0;
@@ -58,7 +59,8 @@ void append_code_point(std::string& out, std::uint32_t code) {
     out += static_cast<char>(0x80U | (code >> (6 * (left - 1)) & 0x3FU));
 }
 
-// Tells whether an object may have a name twice, by hashes of the names of all open objects.
+// Detects objects that may contain a name twice. It keeps the hashes of the names in all objects that are
+// still open.
 class NameHashes {
  public:
   std::size_t size() const { return count_; }
@@ -76,7 +78,7 @@ class NameHashes {
     hashes_[count_++] = hash * kOdd;
   }
 
-  // Drops those from `first` on, and returns whether two of them are the same.
+  // Removes the hashes from index `first` on, and returns true if two of them are equal.
   bool drop_from(std::size_t first) {
     constexpr std::size_t kFewMax = 64;
     std::uint64_t* const begin = hashes_ + first;
@@ -109,7 +111,8 @@ class NameHashes {
   std::size_t count_ = 0;
 };
 
-// Input that is canonical already is not copied: the output is `out_`, and then the input from `kept_` on.
+// Input that is already canonical is not copied. The output so far is `out_`, followed by the input from
+// `kept_` on.
 class Canonicalizer {
  public:
   explicit Canonicalizer(std::string_view text) : in_(text) {}
@@ -273,7 +276,8 @@ class Canonicalizer {
   bool may_repeat_names_ = false;
 };
 
-// Appends the value at `at`, and returns its end. A repeated name keeps its first place and its last value.
+// Appends the value at `at` without duplicate names, and returns the offset past it. A duplicate name keeps
+// its first position and its last value.
 std::size_t append_without_repeats(std::string& out, std::string_view text, std::size_t at) {
   const Kind kind = kind_of(text.substr(at));
   if (!is_container(kind)) {
@@ -283,7 +287,8 @@ std::size_t append_without_repeats(std::string& out, std::string_view text, std:
   }
   const std::size_t start = out.size();
   std::map<std::string_view, std::size_t> places;
-  std::vector<std::pair<std::size_t, std::size_t>> members;  // in `out`: offset and size
+  // The offset in `out` and the size of each member.
+  std::vector<std::pair<std::size_t, std::size_t>> members;
   bool has_repeats = false;
   Children children(text, at);
   for (char before = text[at]; children.enter(); before = ',') {

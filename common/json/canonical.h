@@ -1,5 +1,6 @@
-// Checks JSON text (RFC 8259), and brings it into the one form in which documents are stored. That form is
-// frozen: backups hold it, and every replica must make the same bytes of the same command. See README.md.
+// Validates JSON text (RFC 8259), and converts it to the canonical form in which documents are stored. That
+// form must never change: backups contain it, and every replica must produce the same bytes for the same
+// command. See README.md.
 #pragma once
 
 #include <cstddef>
@@ -14,12 +15,12 @@ namespace ringhold::json {
 
 class Canonical {
  public:
-  // The error is a clause such as "expected ',' or '}' at line 1 column 7". If the text is canonical as it
-  // is, the result is a view of it.
+  // An error is a clause such as "expected ',' or '}' at line 1 column 7". If `text` is already canonical,
+  // the result is a view into it.
   static Result<Canonical> of(std::string_view text);
 
   std::string_view text() const { return rewritten_.empty() ? original_ : rewritten_; }
-  // How many arrays and objects are within each other, at most.
+  // Returns the maximum nesting depth of arrays and objects.
   std::uint32_t depth() const { return depth_; }
 
  private:
@@ -28,14 +29,14 @@ class Canonical {
   std::uint32_t depth_ = 0;
 };
 
-// Whether an error of Canonical::of is about a string or number that other parsers accept: bytes that are not
-// UTF-8, half a surrogate pair, or a number beyond all doubles.
+// Returns true if an error of Canonical::of() concerns a value that other parsers accept: a string that is
+// not UTF-8, an unpaired surrogate, or a number outside the range of a double.
 bool is_unsupported_value(const Error& error);
 
-// Reads the escape whose backslash is at `at`, appends its character in canonical form, and moves `at` behind
-// it. False if it is malformed, or half of a surrogate pair.
+// Reads the escape sequence whose backslash is at `at`, appends its character to `out` in canonical form, and
+// advances `at` past it. Returns false if the sequence is malformed or an unpaired surrogate.
 bool read_escape(std::string_view text, std::size_t& at, std::string& out);
-// The offset behind the number that begins at `at`; nullopt if there is none.
+// Returns the offset just past the number that begins at `at`, or nullopt if no valid number begins there.
 std::optional<std::size_t> number_end(std::string_view text, std::size_t at);
 
 }  // namespace ringhold::json

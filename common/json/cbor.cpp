@@ -17,7 +17,7 @@ namespace ringhold::json {
 
 namespace {
 
-// A binary format of IEEE 754's kind that is narrower than a double.
+// An IEEE 754 style floating-point format that is narrower than a double.
 struct NarrowFloat {
   unsigned exponent_bits;
   unsigned fraction_bits;
@@ -40,7 +40,7 @@ struct NarrowFloat {
     return std::ldexp(std::nearbyint(std::ldexp(value, -scale)), scale);
   }
 
-  // The double with the fewest digits that rounds to the value.
+  // Returns the double with the fewest decimal digits that rounds to `value` in this format.
   double shortest(double value) const {
     constexpr int kDigitsMax = 9;
     for (int digits = 1; digits <= kDigitsMax && value != 0 && std::isfinite(value); ++digits) {
@@ -58,7 +58,7 @@ constexpr NarrowFloat kHalf{5, 10};
 constexpr NarrowFloat kBrainHalf{8, 7};
 constexpr NarrowFloat kSingle{8, 23};
 
-// Its functions return false after a mistake.
+// The private functions return false after an error.
 class CborReader {
  public:
   CborReader(std::string_view cbor, PackedFloats floats) : in_(cbor), floats_(floats) {}
@@ -160,7 +160,7 @@ class CborReader {
 
   // The bits of a tag from 64 to 87 are 010fsell: float, signed, little-endian, and the width.
   bool read_packed_array(std::uint64_t tag) {
-    constexpr std::uint64_t kBrainHalves = 65536;  // Redis's own
+    constexpr std::uint64_t kBrainHalves = 65536;  // A tag that Redis defines for bfloat16.
     const bool is_float = tag == kBrainHalves || (tag & 16U) != 0;
     const std::size_t width = tag == kBrainHalves ? 2 : std::size_t{is_float ? 2U : 1U} << (tag & 3U);
     if (tag != kBrainHalves && (tag < 64 || tag > 86 || width > 8)) return fail("a tag is unknown");

@@ -1,5 +1,5 @@
-// Converts CBOR (RFC 8949) to JSON text. Redis 8.8 saves its documents so, with arrays of numbers packed as
-// in RFC 8746.
+// Converts CBOR (RFC 8949) to JSON text. Redis 8.8 saves documents as CBOR, and packs arrays of numbers as in
+// RFC 8746.
 #pragma once
 
 #include <cstdint>
@@ -10,11 +10,11 @@
 
 namespace ringhold::json {
 
-// What becomes of the packed floats of 16 and 32 bits. kShortened changes their values, and is only for logs
-// below kLevelOfJsonFilters.
+// Says how packed 16-bit and 32-bit floats are converted. kShortened prints fewer digits, which changes their
+// values. It is used only for logs below kLevelOfJsonFilters.
 enum class PackedFloats : std::uint8_t { kExact, kShortened };
 
-// The text still has to pass Canonical::of.
+// The result is not validated yet, so pass it to Canonical::of().
 Result<std::string> text_of_cbor(std::string_view cbor, PackedFloats floats = PackedFloats::kExact);
 
 }  // namespace ringhold::json

@@ -44,7 +44,7 @@ bool have_equal_elements(std::string_view one, std::string_view other, Numbers n
   return !others.next();
 }
 
-// Returns the digest of the value at `at`, and moves `at` behind it.
+// Returns the digest of the value at `at`, and advances `at` past the value.
 std::uint64_t take_digest(std::string_view text, std::size_t& at) {
   const Kind kind = kind_of(text.substr(at));
   if (!is_container(kind)) {

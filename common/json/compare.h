@@ -1,4 +1,4 @@
-// Compares canonical values. The order of an object's members never counts.
+// Compares canonical JSON values. The order of an object's members is ignored.
 #pragma once
 
 #include <compare>
@@ -9,14 +9,14 @@
 
 namespace ringhold::json {
 
-// Whether 1 equals 1.0. In Redis it does in a filter, and not for JSON.ARRINDEX.
+// Says whether 1 equals 1.0. Redis compares by value in a filter, and by text in JSON.ARRINDEX.
 enum class Numbers : std::uint8_t { kByValue, kByText };
 
 bool are_equal(std::string_view one, std::string_view other, Numbers numbers, Budget& budget);
-// Two numbers, two strings (by their bytes) or two booleans have an order. Anything else is unordered.
+// Orders two numbers, two strings (bytewise) or two booleans. Any other pair is unordered.
 std::partial_ordering order_of(std::string_view one, std::string_view other);
 
-// The same for values that are equal by Numbers::kByValue.
+// Returns a hash that is the same for any two values that are equal under Numbers::kByValue.
 std::uint64_t digest_of(std::string_view value);
 
 }  // namespace ringhold::json

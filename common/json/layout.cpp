@@ -6,7 +6,7 @@ namespace ringhold::json {
 
 namespace {
 
-// Calls `text(bytes)` for all that is no line break, and `line(depth)` for each of those.
+// Calls `line(depth)` for each line break, and `text(bytes)` for everything else.
 template <typename Text, typename Line>
 void visit_lines(std::string_view value, std::string_view space, std::size_t depth, Text&& text,
                  Line&& line) {

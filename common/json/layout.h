@@ -1,4 +1,4 @@
-// Lays canonical text out in lines, for people to read.
+// Pretty-prints canonical JSON text.
 #pragma once
 
 #include <cstddef>
@@ -10,14 +10,15 @@
 namespace ringhold::json {
 
 struct Layout {
-  std::string_view indent;   // once for each array or object that a line is in
-  std::string_view newline;  // before each line
-  std::string_view space;    // behind each colon
+  std::string_view indent;   // Written once for each level of nesting.
+  std::string_view newline;  // Written before each line.
+  std::string_view space;    // Written after each colon.
 
   bool is_compact() const { return indent.empty() && newline.empty() && space.empty(); }
 };
 
-// `depth`: how many arrays and objects the value is in. The size may be far beyond what fits into memory.
+// Returns the size of the pretty-printed text, which may be far larger than the available memory. `depth` is
+// the nesting level of `value`.
 std::uint64_t laid_out_size(std::string_view value, const Layout& layout, std::size_t depth = 0);
 using TakeText = std::function<void(std::string_view)>;
 void lay_out(std::string_view value, const Layout& layout, std::size_t depth, const TakeText& take);

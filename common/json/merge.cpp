@@ -58,7 +58,7 @@ void append_merged(std::string& out, std::string_view value, std::string_view pa
   budget.restore_bytes(bytes);
 }
 
-// Takes the first value, and those within it, off `values`.
+// Removes the first value, and the values nested in it, from `values`. Returns the first value's merged text.
 std::string take_merged(std::string_view document, std::span<const Match>& values, std::string_view patch,
                         Budget& budget) {
   const Match outer = values.front();
@@ -66,7 +66,7 @@ std::string take_merged(std::string_view document, std::span<const Match>& value
   std::string inner;
   std::size_t at = outer.at;
   while (!values.empty() && values.front().at < outer.end) {
-    // Any other patch replaces the whole value.
+    // A patch that is not an object replaces the whole outer value, so nested values can be skipped.
     if (kind_of(patch) != Kind::kObject || budget.is_spent()) {
       values = values.subspan(1);
       continue;
@@ -100,7 +100,7 @@ void merge_into(std::string_view document, Matches values, std::string_view patc
     const std::string after = take_merged(document, left, patch, budget);
     if ((added += after.size()) > limits::kDocumentBytesMax)
       return splices.replace_by_copy(value.at, value.end, after);
-    // Only what differs is replaced: while the document moves, that is all that travels.
+    // Replace only the bytes that differ, because only the replacement is sent if the key is being migrated.
     const std::string_view before = value.in(document);
     const auto front = static_cast<std::size_t>(std::ranges::mismatch(before, after).in1 - before.begin());
     std::size_t back = 0;

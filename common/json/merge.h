@@ -8,11 +8,11 @@
 
 namespace ringhold::json {
 
-// What the patch makes of a value. An empty `value` stands for none.
+// Returns the result of applying `patch` to `value`. An empty `value` stands for a missing value.
 std::string merged(std::string_view value, std::string_view patch, Budget& budget);
 
-// Merges the patch into each of the values, into inner ones first. It stops early where the document would
-// pass its limit, and then leaves splices that do so, too.
+// Merges the patch into each of the values, innermost first. If the document would exceed its size limit, the
+// function stops early. The splices that it has added then exceed the limit too, so the caller notices.
 void merge_into(std::string_view document, Matches values, std::string_view patch, Splices& splices,
                 Budget& budget);
 

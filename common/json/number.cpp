@@ -24,7 +24,8 @@ bool is_tiny(std::string_view text) {
   return point - first + (text.find('-', e) != std::string_view::npos ? -exponent : exponent) < 0;
 }
 
-// As Redis writes it: plain from 1e-5 up to 1e16, and else with an exponent that has no plus and no padding.
+// Formats a double as Redis does: in plain notation from 1e-5 up to 1e16, and otherwise with an exponent that
+// has no plus sign and no padding.
 void append_double(std::string& out, double value) {
   char buffer[32];
   const char* end = std::to_chars(buffer, buffer + sizeof buffer, value, std::chars_format::scientific).ptr;
@@ -54,7 +55,7 @@ void append_double(std::string& out, double value) {
   }
 }
 
-// Exactly, also where no double holds the integer.
+// The comparison is exact, even if no double can represent the integer.
 std::partial_ordering compare_mixed(Number::Integer integer, double other) {
   const auto rounded = static_cast<double>(integer);
   if (rounded != other) return rounded <=> other;
@@ -84,7 +85,7 @@ std::optional<Number> Number::parse(std::string_view text) {
   const bool is_negative = text.starts_with('-');
   std::uint64_t magnitude = 0;
   const auto whole = std::from_chars(text.data() + (is_negative ? 1 : 0), end, magnitude);
-  // An integer cannot be -0.
+  // "-0" is parsed as a double, because an integer has no negative zero.
   if (whole.ec == std::errc() && whole.ptr == end && (magnitude != 0 || !is_negative)) {
     if (const auto number = of_integer(is_negative ? -Integer{magnitude} : Integer{magnitude})) return number;
   }
@@ -108,7 +109,7 @@ std::optional<Number> Number::plus(const Number& other) const {
 
 std::optional<Number> Number::times(const Number& other) const {
   if (!is_integer_ || !other.is_integer_) return of_double(as_double() * other.as_double());
-  // Within this, the product cannot overflow 128 bits.
+  // Below this bound, the product cannot overflow 128 bits.
   if (std::fabs(as_double() * other.as_double()) > 0x1p65) return std::nullopt;
   return of_integer(integer_ * other.integer_);
 }

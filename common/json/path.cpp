@@ -15,7 +15,7 @@ namespace ringhold::json {
 
 namespace {
 
-// Its functions return false after a mistake.
+// The private functions return false after an error.
 class PathParser {
  public:
   explicit PathParser(std::string_view text) : in_(text), is_legacy_(Path::is_legacy(text)) {}
@@ -108,7 +108,7 @@ class PathParser {
     }
   }
 
-  // A name that a path adds to a document must be valid there.
+  // Validates and escapes each character, because a command may insert the name into a document.
   bool read_name_character(std::string& name) {
     if (static_cast<std::uint8_t>(in_[at_]) < 0x80) {
       append_escaped(name, in_[at_++]);
@@ -180,7 +180,8 @@ class PathParser {
     return true;
   }
 
-  // Larger ones are beyond any array, too, and sums of these cannot overflow.
+  // The result is clamped to 2^32 in magnitude. That is beyond the end of any array, and sums of such values
+  // cannot overflow.
   std::optional<std::int64_t> take_integer() {
     constexpr std::int64_t kFar = std::int64_t{1} << 32U;
     skip_blanks();
@@ -283,7 +284,7 @@ class PathParser {
   std::string_view in_;
   bool is_legacy_;
   std::size_t at_ = 0;
-  std::uint32_t depth_ = 0;  // of filters and parentheses
+  std::uint32_t depth_ = 0;  // The current nesting of filters and parentheses.
   std::string_view cause_;
   Path path_;
 };

@@ -16,8 +16,8 @@ namespace {
 
 using Steps = std::span<const Selector>;
 
-// The ends of a document's larger containers. Without it, `..` would pass each byte once for each container
-// that it is in.
+// An index of where a document's larger containers end. Without it, `..` would scan each byte once for every
+// enclosing container.
 class ContainerEnds {
  public:
   bool is_made() const { return is_made_; }
@@ -33,7 +33,8 @@ class ContainerEnds {
         ends_.emplace_back(at, 0);
       } else if ((text[at] == '}' || text[at] == ']') && !open.empty()) {
         ends_[open.back()].second = static_cast<std::uint32_t>(at + 1);
-        // All that were within a small one have been dropped, so it is the last.
+        // The entries of all containers inside a small container have been dropped, so its own entry is the
+        // last.
         if (at - ends_[open.back()].first < kBytesMin) {
           ends_.pop_back();
         } else if (!budget.hold_item<End>()) {
@@ -44,7 +45,7 @@ class ContainerEnds {
     }
   }
 
-  // 0 if it is not known.
+  // Returns the end of the container that begins at `at`, or 0 if the container is not indexed.
   std::size_t of(std::size_t at) const {
     const auto found = std::ranges::lower_bound(ends_, at, {}, &End::first);
     return found != ends_.end() && found->first == at ? found->second : 0;
@@ -58,15 +59,16 @@ class ContainerEnds {
 
 using ValueTest = std::function<bool(std::string_view)>;
 
-// Takes the values that a walk arrives at: all of them, or else it ends the walk at the first that passes.
+// Receives the values that a walk finds. If `all` is set, it collects them all. Otherwise the walk ends at
+// the first value that passes `test`.
 struct Found {
   Matches* all = nullptr;
-  const ValueTest* test = nullptr;  // null: any passes
+  const ValueTest* test = nullptr;  // If null, every value passes.
   bool has_passed = false;
 };
 
-// Walks depth first. A value's end is 0 until somebody needs it, so `$.a.b` reads nothing behind `b`. Its
-// functions return false to end the walk.
+// Evaluates a path depth first. A value's `end` stays 0 until it is needed, so `$.a.b` reads nothing after
+// `b`. The private functions return false to end the walk.
 class Walk {
  public:
   Walk(std::string_view text, const Path& path, Budget& budget) : text_(text), path_(path), budget_(budget) {}
@@ -115,8 +117,9 @@ class Walk {
     return for_children(value, [&](const Match& child) { return follow(child, steps, found); });
   }
 
-  // Behind `..`, its parent's filter has tested it already. A path may have thousands of filters in a row,
-  // which the depth of the document does not bound, so this is a loop.
+  // Applies the remaining steps to a scalar, which only filters can pass. A filter after `..` is excluded,
+  // because it has already tested the scalar as a child of its parent. This is a loop and not a recursion,
+  // because a path may have thousands of consecutive filters.
   bool follow_scalar(const Match& value, Steps steps, Found& found) {
     const auto passes = [&](const Selector& step) {
       return step.kind == Selector::Kind::kFilter && step.ends_segment && !step.descends &&
@@ -145,7 +148,7 @@ class Walk {
     return !budget_.is_spent();
   }
 
-  // Follows the first child of which `is_wanted(children)` is true.
+  // Follows the first child for which `is_wanted(children)` is true.
   template <typename IsWanted>
   bool follow_one(const Match& parent, Steps rest, Found& found, IsWanted&& is_wanted) {
     for (Children children(text_, parent.at); enter(children); children.leave_at(end_of(children.at()))) {
@@ -202,7 +205,7 @@ class Walk {
                         [&elements](const Match& element) { return (elements.push_back(element), true); });
   }
 
-  // RFC 9535, 2.3.4.2.2.
+  // Applies an index or a slice. See RFC 9535, section 2.3.4.2.2.
   bool choose_elements(const Matches& elements, const Selector& selector, Steps rest, Found& found) {
     const auto size = static_cast<std::int64_t>(elements.size());
     const auto from_front = [size](std::int64_t index) { return index < 0 ? size + index : index; };
@@ -228,7 +231,8 @@ class Walk {
 
   // --- filters ---
 
-  // Whether one of the operand's values passes the test; without a test, whether it has a value.
+  // Returns true if any of the operand's values passes the test. Without a test, returns true if the operand
+  // has a value.
   bool has_value(std::size_t index, const Match& current, const ValueTest* test = nullptr) {
     const Operand& operand = path_.operands[index];
     const auto passes = [&](std::string_view value) { return test == nullptr || (*test)(value); };
@@ -264,7 +268,7 @@ class Walk {
     if (kind == Kind::kAll) return std::ranges::all_of(parts, part_holds);
     if (kind == Kind::kNot) return !part_holds(parts[0]);
     if (kind == Kind::kExists) return has_value(parts[0], current);
-    // As in Redis, a comparison holds if it does for any two values of its sides.
+    // As in Redis, a comparison is true if it is true for any pair of values from its two sides.
     std::string_view left;
     const auto fits_left = [&](std::string_view right) { return compares(kind, left, right); };
     const ValueTest of_right = std::cref(fits_left);
@@ -280,12 +284,14 @@ class Walk {
   const Path& path_;
   Budget& budget_;
   ContainerEnds ends_;
-  std::map<std::size_t, Matches> from_root_;  // by operand: each is evaluated once
+  // The matches of operands that begin with `$`, by operand index. Each is evaluated only once.
+  std::map<std::size_t, Matches> from_root_;
 };
 
 std::size_t repeating_segments(const Path& path, Steps steps);
 
-// The work of a comparison's sides multiplies; that of the terms of `&&` and `||` only adds up.
+// Counts the repeating segments in a filter. The work of a comparison's two sides multiplies, so their counts
+// are added. The work of the terms of `&&` and `||` only adds up, so the maximum is taken.
 std::size_t repeating_in_filter(const Path& path, std::size_t index) {
   const Expression& expression = path.expressions[index];
   const bool has_operands = expression.kind >= Expression::Kind::kExists;
@@ -297,7 +303,7 @@ std::size_t repeating_in_filter(const Path& path, std::size_t index) {
   return count;
 }
 
-// Counts the segments after which a path may come to one value several times: `..` and unions.
+// Counts the segments after which a path can reach the same value several times: `..` and unions.
 std::size_t repeating_segments(const Path& path, Steps steps) {
   std::size_t count = 0;
   std::size_t most = 0;
@@ -326,8 +332,9 @@ std::uint64_t path_steps_max(std::string_view document, const Path& path) {
   return passes * bytes + limits::kValueSteps * parts + for_pairs;
 }
 
-// The command goes on to read or change each match. Without repetitions, a byte is in at most one match for
-// each depth.
+// Returns the total size of the matches beyond what is possible without duplicates, where a byte is in at
+// most one match for each depth. This size is charged because the command goes on to read or change each
+// match.
 std::uint64_t repeated_bytes(std::string_view document, const Matches& matches) {
   std::uint64_t bytes = 0;
   for (const Match& match : matches) bytes += match.end - match.at;
@@ -338,7 +345,7 @@ Matches walk_within_bound(std::string_view document, const Path& path, Steps ste
   if (!path.is_bounded) return Walk(document, path, budget).matches_of(steps);
   const std::uint64_t aside = budget.set_aside_steps_above(path_steps_max(document, path));
   Matches matches = Walk(document, path, budget).matches_of(steps);
-  // Some callers sort the matches before they look at the budget.
+  // Clear the matches, because some callers sort them before they check the budget.
   if (!budget.step(repeated_bytes(document, matches))) matches.clear();
   budget.give_back_steps(aside);
   return matches;

@@ -10,25 +10,27 @@
 
 namespace ringhold::json {
 
-// Where a value stands in its document.
+// The position of a value in its document.
 struct Match {
-  std::uint32_t start = 0;  // of its name, or of itself if it has none
+  std::uint32_t start = 0;  // The offset of the value's name, or equal to `at` if it has no name.
   std::uint32_t at = 0;
   std::uint32_t end = 0;
-  std::uint32_t depth = 0;  // how many arrays and objects it is in
+  std::uint32_t depth = 0;  // The number of arrays and objects that enclose the value.
 
   std::string_view in(std::string_view document) const { return document.substr(at, end - at); }
 };
 using Matches = std::vector<Match>;
 
-// In the order of RFC 9535. A union may name a value twice, and `..` one within another.
+// Returns the matches in the order of RFC 9535. A union may match a value twice, and `..` may match values
+// that are nested in each other.
 Matches select(std::string_view document, const Path& path, Budget& budget);
-// The matches of the path without its last selector. Precondition: it is definite, and not the root.
+// Returns the matches of the path without its last selector. Precondition: the path is definite and not the
+// root.
 Matches select_parent(std::string_view document, const Path& path, Budget& budget);
 
-// Sorts them by their places, and drops repeated ones.
+// Sorts the matches by offset, and removes duplicates.
 void sort_by_place(Matches& matches);
-// The same, and drops those that are within others.
+// Like sort_by_place(), but also removes matches that are nested in other matches.
 void keep_outermost(Matches& matches);
 
 }  // namespace ringhold::json

@@ -21,9 +21,10 @@ void Splices::replace_by_copy(std::size_t at, std::size_t end, std::string_view 
   copies_ += added;
 }
 
-// Neighbours go together, with the comma behind the last of them, or else with that before the first.
+// Adjacent values are removed as one range. The range includes the comma after it or, if there is none, the
+// comma before it.
 std::size_t Splices::remove(Matches values) {
-  // A filter may match a document that is one scalar. As in Redis, that stays.
+  // A filter may match a document that consists of one scalar. As in Redis, that document is not removed.
   if (!values.empty() && values.front().depth == 0) return 0;
   keep_outermost(values);
   for (std::size_t i = 0; i < values.size(); ++i) {

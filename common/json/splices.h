@@ -13,7 +13,7 @@
 
 namespace ringhold::json {
 
-// `added` takes the place of `removed` bytes at `at`.
+// Replaces `removed` bytes at offset `at` with `added`.
 struct Replacement {
   std::size_t at = 0;
   std::size_t removed = 0;
@@ -22,31 +22,33 @@ struct Replacement {
 
 class Splices {
  public:
-  // Both must outlive it.
+  // `document` and `budget` must outlive this object.
   Splices(std::string_view document, Budget& budget) : document_(document), budget_(budget) {}
 
-  // Offsets are those of the unchanged document. `added` must outlive this object, and is not copied. A
-  // splice is dropped if another one removes its place, or has the same place.
+  // Replaces the bytes from `at` to `end`, which are offsets in the unchanged document. `added` is not
+  // copied, and must outlive this object. A splice is dropped if it lies inside another splice or begins at
+  // the same offset.
   void replace(std::size_t at, std::size_t end, std::string_view added);
   void replace(const Match& value, std::string_view added) { replace(value.at, value.end, added); }
-  // The same with bytes that are copied.
+  // Like replace(), but copies `added`.
   void replace_by_copy(std::size_t at, std::size_t end, std::string_view added);
-  // Removes values with their names and commas, and returns how many are not within others. Precondition:
-  // none is the root.
+  // Removes values together with their names and commas. Returns the number of removed values, not counting
+  // those that are nested in other removed values. The root is never removed.
   std::size_t remove(Matches values);
 
   bool empty() const { return splices_.empty(); }
-  // Returns the size that the document will have. Nothing may be added afterwards.
+  // Returns the size that the document will have. No splice may be added afterwards.
   std::uint64_t finish();
-  // Precondition: finish() was called, and there is a splice. The result is valid as long as this object.
+  // Returns the combined replacement, which is valid as long as this object. Precondition: finish() was
+  // called, and empty() is false.
   Replacement replacement();
 
  private:
   struct Splice {
     std::uint32_t at;
     std::uint32_t end;
-    const char* bytes;   // null: they are in copies_
-    std::size_t offset;  // there
+    const char* bytes;   // Null if the bytes are in copies_.
+    std::size_t offset;  // The position of the bytes in copies_.
     std::size_t size;
   };
   void add(const Splice& splice);

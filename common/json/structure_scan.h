@@ -18,14 +18,15 @@ namespace ringhold::json {
 class StructureScan {
  public:
   static constexpr std::size_t kBlockBytes = 64;
-  // Each has a bit for each byte of a block; the lowest is for the first byte.
+  // Each mask has one bit for each byte of a block. The lowest bit is for the first byte.
   struct Marks {
     std::uint64_t opening = 0;
     std::uint64_t closing = 0;
     std::uint64_t commas = 0;
   };
 
-  // Scans the first block of `rest`, which continues the blocks before. The first begins outside of strings.
+  // Scans the first block of `rest`, which must directly follow the previously scanned block. The very first
+  // block must begin outside a string.
   [[gnu::always_inline]] Marks next(std::string_view rest) {
     Block block{};
     if (rest.size() >= kBlockBytes) {
@@ -55,7 +56,7 @@ class StructureScan {
     return marks;
   }
 
-  // One bit of each byte, which is all ones or all zeros.
+  // Packs one bit from each byte into a mask. Each byte must be all ones or all zeros.
   static std::uint64_t gather(Bytes bytes) {
 #ifdef __SSE2__
     return static_cast<unsigned>(_mm_movemask_epi8(reinterpret_cast<__m128i>(bytes)));

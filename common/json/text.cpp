@@ -17,7 +17,7 @@ std::string_view between_quotes(std::string_view string) {
   return string.size() < 2 ? std::string_view() : string.substr(1, string.size() - 2);
 }
 
-// Gives `take` the runs of plain bytes, and the byte of each escape.
+// Calls `take` for each run of plain bytes, and for the byte that each escape stands for.
 template <typename Take>
 void visit_unescaped(std::string_view rest, Take&& take) {
   for (std::size_t at = rest.find('\\'); at != std::string_view::npos && at + 1 < rest.size();
@@ -33,14 +33,15 @@ void visit_unescaped(std::string_view rest, Take&& take) {
   take(rest);
 }
 
-// Returns the offset behind the container that begins at `start`. `take_commas` gets marks of its own commas.
+// Returns the offset just past the container that begins at `start`. For each block, `take_commas` receives a
+// mask of the commas between the container's direct children.
 template <typename TakeCommas>
 std::size_t pass_container(std::string_view text, std::size_t start, TakeCommas&& take_commas) {
   StructureScan scan;
   std::int64_t depth = 0;
   for (std::size_t at = start; at < text.size(); at += StructureScan::kBlockBytes) {
     const StructureScan::Marks marks = scan.next(text.substr(at));
-    std::uint64_t own = depth == 1 ? ~std::uint64_t{0} : 0;  // the bytes at depth 1
+    std::uint64_t own = depth == 1 ? ~std::uint64_t{0} : 0;  // The mask of the bytes at depth 1.
     for (std::uint64_t brackets = marks.opening | marks.closing; brackets != 0; brackets &= brackets - 1) {
       const std::uint64_t bracket = brackets & -brackets;
       depth += (bracket & marks.opening) != 0 ? 1 : -1;

@@ -1,6 +1,7 @@
-// Reads canonical text (canonical.h) in its place. Values are views into it.
+// Reads canonical JSON text (canonical.h) in place. Values are views into the text.
 //
-// Nothing here checks the text. On any other text the results mean nothing, but no byte outside is read.
+// These functions do not validate the text. For text that is not canonical the results are meaningless, but
+// no byte outside the text is read.
 #pragma once
 
 #include <bit>
@@ -14,7 +15,7 @@ namespace ringhold::json {
 
 enum class Kind : std::uint8_t { kNull, kBoolean, kNumber, kString, kArray, kObject };
 
-// `value` may go on behind its end.
+// `value` may be followed by further text.
 inline Kind kind_of(std::string_view value) {
   switch (value.empty() ? 'n' : value.front()) {
     case '{':
@@ -35,21 +36,22 @@ inline Kind kind_of(std::string_view value) {
 inline bool is_container(Kind kind) {
   return kind == Kind::kArray || kind == Kind::kObject;
 }
-// As JSON.TYPE says it, which tells `integer` from `number`.
+// Returns the name that JSON.TYPE reports, which distinguishes `integer` from `number`.
 std::string_view type_name(std::string_view value);
 
-// Finds bytes of a kind among eight at once.
+// Searches eight bytes at once for bytes of a certain kind.
 class EightBytes {
  public:
   explicit EightBytes(const char* bytes) {
     std::memcpy(&word_, bytes, sizeof word_);
     if constexpr (std::endian::native == std::endian::big) word_ = __builtin_bswap64(word_);
   }
-  // These return marks, which may be combined. Only the first mark is sure to be right.
+  // These functions return a mask of the matching bytes, and masks may be combined with `|`. Only the first
+  // match in a mask is reliable.
   std::uint64_t equal_to(std::uint8_t byte) const { return below(word_ ^ kOnes * byte, 1); }
   std::uint64_t controls() const { return below(word_, ' '); }
   std::uint64_t beyond_ascii() const { return word_ & kHighBits; }
-  // Precondition: there is a mark.
+  // Returns the index of the first match. Precondition: `marks` is not 0.
   static std::size_t first(std::uint64_t marks) {
     return static_cast<std::size_t>(std::countr_zero(marks)) / 8;
   }
@@ -63,7 +65,7 @@ class EightBytes {
   std::uint64_t word_ = 0;
 };
 
-// The offset behind the string whose opening quote is at `at`.
+// Returns the offset just past the string whose opening quote is at `at`.
 inline std::size_t string_end(std::string_view text, std::size_t at) {
   for (++at; at < text.size();) {
     if (at + sizeof(EightBytes) <= text.size()) {
@@ -83,7 +85,7 @@ inline std::size_t string_end(std::string_view text, std::size_t at) {
 
 std::size_t container_end(std::string_view text, std::size_t at);
 
-// The offset behind the value that begins at `at`. Precondition: at < text.size()
+// Returns the offset just past the value that begins at `at`. Precondition: at < text.size().
 inline std::size_t value_end(std::string_view text, std::size_t at) {
   if (text[at] == '"') return string_end(text, at);
   if (text[at] == '{' || text[at] == '[') return container_end(text, at);
@@ -99,13 +101,14 @@ class Children {
   explicit Children(std::string_view text, std::size_t at = 0)
       : text_(text), has_names_(text[at] == '{'), end_(at) {}
 
-  // False behind the last one.
+  // Advances to the next child. Returns false after the last child.
   bool next() {
     if (!enter()) return false;
     leave_at(value_end(text_, at_));
     return true;
   }
-  // The two halves of next(), for callers that need no end, or know it.
+  // next() is enter() followed by leave_at(). Callers use these two directly if they do not need the child's
+  // end, or already know it.
   bool enter() {
     if (end_ + 2 >= text_.size() || is_closing(text_[end_]) || is_closing(text_[end_ + 1])) return false;
     start_ = end_ + 1;
@@ -114,10 +117,11 @@ class Children {
   }
   void leave_at(std::size_t end) { end_ = end; }
 
-  // With its quotes; empty in an array.
+  // Returns the member's name including its quotes, or an empty string in an array.
   std::string_view name() const { return {text_.data() + start_, has_names_ ? at_ - start_ - 1 : 0}; }
   std::string_view value() const { return {text_.data() + at_, end_ - at_}; }
-  // The offsets of the name, of the value, and behind it.
+  // start() is the offset of the name, at() is the offset of the value, and end() is the offset just past the
+  // value.
   std::size_t start() const { return start_; }
   std::size_t at() const { return at_; }
   std::size_t end() const { return end_; }
@@ -133,13 +137,14 @@ class Children {
 };
 
 std::size_t count_children(std::string_view container);
-// How many arrays and objects are within each other, at most.
+// Returns the maximum nesting depth of arrays and objects.
 std::uint32_t depth_of(std::string_view value);
 
-// The bytes of a string. The result is a view into `string` or `scratch`.
+// Returns the content of a JSON string without quotes and escapes. The result is a view into `string` or
+// `scratch`.
 std::string_view unescaped(std::string_view string, std::string& scratch);
 std::size_t unescaped_size(std::string_view string);
-// Appends one byte of a string as the canonical form has it.
+// Appends one byte of a string, escaped as the canonical form requires.
 void append_escaped(std::string& out, char byte);
 void append_string(std::string& out, std::string_view bytes);
 

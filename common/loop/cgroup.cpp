@@ -17,7 +17,7 @@ std::vector<std::string> fields_in(std::istream&& text) {
   return {std::istream_iterator<std::string>(text), std::istream_iterator<std::string>()};
 }
 
-// The number in that field of a file; 0 for "max", for -1, and if there is none.
+// Returns the number in the given field of a file. Returns 0 for "max", for -1, and if the field is missing.
 std::uint64_t number_in_file(const std::string& path, std::size_t field = 0) {
   const std::vector<std::string> fields = fields_in(std::ifstream(path));
   return field < fields.size() ? parse_uint64(fields[field]).value_or(0) : 0;
@@ -27,8 +27,8 @@ bool lists_controller(const std::string& list, const std::string& controller) {
   return ("," + list + ",").find("," + controller + ",") != std::string::npos;
 }
 
-// The folders of the process's group and of those above it, as far as they are mounted. An empty `controller`
-// means version 2. The formats are in cgroups(7) and proc(5).
+// Returns the directories of the process's cgroup and its ancestors, as far as they are mounted. An empty
+// `controller` selects cgroups v2. The file formats are described in cgroups(7) and proc(5).
 std::vector<std::string> cgroup_folders(const std::string& root, const std::string& controller) {
   std::string group;
   std::ifstream groups(root + "/proc/self/cgroup");
@@ -71,7 +71,7 @@ CgroupLimits read_cgroup_limits(const std::string& root) {
   CgroupLimits limits;
   for (const std::string& folder : cgroup_folders(root, "")) {
     lower_to(limits.memory_bytes, number_in_file(folder + "/memory.max"));
-    // Beyond it the kernel throttles the process, which then misses its heartbeats.
+    // Above memory.high the kernel throttles the process, which then misses its heartbeats.
     lower_to(limits.memory_bytes, number_in_file(folder + "/memory.high"));
     lower_to(limits.cores,
              cores_of_quota(number_in_file(folder + "/cpu.max"), number_in_file(folder + "/cpu.max", 1)));
@@ -82,7 +82,7 @@ CgroupLimits read_cgroup_limits(const std::string& root) {
     lower_to(limits.cores, cores_of_quota(number_in_file(folder + "/cpu.cfs_quota_us"),
                                           number_in_file(folder + "/cpu.cfs_period_us")));
   }
-  // Version 1 has a huge number for no limit.
+  // cgroups v1 reports a huge number if there is no limit.
   if (limits.memory_bytes >= uv_get_total_memory()) limits.memory_bytes = 0;
   return limits;
 }

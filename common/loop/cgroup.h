@@ -1,5 +1,5 @@
-// The limits that the process's control group, and those above it, set for memory and CPU time. Both versions
-// of cgroups are read, also side by side.
+// Reads the memory and CPU limits of the process's cgroup and its ancestors. It supports cgroups v1, v2, and
+// systems that mount both.
 #pragma once
 
 #include <cstdint>
@@ -7,13 +7,13 @@
 
 namespace ringhold {
 
-// 0: there is no limit, or it cannot be read.
+// A field is 0 if there is no limit, or if the limit cannot be read.
 struct CgroupLimits {
   std::uint64_t memory_bytes = 0;
-  unsigned cores = 0;  // rounded up
+  unsigned cores = 0;  // The CPU quota, rounded up to whole cores.
 };
 
-// Blocks. `root` is put before all paths, for tests.
+// This function blocks on file reads. Tests pass `root`, which is prepended to all paths.
 CgroupLimits read_cgroup_limits(const std::string& root = {});
 
 }  // namespace ringhold

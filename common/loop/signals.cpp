@@ -21,7 +21,8 @@ namespace {
 
 enum class ProcessPhase { kStarting, kRunning, kEnding };
 
-// Handlers can reach only globals. Each signal is one byte in a pipe; a full pipe drops further ones.
+// These are globals because signal handlers can reach nothing else. Each signal is queued as one byte in a
+// pipe. If the pipe is full, further signals are dropped.
 using SignalPipe = std::array<int, 2>;
 SignalPipe stop_pipe = {-1, -1};
 SignalPipe reload_pipe = {-1, -1};
@@ -70,7 +71,7 @@ void install_handler(int signal, void (*handler)(int)) {
   struct sigaction action {};
   action.sa_handler = handler;
   action.sa_flags = SA_RESTART;
-  sigfillset(&action.sa_mask);  // a nested handler would reverse the order
+  sigfillset(&action.sa_mask);  // A nested handler would reverse the order of signals.
   sigaction(signal, &action, nullptr);
   mask_signal(SIG_UNBLOCK, signal);
 }

@@ -1,10 +1,12 @@
-// The signals of a long-running process. Their handlers stay from the first line of main to the exit, so that
-// no signal falls back to its default action while the process starts or ends.
+// Signal handling for a long-running process. The handlers are installed from the first line of main() until
+// the exit, so that no signal has its default action while the process starts or ends.
 //
-//                     SIGTERM, SIGINT                            SIGHUP
-//   before the watch  end the process: nothing was served yet    waits for the watch
-//   during it         reach its callback, in order               reaches its callback
-//   after it          as in any stop: only SIGINT cuts it short  has no effect
+// The effect of a signal depends on whether its SignalWatch exists:
+//
+//                     SIGTERM, SIGINT                                SIGHUP
+//   before the watch  end the process, which has served nothing yet  is queued for the watch
+//   during the watch  reach the callback, in order                   reaches the callback
+//   after the watch   only SIGINT cuts the shutdown short            has no effect
 #pragma once
 
 #include <functional>
@@ -15,18 +17,19 @@
 
 namespace ringhold {
 
-// Whether being stopped is the usual end (exit code 0), or leaves a job undone (1).
+// Says whether a stop signal is the normal way to end (exit code 0), or leaves work unfinished (exit code 1).
 enum class StopMeans { kSuccess, kFailure };
 
-// Catches SIGTERM and SIGINT, and ignores SIGPIPE and SIGXFSZ. A second call changes the meaning.
+// Catches SIGTERM and SIGINT, and ignores SIGPIPE and SIGXFSZ. It may be called again to change `meaning`.
 void catch_stop_signals(StopMeans meaning);
-// For choosing the meaning before the options are parsed, which may wait for a file.
+// Returns true if the command line has one of the given options. It lets main() choose a StopMeans before the
+// options are parsed, because parsing may block on a file.
 bool has_any_option(int argc, const char* const* argv, std::initializer_list<std::string_view> names);
-// Keeps them pending across exec(), until the next program catches them.
+// Blocks SIGTERM and SIGINT, so that they stay pending across exec() until the next program catches them.
 void block_stop_signals();
 
-// These return a descriptor that is readable while a signal waits.
-// From now on, SIGTERM and SIGINT wait instead of ending the process.
+// After these calls, the stop signals (SIGTERM and SIGINT) or SIGHUP are queued instead of ending the
+// process. Each function returns a descriptor that is readable while a signal is queued.
 int queue_stop_signals();
 int queue_reload_signal();
 
@@ -44,7 +47,7 @@ class SignalWatch {
   struct Handle;
 
   Kind kind_;
-  Handle* handle_;  // owned by the loop until its close callback
+  Handle* handle_;  // The loop owns the handle until its close callback runs.
 };
 
 }  // namespace ringhold

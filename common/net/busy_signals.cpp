@@ -50,7 +50,7 @@ void BusySignals::run() {
 }
 
 std::chrono::microseconds BusySignals::look() {
-  // Waking up is all that an idle server pays, so it looks only as often as heartbeats are due.
+  // To keep an idle server cheap, the thread wakes up only once in each heartbeat interval.
   const std::optional<MonoTime> began = loop_.turn_began();
   if (!began) return limits::kHeartbeatInterval;
   const MonoTime now = loop_.now();
@@ -64,13 +64,13 @@ std::chrono::microseconds BusySignals::look() {
 
 bool BusySignals::is_blocked(MonoTime now) {
   timespec used{};
-  if (clock_gettime(cpu_clock_, &used) != 0) return true;  // the loop's thread has ended
+  if (clock_gettime(cpu_clock_, &used) != 0) return true;  // The loop's thread has ended.
   const auto cpu_time = std::chrono::seconds(used.tv_sec) + std::chrono::nanoseconds(used.tv_nsec);
   if (std::exchange(cpu_time_, cpu_time) != cpu_time) computed_at_ = now;
   return now - computed_at_ >= limits::kBlockedAfter;
 }
 
-// Errors are left to the loop, which meets them when it next uses the stream.
+// Errors are not reported here. The loop encounters them when it next uses the stream.
 void BusySignals::send(Line& line) {
   if (!line.is_clear || line.message.empty()) return;
   if (line.rest.empty() && line.session->write(line.message, line.rest) == TlsSession::Status::kFailed) {

@@ -1,10 +1,11 @@
-// BusySignals: the thread that speaks for a loop while that computes. See Stream::set_busy_signal.
+// BusySignals: a thread that tells peers that this server is alive while its event loop is busy with a long
+// computation. See Stream::set_busy_signal.
 //
 // A TLS session is not thread-safe, so one mutex guards the sessions and sockets of all streams that have a
-// signal. The loop holds it only while it encrypts or decrypts, never while a stream's user runs. The thread
-// touches nothing else of a stream: what it needs stands in a Line.
+// busy signal. The loop holds the mutex only while it encrypts or decrypts, never while it calls a stream's
+// handler. The thread accesses a stream only through the stream's Line.
 //
-// Owned by the StreamHub. The thread starts with the first line, so a process without any has none.
+// The StreamHub owns this object. The thread starts when the first Line is added.
 #pragma once
 
 #include <uv.h>
@@ -24,14 +25,15 @@ namespace ringhold {
 
 class BusySignals {
  public:
-  // One stream, as the thread sees it. Guarded by mutex() from add() until remove().
+  // The part of a stream that the thread uses. mutex() guards it from add() until remove().
   struct Line {
     TlsSession* session = nullptr;
     int socket = -1;
     std::string message;
-    // The session works, and the kernel has all that was encrypted, which ends with a whole message.
+    // True if a signal may be sent now: the TLS session works, the kernel has accepted all encrypted output,
+    // and that output ended with a complete message.
     bool is_clear = false;
-    // Ciphertext of a signal that the kernel did not take. Whoever writes next sends it first.
+    // The part of an encrypted signal that the kernel did not accept. The next writer must send it first.
     ByteBuffer rest;
   };
 
@@ -40,7 +42,8 @@ class BusySignals {
   BusySignals(const BusySignals&) = delete;
   BusySignals& operator=(const BusySignals&) = delete;
 
-  // Loop thread only, without the mutex. After remove() the thread no longer uses the line.
+  // Call these two functions on the loop's thread, without holding the mutex. After remove(), the thread no
+  // longer uses the line.
   void add(Line& line);
   void remove(Line& line);
   std::mutex& mutex() { return mutex_; }
@@ -48,7 +51,7 @@ class BusySignals {
  private:
   void start();
   void run();
-  // Sends the signals if they are due; returns when to look again.
+  // Sends the signals if they are due. Returns the time to wait before the next check.
   std::chrono::microseconds look();
   bool is_blocked(MonoTime now);
   static void send(Line& line);
@@ -56,16 +59,16 @@ class BusySignals {
   const Loop& loop_;
   bool has_tried_to_start_ = false;
   std::optional<uv_thread_t> thread_;
-  clockid_t cpu_clock_{};  // of the loop's thread
+  clockid_t cpu_clock_{};  // The CPU-time clock of the loop's thread.
 
   std::mutex mutex_;
   std::condition_variable ended_;
   bool is_ending_ = false;
   std::unordered_set<Line*> lines_;
 
-  // The thread's own.
+  // Only the signalling thread uses the following fields.
   std::chrono::nanoseconds cpu_time_{0};
-  MonoTime computed_at_;  // when cpu_time_ was last seen to have grown
+  MonoTime computed_at_;  // The time at which cpu_time_ was last seen to grow.
 };
 
 }  // namespace ringhold

@@ -1,7 +1,9 @@
-// LinkGathering: decides for how long commands wait in the output of links, so that more can join them.
+// LinkGathering: decides how long commands wait in the output buffers of links to other servers, so that more
+// commands can be sent in the same write.
 //
-// A write to a link wakes a server, which costs more than several commands do. So a loop with several active
-// clients first reads all input that is ready. It never sleeps meanwhile. Pure; a part of the StreamHub.
+// A write to a link wakes up a server, which costs more than executing several commands. So a loop with
+// several active clients first reads all input that is ready. The loop never sleeps while commands wait. The
+// class does no I/O, and is a part of the StreamHub.
 #pragma once
 
 #include <cstdint>
@@ -18,10 +20,12 @@ class LinkGathering {
     ++reads_;
     quiet_flushes_ = 0;
   }
-  // Call it at each flush while commands wait. False: send them now.
+  // Call this at each flush while commands are waiting. Returns true to keep waiting, or false to send them
+  // now.
   bool goes_on(MonoTime turn_began, MonoTime now) {
-    constexpr std::uint64_t kReadsOfOneClient = 2;  // its last reply, and its next command
-    constexpr int kFlushesPerPoll = 2;              // a loop flushes before and after it polls
+    // A single client causes two reads: its last reply and its next command.
+    constexpr std::uint64_t kReadsOfOneClient = 2;
+    constexpr int kFlushesPerPoll = 2;  // A loop flushes before and after it polls.
     if (!since_) since_ = turn_began;
     if (reads_ > kReadsOfOneClient && quiet_flushes_++ < kFlushesPerPoll &&
         now - *since_ < limits::kLinkGatherTimeMax)
@@ -32,8 +36,8 @@ class LinkGathering {
   }
 
  private:
-  std::uint64_t reads_ = 0;  // since commands were last sent
-  int quiet_flushes_ = 0;    // since the last read
+  std::uint64_t reads_ = 0;  // The number of reads since commands were last sent.
+  int quiet_flushes_ = 0;    // The number of flushes since the last read.
   std::optional<MonoTime> since_;
 };
 

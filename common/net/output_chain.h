@@ -1,5 +1,6 @@
-// OutputChain: the part of a stream's output that comes before its output buffer: texts that it shares with
-// other streams, and its own bytes in front of each. A part of a StreamCore.
+// OutputChain: the output of a stream that must be sent before the stream's output buffer. It is a list of
+// texts that are shared with other streams, each preceded by bytes of this stream alone. It is a part of
+// StreamCore.
 #pragma once
 
 #include <cstddef>
@@ -16,11 +17,12 @@ class OutputChain {
  public:
   bool empty() const { return size_ == 0; }
   std::size_t size() const { return size_; }
-  // The unsent bytes of the shared texts; and the memory that only this stream needs.
+  // shared_bytes() is the unsent size of the shared texts. own_bytes() is the memory that only this stream
+  // uses.
   std::size_t shared_bytes() const { return shared_bytes_; }
   std::size_t own_bytes() const { return own_bytes_; }
 
-  // Takes the content of `output`, and then `text`, which is not empty.
+  // Appends the content of `output`, which is moved, followed by `text`. `text` must not be empty.
   void append(ByteBuffer& output, SharedText text) {
     Piece& piece = pieces_.emplace_back(Piece{std::move(output), *text, std::move(text)});
     size_ += piece.own.size() + piece.unsent.size();
@@ -28,12 +30,12 @@ class OutputChain {
     own_bytes_ += sizeof(Piece) + piece.own.capacity();
   }
 
-  // The first bytes that are contiguous. Precondition of both: !empty()
+  // Returns the first contiguous bytes. front() and consume() require that the chain is not empty.
   std::string_view front() const {
     const Piece& piece = pieces_.front();
     return piece.own.empty() ? piece.unsent : piece.own.view();
   }
-  // Drops at most front().size() bytes.
+  // Drops the first `bytes` bytes, which must be at most front().size().
   void consume(std::size_t bytes) {
     Piece& piece = pieces_.front();
     size_ -= bytes;
@@ -54,7 +56,7 @@ class OutputChain {
  private:
   struct Piece {
     ByteBuffer own;
-    std::string_view unsent;  // of `text`
+    std::string_view unsent;  // The unsent part of `text`.
     SharedText text;
   };
 

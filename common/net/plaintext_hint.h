@@ -1,12 +1,13 @@
-// The only plaintext that a server sends: one fixed line for a client that has come without TLS.
+// The only unencrypted data that a server sends: a fixed error message for a client that connects without
+// TLS.
 #pragma once
 
 #include <string_view>
 
 namespace ringhold {
 
-// The answer to a connection's first bytes, in their protocol. Empty unless they are RESP or HTTP; no TLS
-// record begins with a letter or '*'.
+// Returns an error message in the protocol of a connection's first bytes, if they look like RESP or HTTP.
+// Otherwise returns an empty string. No TLS record begins with a letter or '*'.
 inline std::string_view plaintext_hint(std::string_view bytes) {
   const char first = bytes.empty() ? '\0' : bytes.front();
   const bool is_letter = (first >= 'A' && first <= 'Z') || (first >= 'a' && first <= 'z');
@@ -16,7 +17,7 @@ inline std::string_view plaintext_hint(std::string_view bytes) {
            "74\r\n\r\n"
            "This port needs TLS: use https://, or run `ringhold dashboard` for a link\n";
   }
-  // Clients know this code from Redis's protected mode, and do not take it for a wrong password.
+  // Clients know DENIED from Redis's protected mode, and do not mistake it for a wrong password.
   return "-DENIED this port needs TLS: use rediss:// or redis-cli --tls with your certificates, or run "
          "`ringhold tunnel -- COMMAND`\r\n";
 }

@@ -1,4 +1,4 @@
-// What a stream holds, in the process's BufferMemory.
+// The part of StreamCore that accounts for a stream's buffers in the process's BufferMemory.
 #include <algorithm>
 #include <utility>
 #include <vector>
@@ -16,7 +16,7 @@ BufferMemory::Use StreamCore::memory_use() const {
                                                            : BufferMemory::Use::kReplication;
 }
 
-// A stream that has closed keeps its last count until its user has let go of the memory.
+// A closed stream keeps its last count until its owner has released the memory.
 void StreamCore::count_memory() {
   if (state_ == State::kClosed) return;
   std::size_t own = queued_.capacity() + chain_.own_bytes();
@@ -31,12 +31,12 @@ void StreamCore::count_memory() {
 
 bool StreamCore::reserve(std::size_t bytes) {
   if (state_ == State::kClosed) return false;
-  schedule_flush();  // which counts, and so ends the reservation
+  schedule_flush();  // The flush recounts the memory, which ends the reservation.
   return account_.reserve(bytes);
 }
 
-// One read of a link can bring messages for thousands of clients, whose buffers would wait for the turn's
-// end.
+// Sends output before the end of the loop turn. One read from a link can bring messages for thousands of
+// clients, whose buffers would otherwise all fill up until the turn ends.
 void StreamCore::send_early() {
   ByteBuffer& output = stream_->output();
   if (output.size() < limits::kCountedStepBytes / 4 || !hub_.memory().is_tight()) return;
@@ -70,7 +70,8 @@ bool StreamCore::send_shared(std::span<const std::string_view> pieces) {
   return true;
 }
 
-// Clients that hold too much are about to be closed, perhaps by another loop.
+// Returns true if this client must pause, because clients that use too much memory are about to be closed,
+// possibly by another loop.
 bool StreamCore::waits_for_memory() {
   if (!hub_.memory().is_making_room() || is_link()) return false;
   if (!std::exchange(resting_, true)) hub_.schedule_resume(*this);
