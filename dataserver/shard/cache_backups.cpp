@@ -14,7 +14,7 @@ namespace ringhold {
 
 namespace {
 
-// Null if the backup has none.
+// Returns the topology in a backup's header, or null if the header has none.
 Result<TopologyPtr> topology_in(const BackupHeader& header) {
   if (header.topology.empty()) return TopologyPtr();
   Result<Topology> topology = decode_topology(header.topology);
@@ -22,7 +22,7 @@ Result<TopologyPtr> topology_in(const BackupHeader& header) {
   return std::make_shared<const Topology>(std::move(*topology));
 }
 
-// By the wall clock; nullopt if that has gone back since.
+// Returns the age of a backup by the wall clock, or nullopt if the backup seems to be from the future.
 std::optional<UnixMs> age_of_backup(const BackupHeader& header, UnixMs now) {
   if (header.created_ms > static_cast<std::uint64_t>(now)) return std::nullopt;
   return now - static_cast<UnixMs>(header.created_ms);
@@ -84,8 +84,8 @@ Result<void> CacheBackups::replay_journal(const BackupHeader* backup) {
   return {};
 }
 
-// Two servers with one backup file would overwrite each other's data. If locking is impossible, the server
-// starts nevertheless.
+// Locks the backup file, because two servers with the same file would overwrite each other's data. If the
+// lock cannot be created at all, the server starts anyway.
 Result<void> CacheBackups::lock() {
   const std::string& path = options_.backup_file;
   const std::string lock_path = world_.disk.follow_links(path) + ".lock";
@@ -104,18 +104,19 @@ Result<void> CacheBackups::lock() {
   return {};
 }
 
-// Before the keys: it says which of them may be evicted, and by which time they expire.
+// Applies a backup's header. This must happen before the keys are read, because the header determines which
+// keys may be evicted, and the time against which they expire.
 Result<void> CacheBackups::take_header(const BackupHeader& header) {
   const Result<TopologyPtr> topology = topology_in(header);
   if (!topology) return topology.error();
   const Shard* own = *topology == nullptr ? nullptr : (*topology)->find_shard(header.shard);
   identity_.restore(*topology, own != nullptr ? own->id : Id128{});
-  // This also sets the tenants, some of which may have been dropped since.
+  // This call also sets the tenants, some of which may have been deleted since the backup.
   shard_.state().moves().reset(identity_.topology(), identity_.shard());
   if (ShardState::is_cache_state(header.snapshot) &&
       !shard_.state().decode_cache_state(header.snapshot, header.log_time))
     return Error{"its state is invalid"};
-  // If the file is from the future, one of the two clocks is wrong: see ClockSteps.
+  // If the file's time is in the future, either the old or the current clock is wrong. See ClockSteps.
   const UnixMs now = world_.clock.wall_ms();
   if (header.log_time > now + limits::kClockSkewMax.count())
     shard_.clock().set(header.log_time + age_of_backup(header, now).value_or(0));
@@ -132,7 +133,7 @@ Result<BackupHeader> CacheBackups::read_file() {
     log::info("{}: {} of {} MB read ({}%)", path, bytes / 1000000, bytes_total / 1000000,
               bytes * 100 / std::max<std::uint64_t>(bytes_total, 1));
   };
-  // Its errors come again below, with advice.
+  // Ignore a read error here. restore_backup_within() reports the same error with advice.
   const Result<BackupHeader> header = read_backup_header(world_.disk, path);
   if (const Result<void> taken = header ? take_header(*header) : Result<void>(); !taken) {
     return Error{fmt::format("the backup {} cannot be used: {}; {}", path, taken.error().message,
@@ -145,7 +146,7 @@ Result<BackupHeader> CacheBackups::read_file() {
       restore_backup_within({memory.bytes_max(), memory.bound().ceiling(), memory.eviction()}, world_.disk,
                             path, store, step.from, log_progress);
   if (!summary) return summary.error();
-  // The file's time was ahead of its own server's clock, too.
+  // The file's log time was also ahead of the wall clock that wrote the file, so move the keys to the clock.
   if (step.from > step.to && age_of_backup(summary->header, step.to)) {
     step_time(store, step);
     shard_.clock().on_step(step);
@@ -167,7 +168,7 @@ Result<BackupHeader> CacheBackups::read_file() {
 void CacheBackups::begin() {
   if (const TopologyPtr topology = identity_.topology(); topology != nullptr) {
     const Shard* listed = topology->find_shard_at(shard_.placement().self());
-    // Earlier releases have not always written the shard's name.
+    // Backups of earlier releases may lack the shard's name, so identify the shard by this server's address.
     if (identity_.shard().is_none() && listed != nullptr) identity_.restore(topology, listed->id);
     shard_.placement().remember(topology, identity_.shard());
   }
@@ -187,7 +188,7 @@ bool CacheBackups::is_due_early() const {
   const bool has_file = was_read_ || job_->figures().done > 0;
   const bool has_loaded_keys = shard_.state().load_commands() != saved_load_commands_;
   if (!journal_.has_arrived_keys() && !has_loaded_keys && (has_file || journal_.bytes() == 0)) return false;
-  // One backup at the end of a move is enough.
+  // Wait until the slot migration has ended or is paused, because one backup at its end is enough.
   const TopologyPtr& topology = identity_.topology();
   return topology == nullptr || topology->wanted.empty() || topology->paused;
 }
@@ -261,7 +262,8 @@ bool CacheBackups::start() {
   return true;
 }
 
-// A backup in progress may have passed the keys that the caller has just changed: then another one follows.
+// Saves until the file covers `changes`. A backup that is already in progress may miss the caller's latest
+// changes. In that case a second backup follows.
 void CacheBackups::save_up_to(std::uint64_t changes, const Guard::Watch& caller, const Done& done) {
   if (is_closed_) {
     return world_.scheduler.defer([caller, done] {
@@ -285,7 +287,8 @@ void CacheBackups::finish(const std::function<void()>& done) {
   is_outdated() ? save_last([this, done] { journal_.finish(done); }) : journal_.finish(done);
 }
 
-// A backup in progress shows an earlier moment, and a disk that is full for a moment gets another chance.
+// Writes the final backup. The backup is repeated if it was already in progress and so misses later changes.
+// It is also retried after a failure, because the disk may be full only briefly.
 void CacheBackups::save_last(const std::function<void()>& done) {
   job_->start(BackupJob::Pace::kHurry, [this, done](const Result<void>& outcome) {
     if (job_->figures().changes_since == 0) {

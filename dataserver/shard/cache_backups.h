@@ -1,5 +1,6 @@
-// CacheBackups: the --backup file of a cache: restored at the start, written at intervals, on request, and at
-// the end. Its journal has the large changes in between. Owned by the CacheShard.
+// CacheBackups manages the --backup file of a cache. The file is restored at startup, and is written
+// periodically, on request and at shutdown. Between backups, a journal records large changes, such as flushes
+// and slot migrations. The CacheShard owns the only instance.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +15,7 @@
 
 namespace ringhold {
 
-// What a backup of the cache says beside its keys.
+// Returns the header for a backup of the cache. The header holds the shard's state other than its keys.
 BackupHeader cache_backup_header(LocalShard& shard);
 
 class CacheBackups final : public ShardBackups {
@@ -27,20 +28,23 @@ class CacheBackups final : public ShardBackups {
         identity_(identity),
         journal_(world, options.backup_file, shard.state(), identity) {}
 
-  // Restores the last backup; call it before the methods below. An error leaves the file unchanged.
-  // `commands` counts the commands served, by which a backup paces itself.
+  // Restores the last backup. Must be called before the methods below. On an error, the file is left
+  // unchanged. `commands` returns the number of commands served so far, which later backups use to pace
+  // themselves.
   Result<void> restore(std::function<std::uint64_t()> commands);
-  // Passes on the backup's topology, and starts the timer. Precondition: the server's address is known.
+  // Passes the backup's topology to the Placement, and starts the backup timer. Precondition: the server's
+  // address is known.
   void begin();
-  // Begins a backup that is due ahead of the interval. Call it every limits::kHousekeepingInterval.
+  // Starts a backup if one is due, which may be before the interval has passed. Must be called every
+  // limits::kHousekeepingInterval.
   void tick();
-  // Writes backups until nothing is unsaved or the attempts are used up. `done` is called in a later
+  // Writes backups until all changes are saved or too many attempts have failed. `done` is called in a later
   // callback.
   void finish(const std::function<void()>& done);
-  // Leaves the file as it is: cancels the backup in progress, and begins no other.
+  // Cancels the backup in progress and prevents further backups, so that the file stays as it is.
   void close();
-  // These two are false after close(). The second also looks whether the file has gone, or the last attempt
-  // has failed.
+  // Both functions return false after close(). is_outdated() also returns true if the file has been deleted,
+  // or if the last attempt to write it has failed.
   bool has_unsaved_changes() const { return !is_closed_ && job_->figures().changes_since > 0; }
   bool is_outdated();
 
@@ -60,8 +64,8 @@ class CacheBackups final : public ShardBackups {
   Result<BackupHeader> read_file();
   Result<void> replay_journal(const BackupHeader* backup);
   BackupHeader header_of_file();
-  // Whether the file should get the keys of a move or a restore, or take the journal's place, without further
-  // delay.
+  // Returns true if a backup should start before the interval has passed, either to save the keys of a slot
+  // migration or a restore, or to replace a journal that is too large or has failed.
   bool is_due_early() const;
   Result<void> take_header(const BackupHeader& header);
   void save_up_to(std::uint64_t changes, const Guard::Watch& caller, const Done& done);
@@ -71,18 +75,25 @@ class CacheBackups final : public ShardBackups {
   const DataServerOptions& options_;
   LocalShard& shard_;
   CacheIdentity& identity_;
-  std::unique_ptr<FileLock> lock_;  // released after the journal and the job that write the files
+  // Declared before the journal and the job, so that the lock is released after they have stopped writing.
+  std::unique_ptr<FileLock> lock_;
   CacheJournal journal_;
   std::unique_ptr<BackupJob> job_;
   std::unique_ptr<Timer> timer_;
   std::unique_ptr<Timer> retry_timer_;
-  MonoTime rests_until_{};                 // no early backup begins before this
-  bool is_due_ = false;                    // by the interval
-  std::uint64_t saved_load_commands_ = 0;  // ShardState::load_commands() when the last backup began
+  // No early backup starts before this time.
+  MonoTime rests_until_{};
+  // True if the backup interval has passed and the file is outdated.
+  bool is_due_ = false;
+  // The value of ShardState::load_commands() when the last backup began.
+  std::uint64_t saved_load_commands_ = 0;
   std::uint64_t keys_loaded_ = 0;
-  std::uint64_t keys_expired_ = 0;         // and therefore not loaded
-  std::optional<MonoTime> awaited_since_;  // by SAVE, the backup that is being written
-  std::string lock_failure_;               // why not even the lock file could be created
+  // The number of keys in the file that were not loaded because they had expired.
+  std::uint64_t keys_expired_ = 0;
+  // The time since which a SAVE has been waiting for the backup in progress.
+  std::optional<MonoTime> awaited_since_;
+  // The reason why the lock file could not be created, or empty.
+  std::string lock_failure_;
   bool was_read_ = false;
   bool is_closed_ = false;
   int attempts_left_ = limits::kLastBackupAttempts;

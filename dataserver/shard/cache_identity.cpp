@@ -47,7 +47,8 @@ std::optional<NamedKey> CacheIdentity::key_in(const SlotSet& units) const {
 }
 
 Result<TopologyPtr> CacheIdentity::admit(TopologyPtr first) const {
-  // The cache has moved to another address, and the others have missed its last topology.
+  // This happens if the cache has moved to another address, and the other servers have missed its last
+  // topology.
   if (topology_ != nullptr && topology_->cluster == first->cluster && first->version < topology_->version)
     first = topology_;
   const Shard* own = first->find_shard(shard_);
@@ -57,7 +58,7 @@ Result<TopologyPtr> CacheIdentity::admit(TopologyPtr first) const {
   if (is_continued_by(*first)) lost &= ~topology_->units_of(topology_->find_shard(shard_));
   const std::optional<NamedKey> stray = key_in(lost);
   if (!stray || broken(Bug::kFoundingIgnoresKeys)) return first;
-  // Only the proxy's file lists this server so far, and the proxy holds that edit back.
+  // So far only the proxy's servers.json lists this server, and the proxy holds that edit back.
   if (first->find_shard_at(placement_.self()) == nullptr) return TopologyPtr();
   if (own == nullptr) return Error{fmt::format("this cache {}", control::kCacheHasOutsideKeys)};
   return Error{
@@ -67,7 +68,8 @@ Result<TopologyPtr> CacheIdentity::admit(TopologyPtr first) const {
                   printable(stray->name), stray->database.number)};
 }
 
-// Precondition: `next` lists this server for another shard than `own`, or for none.
+// Returns true if the cache should remain the shard `own`. Precondition: `next` lists this server for a
+// different shard, or does not list it.
 bool CacheIdentity::stays_with(const Shard& own, const Topology& next) const {
   if (broken(Bug::kCacheIsItsAddress)) return false;
   const bool is_named_so = !options_.backup_file.empty() && options_.name == own.name;
@@ -79,7 +81,8 @@ void CacheIdentity::follow(const TopologyPtr& next) {
   const Shard* own = next->find_shard(shard_);
   const Shard* listed = listed_in(*next);
   if (own != nullptr && (own == listed || stays_with(*own, *next))) return apply(next, shard_);
-  // The keys of a shard that has left are out of date, also where the new shard has the same slots.
+  // The keys of a shard that has left the cluster are stale. Delete them, even if the new shard has the same
+  // slots.
   if (listed == nullptr || (is_continued_by(*next) && !shard_.is_none())) apply(next, {});
   if (listed != nullptr) apply(next, listed->id);
 }

@@ -1,8 +1,9 @@
-// CacheIdentity: the shard whose keys a cache holds. It follows from the keys and not from the server's
-// address, just as a replica belongs to the shard of its log. A topology therefore deletes only keys whose
-// slots it has taken from that shard: they have arrived elsewhere, or an operator has given them up.
+// CacheIdentity tracks which shard's keys a cache holds. The identity belongs to the keys and not to the
+// server's address, just as a replica belongs to the shard of its log. So a topology deletes keys only if it
+// has taken their slots from this shard, which means that the keys have migrated or that an operator has
+// given them up.
 //
-// Owned by the CacheShard.
+// The CacheShard owns the only instance.
 #pragma once
 
 #include <functional>
@@ -20,31 +21,33 @@ class CacheIdentity {
   CacheIdentity(const DataServerOptions& options, ShardState& state, const Placement& placement)
       : options_(options), state_(state), placement_(placement) {}
 
-  // None if the cache has not had a shard, or if its shard has left.
+  // Returns the id of the shard. The id is none if the cache has never had a shard, or if its shard has left
+  // the cluster.
   const Id128& shard() const { return shard_; }
-  // The last topology that was applied to the keys, before a restart or since; null if there was none.
+  // Returns the last topology that was applied to the keys, even before a restart, or null if there was none.
   const TopologyPtr& topology() const { return topology_; }
 
-  // Sets both from a backup. No key is deleted.
+  // Sets the topology and the shard from a backup. No key is deleted.
   void restore(TopologyPtr topology, const Id128& shard);
-  // Applies the topology to the keys as those of `shard`.
+  // Applies the topology to the keys, treating them as the keys of `shard`.
   void apply(const TopologyPtr& topology, const Id128& shard);
   // Called before each apply().
   std::function<void(const Topology& topology, const Id128& shard)> on_apply;
 
-  // For TopologyHolder::admit_first. A cache stays outside a cluster that would delete keys it has never
-  // owned.
+  // Implements TopologyHolder::admit_first. The cache refuses to join a cluster if joining would delete keys
+  // whose slots it has never owned in that cluster.
   Result<TopologyPtr> admit(TopologyPtr first) const;
-  // Applies the next topology that is in use. The cache becomes the shard that the topology lists at its
-  // address, unless it would lose keys by that.
+  // Applies a topology that has come into use. The cache becomes the shard that the topology lists at its
+  // address, unless the cache would lose keys by doing so.
   void follow(const TopologyPtr& next);
 
  private:
-  // The cache that `topology` lists at this server's address; null if there is none.
+  // Returns the cache shard that `topology` lists at this server's address, or null if there is none.
   const Shard* listed_in(const Topology& topology) const;
-  // Whether `next` continues the history of the keys: it is of their cluster, or has their shard.
+  // Returns true if `next` continues the history of the keys, that is, if it belongs to the same cluster or
+  // contains the same shard.
   bool is_continued_by(const Topology& next) const;
-  // One of the keys in these units; nullopt if there is none.
+  // Returns any key in these units, or nullopt if the units are empty.
   std::optional<NamedKey> key_in(const SlotSet& units) const;
   bool stays_with(const Shard& own, const Topology& next) const;
 

@@ -32,7 +32,7 @@ void append_record(Journal& journal, JournalRecord kind, const WriteFields& writ
   journal.append(record.view());
 }
 
-// Null if the bytes are malformed.
+// Returns null if the bytes are malformed.
 TopologyPtr read_recorded_topology(WireReader& in) {
   Result<Topology> topology = decode_topology(in.bytes());
   return topology ? std::make_shared<const Topology>(std::move(*topology)) : nullptr;
@@ -45,7 +45,7 @@ CacheJournal::~CacheJournal() {
   identity_.on_apply = nullptr;
 }
 
-// --- at the start ---
+// --- replay at startup ---
 
 Result<void> CacheJournal::replay(const BackupHeader* backup, const std::function<void()>& make_room) {
   Replay replay;
@@ -68,7 +68,8 @@ Result<void> CacheJournal::replay(const BackupHeader* backup, const std::functio
     record_topology(topology, shard);
   };
   state_.store().set_flush_witness(this);
-  // Others may have acted on the decision. It is recorded as applied, because later arrivals depend on it.
+  // Other servers may have acted on the decided topology, so apply it. This also records it as applied, which
+  // matters because the replay of later arrivals depends on it.
   if (replay.decided != nullptr) identity_.apply(replay.decided, identity_.shard());
   return {};
 }
@@ -115,7 +116,7 @@ void CacheJournal::record_topology(const Topology& topology, const Id128& shard)
   if (last != nullptr && last->cluster == topology.cluster && last->version == topology.version &&
       shard == identity_.shard())
     return;
-  flushed_.reset();  // the topology may bring slots with keys
+  flushed_.reset();  // The topology may add slots that have keys.
   append_record(journal_, JournalRecord::kTopology, [&](WireWriter& out) {
     out.id(shard);
     out.bytes(encode_topology(topology));

@@ -1,7 +1,7 @@
-// CacheJournal: the changes that a cache with a backup file must not lose in a crash. These are the keys that
-// arrive from other shards, flushes, and topologies. Clients' other writes wait for the next backup.
+// CacheJournal records the changes that a cache with a backup file must not lose in a crash: keys that arrive
+// from other shards, flushes, and topologies. Other writes are saved only by the next backup.
 //
-// Owned by the CacheBackups. dataserver/backup/README.md lists the records.
+// CacheBackups owns the only instance. The records are listed in dataserver/backup/README.md.
 #pragma once
 
 #include <cstdint>
@@ -24,32 +24,34 @@ class CacheJournal final : private FlushWitness {
   CacheJournal(const CacheJournal&) = delete;
   CacheJournal& operator=(const CacheJournal&) = delete;
 
-  // Applies the records that continue the backup, which is null if there is none, and begins to record.
-  // `make_room` is called whenever keys may have been added.
+  // Applies the records that follow the backup, and then starts recording. `backup` is null if there is no
+  // backup. `make_room` is called whenever keys may have been added.
   Result<void> replay(const BackupHeader* backup, const std::function<void()>& make_room);
 
-  // Records a step of a move that the shard's state has taken.
+  // Records a step of an incoming slot migration after the step has been applied to the shard's state.
   void record_arrival(std::string_view payload);
-  // Records a topology that this cache has decided, before anybody acts on it. `done` is called in a later
-  // callback, also if the disk fails: a full disk must not prevent the edit that would relieve it.
+  // Records a topology that this cache has decided as the authority, before any server acts on it. `done` is
+  // called in a later callback even if the write fails, because a full disk must not prevent the edit that
+  // would relieve it.
   void record_decision(const Topology& next, const std::function<void()>& done);
-  // Whether a decision is recorded but not applied yet. A backup would not have it.
+  // Returns true if a decided topology is being recorded. A backup taken now would not contain that topology.
   bool is_deciding() const { return is_deciding_; }
   void when_synced(Journal::Done done) { journal_.when_synced(std::move(done)); }
   // Calls `done` in a later callback, when nothing is left to write or to remove.
   void finish(const std::function<void()>& done) {
     when_synced([this, done](const Result<void>& /*outcome*/) { journal_.when_removed(done); });
   }
-  // Records the functions as FUNCTION FLUSH has left them.
+  // Records the function libraries that remain after a FUNCTION FLUSH.
   void record_function_flush();
-  // For SHUTDOWN NOSAVE, which discards this process's unsaved writes: the next start leaves out its flushes.
+  // Makes the next start ignore the flushes of this process. Used by SHUTDOWN NOSAVE, which discards unsaved
+  // writes.
   void discard_flushes();
-  // The number of flushes since the start.
+  // Returns the number of flushes since the process started.
   std::uint64_t flushes() const { return flushes_; }
 
   void on_backup_point(BackupHeader& header);
   void on_backup_saved() { journal_.on_backup_saved(); }
-  // Whether keys have arrived after the last backup began.
+  // Returns true if keys have arrived from another shard since the last backup began.
   bool has_arrived_keys() const { return has_arrived_keys_; }
   bool has_files() const { return journal_.has_files(); }
   bool had_files_at_start() const { return had_files_at_start_; }
@@ -60,18 +62,21 @@ class CacheJournal final : private FlushWitness {
   void before_flush(DatabaseSet databases) override;
   void record_topology(const Topology& topology, const Id128& shard);
   struct Replay {
-    std::set<std::uint64_t> discarded;  // the processes whose flushes are left out
-    TopologyPtr decided;                // a decision that has not been applied
+    // The processes whose flushes must be ignored. See process().
+    std::set<std::uint64_t> discarded;
+    // A topology that was decided, but has not been applied yet.
+    TopologyPtr decided;
   };
-  // False if the record is malformed.
+  // Applies one record. Returns false if the record is malformed.
   bool apply(std::string_view record, Replay& replay);
-  // Tells this process from earlier ones.
+  // Returns a random number that distinguishes this process from earlier processes.
   std::uint64_t process() const { return state_.store().options().seed; }
 
   Journal journal_;
   ShardState& state_;
   CacheIdentity& identity_;
-  SlotSet flushed_;  // a replay would leave these units empty, so another flush of them needs no record
+  // The units that a replay would leave empty. Another flush of these units needs no record.
+  SlotSet flushed_;
   std::uint64_t flushes_ = 0;
   bool has_arrived_keys_ = false;
   bool is_deciding_ = false;

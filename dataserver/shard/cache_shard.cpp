@@ -34,7 +34,7 @@ Id128 CacheShard::served_shard() const {
 }
 
 std::unique_ptr<ReplySource> CacheShard::execute(const Call& call, ReplyWriter& reply, const Caller& caller) {
-  // A time to live begins when the command arrives, not when a long turn began.
+  // A time to live starts when the command arrives, which may be well after a long loop turn began.
   const UnixMs now = caller.now == MonoTime{} ? log_time() : clock_.at(caller.now);
   if (steps_.needs_reading(now)) [[unlikely]]
     read_clock();
@@ -47,7 +47,7 @@ std::unique_ptr<ReplySource> CacheShard::execute(const Call& call, ReplyWriter& 
 
 void CacheShard::submit(const ReplicaCommand& /*command*/, const Call* /*call*/, ReplicaClient& /*client*/,
                         std::uint64_t /*tag*/) {
-  INVARIANT(false);  // no command needs_log()
+  INVARIANT(false);  // needs_log() is never true for a cache.
 }
 
 void CacheShard::propose(std::string payload, bool /*is_barrier*/, const ProposalDone& done) {
@@ -56,7 +56,7 @@ void CacheShard::propose(std::string payload, bool /*is_barrier*/, const Proposa
     placement_.update_ownership();
     const std::optional<Arrival> step = backups_ != nullptr ? decode_arrival(payload) : std::nullopt;
     if (!step || !state_.moves().has(*step)) return world_.scheduler.defer([done] { done(true); });
-    // The other shard deletes its keys once it has been told that they have arrived.
+    // The source shard deletes its keys once their arrival is confirmed, so sync the journal first.
     journal()->record_arrival(payload);
     journal()->when_synced([done](const Result<void>& outcome) { done(outcome.ok()); });
   });
@@ -94,7 +94,8 @@ void CacheShard::follow_clock(bool sends_keys) {
 }
 
 void CacheShard::adopt_topology(const TopologyPtr& before) {
-  before_jump_.reset();  // it does not see the keys that come with a slot
+  // The recorded expiry times would not cover keys that arrive with a new slot.
+  before_jump_.reset();
   const std::uint64_t keys = store_.size();
   identity_.follow(placement_.topology().current());
   if (before == nullptr) state_.moves().begin_again();

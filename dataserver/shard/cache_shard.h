@@ -1,4 +1,4 @@
-// CacheShard: a shard without a log. It has one server, which applies every command at once.
+// CacheShard is a shard without a log. It has one server, which applies every command immediately.
 #pragma once
 
 #include "dataserver/shard/cache_backups.h"
@@ -22,7 +22,7 @@ class CacheShard final : public LocalShard {
   LeaderMessage leadership() const override {
     return leads() ? LeaderMessage{} : LeaderMessage{1, "", {}, placement_.trouble()};
   }
-  // A cache leads for all its life, and its next life begins later.
+  // A cache leads from its start to its end, and its start time grows with each restart, as a term does.
   std::uint64_t serving_term() const override { return static_cast<std::uint64_t>(started_at_); }
   control::Self identity() const override { return {placement_.self(), false, {}, {}, identity_.shard()}; }
   Id128 served_shard() const override;
@@ -45,22 +45,23 @@ class CacheShard final : public LocalShard {
   bool evict() override;
 
   void adopt_topology(const TopologyPtr& before) override;
-  // Moves the time and the keys to the clock, once nothing is under way that depends on it. Call it at the
-  // start, and every limits::kHousekeepingInterval. `sends_keys`: slots are being copied to another shard.
+  // If the wall clock has been set back, moves the cache's time and the keys' expiry times to match. The
+  // change waits until no operation that depends on the time is in progress. Must be called at startup and
+  // every limits::kHousekeepingInterval. `sends_keys` is true while slots are being copied to another shard.
   void follow_clock(bool sends_keys);
 
  private:
-  // Returns the step that is due.
+  // Reads the wall clock, and returns the step by which the cache's time should now be moved, if any.
   std::optional<TimeStep> read_clock();
   bool is_disk_behind() { return backups_ != nullptr && backups_->writes_must_wait(); }
-  // The shard for which the topology lists this server; null if there is none.
+  // Returns the shard for which the topology lists this server, or null if there is none.
   const Shard* listed_shard() const;
 
   const UnixMs started_at_;
   ClockSteps steps_;
   std::optional<EarlierDeadlines> before_jump_;
   CacheIdentity identity_{options_, state_, placement_};
-  std::unique_ptr<CacheBackups> backups_;  // null without --backup
+  std::unique_ptr<CacheBackups> backups_;  // Null if the server runs without --backup.
 };
 
 }  // namespace ringhold

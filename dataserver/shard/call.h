@@ -1,4 +1,5 @@
-// Call: one command with all that is known about it. A session makes it once and hands it on.
+// A Call is one command together with its context. A session creates the Call, and passes it to the
+// Dispatcher and the shard.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +18,7 @@ namespace ringhold {
 
 inline constexpr Stamp kUnstamped{};
 
-// Added to Call::noloop_client of a client that has not asked for NOLOOP. No id has this bit.
+// This bit is set in Call::noloop_client if the client has not asked for NOLOOP. No client id has this bit.
 inline constexpr std::uint64_t kWithoutNoloop = std::uint64_t{1} << 63U;
 
 struct Call {
@@ -26,16 +27,20 @@ struct Call {
   Database database;
   RespVersion resp = RespVersion::k2;
   const Stamp* stamp = &kUnstamped;
-  std::uint64_t sender = 0;  // the client: commands of one sender on one slot keep their order
-  std::string_view encoded;  // `args` as the log holds them; empty: not encoded yet
-  // Set by Dispatcher::find_keys, and valid until its next call: the positions of the keys in `args`.
+  // Identifies the client. The commands of one sender on one slot keep their order.
+  std::uint64_t sender = 0;
+  // `args` in the encoding of the log, or empty if they have not been encoded yet.
+  std::string_view encoded;
+  // The positions of the keys in `args`. Set by Dispatcher::find_keys, and valid until its next call.
   std::span<const std::uint32_t> keys;
-  std::optional<Slot> slot;  // of all its keys; nullopt: they are in several, or it concerns all keys
-  // Its client's id; with kWithoutNoloop, unless that wants no invalidations for its own writes. 0: none.
+  // The slot of the keys. Nullopt if the keys are in several slots, or if the command concerns all keys.
+  std::optional<Slot> slot;
+  // The client's id, or 0 if there is no client. The bit kWithoutNoloop is set unless the client has asked
+  // not to receive invalidations for its own writes (CLIENT TRACKING … NOLOOP).
   std::uint64_t noloop_client = 0;
 };
 
-// Whether a log of that level cannot take the command.
+// Returns true if a log of the given level cannot hold the command.
 inline bool needs_level_above(ReleaseLevel level, const Call& call) {
   if (level >= kOwnLevel) return false;
   return (call.database.is_whole() && level < kLevelOfDatabases) ||

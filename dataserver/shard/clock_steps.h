@@ -1,7 +1,7 @@
-// ClockSteps: decides when a cache's time follows a wall clock that was set back. Pure.
+// ClockSteps decides when a cache's time should follow a wall clock that was set back. It does no I/O.
 //
-// It does so at once if the clock has returned to where it was before it jumped ahead. Otherwise the new time
-// may be the wrong one, so it has to last for limits::kClockBehindPatience.
+// The time follows immediately if the clock has merely undone an earlier jump ahead. Otherwise the new time
+// may be the wrong one, so the clock must stay behind for limits::kClockBehindPatience first.
 #pragma once
 
 #include <optional>
@@ -16,26 +16,29 @@ class ClockSteps {
  public:
   struct Reading {
     MonoTime at;
-    UnixMs time;  // the cache's
+    UnixMs time;  // The cache's time.
     UnixMs wall;
   };
-  // Call it at intervals. Returns the step that is due, if any. After a step, begin with a new object.
+  // Must be called periodically. Returns the step that is due, if any. After making the step, the caller must
+  // replace this object with a new one.
   std::optional<TimeStep> on_reading(const Reading& now);
-  // Whether the clock may have jumped ahead since the last reading, if the cache's time is `time` now.
+  // Returns true if the clock may have jumped ahead since the last reading. `time` is the cache's current
+  // time.
   bool needs_reading(UnixMs time) const {
     return last_ && time - last_->time > limits::kClockSkewMax.count();
   }
-  // When the clock last jumped ahead.
+  // Returns when the clock last jumped ahead, or nullopt if it has not jumped.
   std::optional<MonoTime> jumped_at() const { return jump_ ? std::optional(jump_->before.at) : std::nullopt; }
 
  private:
   struct Jump {
     Reading before;
-    UnixMs landed_at;  // not later than the first time after it
+    // A lower bound of the wall time immediately after the jump.
+    UnixMs landed_at;
   };
 
   std::optional<Reading> last_;
-  std::optional<Jump> jump_;  // the last one ahead
+  std::optional<Jump> jump_;  // The most recent jump ahead.
   std::optional<MonoTime> behind_since_;
 };
 

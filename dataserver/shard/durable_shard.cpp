@@ -12,7 +12,7 @@ namespace ringhold {
 
 namespace {
 
-// Followers that writes wait for get what they lack from memory.
+// Writes wait for a follower that is slightly behind, so its missing entries must still be in memory.
 static_assert(limits::kSnapshotLogBytes / limits::kNearFollowerShare + limits::kProposedBytesMax <=
               raft::Bounds{}.memory_bytes);
 
@@ -23,9 +23,11 @@ raft_io::DriverOptions driver_options(const DataServerOptions& options) {
   driver.timing.set_election_timeout(options.election_timeout);
   driver.timing.backoff_max = limits::kElectionBackoffMax;
   driver.timing.resend = limits::kResendAfter;
-  // With their framing, entries in flight fit into a receive buffer that needs no fresh pages each time.
+  // The entries in flight, with their framing, should fit into a receive buffer that is reused, so that the
+  // receiver needs no fresh memory pages.
   driver.bounds.in_flight_bytes = limits::kLargeBytesMin / 2;
-  // A new leader counts inherited entries, too; its own proposals have the replica's bound.
+  // This bound is generous, because a new leader also counts the entries that it has inherited. The Replica
+  // limits the leader's own proposals.
   driver.bounds.uncommitted_bytes = 8 * limits::kProposedBytesMax;
   driver.bounds.memory_bytes = limits::kLogMemoryBytes;
   driver.bounds.chunk_bytes = limits::kSnapshotChunkBytes;
@@ -37,7 +39,8 @@ raft_io::DriverOptions driver_options(const DataServerOptions& options) {
   return driver;
 }
 
-// A server's script cache, parameters and channels are not part of its shard.
+// Returns true if the command bypasses the log because it concerns only this server. The script cache, the
+// parameters and the Pub/Sub channels are not part of the replicated state.
 bool is_local_to_server(const CommandRow& row) {
   if (row.routing != Routing::kScatter)
     return !row.is_for_shards() || row.id == CommandId::kSendMessage || is_archive_request(row);
@@ -45,8 +48,9 @@ bool is_local_to_server(const CommandRow& row) {
          row.id == CommandId::kSetParameters;
 }
 
-// Whether a read of all keys may meet one that is due at `now`, and was not at the log's time. Most due keys
-// were due by the log, too, and are only not erased yet: once they are, the store can tell.
+// Returns true if a read of the whole keyspace may meet a key that has expired at `now`, but had not expired
+// at `logged`, the time of the last log entry. Most expired keys had already expired at `logged`, and just
+// have not been erased yet. Erase them first, so that the store can give an exact answer.
 bool may_see_due_keys(Store& store, UnixMs logged, UnixMs now) {
   if (!store.may_have_due(now)) return false;
   if (!store.active_expiry() || store.expire_slice(logged, limits::kExpirySliceKeys).more) return true;
@@ -55,7 +59,7 @@ bool may_see_due_keys(Store& store, UnixMs logged, UnixMs now) {
 
 }  // namespace
 
-// Turns the replica's callbacks into the shard's events, and offers its snapshots as backups.
+// Translates the replica's callbacks into ShardObserver events, and presents its snapshots as backups.
 class DurableShard::Owner final : public ReplicaOwner, public ShardBackups {
  public:
   explicit Owner(DurableShard& shard) : shard_(shard), observers_(shard.observers_) {}
@@ -91,7 +95,7 @@ class DurableShard::Owner final : public ReplicaOwner, public ShardBackups {
   }
   void on_replica_fault(const std::string& why) override { shard_.fail(why); }
 
-  // Acknowledged writes are on the disk anyway; a snapshot shortens the log.
+  // Acknowledged writes are on disk anyway, so a "backup" here is a snapshot, which only shortens the log.
   BackupState state() const override { return shard_.replica_->snapshot_figures(); }
   bool start() override {
     shard_.replica_->take_snapshot();
@@ -167,7 +171,8 @@ LeaderMessage DurableShard::leadership() const {
   if (placement_.is_misplaced()) return {1, "", {}, placement_.trouble()};
   if (replica_ == nullptr) return {1, ""};
   LeaderMessage message = replica_->leadership();
-  // After a change of --advertise, the log has the old address until an edit, which must find this leader.
+  // After --advertise has changed, the log keeps the old address until the topology is edited. That edit must
+  // be able to reach this leader, so report the new address.
   if (core() != nullptr && core()->is_leader()) message.leader = placement_.self().text();
   return message;
 }
@@ -181,8 +186,8 @@ std::uint64_t DurableShard::copies_of(raft::LogIndex index) const {
   return copies;
 }
 
-// By the log's topology, which is the one that gives the shard its slots. A shard without any takes no keys
-// from clients, and SlotImporter judges those that move in.
+// Uses the topology in the log, because that topology gives the shard its slots. A shard without slots gets
+// no keys from clients, and SlotImporter checks the voters before keys migrate to the shard.
 void DurableShard::update_formation() {
   const TopologyPtr& topology = state_.moves().topology();
   if (formation_.is_complete() || core() == nullptr || !replica_->leads_with_all() || topology == nullptr)
@@ -194,7 +199,8 @@ void DurableShard::update_formation() {
 
 // --- commands ---
 
-// Only reads and trials come this way. They use the time by which their keys have been judged.
+// Only reads and trials (see IdleWrites) are executed here. They run at the same time that needs_log() has
+// used to check their keys for expiry.
 std::unique_ptr<ReplySource> DurableShard::execute(const Call& call, ReplyWriter& reply,
                                                    const Caller& caller) {
   return run(call, reply, caller, log_time(), /*is_write=*/false, /*shared=*/nullptr);
@@ -203,7 +209,8 @@ std::unique_ptr<ReplySource> DurableShard::execute(const Call& call, ReplyWriter
 bool DurableShard::needs_log(const Call& call) {
   const CommandRow& row = *call.row;
   if (!leads() || is_local_to_server(row)) return false;
-  // A read that is too new is refused like a write: else it would work only now and then.
+  // A read that is too new for the log's level is refused like a write. Otherwise the read would succeed only
+  // when it happens not to need the log.
   if (!row.is_read_only() || is_in_chain(call.stamp->sharing) || needs_level_above(log_level(), call) ||
       replica_->reads_by_log(call.sender, call.slot))
     return true;
@@ -220,7 +227,7 @@ bool DurableShard::needs_log(const Call& call) {
 void DurableShard::submit(const ReplicaCommand& command, const Call* call, ReplicaClient& client,
                           std::uint64_t tag) {
   if (call != nullptr && observers_.commands != nullptr && observers_.commands->may_hide_entries(*call)) {
-    // The wake-ups may be encoded in the buffer that holds these arguments.
+    // Copy the arguments, because wake_readers() may encode its wake-ups into the buffer that holds them.
     const std::string arguments(command.command.arguments);
     ReplicaCommand copy = command;
     copy.command.arguments = arguments;
@@ -230,7 +237,8 @@ void DurableShard::submit(const ReplicaCommand& command, const Call* call, Repli
   } else {
     replica_->submit(command, client, tag);
   }
-  // Behind a script, a client that is woken in advance could not get what the script pushes.
+  // If the batch has a script, do not wake clients in advance, because they could not receive the elements
+  // that the script pushes.
   if (call != nullptr && observers_.commands != nullptr && !replica_->will_run_ahead())
     observers_.commands->on_submitted(*call);
 }
@@ -241,9 +249,11 @@ void DurableShard::propose(std::string payload, bool is_barrier, const ProposalD
 
 // --- capacity ---
 
-// It has not applied all entries of earlier leaders; or its topology is not confirmed; or a topology that
-// changes its slots is being written to the log, so that keys are about to come or go; or the log has a
-// topology that this server does not route by yet.
+// The leader does not know its slots in these cases:
+// - It has not applied all entries of earlier leaders, or it is committing the cluster's first topology.
+// - Its topology is not confirmed yet.
+// - A topology that changes its slots is being written to the log, so keys are about to arrive or leave.
+// - The log has a newer topology than the one by which this server routes.
 bool DurableShard::awaits_slots() const {
   if (replica_ == nullptr || !replica_->leads()) return false;
   if (!replica_->leads_with_all() || creates_cluster_) return true;
@@ -262,9 +272,10 @@ bool DurableShard::stalls(const CommandRow& row, Database database) {
   if (is_overdrawn() && row.has(kDenyOom)) return true;
   if (replica_ == nullptr) return false;
   if (row.is_write() && ((formation_.holds_writes() && leads()) || replica_->must_wait())) return true;
-  // A new tenant must not hear the last writes of its database's previous owner.
+  // A new tenant's subscription waits, too, so that it is not notified of writes by the database's previous
+  // owner.
   if (!row.is_for_shards() && !(row.has(kPubSub) && database.is_for_tenants())) return false;
-  // What a command does may depend on the level that the log will have in a moment.
+  // Also wait while the log's level is being raised, because the effect of a command may depend on the level.
   return awaits_slots() || replica_->coming_level() > log_level();
 }
 

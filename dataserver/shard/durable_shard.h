@@ -1,5 +1,6 @@
-// DurableShard: a shard with a replicated log. It owns the Replica, which exists once the Joiner has found
-// out to which shard this server belongs. Code that needs Raft takes this class.
+// DurableShard is a shard with a replicated log. It owns the Replica, which is created once the Joiner has
+// found out to which shard this server belongs. Only code that needs Raft uses this class instead of
+// LocalShard.
 #pragma once
 
 #include "dataserver/replica/logged_eviction.h"
@@ -15,14 +16,15 @@ class DurableShard final : public LocalShard {
 
   // Null until open_replica().
   Replica* replica() const { return replica_.get(); }
-  // Call it once the id is on the disk.
+  // Must be called once the id has been written to disk.
   void set_replica_id(const Id128& id) { replica_id_ = id; }
-  // Creates and starts the replica. `founders`: the members of a shard that begins with it.
+  // Creates and starts the replica. If the replica founds a new shard, `founders` are the shard's first
+  // members.
   void open_replica(const std::string& directory, const raft_io::Identity& identity,
                     const raft::Membership& founders, std::function<void(Result<void>)> done);
   void close_replica();
-  // Commands wait while this shard commits the first topology of a cluster. They would follow it in the log,
-  // and their slots may belong to other shards by then.
+  // Set to true while this shard commits the first topology of a cluster. Commands wait meanwhile, because
+  // they would follow the topology in the log, and their slots may belong to other shards by then.
   void set_creates_cluster(bool creates);
   // Reports that the replica has stopped.
   void fail(const std::string& why);
@@ -93,7 +95,7 @@ class DurableShard final : public LocalShard {
   class Owner;
 
   const raft::Core* core() const { return replica_ != nullptr ? replica_->core() : nullptr; }
-  // Whether it leads, but does not know yet which slots it serves.
+  // Returns true if this server is the leader, but does not know yet which slots it serves.
   bool awaits_slots() const;
   bool is_overdrawn() const;
   void update_formation();
@@ -102,7 +104,8 @@ class DurableShard final : public LocalShard {
   bool creates_cluster_ = false;
   const raft::Membership no_members_{};
   LoggedEviction eviction_{store_};
-  // Writes that cannot be taken are refused before their deadline, which would leave their outcome uncertain.
+  // The timeout is shorter than --deadline, so that a waiting write is refused before it times out with an
+  // uncertain outcome.
   Formation formation_{world_, options_.deadline * 3 / 4, [this] {
                          update_formation();
                          if (!formation_.holds_writes()) observers_.notify(&ShardObserver::on_capacity);

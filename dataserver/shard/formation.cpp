@@ -5,7 +5,7 @@ namespace ringhold {
 void Formation::update(const raft::Core& core, const Shard& listed, bool has_keys) {
   constexpr std::chrono::milliseconds kLookInterval{20};
   const raft::Membership& members = core.membership();
-  // An entry has removed the others: --force-new-group, for example.
+  // A log entry has removed all other members, as --force-new-group does, so no voters are expected.
   const bool is_survivor =
       members.members().size() == 1 && core.log().membership_index() > core.log().snapshot().position.index;
   if (has_listed_quorum(members, listed) || has_keys || is_survivor) {

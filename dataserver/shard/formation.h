@@ -1,7 +1,7 @@
-// Formation: keeps keys out of a durable shard until enough of its listed replicas vote.
+// Formation keeps keys out of a new durable shard until enough of its listed replicas have become voters.
 //
-// A shard's founder begins as its only voter, and would commit a write on one disk. A shard that has served
-// keys before goes on with the voters that it has, also while more replicas are listed.
+// The founder of a shard starts as its only voter, so it would commit a write to only one disk. A shard that
+// has served keys before continues with its current voters, even if the topology lists more replicas.
 #pragma once
 
 #include <chrono>
@@ -16,23 +16,24 @@
 
 namespace ringhold {
 
-// Whether every quorum of the members is as large as a majority of the listed replicas.
+// Returns true if a quorum of the members is at least as large as a majority of the listed replicas.
 inline bool has_listed_quorum(const raft::Membership& members, const Shard& listed) {
   return 2 * members.quorum() > listed.replicas.size();
 }
 
 class Formation {
  public:
-  // `look_again` is called at short intervals while voters are missing, since no event announces a new one.
+  // While voters are missing, `look_again` is called at short intervals, because no event announces a new
+  // voter.
   Formation(const World& world, std::chrono::milliseconds patience, std::function<void()> look_again)
       : clock_(world.clock), patience_(patience), timer_(world.scheduler.make_timer(std::move(look_again))) {}
 
-  // Call it at a leader that has applied its log, until is_complete().
+  // The leader calls this function after it has applied its log, until is_complete() is true.
   void update(const raft::Core& core, const Shard& listed, bool has_keys);
   bool is_complete() const { return state_ == State::kComplete; }
-  // Whether the shard must not take its first writes yet.
+  // Returns true if the shard must not accept its first writes yet.
   bool lacks_voters() const { return state_ == State::kWaiting || state_ == State::kOverdue; }
-  // Such writes wait until the patience has run out; after that they are refused.
+  // Returns true if writes should wait for the voters. After the timeout, writes are refused instead.
   bool holds_writes() const { return state_ == State::kWaiting; }
 
  private:

@@ -1,5 +1,5 @@
-// LoadGauge: whether clients keep this server or its leader so busy that they would notice bursts of other
-// work.
+// LoadGauge measures whether this server or its leader is so busy that clients would notice bursts of
+// background work.
 #pragma once
 
 #include <cstdint>
@@ -14,9 +14,10 @@ class LoadGauge {
  public:
   LoadGauge(const ServerStats& stats, const Store& store) : stats_(stats), store_(store) {}
 
-  // Call it every limits::kHousekeepingInterval. A follower has no commands, so changes of keys count, too.
+  // Must be called every limits::kHousekeepingInterval. A follower receives no commands from clients, so
+  // changes of keys count as load, too.
   void sample() {
-    constexpr std::uint64_t kLoadMin = 100;  // 1,000 a second
+    constexpr std::uint64_t kLoadMin = 100;  // This is 1,000 commands or changes a second.
     const std::uint64_t work = client_commands() + store_.changes();
     is_high_ = work >= std::exchange(work_seen_, work) + kLoadMin;
   }

@@ -31,7 +31,7 @@ void LocalShard::adopt_topology(const TopologyPtr& /*before*/) {
   const TenantTable& tenants = placement_.ownership().tenants();
   work_.is_busy() ? scripts_.end_if_dropped(tenants) : scripts_.keep_only(tenants);
   observers_.notify(&ShardObserver::on_topology_changed);
-  // Deferred, because the session that brought the topology may be among those that resume then.
+  // Defer the event, because it resumes sessions, which may include the session that delivered the topology.
   if (has_new_role)
     world_.scheduler.defer(guard_.wrap([this] { observers_.notify(&ShardObserver::on_leader_changed); }));
 }

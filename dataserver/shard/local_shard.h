@@ -1,8 +1,9 @@
-// LocalShard: this server's copy of its shard. CacheShard applies everything at once; DurableShard orders it
-// by a replicated log. The code above this folder uses both through this class.
+// LocalShard is this server's copy of its shard. It has two implementations: CacheShard applies every command
+// immediately, and DurableShard orders commands by a replicated log. The layers above use both through this
+// class.
 //
-// One per server, on its loop; it outlives every session. Where a virtual method has a body here, that is the
-// behaviour without a log.
+// Each server has one instance, which runs on the server's loop and outlives every session. The default body
+// of a virtual method implements the behaviour of a cache.
 #pragma once
 
 #include <cstdint>
@@ -26,23 +27,26 @@
 
 namespace ringhold {
 
-// The backups of a cache, or the snapshots of a replica.
+// The interface through which SAVE and BGSAVE reach the backups of a cache or the snapshots of a replica.
 class ShardBackups {
  public:
   using Done = std::function<void(const Result<void>&)>;
   virtual ~ShardBackups() = default;
   virtual BackupState state() const = 0;
-  // BGSAVE. False if it is refused because one is in progress.
+  // Implements BGSAVE. Returns false if a backup is already in progress.
   virtual bool start() = 0;
-  // SAVE. `done` is called when all writes acknowledged so far are in a file, unless `caller` has expired.
+  // Implements SAVE. `done` is called when all writes acknowledged so far are in a file, unless `caller` has
+  // expired by then.
   virtual void save(const Guard::Watch& caller, const Done& done) = 0;
 };
 
-// What the session adds to a command that is executed at once.
+// The extra context that a session supplies for a command that is executed immediately.
 struct Caller {
-  BytesOwner* owner = nullptr;  // of the arguments; see CommandContext
+  // The owner of the memory that holds the arguments. See CommandContext::owner.
+  BytesOwner* owner = nullptr;
   bool takes_slow_replies = false;
-  MonoTime now{};  // read after the command came; none: when this turn began
+  // A clock reading taken after the command arrived. If it is unset, the start of this loop turn is used.
+  MonoTime now{};
 };
 
 class CacheIdentity;
@@ -62,114 +66,124 @@ class LocalShard {
   LongWork& work() { return work_; }
   ScriptEngine& scripts() { return scripts_; }
   ShardObservers& observers() { return observers_; }
-  // Null if this server makes none.
+  // Returns null if this server makes no backups.
   virtual ShardBackups* backups() = 0;
-  // Null unless it is a cache.
+  // Returns null unless the shard is a cache.
   virtual const CacheIdentity* cache_identity() const { return nullptr; }
-  // Null unless it is a cache with a backup file.
+  // Returns null unless the shard is a cache with a backup file.
   virtual CacheJournal* journal() { return nullptr; }
-  // The log time at the beginning of this turn.
+  // Returns the shard's time (see ShardClock) at the beginning of this loop turn.
   UnixMs log_time() { return clock_.turn_time(); }
 
-  // Its data directory was deleted while it ran, so a restart would lose all that it has.
+  // Returns true if the data directory was deleted while the server ran, so a restart would lose all data.
   bool has_lost_directory() const { return has_lost_directory_; }
   void lose_directory() { has_lost_directory_ = true; }
-  // A cache refuses writes while SHUTDOWN saves it: they would not be in the file.
+  // Returns true while SHUTDOWN saves a cache. Writes are refused then, because they would not be in the
+  // file.
   bool is_shutting_down() const { return is_shutting_down_; }
   void set_shutting_down(bool is) { is_shutting_down_ = is; }
 
-  // The last log entry that is applied to the keys.
+  // Returns the index of the last log entry that has been applied to the keys.
   virtual std::uint64_t applied() const { return 0; }
-  // That of the last applied entry: see ReplicatedStore.
+  // Returns the archive time of the last applied entry. See ReplicatedStore::archive_time.
   virtual UnixMs archive_time() const { return 0; }
 
   // --- role ---
-  // Whether it may answer for its shard: it is the leader, or a cache.
+  // Returns true if this server may answer for its shard, because it is the leader or a cache.
   virtual bool leads() const = 0;
-  // The same, for a command that was sent to the leader of that term (see leadership()).
+  // Like leads(), but also requires that the current term is `term`. See leadership().
   virtual bool leads_in(std::uint64_t term) const { return term == 0 && leads(); }
-  // Whether it is one of several replicas, and not the leader.
+  // Returns true if this server is one of several replicas, and is not the leader.
   virtual bool follows() const = 0;
-  // The shard's leader, as reported to other processes. The term is 0 for a cache.
+  // Returns the shard's leader, as it is reported to other processes. The term is 0 for a cache.
   virtual LeaderMessage leadership() const = 0;
-  // Grows with each leader that has all of the shard's writes; 0 if this server is not such a leader.
+  // Returns a number that grows with each new leader. Returns 0 unless this server is the leader and has
+  // applied all of the shard's earlier writes.
   virtual std::uint64_t serving_term() const = 0;
   virtual control::Self identity() const = 0;
-  // The id of the shard for which this server hands over or imports slots; none if there is none.
+  // Returns the id of the shard for which this server hands over or imports slots, or none.
   virtual Id128 served_shard() const = 0;
-  // The replicas by the log; null if only a topology can list others.
+  // Returns the replicas that the log lists. Returns null for a cache, whose servers only a topology lists.
   virtual const raft::Membership* members() const { return nullptr; }
-  // Whether it is new, and too few of its replicas vote for it to take writes: see Formation.
+  // Returns true if the shard is new, and has too few voters to accept writes. See Formation.
   virtual bool lacks_voters() { return false; }
-  // What the disks of a majority of its replicas can still take. Leader only.
+  // Returns how much room is left on the disks of a majority of the replicas. Leader only.
   virtual raft::DiskRoom disk_room() const { return raft::DiskRoom::kEnough; }
-  // The level that all replicas support, as reported to others.
+  // Returns the level that all replicas support, as it is reported to other processes.
   virtual ReleaseLevel log_level() const { return kFirstLevel; }
 
   // --- commands: sessions use these through the Dispatcher ---
-  // A database for tenants is open only to its owner. A sender that was cut off may not know that its tenant
-  // was dropped.
+  // Returns true if `tenant` may use the database. A tenant's database is open only to its current owner. The
+  // check is needed because a sender that was disconnected may not know that its tenant was deleted.
   bool is_open_to(TenantId tenant, Database database) const {
     return !database.is_for_tenants() ||
            (tenant != kNoTenant && placement_.ownership().tenants().id_of(database) == tenant);
   }
-  // Executes a command that does not need the log. Writes one reply, or returns what will write it.
+  // Executes a command that does not need the log. Writes the reply, or returns a source that will write a
+  // large reply in pieces.
   virtual std::unique_ptr<ReplySource> execute(const Call& call, ReplyWriter& reply,
                                                const Caller& caller) = 0;
-  // Whether this leader must order the command by its log: every write; and a read if follows_write(), or if
-  // one of its keys has expired and the log does not record that yet.
+  // Returns true if this leader must send the command through its log. Every write needs the log. A read
+  // needs the log if follows_write() is true, or if one of its keys has expired since the last log entry.
   virtual bool needs_log(const Call& /*call*/) { return false; }
-  // Precondition: needs_log(). See Replica::submit. `call`: for the CommandObserver; null: it is not told.
+  // Submits a command to the log (see Replica::submit). The CommandObserver is notified of `call`, unless
+  // `call` is null. Precondition: needs_log() is true.
   virtual void submit(const ReplicaCommand& command, const Call* call, ReplicaClient& client,
                       std::uint64_t tag) = 0;
-  // `client` is about to be destroyed: no callbacks follow.
+  // Stops all callbacks to `client`. Must be called before `client` is destroyed.
   virtual void forget(const ReplicaClient& /*client*/) {}
-  // Records a step of a slot migration, or of an archive: see ProposalQueue::add.
+  // Records a step of a slot migration or the progress of an archive. See ProposalQueue::add.
   virtual void propose(std::string payload, bool is_barrier, const ProposalDone& done) = 0;
-  // Whether a stamped write that is sent again gets its first reply.
+  // Returns true if a repeated write with a stamp gets its original reply instead of being executed again.
   virtual bool deduplicates() const { return false; }
-  // Call::noloop_client of the command that is changing keys now; 0 if that is not known.
+  // Returns Call::noloop_client of the command that is changing keys now, or 0 if that is not known.
   virtual std::uint64_t noloop_client() const { return noloop_client_; }
-  // Whether a write that is dispatched now would run in the middle of a script.
+  // Returns true if a write that is dispatched now would run in the middle of a paused script.
   virtual bool is_paused() const { return false; }
-  // Whether a batch is running ahead of the log. Then the CommandObserver is told when its command has ended.
+  // Returns true while the leader executes a batch before its commit. The CommandObserver is then notified
+  // after each command of the batch.
   virtual bool is_running_ahead() const { return false; }
 
-  // --- reads: `fresh_now` was read from the clock after the request had arrived ---
-  // Whether a read of the slot (nullopt: of several) would overtake or reveal a write that is in flight.
+  // --- reads: `fresh_now` must have been read from the clock after the request arrived ---
+  // Returns true if reading the slot now would overtake a write of `sender`, or reveal an uncommitted write.
+  // `slot` is nullopt for a read of several slots.
   virtual bool follows_write(std::uint64_t /*sender*/, std::optional<Slot> /*slot*/) const { return false; }
-  // False for a leader without a lease: it must call confirm_reads() first. See Replica.
+  // Returns false if this server is a leader without a valid lease. The caller must then call confirm_reads()
+  // before it reads. See Replica.
   virtual bool may_read(MonoTime /*fresh_now*/) const { return true; }
   virtual void confirm_reads(const std::function<void(bool)>& done) { done(true); }
-  // Whether it is a replica that is recent enough for reads that may be stale.
+  // Returns true if this replica is up to date enough to serve reads that are allowed to be stale.
   virtual bool is_current(MonoTime /*fresh_now*/) const { return false; }
-  // For WAIT: the end of the leader's log, and the number of followers that have it.
+  // WAIT uses these two functions. log_end() returns the last index of the leader's log, and copies_of()
+  // returns the number of followers that have the log up to `index`.
   virtual raft::LogIndex log_end() const { return {}; }
   virtual std::uint64_t copies_of(raft::LogIndex /*index*/) const { return 0; }
-  // Identifies the batch whose writes are in the store but not in the log yet; 0 if there is none.
+  // Identifies the batch whose writes are in the store but not committed yet. Returns 0 if there is none.
   virtual std::uint64_t batch_ahead() const { return 0; }
 
   // --- capacity: see Backpressure ---
-  // Whether the command must wait for the disk, eviction or the log; and whether any command may have to.
+  // stalls() returns true if the command must wait for the disk, eviction or the log. may_stall() returns
+  // true if any command may have to wait.
   virtual bool stalls(const CommandRow& row, Database database) = 0;
   virtual bool may_stall() = 0;
-  // The reason, for people; empty if none has to.
+  // Returns a human-readable reason why commands wait, or an empty string if no command has to wait.
   virtual std::string_view why_stalled() = 0;
-  // Whether all commands that had to wait can continue.
+  // Returns true if all commands that had to wait can continue.
   virtual bool has_caught_up() = 0;
-  // Whether all writes wait, so that a migration catches up with them: see WriteBrake.
+  // Returns true if all writes are paused to let a slot migration catch up. See WriteBrake.
   bool holds_writes() const { return holds_writes_; }
   void hold_writes(bool holds);
-  // Evicts a slice of keys. True if there is more to do. Precondition: MemoryLimit::needs_eviction().
+  // Evicts a bounded number of keys. Returns true if there is more to evict. Precondition:
+  // MemoryLimit::needs_eviction() is true.
   virtual bool evict() = 0;
-  // Whether the deletion that is being executed evicts the key.
+  // Returns true if the command that is now deleting `key` is an eviction.
   virtual bool is_evicting(const NamedKey& /*key*/) const { return false; }
 
-  // Call it when the topology has changed.
+  // Must be called when the topology has changed. `before` is the previous topology, or null.
   virtual void adopt_topology(const TopologyPtr& before);
 
  protected:
-  // `options` must outlive it.
+  // `options` must outlive the shard.
   LocalShard(const World& world, const DataServerOptions& options);
 
   [[gnu::always_inline]] std::unique_ptr<ReplySource> run(const Call& call, ReplyWriter& reply,
@@ -187,7 +201,8 @@ class LocalShard {
       context.bounds.quota_ceiling = quota_of(store_, call.database).ceiling();
     context.bounds.logged_reply_bytes_max = state_.peer_reply_bytes_max();
     context.owner = caller.owner;
-    // A reply in pieces keeps what its write has removed, and its client is closed if that is too much.
+    // A reply that is written in pieces keeps the values that its write has removed in memory. Limit its
+    // size, because the client would be disconnected if it held too much.
     if (caller.takes_slow_replies)
       context.slow_reply_bytes_max = is_write ? limits::kScratchBytesMax : SIZE_MAX;
     noloop_client_ = call.noloop_client;

@@ -15,7 +15,8 @@ void count_down(std::map<Key, std::size_t>& counts, const Key& key) {
   if (const auto found = counts.find(key); --found->second == 0) counts.erase(found);
 }
 
-// Whether the command must stay behind the earlier ones of its sender. Pipelines order the others.
+// Returns true if the gate must keep the command behind the earlier commands of its sender. Other commands
+// are kept in order by the sender's pipeline.
 bool keeps_senders_order(const CommandRow& row) {
   return row.is_for_shards() && !row.has(kPubSub) && !row.passes_scripts() && !is_archive_request(row);
 }
@@ -49,7 +50,7 @@ bool LockGate::blocks_lock(std::span<const Slot> slots) const {
          std::ranges::any_of(slots, [this](Slot slot) { return is_closed(slot) || wanted_.contains(slot); });
 }
 
-// The refusal must reach the sender before that gives up, and calls the outcome unknown.
+// The margin lets the refusal reach the sender before the sender gives up and reports an unknown outcome.
 MonoTime LockGate::patience_until(UnixMs deadline, std::chrono::milliseconds extra) const {
   const auto margin = std::min<std::chrono::milliseconds>(deadline_ / 8, 2 * limits::kHousekeepingInterval);
   const UnixMs now = shard_.log_time();
@@ -58,7 +59,8 @@ MonoTime LockGate::patience_until(UnixMs deadline, std::chrono::milliseconds ext
 }
 
 MonoTime LockGate::first_look_until(const Waiter& waiter, std::uint64_t waited_ms) const {
-  // Until the next tick, so that a crowd shares one walk of the queue.
+  // A time just after now makes the waiter time out at the next tick, so that many clients share one pass
+  // over the queue.
   if (meets_stuck_lock(waiter)) return world_.clock.turn_time() + std::chrono::microseconds(1);
   constexpr std::uint64_t kLookMs = std::chrono::milliseconds(limits::kFirstLookTime).count();
   const std::chrono::milliseconds left(kLookMs - std::min(waited_ms, kLookMs));
@@ -69,7 +71,8 @@ MonoTime LockGate::first_look_until(const Waiter& waiter, std::uint64_t waited_m
 
 LockGate::Waiter LockGate::waiter_for(const Call& call) {
   const LockScope scope = lock_scope_of(*call.row, call.database);
-  // A hand-over must wait for a command on all keys, also if that only follows another of its sender.
+  // A hand-over must wait for a command on all keys, even if the command only waits behind another command of
+  // its sender.
   Waiter waiter{.sender = call.sender, .is_for_all = scope == LockScope::kAll || call.keys.empty()};
   for (const std::uint32_t at : call.keys) waiter.slots.push_back(slot_of(call.args[at], call.database));
   std::ranges::sort(waiter.slots);
@@ -107,11 +110,11 @@ void LockGate::narrow(Ticket ticket, const std::vector<Slot>& slots) {
   release_soon();
 }
 
-// The entry is erased later, because release() may be walking the queue.
+// The entry is erased later, because release() may be iterating over the queue.
 void LockGate::remove(Ticket ticket) {
   if (!waiters_.contains(ticket)) return;
   waiters_.at(ticket).go = nullptr;
-  // A crowd that times out must not cause a walk for each client. The next tick erases them.
+  // If many blocked clients time out, each must not cause a pass over the queue. The next tick erases them.
   if (waiters_.at(ticket).until != MonoTime::max()) release_soon();
 }
 
@@ -154,7 +157,7 @@ void LockGate::release() {
   releases_soon_ = false;
   awaits_script_ = shard_.work().is_busy();
   if (awaits_script_) return;
-  // Clients that wait for an element come first.
+  // Serve the clients that are blocked for an element first.
   shard_.observers().notify(&ShardObserver::on_unlocked);
   if (!long_work_.empty()) extend_waits();
   std::set<std::uint64_t> held_senders;
@@ -182,7 +185,7 @@ void LockGate::release() {
 
 // --- long work ---
 
-// Proxies go on extending for another deadline, in which the commands that have waited are answered.
+// Proxies keep extending deadlines for one more --deadline, so that the waiting commands can be answered.
 bool LockGate::report_work(MonoTime since) {
   const MonoTime::duration age = world_.clock.turn_time() - since;
   if (age > limits::kLongWorkMax) return false;
@@ -215,7 +218,7 @@ void LockGate::extend_waits() {
   }
 }
 
-// --- steps on their way into the log ---
+// --- steps that have been submitted to the log ---
 
 void LockGate::begin_lock(std::span<const Slot> slots) {
   ++activity_;
@@ -243,7 +246,7 @@ bool LockGate::is_clear() const {
   const auto meets = [&closed](const std::map<Slot, std::size_t>& counts) {
     return std::ranges::any_of(counts, [&closed](const auto& one) { return closed[unit_of(one.first)]; });
   };
-  // Steps that have run ahead of the log are still counted.
+  // A step that the leader has executed before its commit still counts as submitted here.
   return wanting_all_ == 0 && !meets(wanted_) && !meets(pending_) && !meets(committing_) &&
          shard_.applied() >= doubt_until_ && (locks_.empty() || (locks_.pinned() & closed).none());
 }

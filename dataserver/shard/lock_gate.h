@@ -1,11 +1,12 @@
-// LockGate: keeps commands out of the slots that transactions across shards have locked. A slot is closed
-// from when a LOCK is submitted until its UNLOCK is applied; commands wait here meanwhile, in front of the
-// log.
+// LockGate keeps commands out of the slots that transactions across shards have locked. A slot is closed from
+// the moment a LOCK is submitted until its UNLOCK is applied. Meanwhile, commands on the slot wait here,
+// before they enter the log.
 //
-// A command that waits holds up the later ones of its sender, and later LOCKs of its slots. So order is kept,
-// and nobody starves. One that has waited too long goes on, and is refused where it meets the lock.
+// A waiting command holds up the later commands of its sender, which preserves their order. It also holds up
+// later LOCKs of its slots, so that it cannot starve. A command that has waited too long is released, and is
+// refused if the slot is still locked.
 //
-// Only a leader has waiters. Owned by the LocalShard.
+// Only a leader has waiters. The LocalShard owns the only instance.
 #pragma once
 
 #include <functional>
@@ -26,87 +27,100 @@ class LocalShard;
 
 class LockGate final : public ShardObserver {
  public:
-  // What a waiter counts towards --buffer-memory, in addition to its command.
+  // The bytes that a waiter counts towards --buffer-memory, in addition to its command.
   static constexpr std::size_t kWaiterBytes = 512;
-  using Ticket = std::uint64_t;  // ascending from 1
+  // Identifies a waiter. Tickets start at 1, and ascend in the order of arrival.
+  using Ticket = std::uint64_t;
   struct Waiter {
-    std::optional<std::uint64_t> sender;  // nullopt: no client's order binds it, as with a LOCK
+    // The client whose order the waiter must keep. Nullopt if there is none, as for a LOCK.
+    std::optional<std::uint64_t> sender;
     std::vector<Slot> slots;
     bool is_for_all = false;
-    bool is_patient = false;     // it also waits for a lock that is stuck
-    bool passes_others = false;  // it waits for locks, but not for earlier waiters
-    MonoTime until{};            // max: it has been answered with kWaits, and waits only for its own slots
-    // Called once, in a later callback, while no script runs. If it `is_late`, a slot is still closed, or
-    // this server leads no more.
+    // True if the waiter keeps waiting even for a stuck lock. See is_stuck().
+    bool is_patient = false;
+    // True if the waiter waits only for locks, and may overtake earlier waiters.
+    bool passes_others = false;
+    // When the waiter times out. MonoTime::max() marks a blocking command whose sender has received kWaits.
+    // Such a command waits only for its own slots.
+    MonoTime until{};
+    // Called once, in a later callback, while no script runs. `is_late` is true if the waiter is released
+    // although a slot is still closed, because it has timed out or this server is no longer the leader.
     std::function<void(bool is_late)> go;
 
-    // LOCKs and blocking commands have their own ways to go on waiting.
+    // Returns true if the gate may extend the timeout. LOCKs and blocking commands extend their own waits.
     bool may_wait_longer() const { return sender && !is_patient; }
   };
 
-  // `deadline`: --deadline.
+  // `deadline` is the value of --deadline.
   LockGate(const World& world, LocalShard& shard, const SlotLocks& locks, std::chrono::milliseconds deadline)
       : world_(world), shard_(shard), locks_(locks), deadline_(deadline) {}
 
-  // Whether any command may have to wait.
+  // Returns true if any command may have to wait.
   bool is_active() const { return activity_ != 0 || locks_.any(); }
   bool is_closed(Slot slot) const { return pending_.contains(slot) || locks_.locked_since(slot).has_value(); }
-  // Whether the command must wait. Precondition of these two: its keys have been found.
+  // Returns true if the command must wait. Precondition: Dispatcher::find_keys has been called.
   bool blocks(const Call& call) const;
-  // Whether it would meet a lock if it were executed now.
+  // Returns true if the command would meet a lock if it were executed now. The precondition is as for
+  // blocks().
   bool is_locked(const Call& call) const;
-  // Whether a LOCK of these slots must wait.
+  // Returns true if a LOCK of these slots must wait.
   bool blocks_lock(std::span<const Slot> slots) const;
 
   std::chrono::milliseconds deadline() const { return deadline_; }
-  // Whether the slot has a lock that has outlasted a whole deadline, and not for long work or overload.
+  // Returns true if the slot has been locked for longer than --deadline, and neither long work nor overload
+  // explains the delay.
   bool is_stuck(Slot slot) const;
-  // Until when a command can wait that must be answered by this log time. `extra` is added to --deadline.
+  // Returns the time until which a command may wait if it must be answered by the log time `deadline`. The
+  // wait is limited to --deadline plus `extra`.
   MonoTime patience_until(UnixMs deadline, std::chrono::milliseconds extra = {}) const;
-  // The same for a blocking command without a deadline, whose client has waited for `waited_ms`.
+  // Returns the time until which a blocking command without a deadline may wait for its first look at its
+  // keys. Its client has already waited for `waited_ms`.
   MonoTime first_look_until(const Waiter& waiter, std::uint64_t waited_ms) const;
-  // A waiter for the command, without its time and `go`.
+  // Returns a waiter for the command. The caller must still set `until` and `go`.
   static Waiter waiter_for(const Call& call);
-  // A waiter that returns with its `ticket` keeps its place.
+  // Adds a waiter. A waiter that is added again with its previous `ticket` keeps its place in the queue.
   Ticket add(Waiter waiter, Ticket ticket = 0);
-  // Lets a LOCK wait only for the locks on these of its slots.
+  // Makes a waiting LOCK wait only for the locks on `slots`, which are a subset of its slots.
   void narrow(Ticket ticket, const std::vector<Slot>& slots);
-  // Drops the waiter without calling it. Ignores one that has gone.
+  // Removes the waiter without calling it. Does nothing if the waiter has already left.
   void remove(Ticket ticket);
-  // Makes a command late, with all others of its sender, so that they keep their order.
+  // Makes a command time out now. All other commands of its sender time out, too, so that they keep their
+  // order.
   void expire(Ticket ticket);
 
-  // Commands wait for this attempt's lock beyond their deadlines, for at most limits::kLongWorkMax.
+  // Marks a transaction attempt as long work. Commands wait for the attempt's lock beyond their deadlines,
+  // for at most limits::kLongWorkMax.
   void begin_long_work(const Id128& attempt) { long_work_.try_emplace(attempt, world_.clock.turn_time()); }
   void end_long_work(const Id128& attempt) { long_work_.erase(attempt); }
-  // Call it at each tick while work that began at `since` goes on. Returns whether that may still be waited
-  // for.
+  // Must be called at each tick while work that began at `since` continues. Returns true if commands may
+  // still wait for the work.
   bool report_work(MonoTime since);
-  // This shard or another is busy, so steps queue behind other work.
+  // Records that this shard or another shard is busy, so that the steps of transactions are delayed.
   void record_overload();
-  // The time that overload adds to the deadlines of locks, waiting commands and transactions.
+  // Returns the time that overload currently adds to the deadlines of locks, waiting commands and
+  // transactions.
   std::chrono::milliseconds overload_grace() const;
-  // Whether proxies are to extend the deadlines of the commands that they have sent here.
+  // Returns true if proxies should extend the deadlines of the commands that they have sent to this server.
   bool has_long_work() const { return world_.clock.listening_time() < long_work_until_; }
 
-  // A LOCK of these slots is on its way into the log.
+  // Records that a LOCK of these slots has been submitted to the log. end_lock() must follow.
   void begin_lock(std::span<const Slot> slots);
   void end_lock(std::span<const Slot> slots);
-  // So is a COMMIT with this home slot.
+  // Records that a COMMIT with this home slot has been submitted to the log. end_commit() must follow.
   void begin_commit(Slot slot) { ++committing_[slot]; }
   void end_commit(Slot slot);
-  // A step has ended without a result, and may still be applied.
+  // Records that a submitted step has ended with an unknown outcome, and so may still be applied.
   void record_doubt();
-  // Call it when a step has ended.
+  // Schedules a check of all waiters. Must be called when a step of a transaction has ended.
   void release_soon();
 
-  // Calls `done`, perhaps at once, when no lock, outcome, step or waiter concerns the slots that are closed
-  // for a hand-over (Placement::closed). There is one such call at a time.
+  // Calls `done`, perhaps immediately, once no lock, outcome, step or waiter involves the slots that are
+  // closed for a hand-over (Placement::closed). Only one call may be pending at a time.
   void when_clear(std::function<void()> done);
-  // The slots that cannot be handed over for the time being.
+  // Returns the slots that an old lock or outcome currently prevents from being handed over.
   SlotSet stuck_slots() const;
 
-  // Every limits::kHousekeepingInterval.
+  // Must be called every limits::kHousekeepingInterval.
   void tick();
   void report_waits(WaitReport& waits) const;
 
@@ -137,20 +151,28 @@ class LockGate final : public ShardObserver {
   LocalShard& shard_;
   const SlotLocks& locks_;
   std::chrono::milliseconds deadline_;
-  std::size_t activity_ = 0;  // waiters, and LOCKs on their way
+  std::size_t activity_ = 0;  // The number of waiters plus the number of submitted LOCKs.
   std::map<Ticket, Queued> waiters_;
   Ticket last_ticket_ = 0;
   std::set<std::uint64_t> expired_senders_;
-  // Each of these counts.
-  std::map<std::uint64_t, std::size_t> senders_;  // waiters
-  std::map<Slot, std::size_t> wanted_;            // waiters
-  std::size_t wanting_all_ = 0;                   // waiters
-  std::map<Slot, std::size_t> pending_;           // LOCKs
-  std::map<Slot, std::size_t> committing_;        // COMMITs
-  std::uint64_t doubt_until_ = 0;                 // a log index
-  std::map<Id128, MonoTime> long_work_;           // when it began, by attempt
-  MonoTime long_work_until_{};                    // by Clock::listening_time
-  MonoTime overloaded_until_{};                   // likewise
+  // The number of waiters of each sender.
+  std::map<std::uint64_t, std::size_t> senders_;
+  // The number of waiters for each slot.
+  std::map<Slot, std::size_t> wanted_;
+  // The number of waiters that need all slots.
+  std::size_t wanting_all_ = 0;
+  // The number of submitted LOCKs for each slot.
+  std::map<Slot, std::size_t> pending_;
+  // The number of submitted COMMITs for each home slot.
+  std::map<Slot, std::size_t> committing_;
+  // Until this log index is applied, a step with an unknown outcome may still take effect.
+  std::uint64_t doubt_until_ = 0;
+  // When the long work of each attempt began.
+  std::map<Id128, MonoTime> long_work_;
+  // has_long_work() is true until this time, measured by Clock::listening_time.
+  MonoTime long_work_until_{};
+  // The shard counts as overloaded until this time, measured by Clock::listening_time.
+  MonoTime overloaded_until_{};
   std::function<void()> on_clear_;
   bool releases_soon_ = false;
   bool awaits_script_ = false;

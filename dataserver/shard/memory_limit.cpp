@@ -10,7 +10,7 @@ namespace ringhold {
 
 namespace {
 
-// Below this limit, even an empty store has no room.
+// The approximate size of a small key. With a lower limit, even an empty store has no room.
 constexpr std::uint64_t kSmallKeyBytes = 64;
 
 std::size_t bytes_of_words(std::span<const std::string_view> args) {
@@ -51,13 +51,14 @@ void MemoryLimit::follow_eviction() {
 }
 
 void MemoryLimit::sample() {
-  // The target is reached even if writers refill what is evicted before follow_eviction() sees it.
+  // Lower the temporary limit steadily, so that the target is reached even if writers refill the evicted
+  // memory before follow_eviction() notices.
   interim_bytes_ -= std::min<std::uint64_t>(interim_bytes_, limits::kEvictKeysPerSlice * kSmallKeyBytes);
   if (configured_bytes_ == 0 || options_.process_memory == 0) return;
   const std::uint64_t resident_max = options_.process_memory - options_.process_memory / 5;
   const std::uint64_t resident = options_.probe->usage().resident_bytes;
   const std::uint64_t live = store_.live_bytes();
-  // Evicted memory returns to the system late, so the limit falls in small steps, and not to nothing.
+  // Evicted memory returns to the system with a delay, so lower the limit in small steps and keep a minimum.
   const std::uint64_t fitting =
       resident <= resident_max ? live + (resident_max - resident) : live - live / 128;
   const std::uint64_t least = std::min(configured_bytes_, options_.process_memory / 16);
@@ -75,8 +76,8 @@ bool MemoryLimit::can_evict() const {
          (evicts_any_key(eviction_) && store_.size() == 0 && !store_.is_loading());
 }
 
-// Only a tenant's own writes evict for its quota, so others never wait for that. A log does the same in
-// ReplicatedStore::evict_ahead.
+// Only a tenant's own writes evict keys for its quota, so other clients never wait for that eviction. On a
+// durable shard, ReplicatedStore::evict_ahead does the same.
 bool MemoryLimit::make_room_in_quota(std::span<const std::string_view> args, Database database) {
   MemoryBound quota = quota_of(store_, database);
   if (quota.bytes_max != 0 && bytes_of_words(args) > quota.ceiling()) return false;
@@ -96,11 +97,12 @@ bool MemoryLimit::make_room(std::span<const std::string_view> args, Database dat
   const std::size_t bytes = bytes_of_words(args);
   if (bytes > bytes_max_) return false;
   store_.evict_slice(clock_.turn_time(), bytes_max() - bytes, limits::kEvictKeysPerSlice, evictable());
-  // Further slices evict what is still above the limit: see is_overdrawn.
+  // Any remaining excess is evicted in the background. See is_overdrawn().
   return can_evict() || store_.live_bytes() <= bytes_max_;
 }
 
-// Commands that Redis runs on a full server go on up to the ceiling, so that clients can still drain it.
+// Commands that Redis allows on a full server are allowed up to a ceiling above the limit, so that clients
+// can still remove data.
 bool MemoryLimit::has_room_in_bounds(const CommandRow& row, std::span<const std::string_view> args,
                                      Database database) {
   const MemoryBound memory{bytes_max(), {}};
@@ -127,7 +129,7 @@ bool MemoryLimit::has_room_for(const Store* arriving) const {
   return staying <= bytes_max_;
 }
 
-// An estimate: it takes the keys of a database to be of one size.
+// This is an estimate, which assumes that all keys of a database have the same size.
 std::uint64_t MemoryLimit::unevictable_bytes(const DatabaseFigures& keys) const {
   if (eviction_ == EvictionPolicy::kNone || store_.is_loading() || store_.spared().has(keys.database))
     return keys.bytes;
@@ -140,8 +142,8 @@ bool MemoryLimit::is_full() const {
   return bytes_max_ < kSmallKeyBytes || (!can_evict() && store_.live_bytes() > bytes_max_);
 }
 
-// Evicted and deleted values count until they are freed. Locked keys do not: they cannot be evicted, and the
-// UNLOCK may be behind a command that would wait for that.
+// Evicted and deleted values count until their memory is freed. Locked keys do not count, because they cannot
+// be evicted, and the UNLOCK may be queued behind a command that waits for eviction.
 bool MemoryLimit::is_far_above() const {
   std::uint64_t used = store_.used_bytes();
   for (const auto& [slot, time] : store_.stopped_slots()) used -= store_.slot_bytes(slot);

@@ -1,4 +1,5 @@
-// MemoryLimit: --max-memory and --eviction, which CONFIG SET may change; and the quotas of tenants.
+// MemoryLimit enforces --max-memory with the policy of --eviction, and the quotas of tenants. CONFIG SET can
+// change the limit and the policy.
 #pragma once
 
 #include <cstdint>
@@ -18,47 +19,51 @@ class MemoryLimit {
   MemoryLimit(const DataServerOptions& options, Store& store, ShardClock& clock,
               const ShardObservers& observers);
 
-  // The limit that was set, and the one that eviction aims at, which sample() may have lowered. 0: there is
-  // no limit.
+  // configured_bytes() returns the limit that was set. target_bytes() returns the size that eviction aims
+  // for, which sample() may have lowered. Both return 0 if there is no limit.
   std::uint64_t configured_bytes() const { return configured_bytes_; }
   std::uint64_t target_bytes() const { return bytes_max_; }
-  // The limit for commands. After set_bytes_max() has lowered the target by more than a slice of eviction, it
-  // follows the keys down, so that a writer makes room only for what it adds.
+  // Returns the limit that applies to commands. If set_bytes_max() has lowered the target by more than one
+  // slice of eviction, this limit falls gradually as keys are evicted in the background. A write then has to
+  // make room only for the data that it adds.
   std::uint64_t bytes_max() const {
     return interim_bytes_ > bytes_max_ && can_evict() ? interim_bytes_ : bytes_max_;
   }
   void set_bytes_max(std::uint64_t bytes);
-  // Call it after each slice of eviction in the background.
+  // Must be called after each slice of background eviction.
   void follow_eviction();
-  // Call it every limits::kHousekeepingInterval. Freed memory may lie in gaps that new values do not fit, so
-  // keys may grow only by what the process has left before the kernel kills it.
+  // Lowers the target if the process nears the memory limit of its cgroup. Freed memory may be too fragmented
+  // for new values, so the keys may grow only by the memory that the process has left. Must be called every
+  // limits::kHousekeepingInterval.
   void sample();
   EvictionPolicy eviction() const { return eviction_; }
   void set_eviction(EvictionPolicy eviction);
   Evictable evictable() const { return {eviction_}; }
-  // Whether keys may be evicted when memory is at its limit.
+  // Returns true if keys may be evicted when memory is at its limit.
   bool can_evict() const;
   MemoryBound bound() const { return {bytes_max(), can_evict() ? std::optional(evictable()) : std::nullopt}; }
 
-  // Call it before a command. False if it must be refused; it may evict.
+  // Must be called before a command is executed, and may evict keys. Returns false if the command must be
+  // refused.
   bool has_room(const CommandRow& row, std::span<const std::string_view> args, Database database) {
     const bool is_small_read = row.is_read_only() && args.size() <= limits::kFewElements;
     return !may_bound(database) || is_small_read || has_room_in_bounds(row, args, database);
   }
-  // The same for a command that is known to add to the store.
+  // Like has_room(), but for a command that is known to add data.
   bool make_room(std::span<const std::string_view> args, Database database);
-  // Whether keys that arrive from another shard fit beside its own, if need be by eviction. Null: none.
+  // Returns true if the keys that are arriving from another shard fit in addition to this shard's keys, if
+  // necessary after eviction. `arriving` is null if no keys have arrived yet.
   bool has_room_for(const Store* arriving) const;
-  // Whether commands in that database may find no room.
+  // Returns true if a memory limit or a quota may apply to commands in the database.
   bool may_bound(Database database) const { return bytes_max_ != 0 || database.is_for_tenants(); }
-  // What the keys leave free, and the room of one command.
+  // Returns the memory that the keys leave free, plus the scratch memory that one command may use.
   std::uint64_t spare_bytes() const {
     return scratch_bytes_max(store_, MemoryBound{bytes_max(), {}}.ceiling());
   }
-  // Whether a client that adds a small key is refused.
+  // Returns true if even a write that adds a small key would be refused.
   bool is_full() const;
   bool needs_eviction() const { return bytes_max_ != 0 && can_evict() && store_.live_bytes() > bytes_max_; }
-  // Whether commands that add data must wait until eviction and freeing have caught up.
+  // Returns true if commands that add data must wait until eviction and freeing have caught up.
   bool is_overdrawn() const { return bytes_max_ != 0 && is_far_above(); }
 
  private:
@@ -73,7 +78,8 @@ class MemoryLimit {
   const ShardObservers& observers_;
   std::uint64_t configured_bytes_;
   std::uint64_t bytes_max_;
-  std::uint64_t interim_bytes_ = 0;  // see bytes_max(); 0 once the target is reached
+  // The temporary limit that bytes_max() describes. It is 0 once the target has been reached.
+  std::uint64_t interim_bytes_ = 0;
   bool is_lowering_logged_ = false;
   EvictionPolicy eviction_;
   const bool evicts_by_log_;

@@ -22,50 +22,66 @@ class WaitReport;
 
 // How a replica ensures that reads are not stale.
 enum class Reads : std::uint8_t {
-  kLease,   // by the leader's lease: no message, and clocks that run at about the same rate
-  kQuorum,  // the leader asks a majority: no assumption about clocks
-  kLocal,   // any replica answers from its own state
+  // The leader relies on its lease. This needs no messages, but the clocks must run at about the same rate.
+  kLease,
+  // The leader asks a majority before it reads. This makes no assumption about clocks.
+  kQuorum,
+  // Any replica answers from its own state, so reads may be stale.
+  kLocal,
 };
 
 struct DataServerOptions {
   Address addr{"127.0.0.1", 9443};
-  std::optional<Address> advertise;  // the address for others; default: addr with the real port
+  // The address that other processes use. The default is `addr` with the port that was actually bound.
+  std::optional<Address> advertise;
   std::optional<Address> health_addr;
-  std::string machine;  // as in SiteFigures
+  std::string machine;  // See SiteFigures::machine.
   std::string zone;
   LeaderZones leader_zones;
-  std::string name;  // the shard's name; empty: stand-alone until a topology lists the address
+  // The shard's name. If it is empty, the server is standalone until a topology lists its address.
+  std::string name;
   std::uint64_t value_bytes_max = limits::kValueBytesMax;
-  std::string data_dir;    // for the log; empty: a cache
-  bool bootstrap = false;  // creates a shard of one replica in an empty data_dir, even with a `name`
-  std::string join;        // HOST:PORT of a replica whose shard it joins, if data_dir is empty
+  // The directory of the log. If it is empty, the shard is a cache.
+  std::string data_dir;
+  // If true and `data_dir` has no data yet, creates a shard of one replica, even if `name` is set.
+  bool bootstrap = false;
+  // The HOST:PORT of a replica whose shard this server joins if `data_dir` has no data yet.
+  std::string join;
   Reads reads = Reads::kLease;
   std::chrono::milliseconds election_timeout = limits::kElectionTimeoutMin;
-  std::uint64_t snapshot_log_bytes = limits::kSnapshotLogBytes;              // raft_io::DriverOptions
-  std::uint64_t archive_log_bytes_max = limits::kArchiveLogBytesMax;         // likewise
-  std::chrono::milliseconds keep_flushed = limits::kKeepFlushedTime;         // see FlushKeeper
-  std::chrono::milliseconds tenant_script_time = limits::kTenantScriptTime;  // see TenantTimeLimit
-  std::uint64_t max_memory = 0;  // of the store, in bytes; 0: no bound
-  // What the kernel lets the process have; 0: no limit is known. See MemoryLimit::sample.
+  // See raft_io::DriverOptions.
+  std::uint64_t snapshot_log_bytes = limits::kSnapshotLogBytes;
+  // See raft_io::DriverOptions.
+  std::uint64_t archive_log_bytes_max = limits::kArchiveLogBytesMax;
+  // How long flushed data is kept for undo-flush. See FlushKeeper.
+  std::chrono::milliseconds keep_flushed = limits::kKeepFlushedTime;
+  // See TenantTimeLimit.
+  std::chrono::milliseconds tenant_script_time = limits::kTenantScriptTime;
+  // The memory limit of the store in bytes, or 0 for no limit.
+  std::uint64_t max_memory = 0;
+  // The memory that the kernel allows the process, or 0 if no limit is known. See MemoryLimit::sample.
   std::uint64_t process_memory = 0;
-  // See MemoryReclaimer. Off in the simulator, where one allocator serves all processes.
+  // Enables the MemoryReclaimer. It is off in the simulator, where all servers share one allocator.
   bool reclaims_memory = false;
-  std::uint64_t script_memory = 0;  // Lua's; 0: limits::kScriptMemoryBytesMax
+  // The memory limit of Lua in bytes. If it is 0, limits::kScriptMemoryBytesMax applies.
+  std::uint64_t script_memory = 0;
   EvictionPolicy eviction = EvictionPolicy::kAllKeysLru;
-  std::string backup_file;                             // empty: there are no backups
-  std::chrono::milliseconds backup_interval{300'000};  // 0: only when asked for, and at the end
+  // The backup file of a cache. If it is empty, no backups are made.
+  std::string backup_file;
+  // If the interval is 0, backups are made only on request and at shutdown.
+  std::chrono::milliseconds backup_interval{300'000};
   std::uint32_t connections_max = limits::kConnectionsMax;
   std::uint32_t connections_per_address_max = limits::kConnectionsPerAddressMax;
-  std::chrono::milliseconds deadline{2000};  // of a forwarded command
-  std::string build_id;                      // shown by INFO
-  // The release level that it reports and uses. For tests of upgrades; there is no flag for it.
+  std::chrono::milliseconds deadline{2000};  // The timeout of a forwarded command.
+  std::string build_id;                      // Shown by INFO.
+  // The release level that the server reports and uses. Only tests of upgrades change it, and it has no flag.
   ReleaseLevel level = kOwnLevel;
-  std::uint64_t first_client_id = 1;  // see draw_first_client_id
-  std::string acl_file;               // empty: none
-  bool keeps_events = false;          // see cluster/events/README.md
+  std::uint64_t first_client_id = 1;  // See draw_first_client_id.
+  std::string acl_file;               // Empty if there is no ACL file.
+  bool keeps_events = false;          // See cluster/events/README.md.
   std::shared_ptr<const Authenticator> authenticator = std::make_shared<Authenticator>();
   std::shared_ptr<const ProcessProbe> probe = std::make_shared<FixedProcessProbe>();
-  // Adds the refused files that the program watches itself. May be null.
+  // Reports the files that the program watches itself and has refused to load. May be null.
   std::function<void(WaitReport&)> report_file_waits;
 
   bool is_durable() const { return !data_dir.empty(); }

@@ -33,12 +33,13 @@ void Ownership::update(const Topology& topology, const Address& self, const Slot
   tenants_.cleared_since(before).for_each([&](Database database) {
     if (ours[unit_of(database)]) changed_ = known_;
   });
-  // Without a topology, this server owned everything, so no command can have been sent elsewhere.
+  // Without a topology, this server owned everything, so those slots need no entry in `since_`.
   for_each_unit(ours & ready & ~owned_,
                 [this](std::uint32_t unit) { since_[unit] = latest_ = std::max(latest_, known_); });
   owned_ = ours & ready;
   awaited_ = ours & ~ready;
-  count_ = static_cast<std::uint32_t>((owned_ << kWholeDatabases).count());  // the databases are shifted out
+  // The shift discards the bits of the unsharded databases, so that only slots are counted.
+  count_ = static_cast<std::uint32_t>((owned_ << kWholeDatabases).count());
 }
 
 }  // namespace ringhold

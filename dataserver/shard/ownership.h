@@ -1,4 +1,4 @@
-// Which slots and whole databases this data server serves, and since which topology.
+// Ownership records which slots and unsharded databases this data server serves, and since which topology.
 #pragma once
 
 #include <array>
@@ -11,39 +11,41 @@ namespace ringhold {
 
 class Ownership {
  public:
-  // `named`: the server was started with --name. Without a topology, a server with a name serves nothing, and
-  // one without a name serves everything.
+  // `named` is true if the server was started with --name. Until there is a topology, a named server serves
+  // nothing, and an unnamed server serves everything.
   explicit Ownership(bool named);
 
-  // Serves nothing until there is a topology, named or not.
+  // Serves nothing until there is a topology, whether or not the server has a name.
   void wait_for_topology();
   // Serves everything, until there is a topology.
   void serve_alone();
-  // `topology` is the newest that is known, `self` this server's advertised address. Of the slots that it
-  // gives to this server, only those in `ready` are served: see Placement::update_ownership.
+  // Applies the newest known topology. `self` is this server's advertised address. Of the slots that the
+  // topology assigns to this server, only the slots in `ready` are served. See Placement::update_ownership.
   void update(const Topology& topology, const Address& self, const SlotSet& ready = SlotSet().set());
 
   bool owns(Slot slot) const { return owned_[unit_of(slot)]; }
-  // Whether the slot belongs to this server by the topology but is not ready yet. Clients must wait rather
-  // than go to another server.
+  // Returns true if the topology assigns the slot to this server, but the slot is not ready yet. Clients must
+  // then wait instead of being redirected.
   bool is_awaited(Slot slot) const { return awaited_[unit_of(slot)]; }
-  // The last topology version that changed this server's slots, or the tenant that one is for.
+  // Returns the last topology version that changed this server's slots, or the tenant of one of its
+  // databases.
   TopologyVersion changed_at() const { return changed_; }
-  // Whether the slot has belonged to this server without interruption since topology `version`, so that a
-  // command sent by that version can be executed. If the slot left and came back, it cannot: earlier commands
-  // of the same client may have been refused in between, and must not be overtaken.
+  // Returns true if this server has owned the slot without interruption since topology `version`. Only then
+  // may it execute a command that was routed by `version`. If the slot has left and returned, earlier
+  // commands of the same client may have been refused in between, and must not be overtaken.
   bool owns_since(Slot slot, const TopologyVersion& version) const {
     // Nearly every sender knows the latest change, which avoids a look-up in since_ (256 KB).
     const std::uint16_t unit = unit_of(slot);
     return owned_[unit] && (latest_ <= version || since_[unit] <= version);
   }
-  // Whether a command on all keys that was sent by `version` covers exactly the slots that this server has
-  // now. Otherwise some slot could be missed, or counted twice.
+  // Returns true if topology `version` assigns this server exactly the slots that it has now. Otherwise a
+  // command on all keys that was routed by `version` could miss a slot, or count it twice.
   bool covers(TopologyVersion version) const { return changed_ <= version && version <= known_; }
-  // By the newest topology. The store has those of the last one that it has applied.
+  // Returns the tenants of the newest topology. The store may still have the tenants of an older topology.
   const TenantTable& tenants() const { return tenants_; }
-  std::uint32_t count() const { return count_; }  // of slots
-  // The shard's name in the topology; empty when it lists no such address.
+  // Returns the number of slots that are served.
+  std::uint32_t count() const { return count_; }
+  // Returns the shard's name in the topology, or an empty string if the topology does not list this server.
   const std::string& shard() const { return shard_; }
 
  private:
@@ -51,9 +53,9 @@ class Ownership {
   SlotSet awaited_;
   TenantTable tenants_;
   std::array<TopologyVersion, kUnitCount> since_{};
-  TopologyVersion latest_;   // the latest version in since_
-  TopologyVersion known_;    // the newest
-  TopologyVersion changed_;  // see changed_at
+  TopologyVersion latest_;   // The highest version in `since_`.
+  TopologyVersion known_;    // The version of the newest topology.
+  TopologyVersion changed_;  // See changed_at().
   std::uint32_t count_ = 0;
   std::string shard_;
 };

@@ -83,7 +83,7 @@ void Placement::log_topology(const control::Self& identity) {
             kSlotCount);
   const control::Part part = part_of(now, identity);
   if (part == control::Part::kNeedsLog) {
-    // It would serve the shard from empty memory.
+    // Without a log, this server would serve the shard from an empty store.
     log::error(
         "shard '{}' is durable, but this server was started without a data directory and serves nothing: "
         "start it with --data-dir",

@@ -1,5 +1,5 @@
-// Placement: this server's place in its cluster: its address, the topology in use, and the slots that it
-// serves by that topology and by the shard's state.
+// Placement describes this server's place in its cluster: its address, the topology in use, and the slots
+// that the server serves according to that topology and to the shard's state.
 #pragma once
 
 #include <algorithm>
@@ -19,24 +19,27 @@ class Placement {
  public:
   Placement(const DataServerOptions& options, const SlotMoves& moves, const ShardObservers& observers);
 
-  // The advertised address; known once the server listens.
+  // Returns the advertised address, which is known once the server listens.
   const Address& self() const { return self_; }
   void set_self(const Address& self) { self_ = self; }
   TopologyHolder& topology() { return topology_; }
   const TopologyHolder& topology() const { return topology_; }
   Ownership& ownership() { return ownership_; }
   const Ownership& ownership() const { return ownership_; }
-  // The shard's name in the topology, or else --name.
+  // Returns the shard's name in the topology, or the value of --name if the topology does not list the
+  // server.
   const std::string& shard_name() const {
     return ownership_.shard().empty() ? options_.name : ownership_.shard();
   }
-  // Whether the topology lists this server for a shard that it cannot serve, and why (control::trouble_of).
+  // Returns true if the topology lists this server for a shard that it cannot serve. trouble() then returns
+  // the reason (see control::trouble_of).
   bool is_misplaced() const { return !trouble_.empty(); }
   const std::string& trouble() const { return trouble_; }
 
-  // Whether the database's keys are divided among shards by their slots.
+  // Returns true if the database's keys are divided among shards by their slots.
   bool is_sharded(Database database) const { return topology_.current() != nullptr && !database.is_whole(); }
-  // Whether this server serves all keys of the call: now, or ever since topology `version`.
+  // Returns true if this server serves all keys of the call. owned_since() also requires that the server has
+  // served them ever since topology `version`.
   bool owns(const Call& call) const {
     return all_slots(call, [this](Slot slot) { return ownership_.owns(slot); });
   }
@@ -44,33 +47,35 @@ class Placement {
     return all_slots(call, [&](Slot slot) { return ownership_.owns_since(slot, version); });
   }
 
-  // Slots that take no more commands, because a fence for them is on its way into the log.
+  // Returns the slots that accept no more commands, because their fence is being written to the log.
   const SlotSet& closed() const { return closed_; }
   void close_slots(const SlotSet& slots);
-  // Whether slots are being handed over now, so that a write on all keys must wait.
+  // Returns true while slots are being handed over. A write on all keys must wait then.
   bool is_handing_over() const { return is_any_closed_ || moves_.fence(); }
-  // False from the start of a durable server until it knows that its slots were not given to others while it
-  // was down, or has waited limits::kNewsPatience for that. Commands on keys wait meanwhile.
+  // Returns false after a durable server has started, until the server knows that its slots were not given to
+  // other shards while it was down, or until limits::kNewsPatience has passed. Commands on keys wait
+  // meanwhile.
   bool is_confirmed() const { return is_confirmed_; }
   void confirm();
 
-  // Takes the topology from a backup of the shard `own`. No slot is served until others confirm it or show a
-  // newer one. It is not taken if it lists the shard elsewhere, because a copy of a backup would then lead a
-  // new proxy into the cluster of the original. Precondition: there is no topology.
+  // Remembers the topology from a backup of the shard `own`. No slot is served until another process confirms
+  // the topology or shows a newer one. The topology is ignored if it lists the shard at another address,
+  // because a server started from a copied backup would lead a new proxy into the original's cluster.
+  // Precondition: there is no topology yet.
   void remember(TopologyPtr remembered, const Id128& own);
-  // Call it when the topology has changed. True if trouble() has changed.
+  // Must be called when the topology has changed. Returns true if trouble() has changed.
   bool on_topology_changed(const control::Self& identity);
-  // Likewise. `before` is the previous one, or null.
+  // Must be called when the topology has changed. `before` is the previous topology, or null.
   void record_users(const TopologyPtr& before) {
     const Topology& now = *topology_.current();
     if (now.users != (before != nullptr ? std::string_view(before->users) : "")) users_since_ = now.version;
   }
-  // The first topology in which this server has seen the present users.
+  // Returns the version of the first topology in which this server has seen the current users.
   TopologyVersion users_since() const { return users_since_; }
-  // Call it when the slots that the shard's state serves have changed.
+  // Must be called when the slots that the shard's state serves have changed.
   void update_ownership();
-  // Logs what the newest topology means for this server. It is called at intervals, because a log that is
-  // read at the start has all past topologies.
+  // Logs what the newest topology means for this server. The function is called periodically and not for each
+  // topology, because replaying the log at startup applies all past topologies.
   void log_topology(const control::Self& identity);
 
  private:
@@ -89,7 +94,8 @@ class Placement {
   std::string trouble_;
   TopologyVersion logged_;
   TopologyVersion users_since_;
-  bool was_standalone_ = false;  // it served all slots before a topology that has not been logged yet
+  // True if the server served all slots before it received a topology that has not been logged yet.
+  bool was_standalone_ = false;
   bool is_confirmed_;
   bool is_any_closed_ = false;
   SlotSet closed_;

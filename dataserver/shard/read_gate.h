@@ -1,8 +1,9 @@
-// ReadGate: decides whether reads from one connection can be served now by a leader.
+// ReadGate decides whether a leader can serve the reads of one connection now.
 //
-// The leader's lease allows it at no cost. Without a valid lease, a majority is asked once for everything
-// that has been received so far, and the connection waits; later reads need another confirmation, because
-// there may be another leader by then. Owned by the connection's session.
+// While the leader's lease is valid, reads are served immediately. Without a valid lease, the connection
+// waits while the leader confirms its leadership with a majority. One confirmation covers all input received
+// so far. Later reads need a new confirmation, because there may be another leader by then. Each session owns
+// one gate.
 #pragma once
 
 #include <cstdint>
@@ -21,12 +22,13 @@ class ReadGate {
   ReadGate(Scheduler& scheduler, std::function<void()> reopened)
       : scheduler_(scheduler), reopened_(std::move(reopened)) {}
 
-  // Whether a read can be served that is at byte `position` of this connection's input, of which `received`
-  // bytes have arrived. Precondition: `fresh_now` was read from the clock after that.
+  // Returns true if the read at byte `position` of this connection's input can be served. `received` is the
+  // number of input bytes that have arrived so far. Precondition: `fresh_now` was read from the clock after
+  // those bytes arrived.
   bool open(LocalShard& shard, MonoTime fresh_now, std::uint64_t position, std::uint64_t received) {
     if (position < granted_ || shard.may_read(fresh_now)) return true;
     if (std::exchange(asking_, true)) return false;
-    // Not during this call: the caller is not finished.
+    // The callback may run immediately, so it defers `reopened_` until the caller has finished.
     shard.confirm_reads([this, received, life = guard_.watch()](bool may) {
       if (life.expired()) return;
       if (may) granted_ = received;
@@ -42,7 +44,7 @@ class ReadGate {
  private:
   Scheduler& scheduler_;
   std::function<void()> reopened_;
-  std::uint64_t granted_ = 0;  // reads before this byte are allowed
+  std::uint64_t granted_ = 0;  // Reads before this input position are allowed.
   bool asking_ = false;
   Guard guard_;
 };

@@ -23,7 +23,7 @@ UnixMs ShardClock::of_log(MonoTime now) {
 
 UnixMs ShardClock::wall_without_return() {
   using std::chrono::milliseconds;
-  // A step is shorter than the clock's own, because time runs slower while the cache waits.
+  // The cache stepped back by less than the clock did, because its time ran slower while it waited.
   constexpr auto kMargin =
       milliseconds(limits::kClockBehindPatience) / kLogClockLosesPart + limits::kClockSkewMax;
   const MonoTime now = clock_.turn_time();

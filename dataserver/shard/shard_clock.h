@@ -1,5 +1,6 @@
-// ShardClock: the time by which a shard's keys expire. It never goes back by itself: see LogClock.
-// That of a cache is set back together with the times of its keys: see CacheShard::follow_clock.
+// ShardClock supplies the time against which a shard's keys expire. This time never goes back by itself (see
+// LogClock). A cache's time can be set back, but only together with the expiry times of its keys (see
+// CacheShard::follow_clock).
 #pragma once
 
 #include <chrono>
@@ -17,33 +18,34 @@ class ShardClock {
  public:
   ShardClock(Clock& clock, const LongWork& work, bool is_durable)
       : clock_(clock), work_(work), is_durable_(is_durable) {}
-  // From now on the time continues that of the replica's log.
+  // From now on, the time continues from the time of the replica's log.
   void follow(const Replica* replica) { replica_ = replica; }
 
-  // `now` is in this turn.
+  // Returns the shard's time at `now`, which must be within the current loop turn.
   UnixMs at(MonoTime now) {
     if (is_durable_) return of_log(now);
-    // A cache uses the wall clock, until that is set back.
+    // A cache uses the wall clock, except while the wall clock is behind a time that was already returned.
     const UnixMs wall = set_back_ms_ == 0 ? clock_.wall_ms() : wall_without_return();
     return latest_ = wall >= latest_ ? wall : log_clock_.read(latest_, {wall, wall}, now);
   }
   UnixMs turn_time() { return at(clock_.turn_time()); }
   UnixMs fresh() { return at(clock_.now()); }
-  // Keys whose deadline is not after this may be removed: no command will meet them.
+  // Returns the time up to which expired keys may be removed, because no future command can see them.
   UnixMs reclaim_time();
-  // A cache's time goes on from `time`, or from the wall clock's if that is later.
+  // Makes a cache's time continue from `time`, or from the wall clock if that is later.
   void set(UnixMs time) {
     latest_ = time;
     log_clock_ = {};
   }
-  // The times of the cache's keys have been moved by `step`.
+  // Must be called after the expiry times of a cache's keys have been moved by `step`.
   void on_step(const TimeStep& step);
-  // If a cache has followed a clock that was behind, its keys would expire when that clock returns. So its
-  // time leaves this jump out, until the keys have been moved forward by as much. Normally 0.
+  // Returns the part of a forward jump of the wall clock that the cache's time ignores for now, normally 0.
+  // If a cache has followed a clock that was wrongly set back, its keys would expire early when the clock is
+  // corrected. So the jump is withheld until the expiry times have been moved forward by the same amount.
   UnixMs withheld_ms() const { return withheld_ms_; }
-  // How far the time is ahead of all clocks because one of them was wrong; normally 0.
+  // Returns how far the shard's time is ahead of all clocks because one clock was wrong. This is normally 0.
   std::chrono::milliseconds ahead() const;
-  // Logs when the time gets ahead of the clocks, and when that is over. For durable shards.
+  // Logs when the shard's time gets ahead of the clocks, and when it is back in step. Durable shards only.
   void check_skew();
 
  private:
@@ -55,10 +57,13 @@ class ShardClock {
   const bool is_durable_;
   const Replica* replica_ = nullptr;
   LogClock log_clock_;
-  UnixMs latest_ = 0;       // that a cache has returned
-  UnixMs set_back_ms_ = 0;  // by the steps that may have followed a wrong clock
+  // The latest time that at() has returned for a cache.
+  UnixMs latest_ = 0;
+  // The total of the backward steps that may have followed a wrong clock.
+  UnixMs set_back_ms_ = 0;
   UnixMs withheld_ms_ = 0;
-  MonoTime read_at_{};  // of `latest_`, while `set_back_ms_` is not 0
+  // When `latest_` was read. Maintained only while `set_back_ms_` is not 0.
+  MonoTime read_at_{};
   bool is_ahead_ = false;
 };
 

@@ -1,4 +1,5 @@
-// The events of a LocalShard. Observers are called in the order in which the server has registered them.
+// ShardObserver receives the events of a LocalShard. Observers are called in the order in which the server
+// has registered them.
 #pragma once
 
 #include <string>
@@ -13,41 +14,43 @@ struct Call;
 class ShardObserver {
  public:
   virtual ~ShardObserver() = default;
-  // The replica's role or term may have changed. on_leader_changed follows.
+  // Called when the replica's role or term may have changed. on_leader_changed() is called next.
   virtual void on_election() {}
-  // LocalShard::leads() or leadership() may have changed, by an election or by a topology.
+  // Called when an election or a topology may have changed LocalShard::leads() or leadership().
   virtual void on_leader_changed() {}
-  // LocalShard::members() may have changed.
+  // Called when LocalShard::members() may have changed.
   virtual void on_members_changed() {}
   virtual void on_topology_changed() {}
-  // The served slots may have changed. These two may be called while a log entry is being applied.
+  // Called when the served slots may have changed. This function and on_moves_changed() may be called while a
+  // log entry is being applied.
   virtual void on_ownership_changed() {}
   virtual void on_moves_changed() {}
-  // Slots that transactions across shards had locked may be open again.
+  // Called when slots that transactions across shards had locked may be open again.
   virtual void on_unlocked() {}
-  // Transactions or scripts of this server's clients have published these.
+  // Called with the messages that transactions or scripts of this server's clients have published.
   virtual void on_messages(const std::vector<SentMessage>& /*messages*/) {}
-  // One reason for commands to wait may have ended; others may remain.
+  // Called when one reason for commands to wait may have ended. Other reasons may remain.
   virtual void on_capacity() {}
-  // The log accepts the writes that it had held back.
+  // Called when the log accepts writes again after it has held them back.
   virtual void on_log_capacity() {}
-  // Whether commands get BUSY or OOM may have changed.
+  // Called when commands may have started or stopped getting the errors BUSY or OOM.
   virtual void on_load_changed() {}
-  // The replica has stopped with an error; the process should end.
+  // Called when the replica has stopped with an error. The process should then exit.
   virtual void on_fault(const std::string& /*why*/) {}
 };
 
-// Is called right after each command, so that blocked clients get its elements before anybody else.
+// A CommandObserver is called right after each command, so that blocked clients receive the elements that the
+// command has added before any other client can take them.
 class CommandObserver {
  public:
   virtual ~CommandObserver() = default;
-  // Whether the command may remove a stream entry that is on its way through the log, and that clients wait
-  // for. If so, wake_readers() must give them their places in the log first.
+  // Returns true if the command may remove an uncommitted stream entry for which clients are waiting. In that
+  // case wake_readers() must be called first, so that their wake-ups precede the command in the log.
   virtual bool may_hide_entries(const Call& call) const = 0;
   virtual void wake_readers() = 0;
-  // The command has its place in the log, and will not run ahead of it.
+  // Called when a command has been submitted to the log, unless it will be executed before its commit.
   virtual void on_submitted(const Call& call) = 0;
-  // A cache has executed a command, or a leader has done so ahead of its log.
+  // Called when a cache has executed a command, or when a leader has executed a command before its commit.
   virtual void on_executed() = 0;
 };
 
@@ -58,7 +61,7 @@ struct ShardObservers {
   }
 
   std::vector<ShardObserver*> all;
-  CommandObserver* commands = nullptr;  // null while no client is blocked
+  CommandObserver* commands = nullptr;  // Null while no client is blocked.
 };
 
 }  // namespace ringhold
