@@ -191,7 +191,7 @@ void ArchiveCommands::list_flushes(const Done& done) {
   reply_bytes(done, raft_io::encode_kept_list(list));
 }
 
-// Each replica cuts its log into other segments, so a reader must not go on at the next leader.
+// Each replica divides its log into different segments, so a reader must not continue at a new leader.
 void ArchiveCommands::read_flushed(const Call& call, const Done& done) {
   const std::optional<std::uint64_t> offset = parse_uint64(call.args[5]);
   if (!offset) return reply_error(done, kMalformedArchive);

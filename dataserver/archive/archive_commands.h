@@ -1,4 +1,5 @@
-// ArchiveCommands: a leader's answers to ARCHIVE. README.md describes them. One per server, on its loop.
+// ArchiveCommands implements the ARCHIVE subcommands, through which `ringhold backup` reads a shard from its
+// leader. README.md describes them. There is one object per server, on the server's event loop.
 #pragma once
 
 #include <cstdint>
@@ -20,21 +21,21 @@ class ArchiveCommands {
  public:
   using Done = std::function<void(std::string_view reply)>;
 
-  // `durable` is `shard`, or null at a cache.
+  // `durable` points to the same object as `shard`, or is null on a cache.
   ArchiveCommands(const World& world, LocalShard& shard, DurableShard* durable)
       : world_(world), shard_(shard), durable_(durable) {}
 
-  // `done` is called once, at once or later. Precondition: is_archive_request(*call.row).
+  // `done` is called exactly once, immediately or later. Precondition: is_archive_request(*call.row).
   void answer(const Call& call, const Done& done);
-  // Call it every limits::kHousekeepingInterval.
+  // Call this every limits::kHousekeepingInterval.
   void tick();
-  // Nullopt if no archiver has read a snapshot lately.
+  // Returns how much of their snapshots the archivers have read, or nullopt if none has read recently.
   std::optional<CopyProgress> progress() const;
   void release_all() { readers_.clear(); }
 
  private:
   struct Reader {
-    std::string snapshot;  // the name that the archiver has given it
+    std::string snapshot;  // The name that the archiver chose for the snapshot.
     std::unique_ptr<ServedSnapshot> served;
     MonoTime used_at{};
     CopyProgress progress = {};
@@ -52,7 +53,8 @@ class ArchiveCommands {
   World world_;
   LocalShard& shard_;
   DurableShard* durable_;
-  std::map<std::string, Reader, std::less<>> readers_;  // by the archiver's name for itself
+  // Keyed by the name that each archiver chose for itself.
+  std::map<std::string, Reader, std::less<>> readers_;
   Guard guard_;
 };
 

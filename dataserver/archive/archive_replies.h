@@ -21,50 +21,53 @@ namespace ringhold {
 
 struct ShardInfo {
   bool is_durable = false;
-  ReleaseLevel level = kFirstLevel;  // that all its replicas support
-  Id128 shard;                       // none: a cache without a topology
-  std::uint64_t life = 0;            // of a cache: another number after each start
-  UnixMs time = 0;                   // the archive time that an entry would get now
+  ReleaseLevel level = kFirstLevel;  // The level that all replicas of the shard support.
+  Id128 shard;                       // None for a cache without a topology.
+  std::uint64_t life = 0;            // For a cache, a number that changes with each restart.
+  UnixMs time = 0;                   // The archive time that a new entry would get now.
   raft::LogIndex first_entry;
   raft::LogIndex applied;
   std::uint64_t value_bytes_max = 0;
-  std::uint64_t memory_bytes_max = 0;  // 0: no limit
+  std::uint64_t memory_bytes_max = 0;  // 0 means no limit.
   std::uint64_t used_bytes = 0;
-  std::uint8_t precision = 0;  // the digits of its long double, on which INCRBYFLOAT depends
-  std::map<Id128, UnixMs> claims =
-      {};  // the archives for which it keeps its log, and when each was last heard of
+  // The number of digits in the server's long double, on which the results of INCRBYFLOAT depend.
+  std::uint8_t precision = 0;
+  // The archives for which the shard keeps its log, each with the time of its last acknowledgement.
+  std::map<Id128, UnixMs> claims = {};
 };
 std::string encode_shard_info(const ShardInfo& info);
 std::optional<ShardInfo> decode_shard_info(std::string_view bytes);
 
 struct LogRange {
-  raft::LogIndex applied;  // when it was read
+  raft::LogIndex applied;  // The last applied entry when the range was read.
   std::vector<raft::Entry> entries;
 };
 std::string encode_log_range(const LogRange& range);
 std::optional<LogRange> decode_log_range(std::string_view bytes);
 
-// One entry of it. Archives store them the same way.
+// Encodes one entry of a LogRange. Archives store entries in the same format.
 void write_log_entry(WireWriter& out, const raft::Entry& entry);
 std::optional<raft::Entry> read_log_entry(WireReader& in);
 
-// What an archiver tells operators about its archive. It follows the acknowledgement in the argument of ACK,
-// where earlier releases ignore it. It becomes an event, and never enters a log.
+// Information about an archive that an archiver reports to operators. The note follows the acknowledgement in
+// the argument of ACK, where earlier releases ignore it. It is turned into an event, and is never written to
+// a log.
 struct ArchiveNote {
   std::string location;
-  // The archive can restore every point in time from this one to its newest, by the archiver's clock.
-  // 0: it has none yet. 1: it has everything since the cluster's first write.
+  // The archive can restore every point in time from this time on, by the archiver's clock. 0 means that it
+  // cannot restore anything yet. 1 means that it covers everything since the cluster's first write.
   UnixMs covers_from = 0;
 };
 std::string encode_archive_note(const ArchiveNote& note);
-// An empty note if the bytes are missing or malformed.
+// Returns an empty note if the bytes are missing or malformed.
 ArchiveNote decode_archive_note(std::string_view bytes);
 
-// The first words of the errors of ARCHIVE that an archiver reacts to.
-inline constexpr std::string_view kArchiveGap = "GAP";  // the log does not go on behind that entry
-inline constexpr std::string_view kArchiveNoSnapshot =
-    "NOSNAPSHOT";  // it is gone, or has failed: ask for another
-inline constexpr std::string_view kArchiveDisplaced =
-    "DISPLACED";  // the claim is not, or no longer, the token's
+// The error codes of ARCHIVE that an archiver reacts to.
+// GAP: the log does not continue after the requested entry.
+inline constexpr std::string_view kArchiveGap = "GAP";
+// NOSNAPSHOT: the snapshot is gone or has failed, so the archiver should ask for a new one.
+inline constexpr std::string_view kArchiveNoSnapshot = "NOSNAPSHOT";
+// DISPLACED: the claim does not belong to this token, or no longer does.
+inline constexpr std::string_view kArchiveDisplaced = "DISPLACED";
 
 }  // namespace ringhold

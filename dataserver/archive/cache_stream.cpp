@@ -1,5 +1,6 @@
-// The backup of a cache, which goes to an archiver instead of a disk. The walk goes on as the archiver reads.
-// If it reads so slowly that too many old values pile up, the walk is given up: writes never wait for it.
+// The backup of a cache, streamed to an archiver instead of a disk. The scan of the keys advances as the
+// archiver reads. Writes never wait for it: if the archiver is so slow that too many old values pile up, the
+// backup is abandoned.
 #include <algorithm>
 #include <utility>
 
@@ -40,7 +41,7 @@ class CacheStream final : public ServedSnapshot {
   }
 
  private:
-  // The job only appends.
+  // The file that the backup job writes to. The job only ever appends.
   class Inlet final : public WritableFile {
    public:
     explicit Inlet(CacheStream& stream) : stream_(stream) {}
@@ -60,7 +61,8 @@ class CacheStream final : public ServedSnapshot {
     CacheStream& stream_;
   };
 
-  // The job makes the next bytes while the last ones are being read.
+  // Completes the job's pending append if the buffer has room. So the job produces the next bytes while the
+  // archiver reads the previous ones.
   void make_room() {
     if (appended_ && bytes_.size() <= limits::kBackupAppendBytes)
       scheduler_.post([done = std::exchange(appended_, nullptr)] { done({}); });
@@ -68,7 +70,7 @@ class CacheStream final : public ServedSnapshot {
 
   Scheduler& scheduler_;
   ByteBuffer bytes_;
-  std::uint64_t offset_ = 0;  // of bytes_
+  std::uint64_t offset_ = 0;  // The offset of `bytes_` in the backup.
   DiskDone appended_;
   bool is_written_ = false;
   std::unique_ptr<BackupJob> job_;

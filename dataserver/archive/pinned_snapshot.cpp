@@ -1,4 +1,4 @@
-// A replica's snapshot, which stays on its disk while an archiver reads it.
+// A replica's snapshot file, which is kept on disk for as long as an archiver is reading it.
 #include <optional>
 
 #include "common/base/guard.h"

@@ -1,5 +1,5 @@
-// ServedSnapshot: a snapshot that one archiver is reading: a replica's file, or the walk of a cache.
-// Destroying it lets go of what it holds; no callback follows.
+// ServedSnapshot is a snapshot that one archiver is reading: either a replica's snapshot file, or a stream of
+// a cache's keys. Destroying the object releases its resources, and no callback is called afterwards.
 #pragma once
 
 #include <cstdint>
@@ -18,21 +18,22 @@ class Replica;
 class ServedSnapshot {
  public:
   struct Range {
-    std::string_view bytes;   // empty: there are none yet, or no more
-    std::uint64_t total = 0;  // the size of the whole; 0: not known yet
+    std::string_view bytes;   // Empty if no bytes are available yet, or at the end.
+    std::uint64_t total = 0;  // The size of the whole snapshot, or 0 if it is not known yet.
   };
-  // After an error the snapshot is of no use.
+  // After an error, the snapshot cannot be used any more.
   using Done = std::function<void(const Result<Range>&)>;
 
   virtual ~ServedSnapshot() = default;
-  // `done` is called at once or later. Bytes before `offset` are not asked for again.
+  // `done` is called immediately or later. The caller must not ask for bytes before `offset` again.
   virtual void read(std::uint64_t offset, const Done& done) = 0;
-  // Call it every limits::kHousekeepingInterval. False if it has to be given up. `idle`: since the last read.
+  // Returns false if the snapshot should be abandoned. `idle` is the time since the last read. Call this
+  // every limits::kHousekeepingInterval.
   virtual bool may_stay(std::chrono::microseconds idle) = 0;
 };
 
-// `is_new`: it has all entries that are applied now; otherwise the replica's newest one is served, if it has
-// one.
+// If `is_new` is true, the replica first takes a snapshot of everything that it has applied. Otherwise its
+// most recent snapshot is served, if it has one.
 std::unique_ptr<ServedSnapshot> serve_pinned_snapshot(Replica& replica, const Id128& pin, bool is_new);
 std::unique_ptr<ServedSnapshot> serve_cache_stream(const World& world, LocalShard& shard);
 
