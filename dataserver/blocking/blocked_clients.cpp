@@ -70,7 +70,7 @@ void BlockedClients::add(const HeldRequest& held, HeldRequestHandler& handler, s
   std::vector<std::string_view> received;
   INVARIANT(decode_arguments(held.encoded, received));
   const WaitingCommand command = unwrap_waiting(*find_command(received).row, received);
-  // The next leader must know a TAKE_TURN that comes on a link.
+  // The level is checked because the next leader must also understand a TAKE_TURN that arrives on a link.
   if (command.row == nullptr || (command.offer && shard_.state().level() < kLevelOfLocks)) {
     const std::string_view error = command.row == nullptr ? kMalformedTurn : kCrossSlotUntilUpgrade;
     outcomes_.push_back({&handler, request, ReplyStatus::kDone, encode_error(error)});
@@ -94,7 +94,7 @@ void BlockedClients::add(const HeldRequest& held, HeldRequestHandler& handler, s
       queues_.wake(id);
     } else {
       announce(client);
-      // The elements that are there may go to clients that came earlier.
+      // Existing elements may go to clients that arrived earlier.
       for (const QueueName& name : queues_.queues_of(id)) serve_newcomer(name);
     }
   }
@@ -107,11 +107,11 @@ WaitQueues::Id BlockedClients::enqueue(const WaitingCommand& command, const Held
   const std::span<const std::string_view> args = command.args;
   std::vector<std::uint32_t> keys;
   const bool joins_later = command.offer == OfferMode::kShard;
-  // An invalid command is executed as sent, and gets its error that way.
+  // An invalid command joins no queue. It is executed unchanged, which produces its error.
   if (joins_later || !key_positions(row, args, keys)) keys.clear();
   if (row.keys.second_flags != 0 && !keys.empty()) keys.resize(1);
   const Stamp stamp = command.offer ? Stamp() : held.stamp;
-  // The client may ask again before its old connection is found to be broken.
+  // The client may retry before its old connection is known to be broken.
   if (const auto old = by_session_.find(stamp.session); old != by_session_.end()) {
     queues_.is_woken(old->second) ? record_lost_wakeup(clients_.at(old->second).stamp)
                                   : finish(old->second, ReplyStatus::kNotLeader, {});
@@ -151,8 +151,8 @@ WaitQueues::Id BlockedClients::enqueue(const WaitingCommand& command, const Held
   return id;
 }
 
-// The store does not show yet what the client has written just before. So the command follows that write
-// through the log, unless it would overtake others that wait.
+// Returns true if the command should follow the client's previous write through the log, because the store
+// does not show that write yet. This is not done if the command would overtake other waiting clients.
 bool BlockedClients::follows_own_write(Id id) {
   if (broken(Bug::kTimeoutBeforeLook)) return false;
   const auto is_written = [&](const QueueName& name) {
@@ -174,7 +174,8 @@ bool BlockedClients::has_wrong_type(Id id) {
   });
 }
 
-// A consumer's pending entries are returned at once, and count as delivered again.
+// Returns true if an XREADGROUP asks for the consumer's pending entries. Those are returned immediately, and
+// count as delivered again.
 bool BlockedClients::reads_history(Id id) const {
   return std::ranges::any_of(clients_.at(id).after,
                              [](const StreamId& after) { return after != kLastStreamId; });
@@ -198,8 +199,8 @@ std::string BlockedClients::why_not_waiting(Id id, const CommandRow& row,
   return std::string(no_room_error(row));
 }
 
-// Such a client begins with a wake-up, which follows the earlier one in the log, has the same stamp and so
-// the same reply.
+// A retry starts with a wake-up. That wake-up follows the earlier one in the log and has the same stamp, so
+// it gets the same reply.
 bool BlockedClients::may_be_retry(const Stamp& stamp) {
   if (stamp.session == 0) return false;
   if (!shard_.deduplicates()) return takes_.reply_to(stamp).has_value();
@@ -218,7 +219,7 @@ void BlockedClients::announce(Client& client) {
   notify_soon();
 }
 
-// A wake-up is in flight, and its client will not get the result from here.
+// Records that a wake-up is in flight whose result this server will not deliver to the client.
 void BlockedClients::record_lost_wakeup(const Stamp& stamp) {
   if (stamp.session == 0 || broken(Bug::kPendingTurnOverlooked)) return;
   const MonoTime now = world_.clock.turn_time();
@@ -235,7 +236,8 @@ void BlockedClients::on_ready(const HashedKey& key) {
   if (!queues_.has_key(name)) return;
   fed_streams_.erase(name);
   ready_keys_.push_back(std::move(name));
-  // on_executed() follows each command of a cache, but keys also expire and are evicted without one.
+  // on_executed() is called after each command of a cache, but keys also expire and are evicted outside
+  // commands.
   if (std::exchange(serves_soon_, true)) return;
   world_.scheduler.defer(guard_.wrap([this] {
     serves_soon_ = false;
@@ -243,7 +245,8 @@ void BlockedClients::on_ready(const HashedKey& key) {
   }));
 }
 
-// A key loses its expiry with its last element. A put-back needs the expiry that the wake-up has met.
+// A key loses its expiry time when its last element is removed. Remember the expiry that the wake-up saw, in
+// case the element is put back.
 void BlockedClients::before_change(const HashedKey& key) {
   const Entry* entry = store_.peek(key);
   if (entry != nullptr && entry->type() != ValueType::kList && entry->type() != ValueType::kZset) return;
@@ -290,8 +293,9 @@ void BlockedClients::serve_queue(const QueueName& name) {
   name.kind == QueueKind::kStream ? serve_readers(name) : queues_.wake_for(name, count_elements(name));
 }
 
-// An offer may be declined, so its claim must not make a key look empty to a client that nobody waits before.
-// That client may time out at any moment, so it cannot wait for the claim's end as an OFFER does.
+// An offer may be declined. So a claimed element must not make the key look empty to a client that is first
+// in the queue. Unlike an OFFER, that client cannot wait for the claim to end, because it may time out at any
+// moment.
 void BlockedClients::serve_newcomer(const QueueName& name) {
   const auto claims = claimed_.find(name);
   if (claims == claimed_.end() || queues_.waiting(name).size() != 1) return serve_queue(name);
@@ -335,7 +339,7 @@ std::optional<std::int64_t> BlockedClients::ms_until_idle(Id id) {
   return soonest;
 }
 
-// Wakes one client of a group at a time: it may take all that is due.
+// Wakes only one client of a group at a time, because that client may take all entries that are due.
 void BlockedClients::wake_for_idle_entries() {
   if (idle_times_.empty()) return;
   std::chrono::milliseconds next = limits::kIdleEntriesLookInterval;
@@ -360,7 +364,7 @@ void BlockedClients::wake_after(const CommandRow& row, std::span<const std::stri
       name.kind == QueueKind::kStream ? void(++fed_streams_[name.key]) : queues_.wake_first(name, count);
     }
   });
-  // The same holds after an XADD for the consumers of groups.
+  // Likewise, the consumers of a group need the log after an XADD only if a later write may remove the entry.
   for_each_command(row, args, [&](const CommandRow& inner, std::span<const std::string_view> words) {
     if (inner.id != CommandId::kXadd || words.size() < 2) return;
     if (NamedKey key{database, std::string(words[1])}; queues_.has_key(key)) ++fed_streams_[std::move(key)];
@@ -385,10 +389,11 @@ void BlockedClients::wake_readers() {
 
 // --- wake-ups ---
 
-// One wake-up may cause another: BLMOVE.
+// One wake-up may cause another, for example with BLMOVE.
 void BlockedClients::run_wakeups() {
   if (std::exchange(is_running_, true)) return;
-  // Each of many readers gets its own copy of a large entry: the others stay woken until those are delivered.
+  // Each reader gets its own copy of a large entry. To bound memory, the remaining wake-ups run after those
+  // replies have been delivered.
   while (outcome_bytes_ <= limits::kHeldRepliesBytesMax / 4) {
     const std::optional<Id> id = queues_.next_woken();
     if (!id) break;
@@ -420,7 +425,8 @@ bool BlockedClients::put_off(Id id) {
   const Slot slot = slot_of(key.name, key.database);
   if (!shard_.locks().is_closed(slot) || broken(Bug::kWakeupUnderLock)) return false;
   Client& client = clients_.at(id);
-  // The log looks for a kept reply before it looks at locks. Without one, it refuses the wake-up.
+  // The log checks for a recorded reply before it checks for locks. If there is no such reply, it refuses the
+  // wake-up.
   client.passes_lock = !client.has_no_reply && may_be_retry(client.stamp) && !broken(Bug::kRetryPutOff);
   if (client.passes_lock) return false;
   queues_.requeue(id);
@@ -473,10 +479,11 @@ void BlockedClients::execute(Id id, const std::vector<std::string_view>& args) {
     return conclude_wakeup(id, CommandEnd::kDone, reply.view());
   }
   Stamp stamp = client.stamp;
-  // Until then the client can ask again for the result.
+  // The client can retry for the result until this deadline.
   stamp.deadline = shard_.log_time() + std::chrono::milliseconds(limits::kTurnKnownFor).count();
   call.stamp = &stamp;
-  // The element is in the store already, as after a transaction across shards. No read may see it there.
+  // The element is already in the store, for example after a transaction across shards. All reads of the slot
+  // must follow this wake-up, so that none sees the element.
   if (is_serving_ && !row.is_read_only() && !shard_.is_running_ahead()) call.sender = kAllSenders;
   dispatcher_.submit_wakeup(call, *this, wakeup_tag(id, client.round));
   wake_after(row, args, database);
@@ -496,7 +503,8 @@ void BlockedClients::record_take(Id id, std::string_view reply) {
 
 void BlockedClients::on_ran_ahead(std::uint64_t tag, std::string_view reply) {
   const Id id = client_of(tag);
-  // The elements that were taken are gone from the store, so later ones of the same batch are for others.
+  // The taken elements have left the store, so elements that are added later in the same batch are for other
+  // clients.
   if (!is_nothing(reply)) return queues_.release_claims(id);
   Client& client = clients_.at(id);
   if (client.handler == nullptr || client.is_cancelled || client.looks_once || client.is_unannounced ||
@@ -514,7 +522,8 @@ void BlockedClients::end_execution(Client& client) {
   observe_store();
 }
 
-// The end of a wake-up of an earlier round is ignored: on_ran_ahead() has seen that it takes nothing.
+// The end of a wake-up from an earlier round is ignored, because on_ran_ahead() has already seen that it
+// takes nothing.
 void BlockedClients::on_end(std::uint64_t tag, CommandEnd end, std::string_view text,
                             const Stamp& /*stamp*/) {
   const auto found = clients_.find(client_of(tag));
@@ -524,7 +533,8 @@ void BlockedClients::on_end(std::uint64_t tag, CommandEnd end, std::string_view 
 
 void BlockedClients::conclude_wakeup(Id id, CommandEnd end, std::string_view text) {
   Client& client = clients_.at(id);
-  // The XADD may have failed, or the log may have had no room for the reply. Then the store decides.
+  // The XADD may have failed, or the log may have had no room for the reply. Treat this as an empty result,
+  // so that the store is checked again.
   if (std::exchange(client.reads_by_log, false) && text.starts_with('-')) text = timeout_reply(client.resp);
   if (end == CommandEnd::kDone && client.wakeup != 0) record_take(id, text);
   end_execution(client);
@@ -569,7 +579,8 @@ void BlockedClients::begin_offer(Id id, const WaitingCommand& command) {
   client.is_shard_offer = command.offer == OfferMode::kShard;
   if (client.is_shard_offer) return look_at_keys(id, command);
   const QueueName& name = queues_.queues_of(id).front();
-  // A command that does not block ignores claims. If the store is ahead of the log, only its take can tell.
+  // A non-blocking command ignores claims. If the store is ahead of the log, only the take itself can tell
+  // whether there is an element.
   const bool may_find = client.looks_once && (count_elements(name) > 0 || shard_.batch_ahead() != 0);
   if (may_find || reads_history(id) || ms_until_idle(id) == 0) return queues_.wake(id);
   if (client.looks_once) return finish(id, ReplyStatus::kDone, timeout_reply(client.resp));
@@ -610,7 +621,8 @@ void BlockedClients::end_claim(Id id) {
   if (!broken(Bug::kDeclinedOfferWakesNobody)) on_ready(store_.hash(name.key.name, name.key.database));
 }
 
-// The offer stands at the client's process, which may still take the element if it comes first.
+// The offer remains valid at the client's process, which may still take the element unless another client is
+// faster.
 void BlockedClients::end_old_claims() {
   const MonoTime now = world_.clock.turn_time();
   for (; !claims_.empty() && claims_.front().first <= now; claims_.pop_front()) {
@@ -668,14 +680,15 @@ void BlockedClients::on_ownership_changed() {
   }));
 }
 
-// Returns the commands whose keys this server no longer serves. Woken clients get their wake-up's outcome.
+// Returns the commands whose keys this server no longer serves to their senders. Woken clients get the
+// outcome of their wake-up instead.
 void BlockedClients::return_unserved() {
   const bool leads = shard_.leads();
   for (auto next = clients_.begin(); next != clients_.end();) {
     const auto& [id, client] = *next++;
     if (is_taking(id)) continue;
     if (leads && client.is_shard_offer) {
-      // Its sender divides the keys among the shards again.
+      // The sender then divides the keys among the shards again.
       if (!owns_queues_of(id)) finish(id, ReplyStatus::kDone, timeout_reply(client.resp));
       continue;
     }

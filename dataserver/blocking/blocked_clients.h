@@ -1,20 +1,22 @@
-// BlockedClients: clients that wait for an element of this server's keys (BLPOP and similar commands).
+// BlockedClients holds the clients that wait for an element in this server's keys, with BLPOP and similar
+// commands.
 //
 //   a proxy ── BLPOP ──▶ PeerSession ──▶ add(): enqueued at each of its keys
 //                                         │ an element arrives
 //                                         ▼
 //             wake-up: TAKE_TURN for the first client, right after the command that added it ──▶ its reply
 //
-// Clients wait only at the leader of the shard, which alone takes elements. When the leader changes or a slot
-// moves, the waiting commands are returned and sent to the next server; a stamp ensures that nothing is taken
-// twice. So only the wake-ups are in the log, and followers do not know who is waiting.
+// Clients wait only at the shard's leader, and only the leader takes elements. When the leader changes or a
+// slot moves, the waiting commands are returned to their senders, which send them to the next server. The
+// stamp ensures that no element is taken twice. So the log contains only the wake-ups, and followers do not
+// know who is waiting.
 //
-// The client that has waited longest comes first. If it is known beforehand which keys a command adds
-// elements to (effects.h), the wake-ups follow it in the log immediately, so no other client sees the
-// elements. The same holds for a script, whose wake-ups are inserted into its batch when it has run.
+// The client that has waited longest is served first. If a command's arguments show which keys it adds
+// elements to (effects.h), the wake-ups directly follow the command in the log, so that no other client sees
+// the elements. The same is true for a script: its wake-ups are inserted into its batch after it has run.
 //
-// A client whose keys are in several slots waits by OFFERs (common/command/offers.h). Its wake-up
-// takes nothing: it tells the client, and claims the element until the OFFER ends.
+// A client whose keys are in several slots waits with OFFER commands (common/command/offers.h). The wake-up
+// of an OFFER takes nothing. It notifies the client, and claims the element until the OFFER ends.
 #pragma once
 
 #include <cstdint>
@@ -51,15 +53,17 @@ class BlockedClients final : public HeldRequests,
   BlockedClients& operator=(const BlockedClients&) = delete;
 
   void add(const HeldRequest& held, HeldRequestHandler& handler, std::uint64_t request) override;
-  // The client gets nil, unless an element is being taken for it.
+  // Ends the wait with a nil reply, unless an element is already being taken for the client.
   void cancel(HeldRequestHandler& handler, std::uint64_t request) override;
   void forget(HeldRequestHandler& handler) override;
-  // Drops the connection's clients that are not woken. Returns how many still get their callback.
+  // Drops the connection's clients that have not been woken. Returns how many clients will still get a
+  // callback.
   std::size_t release(const HeldRequestHandler& handler);
   std::size_t size() const { return clients_.size(); }
-  // Whether the client may be asking again for an element that was taken for it. No lock must hold that up.
+  // Returns true if the command may be a retry, for which an element has already been taken. A lock must not
+  // delay such a retry.
   bool may_be_retry(const Stamp& stamp);
-  // The same, or the earlier attempt is still here, and has its wake-up in the log.
+  // Like may_be_retry(), but also true if the earlier attempt is still here and its wake-up is in the log.
   bool may_have_taken(const Stamp& stamp);
   RecentTakes& recent_takes() { return takes_; }
 
@@ -67,7 +71,7 @@ class BlockedClients final : public HeldRequests,
     return !fed_streams_.empty() && may_remove_entries(call, fed_streams_);
   }
   void wake_readers() override;
-  // Submits the wake-ups for the command's elements right after it.
+  // Submits the wake-ups for the elements that the command adds, directly after the command.
   void on_submitted(const Call& call) override {
     if (!call.row->is_read_only()) wake_after(*call.row, call.args, call.database);
   }
@@ -81,38 +85,47 @@ class BlockedClients final : public HeldRequests,
  private:
   using Id = WaitQueues::Id;
   struct Client {
-    HeldRequestHandler* handler = nullptr;  // null: the connection is gone, but a wake-up is in flight
+    HeldRequestHandler* handler = nullptr;  // Null if the connection has closed while a wake-up is in flight.
     std::uint64_t request = 0;
-    std::string arguments;  // encode_arguments
+    std::string arguments;  // The command, encoded by encode_arguments().
     RespVersion resp = RespVersion::k2;
     Database database;
     Stamp stamp;
     std::uint64_t sender = 0;
-    std::vector<StreamId> after;  // for each queue of a stream: see reads_after
-    bool runs_as_sent = false;    // the next wake-up is no TAKE_TURN: the command only reads, or fails
-    bool reads_by_log = false;    // the next wake-up is an XREAD that follows its entry through the log
-    bool is_unannounced = false;  // see HeldRequest
+    // For each stream queue, the ID after which the client reads. See reads_after().
+    std::vector<StreamId> after;
+    // True if the next wake-up runs the command itself instead of a TAKE_TURN, because the command only reads
+    // or will fail.
+    bool runs_as_sent = false;
+    // True if the next wake-up is an XREAD that has to follow the new entry through the log.
+    bool reads_by_log = false;
+    bool is_unannounced = false;  // See HeldRequest.
     bool is_cancelled = false;
-    bool looks_once = false;    // it ends after its first wake-up
-    std::uint64_t wakeup = 0;   // the number of the one that is being executed; 0: none
-    bool passes_lock = false;   // that wake-up only asks for the reply to an earlier one
-    bool has_no_reply = false;  // such a wake-up has found none
-    std::uint16_t round = 0;    // counts the wake-ups that ran ahead of the log and found nothing
-    // The rest is for OFFERs.
-    bool is_offer = false;  // not that of an XREAD, which is executed
+    bool looks_once = false;   // True if the command ends after its first wake-up.
+    std::uint64_t wakeup = 0;  // The number of the wake-up that is being executed, or 0 if there is none.
+    // True if the current wake-up only fetches the reply to an earlier wake-up, and so need not wait for a
+    // lock.
+    bool passes_lock = false;
+    bool has_no_reply = false;  // True if the last wake-up that bypassed a lock found no recorded reply.
+    std::uint16_t round = 0;    // Counts the wake-ups that ran ahead of the log and found nothing.
+    // The remaining fields are used only for OFFERs.
+    bool is_offer = false;  // False for the OFFER of an XREAD, which is executed directly.
     bool owes_first_answer = false;
-    bool moves = false;  // its take would fail on a key of another type
+    // True for BLMOVE and similar commands, whose take would fail on a key of another type.
+    bool moves = false;
     bool has_claim = false;
     bool is_shard_offer = false;
-    std::size_t next_key = 0;                   // the first that such an OFFER has not looked at
-    std::vector<std::size_t> key_indexes = {};  // among its keys, for each of its queues
+    std::size_t next_key = 0;  // For a shard offer, the first key that has not been examined yet.
+    // For each of the client's queues, the index of its key in the command.
+    std::vector<std::size_t> key_indexes = {};
   };
-  // The offers of a queue's elements.
+  // The outstanding offers of one queue's elements.
   struct Claims {
     std::size_t count = 0;
-    std::vector<Id> undecided;  // OFFERs that get their first answer when one of these ends
+    std::vector<Id> undecided;  // The OFFERs that get their first answer when one of these claims ends.
   };
-  // The wake-ups that wait for a locked slot. The keys outlast the clients, since others may wait there.
+  // The wake-ups that wait for a locked slot. The keys are kept even if the clients leave, because other
+  // clients may be waiting on those keys.
   struct PutOff {
     std::set<Id> clients;
     std::set<NamedKey> keys;
@@ -121,8 +134,8 @@ class BlockedClients final : public HeldRequests,
     HeldRequestHandler* handler;
     std::uint64_t request;
     ReplyStatus status;
-    std::string reply;            // or the text of the event
-    std::string_view event = {};  // if there is one, the request goes on
+    std::string reply;            // The reply, or the text of the event.
+    std::string_view event = {};  // If this is set, the request stays open.
   };
 
   void on_ready(const HashedKey& key) override;
@@ -136,7 +149,8 @@ class BlockedClients final : public HeldRequests,
   bool follows_own_write(Id id);
   bool has_wrong_type(Id id);
   bool reads_history(Id id) const;
-  // The error that the command gets instead of waiting, but for a wrong type; empty if there is none.
+  // Returns the error that the command gets instead of waiting, or an empty string. Does not check for a
+  // wrong type.
   std::string why_not_waiting(Id id, const CommandRow& row, std::span<const std::string_view> args);
   void record_lost_wakeup(const Stamp& stamp);
   std::size_t count_elements(const QueueName& name);
@@ -145,12 +159,14 @@ class BlockedClients final : public HeldRequests,
   void serve_newcomer(const QueueName& name);
   void serve_readers(const QueueName& name);
   void serve_group(const QueueName& name);
-  // For XREADGROUP with CLAIM, whose entries come due without any command. Nullopt: nothing is pending.
+  // Returns the time until a pending entry can be claimed, or nullopt if no entry is pending. This is for
+  // XREADGROUP with CLAIM, whose entries become available without any command.
   std::optional<std::int64_t> ms_until_idle(Id id);
   void wake_for_idle_entries();
   void wake_after(const CommandRow& row, std::span<const std::string_view> args, Database database);
   void run_wakeups();
-  // True if the woken client's slot is locked. Then it waits on, and is woken again when the slot is open.
+  // Returns true if the woken client's slot is locked. In that case the client goes back to waiting, and is
+  // woken again when the slot is unlocked.
   bool put_off(Id id);
   void execute(Id id, const std::vector<std::string_view>& args);
   void end_execution(Client& client);
@@ -164,7 +180,7 @@ class BlockedClients final : public HeldRequests,
   void send_event(const Client& client, std::string_view event, std::string text = {});
   void end_claim(Id id);
   void end_old_claims();
-  // Whether something may be taken for the client, so that it has to wait for that outcome.
+  // Returns true if an element may be being taken for the client, which then has to wait for the outcome.
   bool is_taking(Id id) const { return queues_.is_woken(id) && !clients_.at(id).has_claim; }
   void return_unserved();
   void finish(Id id, ReplyStatus status, std::string_view reply);
@@ -173,7 +189,7 @@ class BlockedClients final : public HeldRequests,
 
   // --- shard_offers.cpp ---
   void look_at_keys(Id id, const WaitingCommand& command);
-  // Returns false if the key has an element for the client, or may have one when a claim ends.
+  // Returns false if the key has an element for the client, or may have an element when a claim ends.
   bool look_at_key(Id id, Client& client, const QueueName& name, std::size_t index);
   void look_at_later_keys(Id id);
   void serve_unlocked_keys(Id id);
@@ -186,28 +202,31 @@ class BlockedClients final : public HeldRequests,
   Dispatcher& dispatcher_;
   WaitQueues queues_;
   RecentTakes takes_;
-  std::size_t executing_ = 0;            // wake-ups
-  std::map<NamedKey, UnixMs> expiries_;  // of keys with clients, as last seen during a wake-up
-  std::map<Id, Client> clients_;         // ids ascend in the order of arrival
+  std::size_t executing_ = 0;  // The number of wake-ups that are being executed.
+  // The expiry times of keys with waiting clients, as last seen during a wake-up.
+  std::map<NamedKey, UnixMs> expiries_;
+  std::map<Id, Client> clients_;  // Ids ascend in order of arrival.
   Id next_id_ = 1;
-  Id first_id_after_locks_ = 0;  // earlier clients have waited during a step of a transaction across shards
+  // Clients with a lower id were already waiting during some step of a transaction across shards.
+  Id first_id_after_locks_ = 0;
   std::map<std::pair<const HeldRequestHandler*, std::uint64_t>, Id> by_request_;
-  std::map<std::uint64_t, Id> by_session_;  // by the session of their stamps
-  std::vector<NamedKey> ready_keys_;        // keys with waiting clients and new elements
+  std::map<std::uint64_t, Id> by_session_;  // Keyed by the session of the client's stamp.
+  std::vector<NamedKey> ready_keys_;        // Keys that have waiting clients and new elements.
   FedStreams fed_streams_;
-  std::map<Slot, PutOff> put_off_;  // see put_off()
-  std::deque<Outcome> outcomes_;    // not reported yet
-  std::size_t outcome_bytes_ = 0;   // of their replies, at most
-  // Wake-ups that the log may still apply although nobody awaits their replies, by session and sequence of
-  // their stamps; and the same by age. They are kept for limits::kTurnKnownFor.
+  std::map<Slot, PutOff> put_off_;  // See put_off().
+  std::deque<Outcome> outcomes_;    // The outcomes that have not been reported yet.
+  std::size_t outcome_bytes_ = 0;   // An upper bound on the size of the replies in `outcomes_`.
+  // Wake-ups that the log may still apply, although nobody is waiting for their replies. A wake-up is
+  // identified by the session and sequence of its stamp. The set is for look-ups, and the deque removes each
+  // entry after limits::kTurnKnownFor.
   using WakeupName = std::pair<std::uint64_t, std::uint64_t>;
   std::multiset<WakeupName> lost_wakeups_;
   std::deque<std::pair<MonoTime, WakeupName>> lost_wakeups_by_age_;
-  std::deque<std::pair<MonoTime, Id>> claims_;  // when they end, ascending
+  std::deque<std::pair<MonoTime, Id>> claims_;  // The claims with their end times, in ascending order.
   std::map<QueueName, Claims> claimed_;
-  std::vector<Id> decided_;  // get their first answer when the ready keys have been served
+  std::vector<Id> decided_;  // The OFFERs that get their first answer once the ready keys have been served.
   std::unique_ptr<Timer> claims_timer_;
-  std::map<Id, std::int64_t> idle_times_;  // of the clients that say CLAIM
+  std::map<Id, std::int64_t> idle_times_;  // The minimum idle time of each XREADGROUP client that uses CLAIM.
   std::unique_ptr<Timer> idle_timer_;
   bool is_running_ = false;
   bool is_serving_ = false;

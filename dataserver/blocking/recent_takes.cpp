@@ -18,7 +18,7 @@ std::size_t bytes_of(const Texts& texts) {
   return bytes;
 }
 
-// A take and the table each have a copy.
+// The End is stored twice: in its take, and as the key of `returned_`.
 std::size_t end_bytes(const std::pair<NamedKey, std::string>& end) {
   return 2 * (end.first.name.size() + end.second.size());
 }
@@ -30,7 +30,7 @@ RecentTakes::RecentTakes(const World& world)
 
 void RecentTakes::add(const Stamp& stamp, std::uint64_t number, Expiries expiries, std::string_view reply) {
   if (const auto earlier = by_session_.find(stamp.session); earlier != by_session_.end()) {
-    if (earlier->second->stamp.sequence == stamp.sequence) return;  // its reply was repeated
+    if (earlier->second->stamp.sequence == stamp.sequence) return;  // This is a repeated reply.
     forget(earlier->second);
   }
   if (takes_.size() >= limits::kRecentTakesMax) forget(takes_.begin());
@@ -42,7 +42,7 @@ void RecentTakes::add(const Stamp& stamp, std::uint64_t number, Expiries expirie
   if (!timer_->active()) timer_->start(limits::kTurnKnownFor);
 }
 
-// Frees half of the room, so that the list is seldom walked.
+// Frees half of the allowed memory, so that the list rarely has to be traversed.
 void RecentTakes::drop_replies() {
   for (Take& take : takes_) {
     if (reply_bytes_ <= limits::kRecentTakeBytesMax / 2) return;
@@ -85,7 +85,8 @@ std::vector<std::string> RecentTakes::complete_put_back(std::span<const std::str
 }
 
 void RecentTakes::record_return(Take& take, const End& end, std::span<const std::string_view> elements) {
-  // Elements that were put back and then taken for another client that has gone keep their first place.
+  // If elements were put back, and then taken for another client that has also left, they keep their original
+  // position.
   if (const auto returned = returned_.find(end); returned != returned_.end()) {
     std::size_t bytes = 0;
     for (auto& [number, earlier] : returned->second) {

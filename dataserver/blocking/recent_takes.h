@@ -1,10 +1,11 @@
-// RecentTakes: what a leader remembers of the last elements that it has taken for each blocked client, for
+// RecentTakes remembers the last elements that a leader has taken for each blocked client, for
 // limits::kTurnKnownFor. It serves two purposes:
 //
-// - If the elements are put back, their key gets the order and the expiry that it had.
-// - A cache, which has no log, repeats a reply that was lost with its link.
+// - If the elements are put back, they return to their original order, and the key regains its expiry time.
+// - A cache, which has no log, can repeat a reply that was lost when a link broke.
 //
-// It is not replicated. A new leader puts elements back at their end of the list, and sets no expiry.
+// This state is not replicated. A new leader puts elements back at the end of the list that they came from,
+// and sets no expiry.
 //
 // Owned by BlockedClients.
 #pragma once
@@ -30,36 +31,39 @@ namespace ringhold {
 
 class RecentTakes {
  public:
-  // By the hashes of the keys' names, which may be long.
+  // Expiry times, keyed by the hash of the key's name because names may be long.
   using Expiries = std::vector<std::pair<std::size_t, UnixMs>>;
   static std::size_t hash_of(std::string_view key) { return std::hash<std::string_view>()(key); }
 
   explicit RecentTakes(const World& world);
 
-  // The number of a wake-up that is being submitted. It gives the order of takes and put-backs.
+  // Returns the number for a wake-up that is being submitted. These numbers order takes and put-backs.
   std::uint64_t next_number() { return ++last_number_; }
-  // Replaces the session's earlier take. `expiries` has those of the client's keys that expire. `reply` is
-  // empty if the log keeps it.
+  // Records a take, replacing the session's previous take. `expiries` has the expiry times of those of the
+  // client's keys that have one. `reply` is empty if the log keeps the reply.
   void add(const Stamp& stamp, std::uint64_t number, Expiries expiries, std::string_view reply);
-  // Nullopt if no reply was given to add(). It is empty if there has been no room to keep it.
+  // Returns the reply that was passed to add(), or nullopt if there was none. The result is empty if there
+  // was no room to keep the reply.
   std::optional<std::string_view> reply_to(const Stamp& stamp) const;
-  // The arguments to append to a CALL_SCRIPT; none unless it puts back a known take. See put_back_script.h.
+  // If the CALL_SCRIPT in `args` puts back a known take, returns the arguments to append to it. Otherwise
+  // returns no arguments. See put_back_script.h.
   std::vector<std::string> complete_put_back(std::span<const std::string_view> args, Database database);
 
  private:
-  using End = std::pair<NamedKey, std::string>;  // a key and its side
+  // A key, and the side of the key from which elements were taken.
+  using End = std::pair<NamedKey, std::string>;
   struct Take {
     Stamp stamp;
     std::uint64_t number = 0;
     MonoTime at{};
     Expiries expiries;
     std::optional<std::string> reply;
-    std::optional<End> returned_to;  // set if it owns an entry of returned_
+    std::optional<End> returned_to;  // Set if this take owns an entry of `returned_`.
     bool is_returned = false;
   };
   struct Returned {
     std::vector<std::string> elements;
-    std::uint64_t after = 0;  // the last wake-up before their put-back
+    std::uint64_t after = 0;  // The number of the last wake-up before the elements were put back.
   };
   using Takes = std::list<Take>;
 
@@ -70,9 +74,9 @@ class RecentTakes {
 
   World world_;
   std::unique_ptr<Timer> timer_;
-  Takes takes_;  // oldest first
+  Takes takes_;  // Oldest first.
   std::unordered_map<std::uint64_t, Takes::iterator> by_session_;
-  // The elements that have been put back, by the numbers of their takes.
+  // The elements that have been put back, keyed by list end and then by the number of their take.
   std::map<End, std::map<std::uint64_t, Returned>> returned_;
   std::uint64_t last_number_ = 0;
   std::size_t reply_bytes_ = 0;

@@ -15,7 +15,8 @@ constexpr auto kAckPollInterval = std::chrono::milliseconds(2);
 ReplicaAcks::ReplicaAcks(Scheduler& scheduler, const LocalShard& shard)
     : shard_(shard), timer_(scheduler.make_timer([this] { poll(); })) {}
 
-// Acknowledged writes are in the leader's log, but a new leader may not know yet that they are committed.
+// Waits for the end of the log, not for the commit index. All acknowledged writes are in the leader's log,
+// but a new leader may not know yet that they are committed.
 void ReplicaAcks::add(const HeldRequest& held, HeldRequestHandler& handler, std::uint64_t request) {
   waits_[{&handler, request}] = {shard_.log_end(), parse_uint64(held.args[1]).value_or(0), false};
   timer_->start(std::chrono::milliseconds(0));

@@ -1,7 +1,7 @@
-// ReplicaAcks: clients that wait until followers have everything written so far (WAIT).
+// ReplicaAcks implements WAIT. It holds clients until enough followers have everything written so far.
 //
-// Followers report which entries they have durably; this is checked at intervals while a client waits. A
-// cache has no followers, so its clients get 0 when their time-out ends.
+// Followers report which entries they have stored durably. These reports are polled while any client is
+// waiting. A cache has no followers, so its clients get 0 when they time out.
 #pragma once
 
 #include <cstdint>
@@ -19,7 +19,7 @@ class ReplicaAcks final : public HeldRequests {
   ReplicaAcks(Scheduler& scheduler, const LocalShard& shard);
 
   void add(const HeldRequest& held, HeldRequestHandler& handler, std::uint64_t request) override;
-  // The client gets the number of followers that have the writes by now.
+  // Ends the wait. The client gets the number of followers that have the writes at this point.
   void cancel(HeldRequestHandler& handler, std::uint64_t request) override;
   void forget(HeldRequestHandler& handler) override;
 

@@ -1,8 +1,10 @@
-// BlockedClients: one OFFER for all keys that a client has at this shard (OfferMode::kShard).
+// The part of BlockedClients that handles shard offers (OfferMode::kShard). A shard offer is a single OFFER
+// for all keys that a client waits for on this shard.
 //
-// The client joins the queues in the order of its keys, up to the first key that has an element for it. A key
-// that is locked, belongs to another shard or has another type is left to an OFFER of its own. So this one
-// never waits for a lock or a move, and one key's trouble hides no other key.
+// The client joins the queues in the order of its keys, up to the first key that has an element for the
+// client. A key that is locked, belongs to another shard or has the wrong type is left out, and gets a
+// separate OFFER. So a shard offer never waits for a lock or a slot migration, and a problem with one key
+// does not hide other keys.
 #include <algorithm>
 
 #include "common/base/check.h"
@@ -40,7 +42,8 @@ bool BlockedClients::look_at_key(Id id, Client& client, const QueueName& name, s
   if (!place) return true;
   serve_queue(name);
   if (queues_.is_woken(id)) return false;
-  // An offer may be declined. That matters only if too few other clients wait for those elements.
+  // An outstanding offer may be declined. That matters only if too few other clients are waiting for the
+  // claimed elements.
   const auto claims = claimed_.find(name);
   if (claims == claimed_.end() || queues_.waiting(name).size() > claims->second.count) return true;
   claims->second.undecided.push_back(id);

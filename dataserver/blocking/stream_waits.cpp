@@ -23,7 +23,8 @@ const StreamValue* stream_at(Store& store, const HashedKey& key, UnixMs now) {
              : nullptr;
 }
 
-// A field with the name of an option only costs the readers a place in the log.
+// Returns true if the command cannot remove entries. A field that is named like a trimming option gives a
+// harmless false result: the readers' wake-ups merely go through the log.
 bool keeps_entries(const CommandRow& row, std::span<const std::string_view> args) {
   const auto trims = [](std::string_view word) {
     return equals_ignore_case(word, "maxlen") || equals_ignore_case(word, "minid");
@@ -50,7 +51,7 @@ bool may_remove_entries(const Call& call, const FedStreams& streams) {
 }
 
 StreamId reads_after(std::string_view id) {
-  if (id == kLastEntryId) return {};  // any entry ends the wait
+  if (id == kLastEntryId) return {};  // Any entry ends the wait.
   return parse_stream_id(id).value_or(kLastStreamId);
 }
 

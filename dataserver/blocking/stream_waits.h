@@ -1,4 +1,5 @@
-// The entries that blocking XREAD and XREADGROUP commands (xread_wait, xreadgroup_wait) wait for.
+// Helpers that determine which entries a blocking XREAD or XREADGROUP (xread_wait, xreadgroup_wait) waits
+// for.
 #pragma once
 
 #include <cstddef>
@@ -18,31 +19,31 @@ namespace ringhold {
 
 struct Call;
 
-// The entry after which a command with this ID reads. The largest possible ID means: entries that are new to
-// its group.
+// Returns the entry ID after which a command with the argument `id` reads. The largest possible ID stands for
+// the entries that are new to the command's group.
 StreamId reads_after(std::string_view id);
 
-// The command (encode_arguments) with `$` replaced by the present last IDs, because `$` would mean other IDs
-// at the next server. Empty if it has no `$`.
+// Returns the command, encoded by encode_arguments(), with each `$` replaced by the stream's current last ID.
+// After a failover, `$` would mean a different ID. Returns an empty string if the command has no `$`.
 std::string with_last_ids(Store& store, const CommandRow& row, std::span<const std::string_view> args,
                           Database database, UnixMs now);
 
-// Streams with waiting clients, and how many entries are on their way to each through the log.
+// For each stream with waiting clients, the number of new entries that are on their way through the log.
 using FedStreams = std::map<NamedKey, std::size_t>;
-// Whether the command may remove entries of one of these streams, or take them for a group.
+// Returns true if the command may remove entries from one of `streams`, or deliver them to a group.
 bool may_remove_entries(const Call& call, const FedStreams& streams);
 
-// The number of entries after `after` or, for a group, of entries that are new to it.
+// Returns the number of the stream's entries that follow `after`.
 std::size_t entries_after(Store& store, const HashedKey& key, const StreamId& after, UnixMs now);
 struct GroupBacklog {
   std::size_t entries = 0;
-  std::string_view error;  // the reply for waiting clients if the group no longer exists
+  std::string_view error;  // The reply for waiting clients if the group no longer exists.
   bool has_released = false;
 };
 GroupBacklog group_backlog(Store& store, const HashedKey& key, std::string_view group, UnixMs now);
 
-// How many ms are left until an entry of the group has been idle for `idle_ms`, for XREADGROUP with CLAIM.
-// Nullopt if none is pending.
+// Returns the milliseconds until a pending entry of the group has been idle for `idle_ms`, or nullopt if no
+// entry is pending. This is for XREADGROUP with CLAIM.
 std::optional<std::int64_t> ms_until_claim(Store& store, const QueueName& group, std::int64_t idle_ms,
                                            UnixMs now);
 
