@@ -15,8 +15,8 @@ namespace ringhold {
 
 namespace {
 
-// Why this replica cannot create the cluster although it belongs to its first shard. `listed`: the addresses
-// of that shard.
+// Explains why this replica cannot create the cluster, although it belongs to the cluster's first shard.
+// `listed` has the addresses of that shard's replicas.
 std::string why_not_bootstrapped(LocalShard& shard, const std::vector<Address>& listed) {
   const std::string leader = shard.leadership().leader;
   const bool is_listed = std::any_of(listed.begin(), listed.end(),
@@ -32,8 +32,8 @@ void log_difference(const Topology& current, const Topology& next) {
   }
 }
 
-// Between two topologies that settle hand-overs, once there have been a few within a second: at most ten in
-// all.
+// The pause between two topologies that settle hand-overs, once there have been a few within a second. This
+// limits them to ten per second.
 constexpr std::chrono::milliseconds kSettlingPause{150};
 
 constexpr const char* kNewLeader = "the authority has changed its leader";
@@ -62,7 +62,8 @@ bool Authority::may_decide() const {
   return is_of_authority(decider()) && leads_its_log();
 }
 
-// An edit may have removed the shard that made it, and a takeover the previous authority.
+// The previous authority counts too, because an edit may have removed the shard that made it, or another
+// shard may have taken over.
 bool Authority::has_made_topology(const TopologyPtr& before) const {
   control::Decider earlier = decider();
   earlier.topology = before;
@@ -146,14 +147,15 @@ void Authority::decide_edit(Edit edit) {
   log_difference(*topology_.current(), next);
   commit(next, [this, edit = std::move(edit)](EditStatus status, const std::string& text) {
     if (status != EditStatus::kConflict) return edit.reply(status, text);
-    // The change that came first may not be an edit, but a hand-over of slots by an earlier leader.
+    // Try again, because the conflicting change may not have been an edit, but a slot hand-over by an earlier
+    // leader.
     edits_.push_front(edit);
   });
 }
 
 void Authority::bootstrap(const Topology& topology, const Reply& reply) {
   if (durable_ != nullptr) {
-    // The topology is published only once it is in the log: a server that lost it would create another
+    // The topology is published only once it is in the log. A server that lost it would create a second
     // cluster.
     return hooks_.bootstrap_cluster(
         topology, [this, reply, listed = topology.shards.front().replicas](bool is_created) {
@@ -197,8 +199,9 @@ EditResultMessage Authority::support_of_users(std::uint64_t request) const {
 
 // --- slots that have moved ---
 
-// Each topology is sent to every process and many clients. So if hundreds of shards hand over slots, a few
-// topologies settle all of it.
+// Returns how long the next hand-overs have to wait. Each topology is sent to every process and to many
+// clients. The rate limit lets a few topologies settle everything, even if hundreds of shards hand over
+// slots.
 std::chrono::microseconds Authority::until_settling() const {
   const MonoTime now = world_.clock.turn_time();
   const bool are_few = now - settled_at_.front() >= std::chrono::seconds(1);
@@ -209,7 +212,7 @@ void Authority::settle_hand_overs() {
   std::vector<HandOver> all;
   for (const auto& item : hand_overs_) all.push_back(item.first);
   const auto reply = [asked = std::exchange(hand_overs_, {})](EditStatus status, const std::string& message) {
-    // The topology shows the outcome; if none was made, the shard asks again.
+    // The topology shows the outcome. If no topology was made, the shard asks again.
     const bool is_made = status == EditStatus::kApplied;
     for (const auto& item : asked) item.second(is_made ? status : EditStatus::kNotReady, message);
   };
@@ -217,7 +220,7 @@ void Authority::settle_hand_overs() {
     return reply(EditStatus::kNotReady,
                  shard_.placement().self().text() + " is not the leader of the authority");
   const std::optional<Topology> next = ringhold::settle_hand_overs(*topology_.current(), all);
-  if (!next) return reply(EditStatus::kApplied, {});  // settled earlier
+  if (!next) return reply(EditStatus::kApplied, {});  // They were settled earlier.
   std::rotate(settled_at_.begin(), settled_at_.begin() + 1, settled_at_.end());
   settled_at_.back() = world_.clock.turn_time();
   commit(*next, reply);
@@ -234,12 +237,12 @@ void Authority::commit(const Topology& next, const Reply& reply) {
   const auto announce = [this, reply, decided = std::make_shared<const Topology>(next)] {
     has_decided_ = true;
     topology_.offer(decided);
-    // While the disk was busy, another shard may have taken the place of this one.
+    // While the journal was being written, another shard may have taken over as the authority.
     reply(topology_.current() == decided ? EditStatus::kApplied : EditStatus::kConflict, {});
   };
   CacheJournal* journal = shard_.journal();
   if (journal == nullptr || broken(Bug::kDecisionNotJournaled)) return announce();
-  // After a crash, it must not decide otherwise: a shard may have deleted the keys that it has handed over.
+  // The decision must survive a crash, because a shard may delete the keys that it has handed over.
   is_deciding_ = true;
   journal->record_decision(next, [this, announce] {
     is_deciding_ = false;
@@ -274,10 +277,10 @@ void Authority::commit_by_log(const Topology& next, const Reply& reply) {
   });
 }
 
-// For earlier releases: a shard that has promised to stay empty serves no keys until it knows that no earlier
-// edit can still take its slots. The answer must be valid at the time of the question, because a replaced
-// leader does not know its successor's decisions. Proposals of earlier leaders that are not in the log by now
-// never will be.
+// This serves shards of earlier releases. Such a shard promises to stay empty, and then serves no keys until
+// it knows that no earlier edit can still take its slots. The answer must be valid at the time of the
+// question, so leadership is confirmed first: a deposed leader does not know its successor's decisions.
+// Proposals of earlier leaders that are not in the log by now never will be.
 void Authority::report_whether_settled(TopologyVersion version, const Reply& reply) const {
   const auto answer = [this, version, reply](bool decides) {
     if (version < topology_.version()) return reply(EditStatus::kConflict, {});

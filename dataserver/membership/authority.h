@@ -1,11 +1,12 @@
-// Authority: decides the next topology, at the leader of the shard that the present one names as its
-// authority. Every data server has this object, whether its shard is the authority or not.
+// Authority decides the next topology. It is active only on the leader of the shard that the current topology
+// names as its authority, but every data server has this object.
 //
-// A durable shard decides through its log: a new topology is an entry, checked by compare-and-set, and is not
-// published before it is committed. So two leaders that do not know of each other cannot commit different
-// decisions. A leader makes one change at a time, based on the one before: edits first, then all hand-overs
-// of slots that were requested meanwhile, together. A cache with a backup file writes each decision to its
-// journal first.
+// A durable shard decides through its log. A new topology is a log entry that is checked by compare-and-set,
+// and it is published only after it has been committed. So two leaders that do not know of each other cannot
+// commit different decisions. A cache with a backup file writes each decision to its journal first.
+//
+// A leader makes one change at a time, each based on the previous topology. Edits go first. All slot
+// hand-overs that were requested in the meantime follow together, as one change.
 //
 // The rules are in cluster/control/decision.h.
 #pragma once
@@ -28,30 +29,32 @@ namespace ringhold {
 class Authority {
  public:
   struct Hooks {
-    // See Joiner::bootstrap_cluster. Called at a durable shard only.
+    // See Joiner::bootstrap_cluster(). Called only on a durable shard.
     std::function<void(Topology topology, std::function<void(bool is_created)> done)> bootstrap_cluster;
-    // The name of a connected proxy or server that does not support that level; empty if all do.
+    // Returns the name of a connected proxy or server that does not support `level`, or an empty string if
+    // all support it.
     std::function<std::string(ReleaseLevel level)> older_caller;
   };
-  // `durable` is `shard`, or null at a cache.
+  // `durable` points to the same object as `shard`, or is null on a cache.
   Authority(const World& world, LocalShard& shard, DurableShard* durable, Hooks hooks);
 
-  // Carries out the request, or refuses it; imports go to SlotImporter. `done` gets the answer, perhaps at
-  // once. After kApplied and kConflict, the current topology is the one that the sender should see.
+  // Carries out or refuses the request. Arriving slots are handled by SlotImporter instead. `done` gets the
+  // answer, possibly before handle() returns. After kApplied or kConflict, the sender should be sent the
+  // current topology.
   using Done = std::function<void(const EditResultMessage&)>;
   void handle(const EditMessage& message, const Done& done);
-  // Whether this server decides the next topology.
+  // Returns true if this server decides the next topology.
   bool may_decide() const;
-  // Whether this server's shard has made the present topology, the one after `before`, and so has to send it
-  // to all connected processes.
+  // Returns true if this server's shard made the current topology, which follows `before`. The server then
+  // has to send the topology to all connected processes.
   bool has_made_topology(const TopologyPtr& before) const;
   void report_waits(WaitReport& waits) const;
 
  private:
   using Reply = std::function<void(EditStatus status, const std::string& message)>;
   struct Edit {
-    EditMessage message;  // without its servers or payload
-    std::string text;     // one of these
+    EditMessage message;  // Its `servers` and `payload` are views that are no longer valid.
+    std::string text;     // A copy of the message's `servers` or `payload`.
     Reply reply;
   };
 
@@ -73,12 +76,13 @@ class Authority {
   DurableShard* const durable_;
   TopologyHolder& topology_;
   Hooks hooks_;
-  std::deque<Edit> edits_;                              // edits that wait for the current change
-  std::vector<std::pair<HandOver, Reply>> hand_overs_;  // likewise
-  std::unique_ptr<Timer> settle_timer_;                 // for hand_overs_
-  std::array<MonoTime, 4> settled_at_{};  // when the last topologies with hand-overs were made, ascending
+  std::deque<Edit> edits_;                              // Edits that wait for the current change.
+  std::vector<std::pair<HandOver, Reply>> hand_overs_;  // Hand-overs that wait for the current change.
+  std::unique_ptr<Timer> settle_timer_;                 // Delays `hand_overs_` if they are rate-limited.
+  // When the last topologies with hand-overs were made, in ascending order.
+  std::array<MonoTime, 4> settled_at_{};
   bool is_deciding_ = false;
-  bool has_decided_ = false;  // since its start
+  bool has_decided_ = false;  // True if this server has made a decision since it started.
 };
 
 }  // namespace ringhold

@@ -1,5 +1,5 @@
-// BootstrapSearch: chooses the server that creates a new shard, its bootstrap replica, without a proxy. Runs
-// at the authority's leader.
+// BootstrapSearch chooses the server that creates a new shard, called its bootstrap replica. It runs on the
+// authority's leader, and needs no proxy.
 //
 //   a new shard ─▶ links to its replicas, which get the topology that lists them
 //       ─▶ all have reported what they hold (cluster/control/founders.h)
@@ -25,7 +25,7 @@ class BootstrapSearch final : private PeerLinkHandler {
   BootstrapSearch(const World& world, TopologyHolder& topology, Authority& authority)
       : world_(world), topology_(topology), authority_(authority) {}
 
-  // Every limits::kHousekeepingInterval.
+  // Call this every limits::kHousekeepingInterval.
   void tick();
 
  private:
@@ -36,7 +36,8 @@ class BootstrapSearch final : private PeerLinkHandler {
 
   void on_link_pong(PeerLink& link, const PongMessage& pong) override;
   void on_link_down(PeerLink& link) override;
-  // Shards without a bootstrap replica, as many as limits::kFounderLinks allows to ask.
+  // Returns shards that have no bootstrap replica yet, as many as can be asked over limits::kFounderLinks
+  // links.
   std::vector<ShardSpec> open_shards();
   void sync_links(const std::vector<ShardSpec>& shards);
   void appoint(std::vector<ShardFounder> founders);
@@ -45,8 +46,8 @@ class BootstrapSearch final : private PeerLinkHandler {
   TopologyHolder& topology_;
   Authority& authority_;
   std::map<Address, Server> servers_;
-  TopologyVersion version_;       // the topology that the next two refer to
-  std::set<std::string> caches_;  // names of shards whose servers are caches
+  TopologyVersion version_;       // The topology that `servers_` and `caches_` refer to.
+  std::set<std::string> caches_;  // The names of shards whose servers are caches.
   bool is_appointing_ = false;
   Guard guard_;
 };

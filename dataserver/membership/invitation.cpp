@@ -43,7 +43,8 @@ void Invitation::on_link_up(PeerLink& link) {
 }
 
 void Invitation::on_link_failed(PeerLink& link) {
-  // If a server of another name has answered, the link may still find that the address is an alias.
+  // If a server with a different name answered, the link may still find out that the address is an alias for
+  // it.
   if (!link.answered_by()) end(why_not_reached(link));
 }
 

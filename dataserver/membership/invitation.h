@@ -1,5 +1,5 @@
-// Invitation: carries out MEMBER ADD in a shard without a topology: asks a server with an empty data
-// directory to join, as if it had been started with --join and this server's address.
+// Invitation implements MEMBER ADD in a shard without a topology. It asks a server with an empty data
+// directory to join, as if that server had been started with --join and this server's address.
 #pragma once
 
 #include <functional>
@@ -12,8 +12,8 @@ namespace ringhold {
 
 class Invitation final : private PeerLinkHandler {
  public:
-  // `done` is called once, in a later callback. The message is sent at the end of that turn; after that the
-  // invitation can be destroyed.
+  // `done` is called once, in a later callback. The invitation message is sent at the end of that loop turn,
+  // and the object may be destroyed afterwards.
   using Done = std::function<void(const Result<void>&)>;
   Invitation(const World& world, Placement& placement, const Address& invitee,
              std::chrono::milliseconds timeout, Done done);

@@ -20,8 +20,8 @@ constexpr std::string_view kStaysOutside =
     "servers.json, stop all its servers, run `ringhold cluster forget` if it still has slots, and start them "
     "again";
 
-// A snapshot has its cluster's topology: a proxy that learnt it here would join that cluster, and write
-// there.
+// A snapshot contains the topology of the cluster that it came from. A proxy that learnt that topology from
+// this server would connect to the other cluster, and write there.
 Result<void> refuse_copied_snapshot(Disk& disk, const std::string& directory) {
   const auto names = disk.list_directory(directory);
   if (!names) return names.error();
@@ -36,8 +36,8 @@ Result<void> refuse_copied_snapshot(Disk& disk, const std::string& directory) {
   return {};
 }
 
-// Whether `test` holds for a slot that the topology gives to another shard. A shard that applies the topology
-// deletes the keys of such slots.
+// Returns true if `test` holds for any slot that the topology assigns to another shard. A shard that applies
+// the topology deletes its keys in those slots.
 template <typename Test>
 bool any_foreign_slot(const Topology& topology, const Id128& own, const Test& test) {
   for (std::uint32_t number = 0; number < kAllSlots; ++number) {
@@ -81,7 +81,7 @@ void Joiner::end_start(const Done& done, const Result<void>& outcome) {
 Result<void> Joiner::open_directory() {
   Disk& disk = world_.disk;
   const std::string& data_dir = options_.data_dir;
-  // With this path, the directory would look empty, and the keys lost.
+  // If the server used this path, the directory would look empty, as if the keys had been lost.
   if (disk.file_exists(raft_io::identity_path(data_dir))) {
     return Error{fmt::format(
         "{} is a subdirectory of a data directory: pass its parent directory as --data-dir", data_dir)};
@@ -181,8 +181,8 @@ void Joiner::write_first_topology() {
                               guard_.wrap([this, finish] { world_.scheduler.defer(finish); }));
 }
 
-// `initial`: the members of a shard that this replica creates; otherwise empty. Without `done`, an error
-// stops the server.
+// `initial` has the members of a shard that this replica creates, and is otherwise empty. If `done` is empty,
+// an error stops the server.
 void Joiner::start_replica(const raft::Membership& initial, const Done& done) {
   shard_.open_replica(directory_, identity_, initial, [this, done](const Result<void>& outcome) {
     // A standalone shard, or one made with --bootstrap, serves everything until there is a topology.
@@ -206,7 +206,8 @@ void Joiner::on_election() {
 
 // --- members ---
 
-// A replica that was removed while it was down learns that from others: its own log still lists it.
+// A replica that was removed while it was down learns of its removal from other replicas, because its own log
+// still lists it.
 bool Joiner::is_member() const {
   const raft::Core* core = replica()->core();
   if (core == nullptr || core->removed()) return false;
@@ -214,8 +215,8 @@ bool Joiner::is_member() const {
   return self != nullptr && self->address == placement_.self().text();
 }
 
-// The log lists this replica as a member, but that entry may not be committed, and could be lost with the
-// leader.
+// Returns true if the log lists this replica as a member, but the entry has not been applied. The entry may
+// be uncommitted, and could be lost in a failover.
 bool Joiner::is_joining() const {
   const raft::Core& core = *replica()->core();
   return core.membership().find(identity_.replica) != nullptr &&
@@ -227,8 +228,8 @@ bool Joiner::has_joined() const {
   return is_member() && !is_joining() && replica()->core()->leader();
 }
 
-// A removed replica asks to join again only if the topology lists it or another replica invites it. It may
-// not know that its removal is committed, and its command line may still have --join.
+// A removed replica asks to join again only if the topology lists it or another replica invites it. --join is
+// not enough: the flag may be left over, and the replica may not know that its removal is committed.
 bool Joiner::is_wanted() const {
   const raft::Core& core = *replica()->core();
   const bool has_moved = !core.removed() && core.membership().find(identity_.replica) != nullptr;
@@ -259,8 +260,9 @@ void Joiner::tick() {
   members_.tick();
 }
 
-// Open files can still be written, so nothing else would notice. But no majority may count on them. The only
-// replica of a shard stays, since its memory has the last copy of the keys.
+// Detects that the data directory was deleted. Nothing else would notice, because open files can still be
+// written. The server stops, since no majority may rely on these files. But the only replica of a shard keeps
+// running, because its memory holds the last copy of the keys.
 void Joiner::watch_directory() {
   if (shard_.has_lost_directory() || world_.disk.file_exists(raft_io::identity_path(directory_))) return;
   shard_.lose_directory();
@@ -301,7 +303,7 @@ void Joiner::report_waits(WaitReport& waits) const {
   }
   if (stays_outside_ && shard_.leads() && replica()->topology_version().is_none())
     return waits.add_ongoing(WaitName("edit"), 0, "{}", kStaysOutside);
-  // Nobody waits for a replica that was removed, or that is listed for another shard.
+  // A replica that was removed, or that is listed for another shard, is not expected to catch up.
   const bool has_log = replica() != nullptr && replica()->core() != nullptr;
   if (placement_.is_misplaced() || (has_log && !is_member() && !is_wanted())) return;
   if (const std::string why = why_not_caught_up(); !why.empty())
@@ -333,17 +335,18 @@ bool Joiner::has_foreign_keys(const Topology& topology) const {
                           [this](Slot slot) { return shard_.store().slot_size(slot) > 0; });
 }
 
-// Whether writes that are not applied yet may add some.
+// Returns true if writes that are not applied yet may add keys to slots of other shards.
 bool Joiner::may_get_foreign_keys(const Topology& topology) const {
   return (!replica()->leads_with_all() || replica()->has_unapplied_commands()) &&
          any_foreign_slot(topology, identity_.shard, [](Slot /*slot*/) { return true; });
 }
 
-// Writes this server's topology to the log if that has an older one.
+// Writes this server's topology to the log, if the log's topology is older.
 void Joiner::write_topology() {
   const TopologyVersion version = placement_.topology().version();
   if (version <= replica()->topology_version() || version == writing_) return;
-  // A shard that began without a cluster has the only copy of its keys.
+  // A shard that started outside a cluster has the only copy of its keys, so its first topology must not
+  // delete any.
   const bool is_first = replica()->topology_version().is_none();
   const Topology& topology = *placement_.topology().current();
   if (is_first && may_get_foreign_keys(topology)) return;

@@ -1,4 +1,4 @@
-// Joiner: makes a server with a data directory a replica of its shard. The leader's part is in
+// Joiner makes a server with a data directory into a replica of its shard. The leader's side of joining is in
 // member_keeper.h.
 //
 //   the directory has a log ──────────────────────────────────────────────────▶ continues with it
@@ -6,8 +6,9 @@
 //   empty, --name: waits for a topology that lists it ─┬─ as bootstrap replica ─▶ creates the shard
 //                                                      └─ else asks the others to add it, until they do
 //
-// The replica's id is durable before it is sent to other processes, and a shard's bootstrap replica never
-// changes. So a replica whose directory was wiped counts as a new one, which can only join.
+// The replica's id is on disk before it is sent to other processes, and a shard's bootstrap replica never
+// changes. So a replica whose directory was wiped gets a new id, and can only join the shard, never create it
+// again.
 #pragma once
 
 #include <functional>
@@ -28,23 +29,24 @@ class Joiner final : public ShardObserver, private PeerLinkHandler {
   Joiner(const World& world, const DataServerOptions& options, DurableShard& shard);
   ~Joiner() override;
 
-  // Reads the directory. `done` is called in a later turn, when the replica has started, or is waiting to
-  // join a shard. Precondition: the server's own address is known.
+  // Reads the data directory. `done` is called in a later loop turn, once the replica has started or is
+  // waiting to join a shard. Precondition: the server's own address is known.
   using Done = std::function<void(const Result<void>&)>;
   void start(const Done& done);
-  // Call it when the topology has changed: it may assign this server to a shard.
+  // Call this when the topology has changed. The new topology may assign this server to a shard.
   void follow_topology();
-  // Writes the first topology of a cluster to its shard's log.
+  // Writes the first topology of a cluster to this shard's log.
   void bootstrap_cluster(Topology topology, std::function<void(bool is_created)> done);
-  // The replica at that address has asked this server to join its shard (MEMBER ADD).
+  // Called when the replica at `address` has asked this server to join its shard (MEMBER ADD).
   void on_invite(const std::string& address);
   MemberKeeper& members() { return members_; }
-  // Why this replica cannot stand in for another one yet; empty if it can, or if no shard needs it.
+  // Returns why this replica could not take over from another replica yet. The result is empty if it could,
+  // or if it belongs to no shard.
   std::string why_not_caught_up() const;
   void report_waits(WaitReport& waits) const;
-  // Every limits::kHousekeepingInterval.
+  // Call this every limits::kHousekeepingInterval.
   void tick();
-  // Transfers the leadership, if possible, before this server stops. `done` is called once, perhaps at once.
+  // Tries to transfer the leadership before this server stops. `done` is called once, possibly immediately.
   void transfer_leadership(std::function<void()> done);
   void on_election() override;
 
@@ -75,21 +77,23 @@ class Joiner final : public ShardObserver, private PeerLinkHandler {
   const DataServerOptions& options_;
   DurableShard& shard_;
   Placement& placement_;
-  std::string join_;  // --join, or the address of the last invitation
+  std::string join_;  // The value of --join, or the address of the last invitation.
   std::string directory_;
   std::unique_ptr<FileLock> lock_;
   raft_io::Identity identity_;
   MemberKeeper members_;
   std::unique_ptr<raft_io::IdentitySaver> saver_;
-  bool has_identity_ = false;  // the replica's id is on disk
-  bool is_invited_ = false;    // or was started with --join, and is not a member yet
-  MonoTime next_check_at_{};   // of the members, or for a shard to join
-  // See watch_leader; nullopt: there is a leader.
+  bool has_identity_ = false;  // True once the replica's id is on disk.
+  // True if this server was invited or started with --join, and has not joined yet.
+  bool is_invited_ = false;
+  MonoTime next_check_at_{};  // When tick() next checks the members, or looks for a shard to join.
+  // Nullopt while the shard has a leader. See watch_leader().
   std::optional<MonoTime> leaderless_since_;
   bool is_leaderless_logged_ = false;
-  std::vector<std::unique_ptr<PeerLink>> join_links_;  // used while it asks to join
-  TopologyVersion writing_;                            // the topology that is being written to the log
-  bool stays_outside_ = false;  // that topology would delete keys, so it is not written
+  std::vector<std::unique_ptr<PeerLink>> join_links_;  // Used only while this server asks to join.
+  TopologyVersion writing_;                            // The topology that is being written to the log.
+  // True if the topology in `writing_` is not written after all, because it would delete keys.
+  bool stays_outside_ = false;
   bool led_ = false;
   // The first topology of a cluster, while it is being written to the log.
   struct FirstTopology {

@@ -1,5 +1,5 @@
-// MEMBER ADD, REMOVE and TRANSFER at a data server. (MEMBER LIST is in cluster/admin. In a cluster with a
-// topology, the proxy carries out ADD and REMOVE.) `shard` is null at a cache.
+// MEMBER ADD, REMOVE and TRANSFER on a data server. MEMBER LIST is in cluster/admin. In a cluster with a
+// topology, the proxy carries out ADD and REMOVE. In both functions, `shard` is null on a cache.
 #pragma once
 
 #include <span>
@@ -13,10 +13,10 @@
 
 namespace ringhold {
 
-// REMOVE and TRANSFER. Writes one reply. Precondition: the client's role was checked.
+// Executes MEMBER REMOVE or TRANSFER, and writes one reply. Precondition: the client's role has been checked.
 void execute_member_command(DurableShard* shard, const CommandRow& row,
                             std::span<const std::string_view> args, ReplyWriter& reply);
-// ADD: the server to invite (MemberKeeper::invite), or an error.
+// Validates MEMBER ADD, and returns the address to pass to MemberKeeper::invite().
 Result<Address> server_to_invite(DurableShard* shard, std::span<const std::string_view> args);
 
 }  // namespace ringhold

@@ -32,8 +32,9 @@ void MemberKeeper::on_transfer(const TransferMessage& transfer) {
   const raft::Core& core = *shard_.replica()->core();
   const raft::Member* successor = core.membership().find_at(transfer.address);
   const raft::Progress* progress = successor == nullptr ? nullptr : core.progress(successor->id);
-  // Writes wait while a transfer is tried. A new leader counts all replicas as heard, even the one whose
-  // silence caused its election, so the successor must also have answered a heartbeat of this term.
+  // Writes wait during a transfer, so the successor must be reachable. A new leader treats all replicas as
+  // recently heard from, even the failed leader that it replaces. So the successor must also have answered a
+  // heartbeat in this term.
   if (progress == nullptr || progress->acked_round == 0) return;
   if (world_.clock.turn_time() - progress->heard_at > limits::kPeerHeardOfLate) return;
   if (shard_.replica()->transfer(successor->id).empty())

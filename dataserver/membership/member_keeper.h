@@ -1,5 +1,5 @@
-// MemberKeeper: at a leader, reconciles the shard's members with the topology. The rules are in
-// cluster/control/members.h.
+// MemberKeeper runs on a leader, and changes the shard's Raft membership until it matches the topology. The
+// rules are in cluster/control/members.h.
 #pragma once
 
 #include <memory>
@@ -14,25 +14,26 @@ namespace ringhold {
 
 class MemberKeeper {
  public:
-  // `identity` names the shard, and may still change.
+  // `identity` identifies the shard. It is kept by reference, because it may still change.
   MemberKeeper(const World& world, const DataServerOptions& options, DurableShard& shard,
                const raft_io::Identity& identity)
       : world_(world), options_(options), shard_(shard), identity_(identity) {}
 
-  // A replica asks to join a shard.
+  // Called when a replica asks to join the shard.
   void on_join(const JoinMessage& join);
-  // A proxy asks for another leader.
+  // Called when a proxy asks for the leadership to be transferred.
   void on_transfer(const TransferMessage& transfer);
-  // The members that the topology no longer lists; 0 unless this replica leads.
+  // Returns the number of members that the topology no longer lists, or 0 if this replica is not the leader.
   std::uint64_t unlisted_members() const;
   // Asks a server to join this shard.
   void invite(const Address& invitee, Invitation::Done done);
-  // Every limits::kJoinInterval.
+  // Call this every limits::kJoinInterval.
   void tick();
 
  private:
-  // Also true while the topology lists this server for another shard: other processes are not told then, and
-  // another replica has to take over.
+  // Returns true if this replica is the Raft leader, even if the topology lists this server for another
+  // shard. In that case the leadership is not announced to other processes, and another replica has to take
+  // over.
   bool leads() const { return shard_.replica() != nullptr && shard_.replica()->leads(); }
   control::LedShard led_shard() const;
   void change(const control::MemberChange& change);

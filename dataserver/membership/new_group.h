@@ -1,9 +1,10 @@
-// NewGroup: carries out --force-new-group: a shard whose majority is lost for good continues with this
-// replica only.
+// NewGroup implements --force-new-group: a shard that has permanently lost its majority continues with this
+// replica as its only member.
 //
-// The others may have acknowledged writes that this replica never received, so a person has to confirm it
-// with the shard's id, which only the refusal shows. From then on, the whole log of this replica counts. The
-// others must never come back with their data, or there would be two shards with the same name.
+// The other replicas may have acknowledged writes that this replica never received. So the operator has to
+// confirm the action with the shard's id, which is shown only in the error message. This replica's whole log
+// then counts as committed. The other replicas must never return with their data, or there would be two
+// shards with the same name.
 #pragma once
 
 #include <functional>
@@ -16,10 +17,10 @@ namespace ringhold {
 
 class NewGroup {
  public:
-  // A line for the operator; or an error with what the operator must know first.
+  // Receives a message for the operator, or an error that explains what the operator must know first.
   using Done = std::function<void(const Result<std::string>&)>;
-  // `confirmation`: the shard's id in hex, or another text to get the explanation. `shard` is null at a
-  // cache. Precondition: the data directory has been read. `done` is called once, perhaps at once.
+  // `confirmation` is the shard's id in hex. Any other text produces the explanation. `shard` is null on a
+  // cache. `done` is called once, possibly immediately. Precondition: the data directory has been read.
   NewGroup(Scheduler& scheduler, const DataServerOptions& options, DurableShard* shard,
            const std::string& confirmation, Done done);
 
