@@ -6,7 +6,7 @@
 
 namespace ringhold {
 
-// Changes of packed collections are not described.
+// Packed collections are not followed, because the store does not describe their changes as edits.
 void FollowedValues::follow(const Entry& entry, Database database) {
   if ((entry.is_packed() && !type_row(entry.type()).is_text) ||
       expanded_bytes(entry) <= limits::kMoveEditedBytesMin)

@@ -1,5 +1,5 @@
-// FollowedValues: the large values that a SlotCopy has sent or is sending, each with the edits that the
-// receiver's copy still lacks.
+// FollowedValues tracks the large values that a SlotCopy has sent or is sending. For each value, it collects
+// the edits that the receiver's copy still lacks.
 #pragma once
 
 #include <cstddef>
@@ -17,27 +17,28 @@ class FollowedValues {
  public:
   explicit FollowedValues(const Store& store) : store_(store) {}
 
-  // The value is being sent as it is now. A small one is not followed.
+  // Starts collecting edits for a value that is being sent in its current state. Small values are ignored.
   void follow(const Entry& entry, Database database);
   bool follows(const NamedKey& key) const { return values_.contains(key); }
-  // The value has to be sent again, or is gone.
+  // Stops following a value that was deleted, or that has to be sent again in full.
   void forget(const NamedKey& key);
   void clear();
-  // Where the next edit of the value goes. Null if it is not followed, or if too many edits wait
-  // (limits::kMoveEditsBytesMax).
+  // Returns the list to which the value's next edit should be added. Returns null if the value is not
+  // followed, or if too many edits are waiting (limits::kMoveEditsBytesMax).
   ValueEdits* edits_of(const NamedKey& key);
 
   bool has_edits() const { return bytes_ > 0; }
   std::size_t bytes() const { return bytes_; }
-  // Takes about `bytes_max` bytes of edits, as apply_edits.h has them, but none of the value `incomplete`.
+  // Removes and returns about `bytes_max` bytes of edits, in the format of apply_edits.h. Skips the value
+  // `incomplete`, which is only partly sent.
   std::string take(std::size_t bytes_max, const std::optional<NamedKey>& incomplete);
 
  private:
   const Store& store_;
-  std::size_t bytes_ = 0;  // of all edits
+  std::size_t bytes_ = 0;  // The size of all edits.
   std::map<NamedKey, ValueEdits> values_;
-  std::set<NamedKey> edited_;  // those that may have edits
-  NamedKey taken_last_;        // the next piece begins behind it, so that no value has to wait for the others
+  std::set<NamedKey> edited_;  // The values that may have edits.
+  NamedKey taken_last_;        // take() resumes after this key, so that no value is starved.
 };
 
 }  // namespace ringhold

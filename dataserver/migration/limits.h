@@ -8,22 +8,24 @@
 
 namespace ringhold::limits {
 
-// Kept replies that may be left for behind the fence: as much as kMoveChangedBytesMax of keys.
+// The size of the recorded replies that may be left until after the fence. It equals kMoveChangedBytesMax,
+// the limit for keys.
 inline constinit Knob kMoveRepliesBytesMax = kMiB;
-// A step of a move has one piece of keys for each such time that its quickest round trip takes. So a long way
-// does not make the copy slower than about 8 MB a second.
+// A migration step carries one piece of keys for each such interval in its fastest round trip. So even over a
+// long distance, the copy reaches about 8 MB per second.
 inline constexpr auto kMovePieceTime = std::chrono::milliseconds(4);
-// A step has at most so many pieces: 4 MB, which a shard stores in a few milliseconds.
+// The most pieces in one step. That is 4 MB, which a shard stores in a few milliseconds.
 inline constexpr std::size_t kMoveStepPiecesMax = 128;
-// While the copy catches up with clients, steps grow until one takes this much longer than the quickest: well
-// within kFencePatience.
+// While the copy is catching up with clients, steps grow until a step takes this much longer than the fastest
+// step. This is well within kFencePatience.
 inline constexpr auto kMoveStepTimeMax = std::chrono::milliseconds(200);
-// If so many steps in a row have taken all changes, and yet clients have made too many more for a fence, no
-// later step will do better.
+// The write brake starts if this many consecutive steps have carried all changes, and clients have still made
+// too many new changes for a fence. No later step would do better.
 inline constexpr int kMoveRoundsMax = 3;
-// Then writes are held for at most this long at a time, which is far below clients' deadlines ...
+// The longest time for which the write brake holds writes. This is far below the deadlines of clients.
 inline constexpr auto kMoveHoldTime = std::chrono::milliseconds(500);
-// ... and go on for this long in between; for half as long after each round that has gained nothing.
+// How long the write brake lets writes through between two holds. The time is halved after each round that
+// did not reduce the backlog.
 inline constexpr auto kMoveReleaseTime = std::chrono::milliseconds(100);
 
 }  // namespace ringhold::limits

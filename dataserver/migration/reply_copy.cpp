@@ -5,7 +5,7 @@
 namespace ringhold {
 
 namespace {
-// About what a session or a record takes in a piece, beside the reply.
+// The approximate encoded size of a session or a record, not counting the reply.
 constexpr std::size_t kReplyFramingBytes = 16;
 }  // namespace
 
@@ -24,7 +24,8 @@ std::string ReplyCopy::next(std::size_t bytes_max) {
   return std::string(out.view());
 }
 
-// A session's head is sent as it is now: it tells of records that were acknowledged before their turn.
+// A session's header is sent in its current state, because it covers records that were acknowledged before
+// the pass reached them.
 bool ReplyCopy::continue_pass(ReplyRecords& piece, std::size_t& bytes, std::size_t bytes_max) {
   const ReplyRecords::Sessions& sessions = records_.sessions();
   for (auto next = sessions.lower_bound(pass_->session); next != sessions.end(); ++next) {
@@ -49,7 +50,8 @@ bool ReplyCopy::continue_pass(ReplyRecords& piece, std::size_t& bytes, std::size
   return true;
 }
 
-// An older receiver would not take the reply later, when its slot moves.
+// Omits the reply if its slot is not moving. An older receiver gets all replies now, because it would not
+// accept them later, when their slots move.
 std::string_view ReplyCopy::reply_to_send(const ReplyRecords::Record& record) const {
   const bool stays = record.unit && !slots_[*record.unit] && target_ >= kLevelOfRepliesAhead;
   return stays ? std::string_view() : record.reply;

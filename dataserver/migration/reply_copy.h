@@ -1,9 +1,9 @@
-// ReplyCopy: cuts a shard's kept replies into pieces for another shard, while commands add and acknowledge
-// them. The receiver adds each piece to the earlier ones (ReplyRecords::add).
+// ReplyCopy splits a shard's recorded replies into pieces for another shard, while commands continue to add
+// and acknowledge records. The receiver merges each piece into the earlier pieces (ReplyRecords::add).
 //
-// It goes through the sessions in passes, and each pass takes what has changed since the one before. Every
-// record is sent, so the receiver recognises every retry. A large reply goes along only if its slot may be
-// among those that move. Records of a batch that is not committed yet are never sent.
+// The sessions are scanned in passes, and each pass sends what has changed since the previous pass. Every
+// record is sent, so that the receiver recognises every retry. But a large reply is included only if its slot
+// may be one of the moving slots. Records of an uncommitted batch are never sent.
 #pragma once
 
 #include <cstddef>
@@ -18,37 +18,39 @@ namespace ringhold {
 
 class ReplyCopy {
  public:
-  // `records` outlives it. `target`: the receiver's level. Below kLevelOfRepliesAhead, it takes one piece.
+  // `records` must outlive this object. `target` is the receiver's level. A receiver below
+  // kLevelOfRepliesAhead accepts only a single piece.
   ReplyCopy(const ReplyRecords& records, const SlotSet& slots, ReleaseLevel target)
       : records_(records), slots_(slots), target_(target) {}
 
-  // The slots are fenced, so later records do not concern them.
+  // Called when the slots have been fenced. Later records cannot concern these slots, and are not sent.
   void on_fence() { last_change_ = last_change_.value_or(records_.committed_changes()); }
-  // The next piece, as ReplyRecords::write makes it: about `bytes_max`, and at least one record if any is
-  // left.
+  // Returns the next piece, encoded by ReplyRecords::write(). It has about `bytes_max` bytes, and at least
+  // one record if any is left.
   std::string next(std::size_t bytes_max);
-  // About what is left to send.
+  // Returns an estimate of the bytes that are left to send.
   std::size_t bytes_left() const;
   bool is_done() const { return !pass_ && sent_change_ >= newest_change(); }
 
  private:
   struct Pass {
     std::uint64_t last_change = 0;
-    std::uint64_t session = 0;  // it goes on here
+    std::uint64_t session = 0;  // The pass resumes at this session and sequence.
     std::uint64_t sequence = 0;
   };
 
   std::uint64_t newest_change() const { return last_change_.value_or(records_.committed_changes()); }
-  // Adds to `piece` and `bytes`; false if they are full before the end of the pass.
+  // Adds records to `piece`, and their size to `bytes`. Returns false if the piece is full before the pass
+  // ends.
   bool continue_pass(ReplyRecords& piece, std::size_t& bytes, std::size_t bytes_max);
   std::string_view reply_to_send(const ReplyRecords::Record& record) const;
 
   const ReplyRecords& records_;
   SlotSet slots_;
   ReleaseLevel target_;
-  std::uint64_t sent_change_ = 0;  // the last one of the last complete pass
+  std::uint64_t sent_change_ = 0;  // The last change that a completed pass has covered.
   std::optional<Pass> pass_;
-  std::optional<std::uint64_t> last_change_;  // before the fence
+  std::optional<std::uint64_t> last_change_;  // The last change before the fence.
 };
 
 }  // namespace ringhold

@@ -46,14 +46,14 @@ bool Shipment::takes_replies_ahead() const {
   return target_ >= kLevelOfRepliesAhead && !broken(Bug::kRepliesBehindFence);
 }
 
-// Replies soon expire or are acknowledged, so they wait until every key was sent once.
+// Replies soon expire or are acknowledged, so they are not sent until every key has been sent once.
 Shipment::Step Shipment::next(bool is_fenced) {
   Step step;
   last_step_bytes_ = 0;
   std::size_t pieces = step_size_.pieces();
   if (is_fenced) {
     replies_.on_fence();
-    // One step takes all that was allowed to be left, although not every piece is full.
+    // A single step must carry everything that was left for after the fence, even if its pieces are not full.
     const std::size_t little =
         little_bytes(std::max(limits::kMoveChangedBytesMax, limits::kMoveRepliesBytesMax));
     pieces = std::max(pieces, little / limits::kMovePieceBytes + 2);
@@ -114,7 +114,7 @@ void Shipment::take_functions(Step& step) {
   functions_sent_ = functions.version();
 }
 
-// Those that clients of these units may name.
+// Returns the unsent scripts that clients of the moving slots and databases may call.
 std::vector<ScriptText> Shipment::unsent_scripts() const {
   std::vector<ScriptText> all = shard_.scripts().texts(limits::kMoveScriptBytesMax);
   for (const Tenant& tenant : shard_.store().tenants().all()) {
@@ -126,8 +126,8 @@ std::vector<ScriptText> Shipment::unsent_scripts() const {
   return all;
 }
 
-// Only the target's leader gets scripts, so they go as late as their size allows. They go ahead once: clients
-// may bring new ones without end.
+// Only the target's leader receives scripts, so they are sent as late as their size allows. They are sent
+// before the fence at most once, because clients may keep adding new scripts.
 bool Shipment::has_large_scripts() const {
   if (has_sent_scripts_) return false;
   std::size_t bytes = 0;

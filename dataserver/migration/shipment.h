@@ -1,7 +1,8 @@
-// Shipment: all that one attempt sends to the shard that takes over slots, cut into steps: keys, kept
-// replies, functions and the texts of scripts. Whatever is large goes ahead of the fence.
+// Shipment produces everything that one migration attempt sends to the target shard, divided into steps:
+// keys, recorded replies, functions and script texts. Anything large is sent before the fence, while the
+// slots are still served.
 //
-// Owned by the SlotMigrator, from the target's answer to the first step on.
+// The SlotMigrator creates a Shipment when the target has answered the attempt's first step.
 #pragma once
 
 #include <algorithm>
@@ -22,36 +23,38 @@ namespace ringhold {
 
 class Shipment {
  public:
-  // `target`: the level of the receiver's log.
+  // `target` is the level of the receiver's log.
   Shipment(LocalShard& shard, const SlotSet& slots, ReleaseLevel target);
 
   struct Step {
-    std::vector<std::string> earlier;  // see Arrival
+    std::vector<std::string> earlier;  // See Arrival.
     SlotCopy::Piece keys;
     std::string replies;
     std::string functions;
     bool has_functions_ahead = false;
     bool is_last = false;
     std::vector<ScriptText> scripts;
-    // As views into this step.
+    // Fills `arrival` with views into this step.
     void put_into(Arrival& arrival) const;
   };
-  // With `is_fenced`, the step that takes the rest is the last one.
+  // Returns the next step. If `is_fenced` is true, the step that carries everything remaining is marked as
+  // the last step.
   Step next(bool is_fenced);
-  // The target has taken the last step after that time.
+  // Called when the target has accepted the previous step. `took` is the time that this needed.
   void on_taken(std::chrono::microseconds took);
   std::size_t last_step_bytes() const { return last_step_bytes_; }
-  // The number of the last steps that have each taken all that was left.
+  // Returns how many consecutive steps have each carried everything that was left at the time.
   int rounds() const { return rounds_; }
-  // Whether the rest is small enough to go behind a fence, by its limits and by the speed of the way.
+  // Returns true if the remainder is small enough to be sent after the fence, given the limits and the
+  // measured transfer speed.
   bool is_nearly_done() const;
-  // About what is left of changed keys and replies.
+  // Returns an estimate of the changed keys and replies that are left to send.
   std::size_t bytes_left() const;
   const SlotCopy& keys() const { return keys_; }
 
  private:
   bool takes_replies_ahead() const;
-  // So much of each kind may go behind the fence.
+  // Returns how many bytes of one kind of data may be left until after the fence.
   std::size_t little_bytes(std::size_t limit) const { return std::min(limit, step_size_.quick_bytes()); }
   void take_keys(Step& step, std::size_t pieces);
   void take_functions(Step& step);
@@ -65,11 +68,11 @@ class Shipment {
   ReleaseLevel target_;
   SlotCopy keys_;
   ReplyCopy replies_;
-  std::optional<std::uint64_t> functions_sent_;  // their version
-  std::set<std::uint64_t> scripts_sent_;         // their hashes
+  std::optional<std::uint64_t> functions_sent_;  // The version of the functions that were sent.
+  std::set<std::uint64_t> scripts_sent_;         // The hashes of the scripts that were sent.
   bool has_sent_scripts_ = false;
   StepSize step_size_;
-  std::size_t last_step_bytes_ = 0;  // about
+  std::size_t last_step_bytes_ = 0;  // An estimate.
   int rounds_ = 0;
 };
 

@@ -11,7 +11,7 @@ namespace ringhold {
 
 namespace {
 
-// Keys that are looked at together.
+// The number of keys to scan at a time.
 constexpr std::size_t kStep = 64;
 
 }  // namespace
@@ -30,10 +30,11 @@ SlotCopy::SlotCopy(Store& store, const SlotSet& slots) : store_(store), slots_(s
 }
 
 void SlotCopy::set_target_level(ReleaseLevel level) {
-  // The receiver would let a later deadline overflow when it adds the difference between the clocks.
+  // An older receiver adds the clock difference to each expiry time, and a larger expiry time would overflow.
   if (level < kLevelOfMovedTimes)
     packer_.set_deadline_max(std::numeric_limits<UnixMs>::max() - limits::kClockSkewMax.count());
-  // Before kLevelOfOneOrder a set may have a member twice, which the receiver has once.
+  // Below kLevelOfOneOrder, a set may contain a member twice, which the receiver stores only once. Edits
+  // would not apply correctly then.
   sends_edits_ = level >= kLevelOfValueEdits && store_.level() >= kLevelOfOneOrder;
 }
 
@@ -56,8 +57,8 @@ ValueEdits* SlotCopy::before_edit(const HashedKey& key) {
   return edits;
 }
 
-// If other keys that move are left, the flushed ones are deleted one by one. They are few: a whole database
-// moves together with others only up to limits::kMoveBytesMax.
+// If the flush leaves some of the moving keys, the flushed keys are deleted one by one at the receiver. There
+// are few of them, because an unsharded database moves together with others only up to limits::kMoveBytesMax.
 void SlotCopy::before_flush(std::uint32_t first, std::uint32_t end) {
   bool loses_keys = false;
   bool keeps_keys = false;
@@ -75,7 +76,7 @@ void SlotCopy::before_flush(std::uint32_t first, std::uint32_t end) {
   }
 }
 
-// There is nothing to walk: every key that comes from now on is a change.
+// After the flush there is nothing left to scan. Every key that is created from now on counts as a change.
 void SlotCopy::begin_again() {
   packer_.clear();
   in_parts_.reset();

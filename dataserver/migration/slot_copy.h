@@ -1,8 +1,9 @@
-// SlotCopy: cuts the keys of some slots into pieces for another shard, while clients keep changing them.
+// SlotCopy splits the keys of some slots into pieces for another shard, while clients keep changing the keys.
 //
-// Each key is sent when the walk reaches it, and again if it has changed since; the receiver keeps the last
-// version. So no snapshot is needed: once writes have stopped and everything is sent, both sides are equal.
-// When a large value changes, only the edits are sent (followed_values.h), if the receiver supports them.
+// Each key is sent when the scan reaches it, and again whenever it has changed since. The receiver keeps the
+// last version. So no snapshot is needed: once writes have stopped and everything is sent, both sides are
+// equal. When a large value changes, only the edits are sent (followed_values.h), if the receiver supports
+// edits.
 #pragma once
 
 #include <cstdint>
@@ -21,39 +22,41 @@ namespace ringhold {
 
 class SlotCopy final : private KeyObserver {
  public:
-  // `store` outlives it.
+  // `store` must outlive this object.
   SlotCopy(Store& store, const SlotSet& slots);
   ~SlotCopy() override { store_.stop_observing(*this); }
   SlotCopy(const SlotCopy&) = delete;
   SlotCopy& operator=(const SlotCopy&) = delete;
 
   struct Piece {
-    bool begins_again = false;   // nothing that was sent before counts
-    std::vector<NamedKey> gone;  // keys that were deleted after they had been sent
+    bool begins_again = false;   // If true, the receiver discards everything that was sent before.
+    std::vector<NamedKey> gone;  // Keys that were deleted after they had been sent.
     KeyPiece keys;
-    std::string edits;  // of values that this piece or earlier ones have brought
-    // As views into this piece.
+    std::string edits;  // Edits of values that were sent in this piece or an earlier piece.
+    // Fills `arrival` with views into this piece.
     void put_into(Arrival& arrival) const;
   };
-  // The receiver's release level; until then, kFirstLevel. Call it before the first piece.
+  // Sets the receiver's level, which defaults to kFirstLevel. Call this before the first piece.
   void set_target_level(ReleaseLevel level);
   // Precondition: !is_done()
   Piece next(UnixMs log_time);
   bool is_done() const {
     return !begins_again_ && is_walked() && changed_.empty() && packer_.empty() && !followed_.has_edits();
   }
-  // Every key has been sent once; only changes are left.
+  // Returns true if every key has been sent once, so that only changes are left.
   bool is_walked() const { return has_packed_all() && (packer_.empty() || packs_changed_); }
-  // The rest can be sent in a moment.
+  // Returns true if so little is left that it can be sent almost instantly.
   bool is_nearly_done() const;
-  // The memory of the keys and edits that have to be sent again. It looks at each such key.
+  // Returns the size of the keys and edits that have to be sent again. This looks up every changed key.
   std::size_t changed_bytes() const;
-  // A value is partly sent, and what is sent of it will count: its end is worth waiting for.
+  // Returns true if a value is partly sent, and the sent parts are still valid. It is then worth waiting for
+  // the rest of that value.
   bool is_within_value() const { return in_parts_ && followed_.follows(*in_parts_); }
-  // The last piece could not take all edits that were ready.
+  // Returns true if the last piece could not carry all waiting edits.
   bool is_behind_edits() const { return is_behind_edits_; }
-  // How many more pieces it takes until few keys are left, if each gains as much on the writes as the last
-  // one; none: that one has gained nothing. Precondition: is_walked()
+  // Estimates how many more pieces are needed until only a few keys are left, assuming that each piece
+  // reduces the backlog as much as the last piece did. Returns nullopt if the last piece did not reduce the
+  // backlog. Precondition: is_walked()
   std::optional<std::size_t> pieces_to_catch_up() const;
 
  private:
@@ -75,17 +78,17 @@ class SlotCopy final : private KeyObserver {
 
   Store& store_;
   SlotSet slots_;
-  ScanPosition position_;          // keys from here on have not been sent yet
-  std::vector<NamedKey> skipped_;  // nor have these: the walk passed them when its piece was full
-  std::set<NamedKey> changed_;     // of those before position_
-  std::size_t left_before_ = 0;    // the size of changed_ after the piece before the last
-  std::size_t left_ = 0;           // ... and after the last
+  ScanPosition position_;          // Keys from this position on have not been sent yet.
+  std::vector<NamedKey> skipped_;  // Unsent keys that the scan passed while the piece was full.
+  std::set<NamedKey> changed_;     // The keys before `position_` that have changed.
+  std::size_t left_before_ = 0;    // The size of `changed_` after the second-to-last piece.
+  std::size_t left_ = 0;           // The size of `changed_` after the last piece.
   KeyPacker packer_;
-  std::optional<NamedKey> in_parts_;  // the key whose value packer_ has in parts
-  FollowedValues followed_{store_};   // none of them is in changed_
+  std::optional<NamedKey> in_parts_;  // The key whose value `packer_` has split into parts.
+  FollowedValues followed_{store_};   // No followed value is in `changed_`.
   bool sends_edits_ = false;
   bool is_behind_edits_ = false;
-  bool packs_changed_ = false;  // the walk's keys have all left packer_
+  bool packs_changed_ = false;  // True once all keys from the scan have left `packer_`.
   bool begins_again_ = false;
 };
 

@@ -15,8 +15,8 @@
 
 namespace ringhold {
 
-// With two voters of three the keys are safe, but unavailable if either fails. So a move waits a little for
-// all of them before it begins.
+// With two of three voters the keys are safe, but they become unavailable if either voter fails. So a
+// migration waits a short time for all voters before it begins.
 bool SlotImporter::has_voters_for(const Arrival& arrival, const raft::Membership& members,
                                   const Shard& listed) {
   if (members.voters() >= listed.replicas.size() || broken(Bug::kSlotsBeforeVoters)) {

@@ -1,5 +1,5 @@
-// SlotImporter: at a shard's leader, writes the slots that another shard hands over to the log, with their
-// keys.
+// SlotImporter runs on a shard's leader. It writes the slots that another shard hands over, with their keys,
+// to the log.
 #pragma once
 
 #include <functional>
@@ -16,30 +16,32 @@ class SlotImporter {
  public:
   SlotImporter(Clock& clock, LocalShard& shard) : clock_(clock), shard_(shard) {}
 
-  // Imports one step (EditAsk::kArrival). kApplied: the step has taken effect, now or before; kRefused: this
-  // shard knows nothing of the attempt, which has to begin again; kNotReady: not yet, and the message says
-  // why.
+  // Imports one step (EditAsk::kArrival). The status of the answer is one of:
+  // - kApplied: the step has taken effect, now or earlier.
+  // - kRefused: this shard does not know the attempt, so the sender has to start again.
+  // - kNotReady: the step cannot be accepted yet, and the message says why.
   using Done = std::function<void(const EditResultMessage&)>;
   void handle(const EditMessage& request, const Done& done);
 
  private:
-  // Differences between the sender's log time and this shard's, as seen when messages arrived.
+  // Samples of the difference between the sender's log time and this shard's, taken when messages arrived.
   struct Comparison {
     MoveAttempt attempt;
     int times = 0;
     UnixMs least = 0;
   };
 
-  // Empty if the step can be taken.
+  // Returns an empty string if the step can be accepted.
   std::string why_not_ready(const Arrival& arrival);
   bool has_voters_for(const Arrival& arrival, const raft::Membership& members, const Shard& listed);
-  // How far this shard's log time is ahead of the sender's; nothing if the message may just have taken long.
+  // Returns how far this shard's log time is ahead of the sender's. Returns nullopt if more samples are
+  // needed, because the difference may only be network delay.
   std::optional<UnixMs> time_ahead(const Arrival& open);
 
   Clock& clock_;
   LocalShard& shard_;
-  std::optional<MonoTime> waits_since_;      // for more voters
-  std::map<Id128, Comparison> comparisons_;  // by the shard that hands over
+  std::optional<MonoTime> waits_since_;      // When this shard began to wait for more voters.
+  std::map<Id128, Comparison> comparisons_;  // Keyed by the sending shard.
 };
 
 }  // namespace ringhold

@@ -22,9 +22,11 @@ namespace {
 
 // The reason for a missing answer is reported only after this time.
 constexpr std::chrono::seconds kSlowAnswer{1};
-// Other shards get a new topology from a proxy. If there is none, this server sends it after this time.
+// Other shards normally get a new topology from a proxy. In case there is no proxy, this server sends it
+// after this delay.
 constexpr std::chrono::milliseconds kTopologyPushDelay{10};
-// All shards begin a move at the same moment. Under load, their TLS handshakes are spread over this time.
+// All shards begin a migration at the same moment. Under load, their TLS handshakes are spread over this
+// time.
 constexpr std::chrono::milliseconds kHandshakeSpread{800};
 
 constexpr std::string_view kWaitsForArchive =
@@ -71,7 +73,7 @@ MoveFacts SlotMigrator::facts() const {
   facts.archive_waits = archive_waits();
   facts.pinned = shard_.state().loader().pinned() | shard_.locks().stuck_slots();
   facts.bytes_of = [this](std::uint32_t unit) { return bytes_of_unit(shard_.store(), unit); };
-  // Only the choice of the next step before the fence needs this, and it takes some time.
+  // This check is expensive, and is needed only to choose the next step before the fence.
   const bool is_needed = attempt_.shipment != nullptr && !is_in_step_ && !is_paused_ && !facts.fence;
   facts.is_little_left = is_needed && attempt_.shipment->is_nearly_done();
   if (facts.topology == nullptr) return facts;
@@ -89,7 +91,8 @@ bool SlotMigrator::is_emptied() const {
   return own != nullptr && own->leaves;
 }
 
-// An archiver finds a shard only while the topology has it.
+// An archiver can only find a shard that is in the topology. So a leaving shard stays until continuous
+// backups have the end of its log.
 bool SlotMigrator::archive_waits() const {
   if (!is_emptied()) return false;
   const auto stored = shard_.state().claims().stored_by_followers(shard_.clock().fresh());
@@ -165,10 +168,11 @@ void SlotMigrator::tick() {
   reconcile();
 }
 
-// A fence that enters the log after all is taken back, like that of an earlier leader.
+// If the fence is committed after all, it is revoked later, like the fence of an earlier leader.
 void SlotMigrator::end_overdue_step() {
   const MonoTime now = world_.clock.turn_time();
-  // No command could be served during a script anyway, and the fence goes before the next one.
+  // Time spent in a script does not count. No command could be served then anyway, and the fence precedes the
+  // next script.
   if (fencing_since_ && shard_.work().is_busy()) fencing_since_ = now;
   const std::size_t bytes = attempt_.shipment == nullptr ? 0 : attempt_.shipment->last_step_bytes();
   const std::chrono::milliseconds transfer(bytes * 1000 / limits::kTransferBytesPerSecondMin);
@@ -196,7 +200,8 @@ std::uint64_t SlotMigrator::bytes_of_set() const {
   return bytes;
 }
 
-// A full target also refuses the steps that would delete keys there. Only a new attempt drops those.
+// A full target also refuses the steps that would delete keys there. Only a new attempt makes it drop those
+// keys.
 bool SlotMigrator::is_target_full_of_deleted_keys() const {
   const auto leader = leaders_.find(asked_);
   return mover_.set() != nullptr && leader != leaders_.end() &&
@@ -225,13 +230,13 @@ void SlotMigrator::reconcile() {
     attempt_ = {};
     placement_.close_slots({});
   }
-  // While a fence that was given up is not committed, the next one would fare no better.
+  // While an abandoned fence is still uncommitted, a new fence would be stuck too.
   if (is_fence_pending_) return;
   if (step == MoveStep::kCopy) brake_if_behind(now);
   if (step != MoveStep::kNone) carry_out(step);
 }
 
-// What goes behind the fence must be small, however fast clients write.
+// The data that is left for after the fence must be small, no matter how fast clients write.
 void SlotMigrator::brake_if_behind(const MoveFacts& now) {
   if (now.fence || !now.authority_answers || !attempt_.walked_at) return;
   const bool is_late = world_.clock.turn_time() - *attempt_.walked_at >= limits::kMovePatience &&
@@ -255,10 +260,11 @@ void SlotMigrator::end_step() {
   fencing_since_.reset();
 }
 
-// Keeps clients for the authority and the present target, and for a past target until it has the topology.
+// Keeps a LeaderClient for the authority and for the current target. The client for an earlier target is kept
+// until that shard has the topology.
 void SlotMigrator::sync_leader_clients() {
   const Topology* topology = moves_.topology().get();
-  // Followers see the fence, too, but have nothing to ask.
+  // Followers also see the fence, but they send no requests.
   const bool is_needed = mover_.set() != nullptr ||
                          (placement_.is_handing_over() && shard_.serving_term() != 0) || !is_confirmed_ ||
                          is_emptied();
@@ -275,7 +281,7 @@ void SlotMigrator::sync_leader_clients() {
   });
   if (!is_needed || topology == nullptr) return;
   const Shard* target = mover_.set() == nullptr ? nullptr : topology->find_shard(mover_.set()->to);
-  // Not while commands wait for the answer.
+  // Do not delay the handshakes while commands are waiting for the answer.
   const bool may_spread = load_.is_high() && !placement_.is_handing_over() && is_confirmed_;
   const auto spread = may_spread ? kHandshakeSpread : std::chrono::milliseconds(0);
   for (const Shard* shard : {topology->find_shard(topology->authority), target}) {
@@ -333,7 +339,8 @@ void SlotMigrator::send_more() {
     attempt_.walked_at = world_.clock.turn_time();
   leaders_.at(mover_.set()->to)->send_scripts(std::move(step.scripts));
   const MoveStep kind = step.is_last ? MoveStep::kEnd : MoveStep::kCopy;
-  // Shared by the copies of the function, which is called for each attempt to send it.
+  // The step is held by shared_ptr because the function is copied. It is called once for each try to send the
+  // step.
   send(kind, [this, shared = std::make_shared<const Shipment::Step>(std::move(step))](Arrival& arrival) {
     shared->put_into(arrival);
     if (shared->is_last && attempt_.target_level >= kLevelOfArchives && !broken(Bug::kHandOverWithoutTime))
@@ -381,8 +388,8 @@ void SlotMigrator::give_up_attempt(std::string_view why) {
   is_paused_ = true;
 }
 
-// Clients get two thirds of the time, also at the target, which may import from several shards at once. The
-// pause delays no command, because the slots are still served.
+// Pauses so that clients get two thirds of the time. This also holds at the target, which may import from
+// several shards at once. The pause delays no command, because the slots are still being served.
 void SlotMigrator::pause_for_clients() {
   const std::uint64_t commands = load_.client_commands();
   const bool has_clients = std::exchange(commands_seen_, commands) != commands;
@@ -419,7 +426,8 @@ void SlotMigrator::fence() {
   });
   if (broken(Bug::kFenceNotLogged)) return world_.scheduler.defer([resume] { resume(true); });
   const Fence fence{set.attempt, set.number, set.slots};
-  // No new transaction gets these slots. Those that have them end first, so locks never move.
+  // No new transaction can lock these slots now. Transactions that hold locks on them finish first, so locks
+  // never have to move.
   shard_.locks().when_clear(guard_.wrap([this, fence, resume, step = steps_] {
     step == steps_ ? shard_.propose(encode_payload(fence), /*is_barrier=*/true, resume) : resume(false);
   }));

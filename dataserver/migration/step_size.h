@@ -1,5 +1,5 @@
-// StepSize: decides how many pieces of keys one step of a move has. A step costs a round trip and a commit,
-// however small it is, and a large one delays the clients of both shards. Pure.
+// StepSize decides how many pieces of keys go into one step of a slot migration. Even the smallest step costs
+// a round trip and a commit, while a large step delays the clients of both shards. The class is pure.
 #pragma once
 
 #include <chrono>
@@ -9,11 +9,12 @@ namespace ringhold {
 
 class StepSize {
  public:
-  // A step of `bytes` was answered after `took`. `is_behind`: it could not take all the changes that clients
-  // had made.
+  // Records that a step of `bytes` was answered after `took`. `is_behind` is true if the step could not carry
+  // all the changes that clients had made.
   void record(std::size_t bytes, std::chrono::microseconds took, bool is_behind);
   std::size_t pieces() const { return pieces_; }
-  // What the steps so far have shown to arrive well within limits::kFencePatience; one piece at the least.
+  // Returns how many bytes can be sent well within limits::kFencePatience, judging by the steps so far. The
+  // result is at least one piece.
   std::size_t quick_bytes() const;
 
  private:

@@ -1,6 +1,7 @@
-// WriteBrake: lets a copy catch up with clients that change more than it can send. It holds the shard's
-// writes and releases them in turn, until it is stopped. A release is shorter after each round that has
-// gained nothing, so the copy wins in the end, and no write is held for longer than limits::kMoveHoldTime.
+// WriteBrake lets a slot migration catch up with clients that change data faster than it can be sent. Until
+// it is stopped, the brake alternately holds and releases the shard's writes. After each round that did not
+// reduce the backlog, the release gets shorter. So the migration finishes eventually, and no write is held
+// for longer than limits::kMoveHoldTime.
 //
 // Owned by the SlotMigrator, on its loop.
 #pragma once
@@ -18,10 +19,11 @@ namespace ringhold {
 
 class WriteBrake {
  public:
-  // `bytes_left`: what the copy still has to send. It is called between start() and stop().
+  // `bytes_left` returns how much the migration still has to send. It is called only between start() and
+  // stop().
   WriteBrake(Scheduler& scheduler, LocalShard& shard, std::function<std::size_t()> bytes_left);
 
-  // Does nothing if it is on.
+  // Does nothing if the brake is already on.
   void start();
   void stop();
   bool is_on() const { return timer_->active(); }
@@ -33,7 +35,7 @@ class WriteBrake {
   std::function<std::size_t()> bytes_left_;
   std::unique_ptr<Timer> timer_;
   std::chrono::microseconds release_time_{};
-  std::optional<std::size_t> left_after_hold_;  // the last one
+  std::optional<std::size_t> left_after_hold_;  // The backlog at the end of the last hold.
 };
 
 }  // namespace ringhold
