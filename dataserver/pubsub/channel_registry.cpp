@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::string_view kUnsubscribed = "+OK\r\n";
 
-// Whether the channel or pattern may match a channel of keyspace notifications.
+// Returns true if the channel or pattern may match a keyspace notification channel.
 bool may_match_key_events(ChannelKind kind, std::string_view name) {
   constexpr std::string_view kPrefix = "__key";
   const std::size_t plain = kind == ChannelKind::kPattern ? name.find_first_of("*?[\\") : name.size();
@@ -107,8 +107,8 @@ bool ChannelRegistry::has_no_receiver(const ChannelName& name) const {
   return has_none;
 }
 
-// If the channel is another shard's, this server knows only the matching patterns, and the subscribers that
-// have selected the publisher's database (cluster/upstream/counted_subscriptions.h).
+// If the channel belongs to another shard, this server knows only the matching patterns, and the subscribers
+// that have selected the publisher's database (cluster/upstream/counted_subscriptions.h).
 std::size_t ChannelRegistry::count_receivers(const SentMessage& message, Database database) const {
   std::size_t receivers = 0;
   const auto add = [&receivers](const Subscribers& subscribers) {
@@ -163,7 +163,7 @@ bool ChannelRegistry::feed(const ChannelName& name, std::string_view text) {
   return missed.empty();
 }
 
-// If all servers know the channel, only one of them sends the message.
+// A channel that is registered at every leader is counted and listed only by the owner of its slot.
 bool ChannelRegistry::is_served_here(const ChannelName& name, const Subscribers& subscribers) const {
   return !subscribers.is_everywhere || shard_.placement().ownership().owns(slot_of(name.text, name.home));
 }

@@ -1,8 +1,9 @@
-// ChannelRegistry: the subscriptions at this server, and the delivery of messages to them.
+// ChannelRegistry holds the subscriptions at this server, and delivers messages to them.
 //
 // A message is delivered by the leader of the shard that owns the channel's slot, so all subscribers see the
-// same order. Patterns and channels of key events are registered at every leader. Subscriptions are not in
-// the log: clients are registered again at each new leader (cluster/upstream/remote_subscriptions.h).
+// same order. Patterns and keyspace notification channels are registered at every leader. Subscriptions are
+// not logged. Instead, they are registered again at each new leader
+// (cluster/upstream/remote_subscriptions.h).
 #pragma once
 
 #include <cstddef>
@@ -37,42 +38,45 @@ class ChannelRegistry final : public HeldRequests, public ShardObserver, private
   ChannelRegistry(const ChannelRegistry&) = delete;
   ChannelRegistry& operator=(const ChannelRegistry&) = delete;
 
-  // Subscribes: the command is LISTEN or LISTEN_EVERYWHERE.
+  // Adds a subscription. The command is LISTEN or LISTEN_EVERYWHERE.
   void add(const HeldRequest& held, HeldRequestHandler& handler, std::uint64_t request) override;
   void cancel(HeldRequestHandler& handler, std::uint64_t request) override;
   void forget(HeldRequestHandler& handler) override;
 
   BufferMemory& memory() const { return world_.network.memory(); }
-  // After a change of leader or slots, subscriptions may be arriving until then, so messages should wait.
+  // Returns the time until which subscriptions may still be arriving after a change of leader or slots.
+  // Messages should be held back until then.
   MonoTime settled_at() const { return settled_at_; }
-  // Whether no subscription matches the channel, and none is about to return after a change of leader or
-  // slots.
+  // Returns true if no subscription matches the channel, and none is about to be registered again after a
+  // change of leader or slots.
   bool has_no_receiver(const ChannelName& name) const;
-  // Returns the number of clients that receive it.
+  // Delivers a message, and returns the number of clients that receive it.
   std::size_t send(const ChannelName& name, std::string_view text);
 
-  // Sends a message of a feed, but not to links that are congested; then it returns false. Their
-  // subscriptions to a prefix end soon, which tells their clients of the gap.
+  // Sends a message on a feed, that is, MONITOR output or a tracking broadcast. Congested links are skipped,
+  // and the result is then false. A skipped link's subscriptions to the prefix are ended soon afterwards, so
+  // that its clients know that they missed a message.
   bool feed(const ChannelName& name, std::string_view text);
   void for_each_prefix(const std::function<void(const ChannelName&)>& visit) const;
   bool has(const ChannelName& name) const { return names_.contains(name); }
 
-  // PUBSUB ...
+  // Answers the PUBSUB subcommands.
   void answer(const Call& call, ReplyWriter& reply) const;
 
-  // This server's share of PUBSUB NUMSUB, SHARDNUMSUB or NUMPAT, which clients of Redis Cluster add up over
-  // all nodes: its own clients, and the clients of proxies for the channels that it serves.
+  // Answers PUBSUB NUMSUB, SHARDNUMSUB or NUMPAT for a Redis Cluster client, which adds up the answers of all
+  // nodes. This server counts its own clients, plus the clients of proxies for the channels that it serves.
   void answer_share(const CommandRow& row, std::span<const std::string_view> args, ReplyWriter& reply) const;
-  // A client of this server has subscribed, or unsubscribed.
+  // These two functions count the subscriptions of clients that are connected directly to this server.
   void add_own(const ChannelName& name) { ++own_[name]; }
   void remove_own(const ChannelName& name);
 
   void on_leader_changed() override { on_ownership_changed(); }
   void on_ownership_changed() override;
 
-  // Reports whether any subscription may match a keyspace notification. KeyspaceNotifications sets it.
+  // Called with whether any subscription may match a keyspace notification. KeyspaceNotifications sets this
+  // hook.
   std::function<void(bool has_subscribers)> on_key_subscribers;
-  // Likewise for the two feeds.
+  // These two hooks report whether there are subscribers to tracking broadcasts and to MONITOR.
   std::function<void(bool has_subscribers)> on_prefix_subscribers;
   std::function<void(bool has_subscribers)> on_monitors;
 
@@ -83,8 +87,8 @@ class ChannelRegistry final : public HeldRequests, public ShardObserver, private
     std::set<std::uint64_t> requests;
   };
   struct Subscribers {
-    std::vector<Group> groups;      // in the order of arrival
-    std::unique_ptr<Glob> pattern;  // null: not a pattern
+    std::vector<Group> groups;      // In order of arrival.
+    std::unique_ptr<Glob> pattern;  // Null unless the name is a pattern.
     bool is_everywhere = false;
     bool matches_key_events = false;
   };
@@ -106,9 +110,9 @@ class ChannelRegistry final : public HeldRequests, public ShardObserver, private
   World world_;
   LocalShard& shard_;
   std::map<ChannelName, Subscribers> names_;
-  std::size_t key_event_names_ = 0;  // number of names that may match channels of key events
+  std::size_t key_event_names_ = 0;  // The number of names that may match a keyspace notification channel.
   std::map<Request, ChannelName> requests_;
-  std::map<ChannelName, std::size_t> own_;  // see add_own
+  std::map<ChannelName, std::size_t> own_;  // See add_own().
   MonoTime settled_at_{};
   bool has_led_ = false;
   TopologyVersion served_since_;

@@ -13,7 +13,7 @@ namespace ringhold {
 
 namespace {
 
-// Appends the argument as Redis quotes it. False if the line is full.
+// Appends the argument, quoted as in Redis. Returns false if the line is full.
 bool append_quoted(std::string& line, std::string_view argument) {
   constexpr std::string_view kEscaped = "\\\"\n\r\t\a\b";
   constexpr std::string_view kLetters = "\\\"nrtab";
@@ -59,11 +59,11 @@ CommandMonitor::CommandMonitor(const World& world, LocalShard& shard, ChannelReg
   };
 }
 
-// Like Redis, it leaves out administrative commands.
+// As in Redis, administrative commands are not reported.
 void CommandMonitor::report(const Call& call, std::string_view client) {
   const auto add_word = [&](std::string_view word) { add_line({&word, 1}, call.database, client); };
   if (call.row->role >= Role::kAdmin) return;
-  // A command that waits for keys of several slots shows in its first OFFER, and not in its takes.
+  // A blocking command on keys of several slots is reported at its first OFFER, but not at its takes.
   if (call.row->id == CommandId::kOffer) {
     std::vector<std::string_view> shown;
     if (decode_arguments(call.args[kOfferShownArgument], shown) && !shown.empty())
@@ -82,14 +82,14 @@ void CommandMonitor::report(const Call& call, std::string_view client) {
   if (is_multi) add_word("exec");
 }
 
-// Administrators see the commands of tenants too, under the numbers from 17 on.
+// Administrators also see the commands of tenants, under database numbers from 17 on.
 void CommandMonitor::add_line(std::span<const std::string_view> args, Database database,
                               std::string_view client) {
   add_line_for(store_.tenants().home_of(database), store_.tenants().number_of(database), args, client);
   if (database.is_for_tenants()) add_line_for({}, database.number, args, client);
 }
 
-// A reply may be half written into the link of a subscriber, so the lines leave later.
+// The lines are sent later, because a reply may be only half written to a subscriber's link right now.
 void CommandMonitor::add_line_for(Database home, int number, std::span<const std::string_view> args,
                                   std::string_view client) {
   if (!channels_.has({ChannelKind::kMonitor, home, ""})) return;

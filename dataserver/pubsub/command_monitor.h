@@ -1,5 +1,5 @@
-// CommandMonitor: reports the commands that this leader accepts, and the calls of its scripts, to the clients
-// that have sent MONITOR. One per server.
+// CommandMonitor reports the commands that this leader accepts, and the calls that scripts make, to the
+// clients that have sent MONITOR. There is one object per server.
 #pragma once
 
 #include <map>
@@ -23,14 +23,14 @@ class CommandMonitor {
   void send(Database home);
 
   struct Feed {
-    std::string lines;  // of this turn, as simple strings
+    std::string lines;  // The lines of this loop turn, as RESP simple strings.
     std::uint64_t dropped = 0;
   };
 
   World world_;
   const Store& store_;
   ChannelRegistry& channels_;
-  std::map<Database, Feed> feeds_;  // by ChannelName::home
+  std::map<Database, Feed> feeds_;  // Keyed by ChannelName::home.
   Guard guard_;
 };
 

@@ -1,6 +1,6 @@
-// HeldMessages: says when the PUBLISH commands of one link go on, which wait until subscribers have found
-// this server (ChannelRegistry::settled_at). They keep their order; sent back, one could be overtaken by the
-// next.
+// HeldMessages delays the PUBLISH commands of one link until the subscribers have found this server
+// (ChannelRegistry::settled_at). The commands are released in order. If they were sent back to be retried
+// instead, a later command could overtake an earlier one.
 #pragma once
 
 #include <deque>
@@ -24,12 +24,13 @@ class HeldMessages {
       : world_(world), release_(std::move(release)) {}
 
   bool empty() const { return held_.empty(); }
-  // Beyond limits::kHeldMessageBytesMax, the oldest are released before this returns.
+  // If the held messages exceed limits::kHeldMessageBytesMax, the oldest are released before this function
+  // returns.
   void add(const Held& message) {
     bytes_ += held_.emplace_back(message).bytes;
     release_due();
   }
-  // Releases all of them at the next add(), or in a later callback.
+  // Causes all held messages to be released, at the next add() or in a later callback.
   void expire() {
     is_expired_ = true;
     timer_->start(std::chrono::milliseconds(0));

@@ -17,7 +17,8 @@ KeyTracking::KeyTracking(Scheduler& scheduler, LocalShard& shard, ChannelRegistr
       channels_(channels),
       send_(std::move(send)),
       feed_bytes_max_(std::min(limits::kFeedBytesMax, limits::tracking_share(channels.memory().limit(), 2))) {
-  table_.count_in(channels.memory(), 2);  // the other one is its router's
+  // This is one of the process's two tables. Its router has the other.
+  table_.count_in(channels.memory(), 2);
   channels.on_prefix_subscribers = [this](bool has_subscribers) {
     has_prefixes_ = has_subscribers;
     observe();
@@ -65,7 +66,7 @@ void KeyTracking::before_flush(std::uint32_t first, std::uint32_t end) {
   send_soon();
 }
 
-// The keys of a slot that has moved are unchanged, and their readers were told at its fence.
+// Dropping a slot that has moved does not change its keys, and their readers were notified at the fence.
 void KeyTracking::before_drop(Slot slot) {
   if (shard_.placement().ownership().owns(slot)) before_flush(slot.value, slot.value + 1U);
 }

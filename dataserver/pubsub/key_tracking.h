@@ -1,7 +1,8 @@
-// KeyTracking: the shard's half of client-side caching. It records which link has read which key, reports the
-// key's next change to that link, and broadcasts changed keys to the subscribers of their prefixes.
+// KeyTracking is the shard's side of client-side caching. It records which link has read which key, and
+// reports the key's next change to that link. It also broadcasts changed keys to the subscribers of their
+// prefixes.
 //
-// One per server. Nothing of it is in the log. The rules are in common/tracking/README.md.
+// There is one object per server. Its state is not logged. The rules are in common/tracking/README.md.
 #pragma once
 
 #include <bitset>
@@ -18,15 +19,16 @@ namespace ringhold {
 
 class KeyTracking final : public ShardObserver, private KeyObserver {
  public:
-  // Stands for a link where the server's own clients read.
+  // The link id that stands for the clients that are connected directly to this server.
   static constexpr std::uint64_t kOwnClients = 0;
-  // Gets encoded invalidations for a link, which may have gone. Called outside commands.
+  // Receives the encoded invalidations for a link, which may have closed by now. Never called during a
+  // command.
   using Send = std::function<void(std::uint64_t link, std::string_view invalidations)>;
 
   KeyTracking(Scheduler& scheduler, LocalShard& shard, ChannelRegistry& channels, Send send);
   ~KeyTracking() override { shard_.store().stop_observing(*this); }
 
-  // Call it before a command with TrackingFlags is executed. It may set the call's `noloop_client`.
+  // Call this before executing a command that has TrackingFlags. It may set the call's `noloop_client`.
   void on_command(Call& call, std::uint8_t flags, std::uint64_t client, std::uint64_t link);
 
   void on_leader_changed() override;
@@ -56,17 +58,17 @@ class KeyTracking final : public ShardObserver, private KeyObserver {
   ChannelRegistry& channels_;
   Send send_;
   TrackingTable table_{[this](const TrackingTable::Entry& entry) { report(entry); }};
-  std::map<std::uint64_t, Outbox> outboxes_;  // by link
-  std::bitset<kAllSlots> flushed_;            // in this turn
-  DatabaseSet flushed_homes_;                 // see ChannelName
-  // For broadcasts: the keys that have changed in this turn, with their writers.
+  std::map<std::uint64_t, Outbox> outboxes_;  // Keyed by link.
+  std::bitset<kAllSlots> flushed_;            // The slots that were flushed in this loop turn.
+  DatabaseSet flushed_homes_;                 // The homes of the flushed databases. See ChannelName::home.
+  // The keys that have changed in this loop turn, each with its writer. Used for broadcasts.
   std::map<std::pair<std::string, Database>, std::uint64_t> changed_;
   std::size_t changed_bytes_ = 0;
-  const std::size_t feed_bytes_max_;  // of those, and of each outbox
-  std::uint64_t term_ = 0;            // in which the table's keys were read
+  const std::size_t feed_bytes_max_;  // The size limit of `changed_`, and of each outbox.
+  std::uint64_t term_ = 0;            // The term in which the keys in `table_` were read.
   bool has_prefixes_ = false;
   bool is_observing_ = false;
-  bool is_by_server_ = false;  // the next change is no client's
+  bool is_by_server_ = false;  // True if the next change is an expiry or eviction, not a client's write.
   bool sends_soon_ = false;
   Guard guard_;
 };

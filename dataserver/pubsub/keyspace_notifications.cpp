@@ -12,7 +12,7 @@ namespace ringhold {
 
 namespace {
 
-// A script's writes are not in the log before it ends.
+// How often to check again while a script's writes are not yet in the log.
 constexpr auto kScriptPause = std::chrono::milliseconds(5);
 
 std::pair<std::string_view, KeyEventClass> name_and_class(KeyEvent event) {
@@ -57,7 +57,7 @@ void KeyspaceNotifications::on_event(KeyEvent what, const HashedKey& key) {
   const bool overwrote = std::exchange(overwrites_, what == KeyEvent::kOverwritten);
   if (overwrites_ || (overwrote && what == KeyEvent::kNew)) return;
   NamedKey name{database_of(key.slot), std::string(key.bytes)};
-  // A durable shard evicts by deleting.
+  // A durable shard evicts a key by logging a deletion.
   if (what == KeyEvent::kDel && shard_.is_evicting(name)) what = KeyEvent::kEvicted;
   const auto [event, which] = name_and_class(what);
   const std::size_t position = events_.size();
@@ -91,8 +91,9 @@ bool KeyspaceNotifications::is_enabled(KeyEventClass which) const {
          classes_.find(static_cast<char>(which)) != std::string::npos;
 }
 
-// A leader may be ahead of its log all the time, with one batch after the other. A deposed one keeps no
-// events: its batch may be taken back.
+// Returns the events that precede the batch which is running ahead of the log. Waiting for all events would
+// not work, because a busy leader may be ahead of its log all the time. A deposed leader keeps no events,
+// because its batch may be rolled back.
 std::vector<KeyspaceNotifications::Event> KeyspaceNotifications::take_committed() {
   std::vector<Event> events = std::exchange(events_, {});
   if (ahead_ != 0 && shard_.batch_ahead() == ahead_ && shard_.leads()) {
@@ -107,7 +108,7 @@ std::vector<KeyspaceNotifications::Event> KeyspaceNotifications::take_committed(
 }
 
 void KeyspaceNotifications::publish() {
-  // A command that has paused relies on the positions of events.
+  // A paused command relies on the positions of the events, so none may be removed.
   if (shard_.batch_ahead() != 0 && shard_.work().is_busy()) return timer_->start(kScriptPause);
   const std::vector<Event> events = take_committed();
   const std::uint64_t dropped = std::exchange(dropped_, 0);
@@ -116,7 +117,7 @@ void KeyspaceNotifications::publish() {
   const bool by_key = classes_.find('K') != std::string::npos;
   const bool by_event = classes_.find('E') != std::string::npos;
   for (const auto& [event, which, tenant, key] : events) {
-    if (tenant != shard_.store().tenants().id_of(key.database)) continue;  // it has been dropped
+    if (tenant != shard_.store().tenants().id_of(key.database)) continue;  // The tenant has been dropped.
     const int database = shard_.store().tenants().number_of(key.database);
     const Database home = shard_.store().tenants().home_of(key.database);
     if (by_key)

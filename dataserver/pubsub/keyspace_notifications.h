@@ -1,4 +1,4 @@
-// KeyspaceNotifications: publishes changes of keys on the channels `__keyspace@0__:KEY` and
+// KeyspaceNotifications publishes changes of keys on the channels `__keyspace@0__:KEY` and
 // `__keyevent@0__:EVENT`, with Redis's names for the events.
 //
 // Without subscriptions, events cost nothing. Only the leader of a shard sends events, once a change
@@ -22,7 +22,7 @@ class KeyspaceNotifications final : private KeyEventQueue {
   KeyspaceNotifications(const KeyspaceNotifications&) = delete;
   KeyspaceNotifications& operator=(const KeyspaceNotifications&) = delete;
 
-  // notify-keyspace-events: some of `AKEg$lshzxetdmn`.
+  // Returns the value of notify-keyspace-events, a subset of `AKEg$lshzxetdmn`.
   const std::string& classes() const { return classes_; }
   void set_classes(std::string classes) { classes_ = std::move(classes); }
 
@@ -50,12 +50,14 @@ class KeyspaceNotifications final : private KeyEventQueue {
   LocalShard& shard_;
   ChannelRegistry& channels_;
   std::vector<Event> events_;
-  std::size_t bytes_ = 0;      // of events_
-  std::uint64_t dropped_ = 0;  // beyond limits::kKeyEventsBytesMax, and not logged yet
-  std::uint64_t ahead_ = 0;    // LocalShard::batch_ahead() at the last event
-  std::size_t committed_ = 0;  // the events before that batch
+  std::size_t bytes_ = 0;  // The size of `events_`.
+  // The number of events that were dropped beyond limits::kKeyEventsBytesMax, and have not been logged yet.
+  std::uint64_t dropped_ = 0;
+  std::uint64_t ahead_ = 0;    // The value of LocalShard::batch_ahead() at the last event.
+  std::size_t committed_ = 0;  // The number of events that precede the batch in `ahead_`.
   std::unique_ptr<Timer> timer_;
-  bool overwrites_ = false;  // the next key that is created has just been removed for that
+  // True if the next key to be created has just been removed in order to be overwritten.
+  bool overwrites_ = false;
   std::string classes_ = "AKE";
 };
 

@@ -10,10 +10,10 @@
 namespace ringhold {
 
 namespace {
-// A channel whose shard is down must not fail the script that publishes to it. This is a little longer than a
-// new leader holds messages back.
+// The wait is limited, so that a script does not fail because a channel's shard is down. The limit is a
+// little longer than the time for which a new leader holds messages back.
 constexpr std::chrono::milliseconds kReplyHoldTimeMax{250};
-// Further replies do not wait for their messages.
+// Beyond this limit, replies do not wait for their messages.
 constexpr std::size_t kHeldScriptRepliesBytesMax = 4 * limits::kMiB;
 }  // namespace
 
@@ -41,8 +41,9 @@ void Publisher::on_messages(const std::vector<SentMessage>& messages) {
   }
 }
 
-// A command's messages are sent in the turn in which it ends. While an older message is overdue, they would
-// probably wait behind it.
+// A command's messages are sent in the loop turn in which it ends, so a command has messages only if some
+// were sent in this turn. If an older message is overdue, the new messages would probably be stuck behind it,
+// and holding the reply is pointless.
 bool Publisher::is_worth_holding(std::string_view reply) const {
   const MonoTime now = world_.clock.turn_time();
   return unanswered_.rbegin()->second == now && now - unanswered_.begin()->second < hold_time_max_ &&

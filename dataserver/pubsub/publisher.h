@@ -1,6 +1,6 @@
-// Publisher: sends the messages that transactions and scripts publish, in their order, once their writes are
-// committed. Their replies wait here until the channels' shards have delivered these messages, so that
-// nothing which the client does next can overtake them.
+// Publisher sends the messages that transactions and scripts publish, in order, once their writes are
+// committed. It holds the reply of a transaction or script until the channels' shards have delivered the
+// messages. So nothing that the client does next can overtake the messages.
 #pragma once
 
 #include <chrono>
@@ -24,13 +24,13 @@ class Publisher final : public ShardObserver, private ReplySink {
  public:
   using SendReply = std::function<void(std::string_view reply)>;
 
-  // `deadline` is that of commands.
+  // `deadline` is the timeout of commands.
   Publisher(const World& world, Forwarder& forwarder, std::chrono::milliseconds deadline);
   void on_messages(const std::vector<SentMessage>& messages) override;
 
-  // Whether the reply of a transaction or script that has just ended should wait for messages.
+  // Returns true if the reply of a transaction or script that has just ended should be passed to hold().
   bool must_hold(std::string_view reply) const { return !unanswered_.empty() && is_worth_holding(reply); }
-  // Calls `send` in a later callback: when all messages so far are delivered, or have taken too long.
+  // Calls `send` in a later callback, when all messages so far have been delivered or have taken too long.
   void hold(std::string_view reply, SendReply send);
 
  private:
@@ -48,13 +48,14 @@ class Publisher final : public ShardObserver, private ReplySink {
   World world_;
   Forwarder& forwarder_;
   std::chrono::milliseconds hold_time_max_;
-  std::map<std::uint64_t, MonoTime> unanswered_;  // when each message was sent, by its number
+  // When each unanswered message was sent, keyed by its number.
+  std::map<std::uint64_t, MonoTime> unanswered_;
   std::uint64_t last_message_ = 0;
   std::deque<HeldReply> held_;
   std::size_t held_bytes_ = 0;
   bool releases_soon_ = false;
   std::unique_ptr<Timer> timer_;
-  std::unique_ptr<ClientPipeline> pipeline_;  // created for the first message
+  std::unique_ptr<ClientPipeline> pipeline_;  // Created for the first message.
   Guard guard_;
 };
 
