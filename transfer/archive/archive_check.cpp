@@ -41,7 +41,7 @@ class CountingSink final : public RecordSink {
   CheckedArchive& counts_;
 };
 
-// Of all keys of the span after the entry `last`.
+// Replays the span up to and including the entry `last`, and returns a digest of all keys.
 Result<std::uint64_t> digest_after(Tasks& tasks, ObjectStore& store, const Span& span, raft::LogIndex last) {
   SpanReading reading(tasks, store, span, nullptr);
   const Result<std::unique_ptr<ShardReplay>> loaded = reading.load_header();
@@ -69,7 +69,8 @@ Result<std::uint64_t> digest_after(Tasks& tasks, ObjectStore& store, const Span&
   return sum;
 }
 
-// The newest earlier one of the same history whose log leads to its snapshot; null if there is none.
+// Returns the newest earlier span of the same history whose log reaches the snapshot of `later`. Returns null
+// if there is no such span.
 const Span* span_before(const std::vector<Span>& spans, const Span& later) {
   const raft::LogIndex index = later.snapshot->position.index;
   const Span* found = nullptr;

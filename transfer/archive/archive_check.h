@@ -1,4 +1,5 @@
-// `ringhold backup check`: a trial restore that loads nothing, and a test of the replay itself.
+// Implements `ringhold backup check`: a trial restore that loads nothing. It also verifies that replaying a
+// shard's log from one snapshot produces the keys of the next snapshot.
 #pragma once
 
 #include <cstdint>
@@ -10,10 +11,10 @@ namespace ringhold::transfer {
 struct CheckedArchive {
   std::uint64_t keys = 0;
   std::uint64_t libraries = 0;
-  std::uint64_t replays = 0;  // from one snapshot to the next, which gave that snapshot's keys
+  std::uint64_t replays = 0;  // The number of log replays that reproduced the next snapshot's keys.
 };
 
-// Within a task.
+// This must be called from a task.
 Result<CheckedArchive> check_archive(Tasks& tasks, ObjectStore& store, ArchiveSource& source,
                                      Progress& progress);
 

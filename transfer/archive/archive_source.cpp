@@ -19,7 +19,8 @@ namespace ringhold::transfer {
 
 namespace {
 
-// Sets `topology` to the last one of the span up to that time, or up to an error.
+// Sets `topology` to the span's topology at `time`. After an error, `topology` is the last topology that
+// could be read.
 Result<void> find_topology(Tasks& tasks, ObjectStore& store, const Span& span, UnixMs time,
                            TopologyPtr& topology) {
   SpanReading reading(tasks, store, span, [](std::uint64_t /*bytes*/) {});
@@ -56,8 +57,8 @@ Result<std::unique_ptr<ArchiveSource>> ArchiveSource::open(Tasks& tasks, ObjectS
   return source;
 }
 
-// After all disks were lost, the archiver of the new, empty cluster may have written to the same place. So
-// the newest backup is not always the one that is meant.
+// The newest backup is not always the intended one. After all disks were lost, the archiver of the new, empty
+// cluster may have written to the same archive.
 Result<void> ArchiveSource::choose_cluster(Progress& progress) {
   std::vector<Id128> fitting;
   std::vector<Id128> unfit;
@@ -65,7 +66,8 @@ Result<void> ArchiveSource::choose_cluster(Progress& progress) {
   const std::vector<Id128> clusters = catalog_.clusters();
   const bool takes_first = request_.prefers_last_cluster && request_.cluster.empty();
   for (const Id128& cluster : clusters) {
-    // A lost cluster's backup must not pass for that of its successor.
+    // Without --to, do not fall back to an older cluster. The backup of a lost cluster must not be mistaken
+    // for a backup of its successor.
     if (takes_first && (!fitting.empty() || (!unfit.empty() && request_.to.empty()))) break;
     if (!cluster.hex().starts_with(to_lower(request_.cluster))) continue;
     if (!choose_time(cluster)) {
@@ -268,13 +270,14 @@ Result<void> ArchiveSource::on_damaged_snapshot(const Span& span, const Error& d
   std::erase_if(others, [&span](const Span& other) { return other.snapshot == span.snapshot; });
   const SlotSet lost = choose_cut(others, cut_.time, request_.is_partial).missing & ~cut_.missing &
                        units_of(request_.databases);
-  // No log leads from a cache's older snapshot to the same keys.
+  // An older snapshot of a cache is no replacement, because a cache has no log that leads from there to the
+  // same keys.
   if (request_.damaged != nullptr && lost.none() && (request_.is_partial || !span.snapshot->is_cache)) {
     request_.damaged->insert(snapshot_id(span));
     sink.warn(damage.message + "; taking an older snapshot");
     return damage;
   }
-  // One shard's snapshot must not keep the others from being restored.
+  // With --partial, one shard's damaged snapshot must not prevent the restore of the other shards.
   if (request_.is_partial) {
     sink.warn(fmt::format("keys of shard '{}' are missing: {}", span.snapshot->shard_name, damage.message));
     return {};

@@ -1,4 +1,5 @@
-// An archive at one moment, as a source. For code in a task.
+// ArchiveSource: a Source that yields the keys of an archive at one point in time (a cut). It may be used
+// only from a task.
 #pragma once
 
 #include <memory>
@@ -15,27 +16,32 @@
 namespace ringhold::transfer {
 
 inline constexpr std::string_view kBeforeFlush = "before-flush";
-// Follows the advice to name a time instead: only kBeforeFlush chooses the flushed databases by itself.
+// Appended to messages that suggest an explicit time instead of kBeforeFlush. Only kBeforeFlush selects the
+// flushed databases automatically.
 inline constexpr std::string_view kOnlyFlushedAdvice = " (after a FLUSHDB, restore with --database)";
 
 struct CutRequest {
-  std::string to;   // a time, or kBeforeFlush; empty: the newest cut
-  UnixMs time = 0;  // in place of `to`: an archive time that was chosen before
+  std::string to;   // The argument of --to: a time, or kBeforeFlush. If empty, the newest cut is used.
+  UnixMs time = 0;  // If not 0, an archive time that was chosen earlier. It overrides `to`.
   bool is_partial = false;
-  std::string cluster;  // the beginning of its id; empty: the archive's only one that has the time
-  // Without `cluster`, the one that has written last is meant, unless only others have the time.
+  // A prefix of the cluster's id. If empty, exactly one cluster in the archive must cover the time.
+  std::string cluster;
+  // If true and `cluster` is empty, the cluster that wrote most recently is chosen, unless only other
+  // clusters cover the requested time.
   bool prefers_last_cluster = false;
-  DatabaseSet databases = DatabaseSet::all();  // that are wanted
-  // Snapshots to do without. If read() fails at a snapshot for which an older one can stand in, it adds that
-  // here, and the caller opens the source again. Null: the caller cannot.
+  DatabaseSet databases = DatabaseSet::all();  // The databases to restore.
+  // The ids of damaged snapshots, which are ignored. If read() fails on a snapshot that an older snapshot can
+  // replace, it adds the id to this set, and the caller opens the source again. Null if the caller cannot
+  // retry.
   std::set<std::string>* damaged = nullptr;
-  // If read() fails since a load was filling databases at that time, it adds them here. It may be null.
+  // If read() fails because a restore or import was in progress at the requested time, it adds the affected
+  // databases to this set. May be null.
   DatabaseSet* half_loaded = nullptr;
 };
 
 class ArchiveSource final : public Source {
  public:
-  // Errors name the times that are covered.
+  // If the archive does not cover the requested time, the error names the nearest times that it covers.
   static Result<std::unique_ptr<ArchiveSource>> open(Tasks& tasks, ObjectStore& store, Progress& progress,
                                                      const CutRequest& request);
 
@@ -47,17 +53,21 @@ class ArchiveSource final : public Source {
   const Cut& cut() const { return cut_; }
   UnixMs time_by_clock() const;
   bool has_tenants() const;
-  // At the cut; this reads the logs once. If some cannot be read, read() fails.
+  // Returns the users at the cut, which requires one pass over the logs. If a log cannot be read, a later
+  // read() fails.
   SourceUsers read_users();
-  // The same for free, once read() has succeeded; without the owners of databases.
+  // Returns the users that read() has seen, without another pass over the logs. The result does not record
+  // which tenant owns each database. Precondition: read() has succeeded.
   const SourceUsers& users_seen() const { return users_seen_; }
-  // Those whose flushes count for kBeforeFlush: a tenant's only if nothing else is wanted.
+  // Returns the databases whose flushes count for kBeforeFlush. The databases of tenants count only if no
+  // other database is requested.
   DatabaseSet flushable() const;
-  // The wanted databases that a flush has cleared right after the cut.
+  // Returns the requested databases that a flush cleared immediately after the cut.
   DatabaseSet flushed() const;
-  // The flushes of wanted databases shortly before the cut, with their times by the clock.
+  // Returns the flushes of requested databases shortly before the cut. Their times are converted to the
+  // archiver's clock.
   std::vector<Flush> flushes_just_before() const;
-  // Keys of other databases need not be read, nor be whole.
+  // Restricts read() to these databases. Other databases are not read, and may be incomplete.
   void want_only(DatabaseSet databases) { request_.databases = databases; }
 
  private:
@@ -65,16 +75,17 @@ class ArchiveSource final : public Source {
       : tasks_(tasks), store_(store), catalog_(std::move(catalog)), request_(std::move(request)) {}
 
   Result<void> choose_cluster(Progress& progress);
-  // Looking for the nearest times reads logs, so it is done only if the error is to be shown.
+  // If `explains` is true, an error names the nearest restorable times. Finding them reads logs, so pass true
+  // only if the error will be shown.
   Result<void> choose_time(const Id128& cluster, bool explains = false);
   Error why_none_fits(const std::vector<Id128>& clusters);
   std::vector<Flush> wanted_flushes() const;
   Error no_such_flush() const;
   Result<UnixMs> time_before_flush() const;
-  // An archive time as people type it.
+  // Formats an archive time as the user would type it, by the archiver's clock.
   std::string shown(UnixMs time) const;
   Result<void> on_damaged_snapshot(const Span& span, const Error& damage, RecordSink& sink) const;
-  // "A and B"; empty if no time can be restored.
+  // Returns the nearest restorable times as "A and B", or an empty string if no time can be restored.
   std::string nearest_to(UnixMs time) const;
   Error not_covered(UnixMs time) const;
   void warn_of_shortcomings(Progress& progress) const;

@@ -1,7 +1,7 @@
-// ArchiveWriter: the volumes that one archiver writes, on top of what the archive had. For code in tasks.
+// ArchiveWriter: adds volumes to an archive on behalf of one archiver. It may be used only from tasks.
 //
-// A record enters its volume only when its objects are stored, and counts only when publish() has written the
-// index.
+// A snapshot or log record is added to its volume only after its objects are stored. The record becomes
+// visible to readers when publish() has written the index.
 #pragma once
 
 #include <cstdint>
@@ -30,35 +30,38 @@ class ArchiveWriter {
   std::uint64_t archive_id() const { return archive_id_; }
   std::uint64_t bytes_written() const { return bytes_written_; }
 
-  // The one for new records.
+  // Returns the volume that receives new records.
   Volume& volume() { return *current_; }
-  // Retention deletes whole volumes, so new snapshots begin one, unless the present one is younger than
-  // `age`.
+  // Begins a new volume, unless the current volume is younger than `age`. This is called before new
+  // snapshots, because retention deletes only whole volumes.
   void renew_volume(std::chrono::milliseconds age);
   ObjectRun new_objects();
-  // Stores the next object of the run. Snapshots are compressed already.
+  // Stores `body` as the next object of `run`. Only logs are compressed here, because snapshots are already
+  // compressed.
   Result<void> put(const Volume& volume, ObjectRun& run, std::string_view body, bool is_log);
-  // No index will name these objects. It does not wait.
+  // Queues the objects of `run` for deletion, because no index will refer to them. This does not wait.
   void abandon(const Volume& volume, const ObjectRun& run);
-  // Removes them, as far as the store allows. One task at a time.
+  // Deletes the abandoned objects, and stops at the first error. Only one task may call this at a time.
   void remove_abandoned();
-  // Call it when a record of the volume was added or changed.
+  // Marks the volume's index as changed. Call this after adding or changing a record of the volume.
   void touch(const Volume& volume) { own_.at(&volume).is_changed = true; }
-  // `time` was the newest archive time at some moment between the two readings of the clock.
+  // Records the offset between archive time and the archiver's clock. `time` was the newest archive time at
+  // some instant between the clock readings `clock_before` and `clock_after`.
   void compare_clocks(UnixMs time, UnixMs clock_before, UnixMs clock_after);
 
-  // Writes the indexes that have changed. One task at a time.
+  // Writes the indexes that have changed. Only one task may call this at a time.
   Result<void> publish();
-  // The last entry of the history that a stored index names; 0 if there is none of this archiver.
+  // Returns the last log entry of `history` that this writer has published in an index, or 0 if there is
+  // none.
   std::uint64_t published(std::uint64_t history) const;
-  // A single backup has succeeded.
+  // Marks this writer's volumes as finished. Called when a backup without --follow has succeeded.
   void mark_finished();
 
  private:
   struct Own {
     Volume* volume = nullptr;
-    std::uint64_t indexes = 0;  // that it has tried to write
-    std::uint64_t removed = 0;  // those up to here are gone
+    std::uint64_t indexes = 0;  // The number of index versions whose upload has been attempted.
+    std::uint64_t removed = 0;  // The index versions up to this number have been deleted.
     bool is_changed = true;
   };
 
@@ -70,7 +73,7 @@ class ArchiveWriter {
   Catalog catalog_;
   Options options_;
   std::map<const Volume*, Own> own_;
-  std::vector<Own*> order_;  // as they were begun
+  std::vector<Own*> order_;  // The volumes in the order in which they were begun.
   Volume* current_ = nullptr;
   MonoTime begun_at_{};
   UnixMs took_over_at_ = 0;

@@ -32,7 +32,8 @@ constexpr UnixMs kFullPruneIntervalMs = 30'000;
 Result<std::size_t> prune_archive(Cluster& cluster, ArchiveWriter& writer, const Layout& layout,
                                   const ArchiverOptions& options) {
   if (!options.keep) return std::size_t{0};
-  // The newest backups then lack keys, and the older ones may be what is being restored.
+  // During an unfinished restore or import, the newest backups lack keys, and the older backups may be the
+  // source of the restore.
   if (const std::optional<LoadJob> load = unfinished_load(cluster, layout))
     return Error{fmt::format("`ringhold {}` has not ended", load->spec.title)};
   return prune(cluster.tasks(), writer.store(), writer.cluster(), *options.keep);
@@ -60,13 +61,14 @@ class Archiver {
     for (const Span& span : writer.catalog().spans(writer.cluster()))
       run_.claim.time = std::max(run_.claim.time, span.end_time);
     wanted_ = run_.claim.time + 1;
-    // A shard of which an archive that goes on has nothing has come since: its past closes a gap.
+    // When a continuous backup resumes, a shard that the archive does not know must have joined in the
+    // meantime. Such a shard is archived from the start of its log, which closes the gap.
     if (options.follows && run_.claim.time != 0) return;
     for (const ShardName& shard : layout_.shards) first_shards_.insert(shard.id);
   }
 
   Result<Archived> run() {
-    // An archive that cannot be written shows at once.
+    // Write an index first, so that an unwritable archive is reported immediately.
     if (const Result<void> published = run_.writer.publish(); !published)
       return run_.store_failed(published.error(), index_failures_);
     if (const Result<void> ready = options_.follows ? Result<void>() : find_start(); !ready)
@@ -74,7 +76,7 @@ class Archiver {
     run_.progress.begin("copying");
     auto watcher = tasks_.spawn([this] { watch_layout(); });
     Result<void> ended = options_.follows ? follow() : back_up_once();
-    watcher.reset();  // or it would start the shards' archivers again
+    watcher.reset();  // Otherwise the watcher would restart the shards' archivers.
     if (ended && !options_.follows) ended = finish_backup();
     if (!ended) return ended.error();
     return Archived{newest_by_clock(), run_.writer.bytes_written(), layout_.shards.size(), pruned_};
@@ -84,14 +86,16 @@ class Archiver {
 
  private:
   struct Member {
-    std::unique_ptr<ShardArchiver> archiver;  // null: not begun yet, or a cache
-    std::optional<Error> trouble;             // in beginning
+    // Null if the archiver has not started yet, or the shard is a cache.
+    std::unique_ptr<ShardArchiver> archiver;
+    std::optional<Error> trouble;  // The error that has prevented the archiver from starting.
     MonoTime trouble_since{};
     bool is_cache = false;
     std::unique_ptr<Task> starter;
   };
 
-  // The backup must have all that was acknowledged before it began.
+  // Finds the archive time that the backup must reach, so that it contains every write that was acknowledged
+  // before it began.
   Result<void> find_start() {
     return tasks_.run_all(
         layout_.shards.size(), limits::kShardsAtOnce, [this](std::size_t index) -> Result<void> {
@@ -99,13 +103,14 @@ class Archiver {
           const Result<ShardInfo> info = ShardLink(run_.cluster, layout_.shards[index]).info();
           if (info) run_.claim.time = std::max(run_.claim.time, info->time);
           wanted_ = std::max(wanted_, run_.claim.time);
-          // It may have left meanwhile.
+          // A failure does not matter if the topology has changed, because the shard may have left.
           const Result<Layout> now = info ? layout_ : run_.cluster.layout();
           return info || (now && now->version() != layout_.version()) ? Result<void>() : info.error();
         });
   }
 
-  // A single backup goes on only with one that was interrupted a short while ago.
+  // Returns the span from which to continue the shard's log. A backup without --follow continues only a
+  // backup that was interrupted recently.
   std::optional<Span> last_span(const Id128& shard) const {
     std::optional<Span> last;
     for (Span& span : run_.writer.catalog().spans(run_.writer.cluster())) {
@@ -159,7 +164,7 @@ class Archiver {
       const bool is_same = layout->topology == nullptr ? layout_.topology == nullptr
                                                        : layout->topology->cluster == run_.writer.cluster();
       if (is_same) layout_ = std::move(*layout);
-      // A server that has just started has no topology for a moment.
+      // A missing topology is not an error, because a server has none just after it has started.
       if (!is_same && layout->topology != nullptr)
         run_.fatal = Error{fmt::format("{} belongs to another cluster now: repeat the command",
                                        run_.cluster.address().text())};
@@ -171,7 +176,7 @@ class Archiver {
                        [](const auto& item) { return item.second.archiver != nullptr; });
   }
 
-  // Whether each shard that is well has its first snapshot, or has completed the round.
+  // True if the archive has a starting snapshot for every shard.
   bool have_copied() const {
     return !members_.empty() && std::all_of(members_.begin(), members_.end(), [this](const auto& item) {
       const Member& member = item.second;
@@ -187,7 +192,8 @@ class Archiver {
     });
   }
 
-  // It does not wait long for a shard that is slow, or down.
+  // Makes every shard acknowledge and fetch its log once. The round waits only briefly for a shard that is
+  // slow or down.
   Result<void> run_round(bool uploads) {
     ++run_.round;
     if (uploads) run_.upload_round = run_.round;
@@ -202,7 +208,8 @@ class Archiver {
     });
     if (are_in_step && is_round_over() && run_.claim.time > seen)
       run_.writer.compare_clocks(run_.claim.time, before, tasks_.wall_ms());
-    // The archive has the keys of this moment, although no cut shows it.
+    // The cluster is idle, so the archive already has the current keys. Report the backup as current,
+    // although no stored cut has this time.
     if (are_in_step && is_round_over() && idle_pause().count() > 0)
       run_.claim.backup_at = run_.writer.catalog().clock_at_time(run_.writer.cluster(), seen);
     if (!uploads && !has_new_set) return {};
@@ -211,7 +218,8 @@ class Archiver {
   }
 
   Result<void> publish() {
-    // What is added while the indexes are being written counts next time.
+    // Compute the coverage first. Records that are added while the indexes are being written count only for
+    // the next call.
     const std::vector<Period> periods = covered_periods(run_.writer.catalog().spans(run_.writer.cluster()));
     if (const Result<void> published = run_.writer.publish(); !published)
       return run_.store_failed(published.error(), index_failures_);
@@ -235,7 +243,8 @@ class Archiver {
     run_.note = encode_archive_note(note);
   }
 
-  // 0 unless the archive has every change, and there has been none for a while.
+  // Returns the pause between uploads while the cluster is idle. Returns 0 unless the archive has every
+  // change and nothing has changed for a while.
   std::chrono::microseconds idle_pause() const {
     const std::chrono::microseconds pause = idle_upload_pause(tasks_.now() - run_.change_seen_at);
     const bool is_idle = pause.count() > 0 && newest_ >= std::max(wanted_, run_.changed_at) &&
@@ -250,7 +259,8 @@ class Archiver {
     return run_.round % kRoundsPerUpload == 0 || run_.round - run_.upload_round >= kRoundsPerUpload;
   }
 
-  // It counts rounds, so that the time in which this process was stopped is not held against the cluster.
+  // The time is measured in rounds, so that a suspension of this process is not mistaken for an outage of the
+  // cluster.
   Result<void> check_cluster_answers() const {
     constexpr std::int64_t kUsualRounds = 2;
     const std::int64_t rounds = static_cast<std::int64_t>(run_.round - answered_round_) - kUsualRounds;
@@ -276,7 +286,7 @@ class Archiver {
     run_.progress.advance(done, total);
   }
 
-  // The trouble that has lasted longest, of shards that have units.
+  // Returns the error that has lasted longest, and when it began. Shards that own no keys are ignored.
   std::optional<std::pair<MonoTime, Error>> oldest_trouble() const {
     std::optional<std::pair<MonoTime, Error>> oldest;
     const auto add = [&oldest](const std::optional<Error>& trouble, MonoTime since) {
@@ -331,7 +341,8 @@ class Archiver {
     return {};
   }
 
-  // If a shard does not hear of it, its status is out of date, and its claim lapses.
+  // Tells the shards the time of the backup. Errors are ignored: a shard that misses the message only shows
+  // an outdated status, and its claim expires.
   void report_to_shards(const std::vector<ShardName>& shards, bool releases) {
     ArchiveAck ack = run_.claim;
     ack.backup_at = options_.is_temporary ? 0 : newest_by_clock();
@@ -378,7 +389,8 @@ class Archiver {
                  [this](const ShardName& shard) {
                    return members_.contains(shard.id) && members_.at(shard.id).is_cache;
                  });
-    // Caches get no write between two sets, so their age is no sign of trouble.
+    // Caches are only copied periodically, so release their claims. Otherwise the age of a claim would look
+    // like a failing backup.
     if (!caches.empty()) report_to_shards(caches, /*releases=*/true);
     run_.writer.remove_abandoned();
     const UnixMs interval = std::exchange(run_.lacks_room, false) ? kFullPruneIntervalMs : kPruneIntervalMs;
@@ -410,20 +422,21 @@ class Archiver {
   Layout layout_;
   ArchiveRun run_;
   std::set<std::string> first_shards_;
-  UnixMs wanted_ = 0;  // a cut from here on is this run's
-  UnixMs newest_ = 0;  // the newest cut that stored indexes cover
+  UnixMs wanted_ = 0;  // The archive time that a cut must reach to count as this run's backup.
+  UnixMs newest_ = 0;  // The time of the newest cut that the stored indexes cover.
   MonoTime published_at_{};
   StoreFailures index_failures_;
-  std::uint64_t answered_round_ = 0;  // in which the cluster last gave its layout
+  std::uint64_t answered_round_ = 0;  // The last round in which the cluster returned its layout.
   UnixMs pruned_at_ = 0;
-  UnixMs kept_since_ = 0;  // the writer's catalog still has earlier backups, which --keep may have deleted
+  // --keep may have deleted backups before this time, although the writer's catalog still lists them.
+  UnixMs kept_since_ = 0;
   std::size_t pruned_ = 0;
   std::uint64_t sets_seen_ = 0;
   bool is_following_ = false;
   bool is_trouble_reported_ = false;
   bool is_store_reported_ = false;
   std::unique_ptr<CacheArchiver> caches_;
-  std::map<std::string, Member> members_;  // by id
+  std::map<std::string, Member> members_;  // By shard id.
 };
 
 }  // namespace
@@ -436,14 +449,14 @@ Result<Archived> archive(Cluster& cluster, ObjectStore& store, Progress& progres
   if (id.is_none()) {
     const Result<ShardInfo> info = ShardLink(cluster, layout->shards.front()).info();
     if (!info) return info.error();
-    // A cache has no id that outlasts its process.
+    // A cache gets a new id whenever it restarts, so its address is used instead.
     id = info->is_durable ? info->shard : id_of_text(cluster.address().text());
-    // A proxy that had just started has its topology by now.
+    // Ask again, because a proxy that had just started has received its topology by now.
     layout = cluster.layout();
     if (!layout) return layout.error();
     if (layout->topology != nullptr) id = layout->topology->cluster;
   }
-  // Old backups go before the new one is there only if it does not fit beside them.
+  // Old backups are deleted before the new backup is complete only if the store has no room for both.
   for (std::size_t pruned = 0;;) {
     Result<Catalog> catalog = read_catalog(cluster.tasks(), store);
     if (!catalog) return catalog.error();
@@ -453,10 +466,11 @@ Result<Archived> archive(Cluster& cluster, ObjectStore& store, Progress& progres
     auto archiver = std::make_unique<Archiver>(cluster, writer, progress, options, *layout);
     Result<Archived> archived = archiver->run();
     if (archived) archived->pruned += pruned;
-    // A server's disk may be full, too, and one that follows may fail for other reasons while the store is.
+    // Prune only if the store was full and that caused the failure. The error could also come from a server's
+    // full disk, or have another cause while the store is full.
     if (archived || options.is_temporary || !archiver->lacks_room() || !is_lack_of_room(archived.error()))
       return archived;
-    archiver.reset();  // which abandons its copies
+    archiver.reset();  // This abandons the archiver's unfinished snapshot copies.
     writer.remove_abandoned();
     const Result<std::size_t> freed = prune_archive(cluster, writer, *layout, options);
     if (!freed || *freed == 0) {

@@ -1,4 +1,5 @@
-// The archiver: backs up a running cluster, once or without end. README.md says how. Within a task.
+// The archiver backs up a running cluster, either once or continuously. README.md describes how it works. It
+// must run in a task.
 #pragma once
 
 #include <chrono>
@@ -16,23 +17,25 @@ namespace ringhold::transfer {
 struct ArchiverOptions {
   bool follows = false;
   bool no_snapshot = false;
-  // The archive serves an export, and is deleted: it is not read back, and the cluster does not count it as a
-  // backup.
+  // True if the archive is only an intermediate step of an export. Its objects are then not read back for
+  // verification, and the cluster does not count it as a backup.
   bool is_temporary = false;
-  // For the shards, in place of the store's location. An archiver takes over from one of the same name.
+  // If set, the shards know the archive by this name instead of the store's location. A new archiver
+  // displaces a running archiver with the same name.
   std::optional<std::string> name;
   std::optional<std::chrono::milliseconds> keep;
   std::optional<std::chrono::milliseconds> snapshot_interval;
-  // One that follows fails if the store or the cluster has done so for this long.
+  // A continuous backup gives up when the store or the cluster has been failing for this long.
   std::optional<std::chrono::milliseconds> give_up_after;
-  std::function<bool()> is_stopping;  // one that follows then stores what it has, and returns
+  // When this returns true, a continuous backup uploads what it has fetched, and returns.
+  std::function<bool()> is_stopping;
 };
 
 struct Archived {
-  UnixMs time = 0;  // of the newest cut, by this clock; 0: there is none
+  UnixMs time = 0;  // The time of the newest cut by the local clock, or 0 if there is no cut.
   std::uint64_t bytes = 0;
   std::size_t shards = 0;
-  std::size_t pruned = 0;  // volumes
+  std::size_t pruned = 0;  // The number of volumes that retention has deleted.
 };
 
 Result<Archived> archive(Cluster& cluster, ObjectStore& store, Progress& progress,

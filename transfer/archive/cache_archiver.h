@@ -1,6 +1,6 @@
-// CacheArchiver: takes sets of snapshots of a cluster's caches, in a task of its own. A set enters the
-// archive when it has each unit of the caches: slots that move meanwhile may be in none of the first
-// snapshots, and then more are taken.
+// CacheArchiver: takes snapshots of all caches of a cluster, in its own task. The snapshots of one pass form
+// a set. A set is added to the archive only when it covers every slot and database of the caches. A slot that
+// migrates during the pass may be missing from the first snapshots, in which case more snapshots are taken.
 #pragma once
 
 #include <memory>
@@ -15,20 +15,21 @@ class CacheArchiver {
  public:
   explicit CacheArchiver(ArchiveRun& run);
 
-  // How many it has taken.
+  // Returns the number of sets taken so far.
   std::uint64_t sets() const { return sets_; }
-  // Beside durable shards, the last set stands in for the caches at later times, too.
+  // Declares the last set valid up to `time`. In a cluster that also has durable shards, this allows a
+  // restore to times between two sets.
   void extend_to(UnixMs time);
   const std::optional<Error>& trouble() const { return trouble_; }
   MonoTime trouble_since() const { return trouble_since_; }
 
  private:
   Result<void> take_set();
-  // The shards of caches that have a unit outside of `have`.
+  // Returns the caches that own a slot or database that is not in `have`.
   Result<std::vector<std::pair<ShardName, ShardInfo>>> caches_with_other(const SlotSet& have);
 
   ArchiveRun& run_;
-  std::vector<std::uint64_t> histories_;  // of the last set
+  std::vector<std::uint64_t> histories_;  // The history ids of the snapshots in the last set.
   std::uint64_t sets_ = 0;
   Volume* extended_in_ = nullptr;
   std::vector<LogRecord*> extensions_;

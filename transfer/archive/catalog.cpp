@@ -14,7 +14,7 @@ namespace ringhold::transfer {
 
 namespace {
 
-// `logs`: of its history, ascending by their first entries.
+// `logs` are the logs of the snapshot's history, sorted by their first entry.
 Span make_span(const Volume& volume, const SnapshotRecord& snapshot, const std::vector<Span::Log>& logs) {
   Span span{.volume = &volume, .snapshot = &snapshot, .last = snapshot.position, .end_time = snapshot.time};
   if (snapshot.is_cache) ++span.end_time;
@@ -32,7 +32,7 @@ Span make_span(const Volume& volume, const SnapshotRecord& snapshot, const std::
   return span;
 }
 
-// Goes on from the last mark that `from` has passed, but not beyond the next.
+// Converts `value` with the offset of the last clock mark before it. The result is capped at the next mark.
 UnixMs convert_time(const Catalog& catalog, const Id128& cluster, UnixMs ClockMark::*from,
                     UnixMs ClockMark::*to, UnixMs value) {
   const ClockMark* before = nullptr;
@@ -51,7 +51,7 @@ UnixMs convert_time(const Catalog& catalog, const Id128& cluster, UnixMs ClockMa
                                                                             : converted;
 }
 
-// Other objects are not this program's.
+// Lists the index objects. Objects with other names were not written by this program, and are ignored.
 Result<void> list_indexes(ObjectStore& store, Catalog& catalog) {
   const Result<std::vector<std::string>> names = store.list("index");
   if (!names) return names.error();
@@ -67,10 +67,10 @@ Result<void> list_indexes(ObjectStore& store, Catalog& catalog) {
   return {};
 }
 
-// False if the index has been replaced meanwhile.
+// Returns false if the index no longer exists, because an archiver has replaced it since the listing.
 Result<bool> read_volume(ObjectStore& store, const std::string& volume_name, const std::string& index,
                          Catalog& catalog) {
-  // A store that does not answer is not damaged.
+  // A store error is returned as an error, and is not recorded as damage.
   Result<std::optional<std::string>> stored = store.get(index);
   if (!stored) return stored.error();
   if (!stored->has_value()) return false;
@@ -83,7 +83,7 @@ Result<bool> read_volume(ObjectStore& store, const std::string& volume_name, con
   }
   catalog.damage.push_back(
       damaged_object(store, index, bytes ? "it is malformed, or of a newer release" : bytes.error().message));
-  // The version before it names all but the last upload.
+  // Fall back to the previous index version, which lacks only the last upload.
   const std::vector<std::string>& versions = catalog.indexes[volume_name];
   if (index != versions.back() || versions.size() < 2) return true;
   const Result<bool> read = read_volume(store, volume_name, versions[versions.size() - 2], catalog);
@@ -161,7 +161,8 @@ UnixMs Catalog::clock_at_time(const Id128& cluster, UnixMs time) const {
   return convert_time(*this, cluster, &ClockMark::time, &ClockMark::clock, time);
 }
 
-// An archiver replaces its index every few seconds. Only the ones that have gone are read again.
+// A running archiver replaces its index every few seconds. If a listed index has disappeared, the listing is
+// repeated, and only the missing volumes are read.
 Result<Catalog> read_catalog(Tasks& tasks, ObjectStore& store) {
   constexpr int kListingsMax = 10;
   Catalog catalog;

@@ -1,4 +1,4 @@
-// Catalog: all that the indexes of an archive say.
+// Catalog: the combined content of all indexes of an archive.
 #pragma once
 
 #include <map>
@@ -13,46 +13,51 @@
 
 namespace ringhold::transfer {
 
-// A snapshot, with all entries of its history that follow it. It points into the catalog.
+// One snapshot of a shard, together with the archived log entries that follow it without a gap. A Span points
+// into the Catalog.
 struct Span {
   struct Log {
     const Volume* volume = nullptr;
     const LogRecord* record = nullptr;
   };
-  // Whether it has the shard's whole state at that time.
+  // True if the span can reconstruct the shard's complete state at `time`.
   bool reaches(UnixMs time) const { return snapshot->time <= time && time < end_time; }
 
   const Volume* volume = nullptr;
   const SnapshotRecord* snapshot = nullptr;
-  std::vector<Log> logs;  // the first may begin before the snapshot's end, and one may overlap the next
+  // The first log may begin before the snapshot's last entry, and consecutive logs may overlap.
+  std::vector<Log> logs;
   std::vector<const UnitChange*> changes;
   raft::Position last;
-  UnixMs end_time = 0;  // of the last entry
+  UnixMs end_time = 0;  // The archive time of the last entry.
 };
 
 struct Catalog {
-  // The clusters of its volumes, the one that was written last first.
+  // Returns the clusters that have data in the archive, with the most recently written first.
   std::vector<Id128> clusters() const;
   std::vector<Span> spans(const Id128& cluster) const;
-  // Ascending by time. A flush on several shards is there several times.
+  // Returns the cluster's flushes in ascending order of time. A flush that reached several shards appears
+  // once for each shard.
   std::vector<Flush> flushes(const Id128& cluster) const;
   // See Volume::took_over_at.
   UnixMs took_over_at(const Id128& cluster) const;
-  // See Volume::archive_id; nullopt if there is no volume. Archivers that began an archive at the same moment
-  // have drawn one each, and the last one to write counts.
+  // Returns the archive's id (see Volume::archive_id), or nullopt if there is no volume. If several archivers
+  // created the archive concurrently, each has its own id, and the last writer's id is returned.
   std::optional<std::uint64_t> archive_id() const;
-  // Between the archive's time and the archiver's clock, where these differ by more than a second.
+  // These two functions convert between archive time, which is the servers' time, and the archiver's clock.
+  // The conversion has an effect only where the two differed by more than a second.
   UnixMs time_at_clock(const Id128& cluster, UnixMs clock) const;
   UnixMs clock_at_time(const Id128& cluster, UnixMs time) const;
 
   std::vector<std::unique_ptr<Volume>> volumes;
-  // By volume: the names of its indexes, the newest last. An archiver that is killed may leave two.
+  // The names of each volume's index versions, with the newest last.
   std::map<std::string, std::vector<std::string>> indexes;
-  // Indexes that cannot be read. What only they name is missing here.
+  // The errors of indexes that cannot be read. Records that appear only in those indexes are missing from the
+  // catalog.
   std::vector<Error> damage;
 };
 
-// Within a task. An archive that does not exist is empty.
+// Reads all indexes. An archive that does not exist yields an empty catalog. This must be called from a task.
 Result<Catalog> read_catalog(Tasks& tasks, ObjectStore& store);
 
 }  // namespace ringhold::transfer

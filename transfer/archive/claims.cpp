@@ -14,14 +14,14 @@ namespace ringhold::transfer {
 
 namespace {
 
-// For what may fail without harm.
+// The timeout for messages whose loss does no harm.
 constexpr auto kShortPatience = std::chrono::seconds(2);
 // The first half of a claim's id depends only on the archive's name.
 constexpr std::size_t kNameBytesOfClaim = 8;
 
 using ClaimTimes = std::map<Id128, UnixMs>;
 
-// The claims of all archives of that name, and when each was last renewed at some shard.
+// Returns the claims of all archives with this name, each with the time of its latest renewal on any shard.
 Result<ClaimTimes> claims_named(Cluster& cluster, const std::vector<ShardName>& shards,
                                 const std::string& name) {
   const auto has_name = [&name](const Id128& claim, bool follows) {
@@ -75,7 +75,7 @@ Id128 id_of_text(const std::string& text) {
   return id;
 }
 
-// With the id 0, it is the claim that earlier releases make.
+// With an `archive_id` of 0, the result equals the claim id that earlier releases use.
 Id128 claim_id(const std::string& name, std::uint64_t archive_id, bool follows) {
   Id128 id = id_of_text(name + (follows ? "\nfollows" : "\nonce"));
   for (std::size_t at = kNameBytesOfClaim; at < id.bytes.size(); ++at, archive_id >>= 8U)

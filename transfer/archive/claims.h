@@ -1,4 +1,5 @@
-// The claims by which shards keep their logs for an archive: their ids, and how they are given up.
+// A claim makes a shard keep its log until an archive has stored it. This file computes the ids of claims,
+// and releases claims.
 #pragma once
 
 #include <cstdint>
@@ -14,16 +15,18 @@ namespace ringhold::transfer {
 
 Id128 id_of_text(const std::string& text);
 
-// `archive_id` tells archives of one name apart, and the name tells a copy from its original. A single backup
-// has another claim than the archiver that follows, so it does not displace that.
+// Returns the id of an archive's claim. `archive_id` distinguishes archives with the same name, and `name`
+// distinguishes a copy of an archive from the original. A one-time backup and a continuous backup use
+// different claims, so that they do not displace each other.
 Id128 claim_id(const std::string& name, std::uint64_t archive_id, bool follows);
 
-// Within a task. Returns the last error.
+// Sends `acks` to all shards, and returns the last error. This must be called from a task.
 Result<void> tell_shards(Cluster& cluster, const std::vector<ShardName>& shards,
                          const std::vector<ArchiveAck>& acks, const std::string& note = {});
 
-// Within a task. The shards no longer keep their logs for this archive, nor expect it to follow them. With
-// `is_forced`, or if the archive is gone, that holds for each archive of its name that no archiver writes to.
+// Tells the shards to stop keeping their logs for this archive, and to stop expecting a continuous backup. If
+// `is_forced` is true or the archive no longer exists, this applies to every archive with the same name that
+// has no running archiver. This must be called from a task.
 Result<void> release_claims(Cluster& cluster, ObjectStore& store, Progress& progress, bool is_forced);
 
 }  // namespace ringhold::transfer

@@ -13,14 +13,16 @@ namespace ringhold::transfer {
 
 namespace {
 
-// A shard has ceased to serve some units.
+// Records that a shard has stopped serving some units, because they migrate to another shard.
 struct Parting {
-  TopologyVersion version;  // in its log at the fence; the hand-over has a later one
+  // The topology version in the shard's log at the fence. The hand-over has a later version.
+  TopologyVersion version;
   Id128 heir;
-  std::uint64_t dropped_by = 0;  // that entry; 0: they are only fenced
+  // The index of the entry that deleted the units, or 0 if they are only fenced.
+  std::uint64_t dropped_by = 0;
 };
 
-// The units of one span as time goes on.
+// Tracks which units a span's shard serves as time advances.
 class SpanState {
  public:
   explicit SpanState(const Span& span) : span_(&span), version_(span.snapshot->version) {
@@ -35,7 +37,7 @@ class SpanState {
   const Span& span() const { return *span_; }
   const SlotSet& served() const { return served_; }
   TopologyVersion version() const { return version_; }
-  // Null if the unit is served, or has not been here.
+  // Returns null if the shard serves the unit, or has never had it.
   const Parting* parting(std::uint32_t unit) const {
     return served_[unit] || parting_of_.empty() || parting_of_[unit] == 0 ? nullptr
                                                                           : &partings_[parting_of_[unit] - 1];
@@ -49,7 +51,8 @@ class SpanState {
       return;
     }
     const bool drops = change.state == UnitChange::State::kGone;
-    std::map<std::uint32_t, std::uint32_t> successors;  // of the partings that the units have had
+    // Maps each previous value in `parting_of_` to its new value.
+    std::map<std::uint32_t, std::uint32_t> successors;
     parting_of_.resize(kUnitCount);
     for_each_unit(change.units, [&](std::uint32_t unit) {
       const Parting* fence = drops ? parting(unit) : nullptr;
@@ -70,12 +73,13 @@ class SpanState {
   TopologyVersion version_;
   SlotSet served_;
   std::vector<Parting> partings_;
-  std::vector<std::uint32_t> parting_of_;  // by unit: 1 + its place in partings_; empty: there is none
+  // For each unit, its index in `partings_` plus 1, or 0. Empty until the first unit leaves.
+  std::vector<std::uint32_t> parting_of_;
 };
 
-// Where a unit comes from.
+// The span that supplies a unit.
 struct Origin {
-  const SpanState* state = nullptr;  // null: nowhere
+  const SpanState* state = nullptr;  // Null if no span has the unit.
   std::uint64_t dropped_by = 0;
 };
 
@@ -83,7 +87,7 @@ class Sweep {
  public:
   explicit Sweep(const std::vector<Span>& spans) : states_(spans.begin(), spans.end()) {}
 
-  // Times ascend.
+  // `time` must not decrease from one call to the next.
   void advance(UnixMs time, bool is_partial) {
     time_ = time;
     usable_.clear();
@@ -95,7 +99,8 @@ class Sweep {
     is_partial_ = is_partial;
   }
 
-  // While a shard serves a unit, no other has taken a write for it.
+  // Returns the units that some shard serves. Their state is current, because no other shard accepts writes
+  // for a unit while one shard serves it.
   SlotSet served() const {
     SlotSet units;
     for (const SpanState* state : usable_) {
@@ -127,7 +132,8 @@ class Sweep {
     if (serving != nullptr &&
         (!is_partial_ || serving->version() > parting.version || serving->span().reaches(time_)))
       return {serving};
-    // A fence may have been lifted behind the end of a log.
+    // A fence counts only if the span reaches the time, because the fence may have been lifted after the end
+    // of the archived log.
     const bool is_final = parting.dropped_by != 0 || reaches(*parted);
     return is_partial_ || (is_final && has_not_adopted(parting)) ? Origin{parted, parting.dropped_by}
                                                                  : Origin();
@@ -136,8 +142,8 @@ class Sweep {
  private:
   bool reaches(const SpanState& state) const { return is_partial_ || state.span().reaches(time_); }
 
-  // The one with the newest topology; of equals, the one that gets furthest, and then the one with least to
-  // replay.
+  // Returns the span with the newest topology version. Ties go to the span that reaches furthest, and then to
+  // the span with the least log to replay.
   template <typename VersionOf>
   const SpanState* best(VersionOf version_of) const {
     const SpanState* best = nullptr;
@@ -154,7 +160,8 @@ class Sweep {
     return best;
   }
 
-  // If the heir had adopted the units, a span of it that began before the hand-over would show that.
+  // True if the new owner has provably not adopted the units yet. The proof is a span of the new owner that
+  // began before the hand-over and reaches the time, because that span would show the adoption.
   bool has_not_adopted(const Parting& parting) const {
     return std::any_of(usable_.begin(), usable_.end(), [&](const SpanState* state) {
       const SnapshotRecord& snapshot = *state->span().snapshot;
@@ -196,7 +203,8 @@ std::optional<Period> first_log_gap(std::vector<Span> spans, UnixMs time, const 
                                    [time](const Period& one) { return one.from <= time && time <= one.to; });
   if (period == periods.end()) return std::nullopt;
   if (std::next(period) != periods.end()) return Period{period->to, std::next(period)->from};
-  // A backup that was interrupted has some shards again, but no period.
+  // An interrupted backup may have new snapshots of some shards without forming a covered period. That is a
+  // gap too.
   for (const Span& span : spans) {
     const SnapshotRecord& snapshot = *span.snapshot;
     const auto is_wanted = [&wanted](const UnitChange& change) { return (change.units & wanted).any(); };

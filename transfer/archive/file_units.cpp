@@ -19,11 +19,12 @@ namespace {
 struct Holding {
   ServerFile* file = nullptr;
   TopologyPtr topology;
-  Id128 shard;  // none: a replica's snapshot without keys
+  Id128 shard;  // Unset for a replica's snapshot that has no keys.
   SlotSet units;
 };
 
-// A replica's snapshot does not name its shard, but has only keys of that one.
+// A replica's snapshot does not name its shard, so the shard is found as the owner of the snapshot's first
+// key.
 Id128 shard_of_file(Disk& disk, const std::string& path, const BackupHeader& header,
                     const Topology& topology) {
   if (const Shard* named = topology.find_shard(header.shard); named != nullptr) return named->id;
@@ -39,7 +40,7 @@ Id128 shard_of_file(Disk& disk, const std::string& path, const BackupHeader& hea
   return shard;
 }
 
-// Nullopt if it has no topology.
+// Returns nullopt if the file has no topology.
 std::optional<Holding> holding_of(Tasks& tasks, ServerFile& file) {
   Disk& disk = tasks.world().disk;
   auto replay = std::make_unique<ShardReplay>(tasks.world(), file.shard);
@@ -64,7 +65,8 @@ std::optional<Holding> holding_of(Tasks& tasks, ServerFile& file) {
   return holding;
 }
 
-// By the newest topology. Precondition: they are of one cluster.
+// Returns a message that names the missing shards according to the newest topology. Precondition: all
+// `holdings` belong to one cluster.
 std::string missing_shards(const std::vector<Holding>& holdings, const SlotSet& wanted) {
   SlotSet missing = wanted;
   const Topology* newest = holdings.front().topology.get();

@@ -1,5 +1,6 @@
-// Which units to take from each of several files and data directories. They show their shards at different
-// moments, so a unit that has moved may be in two of them, or in none.
+// Decides which slots and databases (units) to take from each of several snapshot files and data directories.
+// The files show their shards at different times, so a unit that has migrated may be in two files, or in
+// none.
 #pragma once
 
 #include <string>
@@ -12,14 +13,15 @@
 namespace ringhold::transfer {
 
 struct ServerFile {
-  std::string folder;    // of a data directory; else empty
-  std::string snapshot;  // empty: a data directory that has none
-  Id128 shard;           // of a data directory
-  SlotSet superseded;    // units that another one has with a newer topology
+  std::string folder;    // The folder of a data directory, or empty for a single file.
+  std::string snapshot;  // The path of the snapshot. Empty for a data directory without a snapshot.
+  Id128 shard;           // The shard's id. It is set only for a data directory.
+  SlotSet superseded;    // The units to skip, because another file has them with a newer topology.
 };
 
-// Within a task. Sets `superseded` and `users`, and returns what none of them has of `wanted`, for people;
-// empty if nothing is missing. An error if two are of one shard. Damage is left to the reading of the keys.
+// Fills in `users` and each file's `superseded`. Returns a message that names the shards whose `wanted` units
+// are in no file, or an empty string if nothing is missing. Returns an error if two files belong to the same
+// shard. Damage is not reported here, but when the keys are read. This must be called from a task.
 Result<std::string> share_units(Tasks& tasks, std::vector<ServerFile>& files, const SlotSet& wanted,
                                 SourceUsers& users);
 

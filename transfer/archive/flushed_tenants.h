@@ -1,4 +1,4 @@
-// FlushedTenants: finds the tenant whose databases a flush has cleared. For code in a task.
+// FlushedTenants: finds the tenant whose databases a flush has cleared. It may be used only from a task.
 #pragma once
 
 #include <map>
@@ -13,8 +13,9 @@ class FlushedTenants {
  public:
   FlushedTenants(ObjectStore& store, const Catalog& catalog) : store_(store), catalog_(catalog) {}
 
-  // An index has only numbers of databases, so this goes by the topology at the end of the flush's log
-  // record. Empty if that gives them to no tenant, or cannot be read.
+  // Returns the tenant's name, or an empty string if the databases belong to no tenant or the topology cannot
+  // be read. An index stores only database numbers, so the name comes from the topology at the end of the log
+  // record that contains the flush.
   std::string name_of(const Id128& cluster, const Flush& flush);
 
  private:

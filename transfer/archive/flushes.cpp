@@ -16,11 +16,12 @@ bool are_one_flush(const Flush& one, const Flush& other) {
   return one.databases == other.databases && are_close(one, other);
 }
 
-// It begins at the end, so that the newest flush, which `before-flush` undoes, is never cut in two.
+// The grouping starts from the newest entry, so that the newest flush, which `before-flush` undoes, is never
+// split in two.
 std::vector<Flush> join_flushes(const std::vector<Flush>& entries) {
   struct Open {
     Flush last_entry;
-    std::size_t place = 0;  // in `flushes`
+    std::size_t place = 0;  // The index in `flushes`.
   };
   std::map<std::uint64_t, Open> by_databases;
   std::vector<Flush> flushes;

@@ -1,4 +1,4 @@
-// Tells which flush entries in the shards' logs belong to one command of a client. Pure.
+// Pure functions that decide which flush entries in the shards' logs come from the same client command.
 #pragma once
 
 #include <vector>
@@ -7,11 +7,13 @@
 
 namespace ringhold::transfer {
 
-// Whether they are at most limits::kSameFlushTime apart.
+// True if the two flushes are at most limits::kSameFlushTime apart.
 bool are_close(const Flush& one, const Flush& other);
-// Close entries that clear the same databases are one flush: it has reached several shards, or was repeated.
+// True if the two entries are close in time and clear the same databases. They then count as one flush, which
+// reached several shards or was retried.
 bool are_one_flush(const Flush& one, const Flush& other);
-// The first entry of each flush. Both lists ascend by time.
+// Groups `entries` into flushes, and returns the first entry of each flush. Both the input and the result are
+// sorted by time.
 std::vector<Flush> join_flushes(const std::vector<Flush>& entries);
 
 }  // namespace ringhold::transfer

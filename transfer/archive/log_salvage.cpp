@@ -60,7 +60,7 @@ class LogSalvage {
     return SegmentReader(std::move(*file), number);
   }
 
-  // Nullopt if it cannot be read.
+  // Returns nullopt if the header cannot be read.
   std::optional<raft_io::SegmentHeader> header_of(std::uint32_t number) const {
     if (number > segments_.numbers.back()) return std::nullopt;
     Result<SegmentReader> reader = open(number);
@@ -68,7 +68,8 @@ class LogSalvage {
     return header ? *header : std::nullopt;
   }
 
-  // Whether a later sector shows that this one is not the torn end of the log.
+  // True if a later sector proves that sector `number` was synced. The sector is then damaged, and is not
+  // just the torn end of the log.
   static bool was_synced(SegmentReader& reader, std::uint32_t number) {
     for (Result<SegmentReader::Sector> sector = reader.next();
          sector && sector->kind != SegmentReader::Kind::kEnd; sector = reader.next()) {
@@ -94,7 +95,7 @@ class LogSalvage {
     }
   }
 
-  // It replaces the entry of its index, and all later ones.
+  // Adds an entry. It replaces any pending entries with the same or a higher index.
   Result<void> add(raft::Entry entry) {
     while (!pending_.empty() && pending_.back().position.index >= entry.position.index) pending_.pop_back();
     const raft::LogIndex next = (pending_.empty() ? applied_ : pending_.back().position.index).next();
@@ -131,7 +132,7 @@ Result<void> salvage_log(Tasks& tasks, const std::string& directory, raft::LogIn
   const auto path = [&directory](std::uint32_t number) { return raft_io::segment_path(directory, number); };
   const auto open = [&](std::uint32_t number) { return disk.open_file(path(number)); };
   if (Result<void> read = salvage_segments(tasks, {*numbers, open, path}, after, apply); !read) return read;
-  // The vote names the last segment.
+  // The vote file names the last segment, which reveals whether that segment is missing.
   const auto vote = raft_io::VoteFile(disk, directory).read();
   if (vote && vote->segment > numbers->back())
     return Error{raft_io::segment_path(directory, vote->segment) + " is missing"};

@@ -1,5 +1,6 @@
-// Reads the log of a replica that does not run, as far as it can be read. Unlike a start
-// (raft_io/log_recovery.h), it needs neither vote nor identity, and stops at damage instead of refusing all.
+// Reads as much as possible of the log of a stopped replica. Unlike the recovery at startup
+// (raft_io/log_recovery.h), this needs neither the vote file nor the identity file. It stops at the first
+// damage instead of rejecting the whole log.
 #pragma once
 
 #include <functional>
@@ -14,12 +15,13 @@ namespace ringhold::transfer {
 
 using ApplyEntry = std::function<Result<void>(const raft::Entry&)>;
 
-// Within a task. Calls `apply` for each entry after `after`, in order; also for those at the end that are not
-// marked as committed, since the mark follows the acknowledgement. The error names the damage at which it has
-// stopped.
+// Calls `apply` for each entry after `after`, in order. This includes the final entries that are not marked
+// as committed, because the commit mark is written only after the client has its reply. An error names the
+// damage at which the reading stopped. This must be called from a task.
 Result<void> salvage_log(Tasks& tasks, const std::string& directory, raft::LogIndex after,
                          const ApplyEntry& apply);
-// The same for these segments, which need not be in a directory. `name` is for errors.
+// The log segments for salvage_segments(), which works like salvage_log() but needs no directory. `name`
+// returns a segment's name for error messages.
 struct SegmentFiles {
   std::vector<std::uint32_t> numbers;
   std::function<Result<std::unique_ptr<ReadableFile>>(std::uint32_t number)> open;

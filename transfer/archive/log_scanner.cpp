@@ -30,7 +30,7 @@ DatabaseSet flushed_by(Args args, Database database, const Topology* topology) {
   return databases;
 }
 
-// Saves decoding nearly all commands.
+// A quick test of the command's name, which avoids decoding the arguments of nearly all commands.
 bool may_flush(std::string_view name) {
   const std::string_view front = name.substr(0, 5);
   return equals_ignore_case(front, "flush") || front == "trans" || front == "scrip";
@@ -38,7 +38,7 @@ bool may_flush(std::string_view name) {
 
 }  // namespace
 
-// A topology that places no whole databases yet leaves them where the cluster was founded.
+// Unsharded databases that the topology has not assigned yet belong to the shard that founded the cluster.
 SlotSet LogScanner::owned() const {
   if (is_alone_) return ~SlotSet();
   const Topology* topology = state_.topology.get();
@@ -59,8 +59,8 @@ SlotSet LogScanner::placed_for_tenants() const {
   return state_.topology == nullptr ? SlotSet() : ~(shared_units() | ~SlotSet() << state_.topology->units());
 }
 
-// Units that go get one change for each heir. Those of tenants get their own, which show that there are
-// tenants.
+// Units that leave get one change for each new owner. Tenant databases get separate changes, from which a
+// reader can tell that the cluster has tenants.
 void LogScanner::add_change(UnitChange change, std::vector<UnitChange>& changes) const {
   if (change.units.none()) return;
   if (const SlotSet of_tenants = change.units & placed_for_tenants();
@@ -112,7 +112,8 @@ void LogScanner::scan(const raft::Entry& entry, LogRecord& record) {
   if (TopologyPtr topology = topology_after(payload, present)) on_topology(std::move(topology), record);
 }
 
-// These two decide as SlotMoves does. A replay checks that the shard has the units that the index says.
+// on_topology() and on_fence() must make the same decisions as SlotMoves. A replay verifies that the shard
+// has the units that the index lists.
 void LogScanner::on_topology(TopologyPtr topology, LogRecord& record) {
   const auto served = [this] { return owned() & ~fenced(); };
   const SlotSet owned_before = owned();

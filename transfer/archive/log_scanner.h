@@ -1,5 +1,6 @@
-// LogScanner: follows a shard's log without its keys, and finds what an index says of it: archive times,
-// units that come and go, and flushes. Pure.
+// LogScanner: scans a shard's log without applying it to any keys, and extracts what an archive's index
+// records: the archive times, the slots and databases (units) that arrive or leave, and the flushes. It
+// performs no I/O.
 #pragma once
 
 #include <optional>
@@ -16,36 +17,36 @@ namespace ringhold::transfer {
 class LogScanner {
  public:
   struct State {
-    TopologyPtr topology;  // null: there is none
+    TopologyPtr topology;  // Null if the shard has no topology.
     std::optional<Fence> fence;
     PayloadJoiner joiner;
     UnixMs time = 0;
     ReleaseLevel level = kFirstLevel;
   };
-  // `is_alone`: it is archived as a server without a topology, which has all units.
+  // `is_alone` is true for a standalone server without a topology, which owns all units.
   LogScanner(const Id128& shard, bool is_alone, State state)
       : shard_(shard), is_alone_(is_alone), state_(std::move(state)) {}
 
-  // The units that are served or fenced now, for a SnapshotRecord.
+  // Returns the units that the shard currently serves or has fenced, for a SnapshotRecord.
   std::vector<UnitChange> units() const;
   const TopologyPtr& topology() const { return state_.topology; }
   UnixMs time() const { return state_.time; }
   ReleaseLevel level() const { return state_.level; }
 
-  // Adds the entry's changes and flushes to `record`, and makes it the record's last.
+  // Adds the entry's unit changes and flushes to `record`, and makes the entry the record's last entry.
   void scan(const raft::Entry& entry, LogRecord& record);
 
-  // Whether the last entry was a part of a payload that has more.
+  // True if the last entry was part of a payload that continues in the next entry.
   bool is_within_payload() const { return !state_.joiner.parts.empty(); }
-  // For an archiver that goes on later; the time and the term are those of the record's last entry.
-  // Precondition: !is_within_payload().
+  // Encodes the state, so that a later archiver can continue the scan. The time and the term are not
+  // included, because decode_state() takes them from the log record. Precondition: !is_within_payload().
   std::string encode_state() const;
   static std::optional<State> decode_state(std::string_view bytes, const LogRecord& record);
 
  private:
   SlotSet owned() const;
   SlotSet fenced() const;
-  // The databases for tenants that the topology has placed.
+  // Returns the tenant databases that the topology has assigned to a shard.
   SlotSet placed_for_tenants() const;
   void add_change(UnitChange change, std::vector<UnitChange>& changes) const;
   void on_topology(TopologyPtr topology, LogRecord& record);

@@ -17,10 +17,10 @@ namespace {
 
 constexpr UnixMs kEndOfAllTimes = std::numeric_limits<UnixMs>::max();
 
-// What only the entries of a span show. A log that is damaged counts as far as it can be read.
+// Facts about a span that only its log entries reveal. A damaged log is used as far as it can be read.
 struct SpanCourse {
   UnixMs first_write = 0;
-  std::vector<Period> loads;  // in which the databases were half loaded
+  std::vector<Period> loads;  // The periods in which the databases were half loaded.
 };
 
 bool has_load_command(std::string_view payload) {
@@ -64,7 +64,7 @@ class TimeSearch {
   }
 
  private:
-  // Some period with that time in which restores are refused; nullopt if they are not.
+  // Returns a period that contains `time` and cannot be restored, or nullopt if `time` can be restored.
   std::optional<Period> refused_around(UnixMs time) {
     UnixMs first_write = kEndOfAllTimes;
     for (const Pick& pick : choose_cut(spans_, time, /*is_partial=*/false).picks) {
@@ -103,7 +103,7 @@ class TimeSearch {
     return course;
   }
 
-  // Finds the first write, and returns whether the log has a load.
+  // Sets the time of the first write, and returns true if the log contains a LOAD command.
   static bool scan(SpanReading& reading, const ShardReplay& header, SpanCourse& course) {
     PayloadJoiner joiner = header.scanner_state().joiner;
     bool has_load = false;

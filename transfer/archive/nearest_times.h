@@ -1,5 +1,6 @@
-// The times next to a refused one that a restore accepts. The indexes do not say all: a covered time is
-// refused, too, before the cluster's first write and while a load was filling the databases.
+// Finds the restorable times that are nearest to a refused time. The indexes alone cannot tell: a restore
+// also refuses covered times before the cluster's first write, and times at which a load was filling the
+// databases.
 #pragma once
 
 #include <vector>
@@ -8,8 +9,9 @@
 
 namespace ringhold::transfer {
 
-// Within a task. The last one before `time` and the first one after it, as far as there are any. It reads the
-// logs around them, and replays those that have a load.
+// Returns the last restorable time before `time` and the first restorable time after it, where they exist.
+// This reads the logs around those times, and replays the logs that contain a load. It must be called from a
+// task.
 std::vector<UnixMs> nearest_restorable(Tasks& tasks, ObjectStore& store, const std::vector<Span>& spans,
                                        DatabaseSet databases, UnixMs time);
 

@@ -15,7 +15,7 @@ namespace ringhold::transfer {
 
 namespace {
 
-// Null if the archive has no log of the shard.
+// Returns the shard's span that ends latest, or null if the archive has no log of the shard.
 const Span* furthest_span(const std::vector<Span>& spans, const ShardName& shard) {
   const Span* furthest = nullptr;
   for (const Span& span : spans) {
@@ -26,7 +26,8 @@ const Span* furthest_span(const std::vector<Span>& spans, const ShardName& shard
   return furthest;
 }
 
-// Up to the entry that was the last when it began. Nullopt if the log does not go on behind the span.
+// Returns the flushes in the shard's live log after `span`, up to the last entry at the time of the call.
+// Returns nullopt if the live log does not continue from the end of the span.
 std::optional<std::vector<Flush>> flushes_behind(ShardLink& link, const Span& span,
                                                  const TopologyPtr& topology) {
   LogScanner scanner(span.snapshot->shard, /*is_alone=*/false, {.topology = topology, .time = span.end_time});

@@ -1,5 +1,5 @@
-// Whether a running cluster was flushed after its archive ends. `before-flush` would then choose an older
-// flush, and --replace would delete all that was written since.
+// Checks whether a running cluster was flushed after the end of its archive. `before-flush` would then choose
+// an older flush, and --replace would delete everything that was written since that older flush.
 #pragma once
 
 #include "transfer/archive/archive_source.h"
@@ -7,8 +7,9 @@
 
 namespace ringhold::transfer {
 
-// Within a task. An error if a shard's log has a later flush of `databases` than the one behind the source's
-// cut, or does not reach back to the archive.
+// Returns an error if a shard's log has a flush of `databases` that is later than the flush just after the
+// source's cut. Also returns an error if a shard's log no longer reaches back to the end of the archive. This
+// must be called from a task.
 Result<void> check_no_newer_flush(Cluster& cluster, const Layout& layout, const ArchiveSource& source,
                                   DatabaseSet databases);
 

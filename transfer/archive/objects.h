@@ -1,4 +1,4 @@
-// The frame of every object in an archive. It is checked before anything in it is read.
+// The frame that wraps every object in an archive. The frame is verified before the body is used.
 //
 //   "RHARCHV1" | u8 1 if the body is a block of LZ4, else 0 | u32 length of the body as it was | body
 //   | u64 XXH3-64 of all before it, seeded with that of the object's name
@@ -15,16 +15,16 @@ struct PutOptions {
   bool compresses = false;
   bool reads_back = false;
 };
-// Returns the size of the object.
+// Frames and stores `body`, and returns the size of the stored object.
 Result<std::size_t> put_object(ObjectStore& store, const std::string& name, std::string_view body,
                                const PutOptions& options);
 
-// The body of an object. The error says where and why it is damaged.
+// Verifies the frame and returns the body. An error says where and how the object is damaged.
 Result<std::string> unframe_object(const std::string& name, std::string object);
-// The body of one that an index names. Errors name it.
+// Fetches an object that must exist, and returns its body. An error includes the object's name.
 Result<std::string> get_object(ObjectStore& store, const std::string& name);
 
-// "/backups/data/... is damaged: WHY"
+// Returns an error of the form "/backups/data/... is damaged: WHY".
 Error damaged_object(const ObjectStore& store, const std::string& name, std::string_view why);
 
 }  // namespace ringhold::transfer

@@ -1,4 +1,4 @@
-// Whether a restore or an import has the cluster's databases closed.
+// Detects a restore or import that has closed the cluster's databases and has not finished.
 #pragma once
 
 #include <optional>
@@ -8,8 +8,8 @@
 
 namespace ringhold::transfer {
 
-// Within a task. The job of a shard that has deleted its keys for it, and has not got all new ones. Shards
-// that do not answer at once are passed over.
+// Returns a job for which some shard has deleted its keys but has not received all new keys. Shards that do
+// not answer promptly are skipped. This must be called from a task.
 std::optional<LoadJob> unfinished_load(Cluster& cluster, const Layout& layout);
 
 }  // namespace ringhold::transfer

@@ -1,6 +1,6 @@
-// OpenLocks: the slots that transactions across shards had locked at a cut. Their keys are set aside until
-// all shards are replayed. Then the part of each lock is executed if its home has committed it within the
-// cut.
+// OpenLocks: handles the slots that cross-shard transactions had locked at the time of a cut. The keys of
+// these slots are set aside until all shards have been replayed. A transaction's writes are then applied to
+// them if the transaction's home shard committed it before the cut.
 #pragma once
 
 #include <map>
@@ -14,10 +14,11 @@ namespace ringhold::transfer {
 
 class OpenLocks {
  public:
-  // Takes the keys of the shard's locked slots, as far as these are `wanted`, out of the replay.
+  // Moves the keys of the shard's locked slots out of `replay`, if those slots are in `wanted`.
   void take_locked(ShardReplay& replay, const SlotSet& wanted);
   void take_outcomes(const ShardReplay& replay);
-  // Call it once, after all shards.
+  // Applies the committed transactions, and passes the keys to `sink`. Call this once, after all shards have
+  // been replayed.
   Result<void> yield(RecordSink& sink, ShardKeys::Scale scale);
 
  private:
@@ -28,7 +29,7 @@ class OpenLocks {
     UnixMs log_time = 0;
   };
 
-  // Null unless the lock's attempt is committed.
+  // Returns the transaction's writes for the locked slots, or null if the transaction has not committed.
   const TransactionOutcome::Part* part_of(const SlotLock& lock) const;
 
   std::vector<Aside> shards_;

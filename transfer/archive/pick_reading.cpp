@@ -13,7 +13,8 @@ namespace ringhold::transfer {
 
 namespace {
 
-// An estimate of its work: the bytes of its snapshot, and of the logs that begin before the cut.
+// Estimates the work of reading a pick, as the size of its snapshot and of the logs that begin before the
+// cut.
 std::uint64_t weight_of(const Pick& pick, UnixMs time) {
   std::uint64_t bytes = 1 + pick.span->snapshot->objects.bytes;
   for (const Span::Log& log : pick.span->logs) {
@@ -43,7 +44,7 @@ class PickReading {
     return needs_replay() ? replay() : stream();
   }
 
-  // Null if not even the header of its snapshot could be read.
+  // Returns null if even the snapshot's header could not be read.
   ShardReplay* state() const { return replay_.get(); }
 
  private:
@@ -55,7 +56,8 @@ class PickReading {
     return whole;
   }
 
-  // Reading for a replay is the first half of its work, yielding the second.
+  // In the progress display, the replay counts as the first half of the work, and yielding the keys as the
+  // second half.
   void on_bytes(std::uint64_t bytes) {
     bytes_ = std::min(bytes_ + bytes, scale_.share);
     sink_.advance(scale_.done + bytes_ / 2, scale_.total);
@@ -81,7 +83,7 @@ class PickReading {
   }
 
   Result<void> replay() {
-    // The log would be applied to the wrong values.
+    // If the snapshot is damaged, skip the log, because its entries would be applied to the wrong values.
     if (const Result<void> loaded = reading_.load_keys(*replay_); !loaded) {
       const Result<void> tolerated = tolerate(loaded.error());
       return tolerated ? stream() : tolerated;
@@ -144,7 +146,8 @@ Result<void> read_picks(Tasks& tasks, ObjectStore& store, const Cut& cut, const 
     picks.push_back(&pick);
     scale.total += weight_of(pick, cut.time);
   }
-  // Each shard that has units has all functions; one without units is not told of changes.
+  // Take the functions from a shard that owns keys. Every such shard has all functions, but a shard without
+  // keys is not told of changes.
   const auto rank = [&cut](const Pick* pick) {
     return std::pair(pick->at_end.any(), std::min(pick->span->end_time, cut.time + 1));
   };
@@ -167,7 +170,8 @@ Result<void> read_picks(Tasks& tasks, ObjectStore& store, const Cut& cut, const 
   }
   if (!picks.empty() && with_functions == nullptr)
     return Error{"no snapshot of that time can be read: choose an earlier one (--to)"};
-  // A log from its first entry on covers all earlier times, and --replace would empty the cluster for them.
+  // A log that starts at its first entry covers all earlier times too. Refuse those times, because --replace
+  // would only empty the cluster.
   if (!picks.empty() && !has_begun) {
     options.on_unfit_time();
     return Error{"nothing had been written to the cluster by that time: choose a later one (--to)"};

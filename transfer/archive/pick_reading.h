@@ -1,5 +1,5 @@
-// Yields the keys and functions of a cut, one shard after the other. A shard whose log changes nothing before
-// the cut is read straight from its snapshot; any other is replayed in memory.
+// Yields the keys and functions of a cut, one shard at a time. If a shard's log changes nothing before the
+// cut, the keys are streamed from its snapshot. Otherwise the shard is replayed in memory.
 #pragma once
 
 #include <functional>
@@ -10,18 +10,18 @@
 namespace ringhold::transfer {
 
 struct PickOptions {
-  DatabaseSet databases;    // that are wanted
-  bool is_partial = false;  // a log that is damaged ends where it can be read
-  // Unless this returns an error, the snapshot ends where it can be read.
+  DatabaseSet databases;    // The databases to read.
+  bool is_partial = false;  // If true, a damaged log is used up to the damage.
+  // Called for a damaged snapshot. If this returns no error, the snapshot is used up to the damage.
   std::function<Result<void>(const Span& span, const Error& damage)> on_damaged_snapshot;
-  // Comes before an error that another time would not have.
+  // Called before returning an error that a different point in time would avoid.
   std::function<void()> on_unfit_time;
-  // Gets the topology of each shard at the cut.
+  // Called with each shard's topology at the cut.
   std::function<void(const TopologyPtr&)> on_topology;
-  DatabaseSet* half_loaded = nullptr;  // see CutRequest
+  DatabaseSet* half_loaded = nullptr;  // See CutRequest::half_loaded.
 };
 
-// Within a task.
+// This must be called from a task.
 Result<void> read_picks(Tasks& tasks, ObjectStore& store, const Cut& cut, const PickOptions& options,
                         RecordSink& sink);
 

@@ -13,9 +13,10 @@ namespace {
 
 constexpr UnixMs kGraceMs = std::chrono::milliseconds(limits::kRetentionGrace).count();
 
-// Each span that reaches `from` or later times, unless its history has two newer snapshots before `from`: a
-// unit may be on its way at the newest one, and come from the one before. Also whatever the cut at `from`
-// uses.
+// Returns the spans that are needed to restore `from` and later times. These are the spans that the cut at
+// `from` uses, and every span that ends after `from` and has not been replaced by a newer snapshot before
+// `from`. If slots migrated during a span, it takes two newer snapshots to replace the span. A slot may be in
+// transit at the newest snapshot, and must then come from the snapshot before.
 std::set<const Span*> needed_spans(const std::vector<Span>& spans, UnixMs from) {
   std::set<const Span*> needed;
   for (const Span& span : spans) {
@@ -32,8 +33,9 @@ std::set<const Span*> needed_spans(const std::vector<Span>& spans, UnixMs from) 
   return needed;
 }
 
-// The last backup of a lost cluster is the newest one until its successor has begun. A cluster that goes on
-// writing beside that one is not lost.
+// Returns the clusters that `successor` has replaced for longer than `keep`. The last backup of a lost
+// cluster counts as current until the successor's first backup. A cluster that keeps writing alongside the
+// successor is not lost.
 std::set<Id128> superseded_clusters(const Catalog& catalog, const Id128& successor, UnixMs now,
                                     std::chrono::milliseconds keep) {
   const UnixMs took_over_at = catalog.took_over_at(successor);
@@ -75,7 +77,8 @@ std::set<std::string> unneeded_volumes(const Catalog& catalog, const Id128& clus
 
 Result<std::size_t> prune(Tasks& tasks, ObjectStore& store, const Id128& cluster,
                           std::chrono::milliseconds keep) {
-  // Before the indexes: a volume has its index before its folder.
+  // List the folders before reading the indexes. A volume's index is written before its folder, so a new
+  // volume cannot be mistaken for an orphan.
   const Result<std::vector<std::string>> folders = store.list("data");
   const Result<Catalog> catalog = folders ? read_catalog(tasks, store) : folders.error();
   if (!catalog) return catalog.error();

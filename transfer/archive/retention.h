@@ -1,4 +1,4 @@
-// Retention: deletes the volumes that no kept time needs.
+// Retention: deletes the volumes that are not needed to restore any time within the --keep period.
 #pragma once
 
 #include <chrono>
@@ -9,14 +9,14 @@
 
 namespace ringhold::transfer {
 
-// The names of the volumes that can go at `now` (by the archiver's clock), if all times of the last `keep`
-// and the cluster's newest cut are to stay. Those of other clusters go only if this one has succeeded them.
-// Pure.
+// Returns the names of the volumes that can be deleted at `now`, which is by the archiver's clock. All times
+// within the last `keep` remain restorable, and so does the cluster's newest cut. Volumes of another cluster
+// are included only if `cluster` has replaced that cluster. This function is pure.
 std::set<std::string> unneeded_volumes(const Catalog& catalog, const Id128& cluster, UnixMs now,
                                        std::chrono::milliseconds keep);
 
-// Within a task: deletes these, and the folders that no index names. Returns the number of volumes.
-// Everything stays while an index is damaged.
+// Deletes the unneeded volumes, and the folders that no index refers to. Returns the number of deleted
+// volumes. Nothing is deleted while an index is damaged. This must be called from a task.
 Result<std::size_t> prune(Tasks& tasks, ObjectStore& store, const Id128& cluster,
                           std::chrono::milliseconds keep);
 

@@ -23,7 +23,7 @@ bool is_snapshot_name(std::string_view name) {
   return name.starts_with("snapshot-") && name.ends_with(".rh");
 }
 
-// From the identity, or else from a segment of the log.
+// Reads the shard's id from the identity file, or else from the header of a log segment.
 Result<Id128> shard_of_directory(Disk& disk, const std::string& folder) {
   const auto identity = raft_io::read_identity(disk, folder);
   if (identity && identity->has_value()) return (*identity)->shard;
@@ -69,7 +69,7 @@ class ServerFilesSource final : public Source {
   std::uint64_t fingerprint() const override { return fingerprint_; }
 
  private:
-  // With --partial a warning, else the error.
+  // Turns `damage` into a warning with --partial, and otherwise returns it as an error.
   Result<void> tolerate(const Error& damage, RecordSink& sink) const {
     if (!is_partial_) return Error{damage.message + "; to take what can be read, say --partial"};
     sink.warn(damage.message);
@@ -117,7 +117,7 @@ class ServerFilesSource final : public Source {
     auto replay = std::make_unique<ShardReplay>(tasks_.world(), part.shard);
     if (const Result<void> loaded = load_snapshot(part, *replay); !loaded) {
       replay = std::make_unique<ShardReplay>(tasks_.world(), part.shard);
-      // A log that still begins with its first entry needs no snapshot. Any other would be applied to the
+      // A log that still starts at its first entry needs no snapshot. Any other log would be applied to the
       // wrong values.
       bool has_first_entry = false;
       (void)salvage_log(tasks_, part.folder, {}, [&has_first_entry](const raft::Entry& /*entry*/) {
@@ -155,7 +155,7 @@ Result<ServerFilesSource::Part> describe_directory(Disk& disk, const std::string
   const Result<Id128> shard = shard_of_directory(disk, folder);
   const Result<std::vector<std::string>> names = shard ? disk.list_directory(folder) : shard.error();
   if (!names) return names.error();
-  // Their names begin with the index.
+  // The names of snapshots begin with their log index, so the last name is the newest snapshot.
   const auto newest = std::find_if(names->rbegin(), names->rend(), is_snapshot_name);
   return ServerFilesSource::Part{folder, newest == names->rend() ? "" : folder + "/" + *newest, *shard, {}};
 }

@@ -1,5 +1,6 @@
-// What data servers leave on their disks, as a source: snapshots and backups of caches (.rh), and data
-// directories. Each shard is as its file shows it, so several of them are no cut.
+// A Source that reads the files of data servers: snapshots and cache backups (.rh files), and data
+// directories. Each shard is restored as its file shows it, so several files do not form a consistent point
+// in time.
 #pragma once
 
 #include <memory>
@@ -12,21 +13,22 @@
 
 namespace ringhold::transfer {
 
-// Whether `path` is a data directory, or its folder `raft`.
+// True if `path` is a data directory or its `raft` subfolder.
 bool is_data_directory(Disk& disk, const std::string& path);
 
-// The folder in it that has the log; empty if it is no data directory.
+// Returns the folder at or below `path` that contains the log, or an empty string if `path` is not a data
+// directory.
 std::string raft_folder(Disk& disk, const std::string& path);
 
 struct ServerFiles {
   std::unique_ptr<Source> source;
-  UnixMs time = 0;      // of the newest file; 0 if there is a directory among them
-  std::string missing;  // the shards that none of them has, for people
+  UnixMs time = 0;      // The time of the newest file, or 0 if any path is a data directory.
+  std::string missing;  // A message that names the shards that no file covers, or empty.
   SourceUsers users;
 };
 
-// Within a task. `is_partial`: a damaged file is taken as far as it can be read. `databases`: those that are
-// wanted. `half_loaded`: as in CutRequest.
+// If `is_partial` is true, a damaged file is used as far as it can be read. `databases` are the databases to
+// restore. For `half_loaded`, see CutRequest::half_loaded. This must be called from a task.
 Result<ServerFiles> open_server_files(Tasks& tasks, const std::vector<std::string>& paths, bool is_partial,
                                       DatabaseSet databases, DatabaseSet* half_loaded = nullptr);
 

@@ -15,14 +15,15 @@ namespace ringhold::transfer {
 
 namespace {
 
-// What is fetched already should not wait for a shard that is down.
+// The timeout is short, so that an unavailable shard does not delay the upload of entries that are already
+// fetched.
 constexpr auto kCallPatience = std::chrono::seconds(1);
-// A snapshot of a shard that has failed to give one is a burden on it.
+// The pause after a failed snapshot is long, because every attempt puts load on the shard.
 constexpr auto kSnapshotRetryPause = std::chrono::seconds(30);
 
 constexpr auto kRenewalInterval = std::chrono::minutes(1);
 
-// Counts itself, also if its task is cancelled.
+// Increments a counter for its lifetime, so that the count stays correct when a task is cancelled.
 class RunningCopy {
  public:
   explicit RunningCopy(std::size_t& count) : count_(++count) {}
@@ -38,7 +39,7 @@ class RunningCopy {
 
 Result<CopiedSnapshot> ArchiveRun::copy(const ShardName& shard, const ShardInfo& info, bool is_new,
                                         StoreFailures& failures) {
-  // A snapshot has about half the bytes that its keys take in memory.
+  // Estimate the snapshot as half the size that its keys take in memory.
   copied[shard.id] = {0, info.used_bytes / 2};
   cluster.tasks().wait([this] { return copies < limits::kSnapshotsAtOnce; });
   const RunningCopy running(copies);
@@ -99,7 +100,7 @@ void ShardArchiver::run() {
     }
     if (!trouble_) trouble_since_ = tasks_.now();
     if (!is_gone_) trouble_ = done.error();
-    // A history that cannot go on still counts up to where it has come.
+    // Upload the fetched entries even after a failure, so that the history is restorable up to that point.
     const bool may_upload = scanner_ && store_failures_.count == failures;
     if (may_upload && (is_gone_ || uploaded_round_ < run_.upload_round) && upload())
       uploaded_round_ = run_.upload_round;
@@ -149,7 +150,7 @@ Result<void> ShardArchiver::acknowledge() {
   return {};
 }
 
-// Without its state, a new history follows.
+// Continues the history of `last`. If its scanner state cannot be read, the next step begins a new history.
 Result<void> ShardArchiver::go_on_with(const LastLog& last) {
   Result<std::optional<std::string>> object = run_.writer.store().get(last.state_name);
   if (!object) return run_.store_failed(object.error(), store_failures_);
@@ -178,7 +179,7 @@ Result<void> ShardArchiver::begin_history() {
   if (wants_past && info_.first_entry.value <= 1) {
     start.record.units = LogScanner(info_.shard, is_alone, {}).units();
   } else {
-    // The claim must not lapse while a large snapshot is copied.
+    // Keep renewing the claim, so that it does not expire while a large snapshot is copied.
     const auto renewal = tasks_.spawn([this] { renew_for_ever(); });
     Result<CopiedSnapshot> copied =
         run_.copy(link_.shard(), info_, /*is_new=*/!run_.no_snapshot, store_failures_);
@@ -214,7 +215,7 @@ void ShardArchiver::add_snapshot(CopiedSnapshot copied) {
   run_.writer.touch(*copied.volume);
 }
 
-// Up to the entry that was the last when it began.
+// Fetches the log up to the entry that is the last one at the time of the first reply.
 Result<void> ShardArchiver::fetch() {
   for (std::optional<raft::LogIndex> end; !end || scanned_.last.index < *end;) {
     if (entries_.size() >= run_.buffer_bytes) {
@@ -265,7 +266,7 @@ Result<void> ShardArchiver::end_history() {
   return {};
 }
 
-// An index ends only behind whole payloads, so that the next archiver can go on from there.
+// Uploads only complete payloads, so that the next archiver can continue from the end of the index.
 Result<void> ShardArchiver::upload() {
   if (entries_.empty() || scanner_->is_within_payload()) return {};
   ArchiveWriter& writer = run_.writer;
@@ -304,19 +305,23 @@ Result<void> ShardArchiver::upload() {
   return {};
 }
 
-// A restore replays at most about as much log as the snapshot has, and none of an earlier level than it must.
+// A snapshot is due after the interval, when the log has outgrown the last snapshot, and when the shard's
+// level has risen. A restore then replays at most about one snapshot's size of log, and as little log of an
+// earlier level as possible.
 void ShardArchiver::take_snapshot_if_due() {
   const bool is_due = scanner_->time() - snapshot_time_ >= run_.snapshot_interval.count() ||
                       log_bytes_ > std::max(snapshot_bytes_, limits::kSnapshotLogBytes) ||
                       scanner_->level() > snapshot_level_;
   const bool is_running = snapshot_task_ != nullptr && !snapshot_task_->has_ended();
-  // The log behind it begins a record, so that a replay need not read what came before.
+  // Wait until all entries are uploaded. The log after the snapshot then begins a new record, so that a
+  // replay need not read earlier entries.
   if (!is_due || is_running || !entries_.empty() || tasks_.now() < next_snapshot_attempt_) return;
   record_ = nullptr;
   run_.writer.renew_volume(
       std::min<std::chrono::milliseconds>(run_.snapshot_interval / 2, std::chrono::minutes(10)));
   snapshot_task_ = tasks_.spawn([this] {
-    // These never add up to the archiver's end, since the log is still being stored.
+    // These failures are counted separately and never end the archiver, because the log is still being
+    // stored.
     StoreFailures failures;
     Result<CopiedSnapshot> copied = run_.copy(link_.shard(), info_, /*is_new=*/true, failures);
     if (copied) return add_snapshot(std::move(*copied));

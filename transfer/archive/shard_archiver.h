@@ -1,10 +1,11 @@
-// ShardArchiver: archives the log of one durable shard, and its snapshots, in a task of its own.
+// ShardArchiver: archives the log and the snapshots of one durable shard, in its own task.
 //
-//   claim ─▶ go on with the shard's last history, or begin one with a snapshot ─▶ each round: acknowledge,
-//   fetch, upload
-//                                        ▲─────────── the log does not go on there ──────────┘
+// 1. It claims the shard's log.
+// 2. It continues the shard's last archived history, or begins a new history with a snapshot.
+// 3. In each round, it acknowledges what is stored, fetches new entries, and uploads them. If the shard no
+// longer has the next entry, it returns to step 2.
 //
-// It tries again after every failure, with growing pauses if the store fails, until the Archiver ends.
+// It retries after every failure until the Archiver ends. The pauses grow while the store is failing.
 #pragma once
 
 #include <chrono>
@@ -20,49 +21,54 @@
 
 namespace ringhold::transfer {
 
-// What the tasks of one archiver share.
+// The state that the tasks of one archiver share.
 struct ArchiveRun {
-  // Waits for its turn among limits::kSnapshotsAtOnce.
+  // Copies a snapshot of the shard into the archive. Waits while limits::kSnapshotsAtOnce other copies are
+  // running.
   Result<CopiedSnapshot> copy(const ShardName& shard, const ShardInfo& info, bool is_new,
                               StoreFailures& failures);
-  // Counts the failure, and returns it. It ends a single backup at once, and one that follows if it lasts.
+  // Records a failure of the store, and returns `why`. The failure ends a one-time backup immediately, and
+  // ends a continuous backup if it lasts for `give_up_after`.
   Error store_failed(const Error& why, StoreFailures& failures);
-  // The archive needs a cut of at least this time to have all that was fetched.
+  // Records that a change with this archive time was fetched. The archive is up to date once it has a cut at
+  // or after that time.
   void record_change(UnixMs time);
 
   Cluster& cluster;
   ArchiveWriter& writer;
   Progress& progress;
-  ArchiveAck claim;  // its archive, token and kind of backup; `time` is the newest archive time that was seen
+  // The template for acknowledgements, with the archive's id, the token and the kind of backup. `claim.time`
+  // is the newest archive time seen so far.
+  ArchiveAck claim;
   bool no_snapshot = false;
   std::chrono::milliseconds snapshot_interval{};
   std::chrono::milliseconds cache_interval{};
   std::chrono::milliseconds give_up_after{};
 
-  std::uint64_t round = 0;         // a new one makes each shard acknowledge and fetch
-  std::uint64_t upload_round = 0;  // and up to this one, upload
-  std::size_t buffer_bytes = 0;    // a shard uploads earlier if it has so much
-  std::size_t copies = 0;          // that are running
-  std::map<std::string, std::pair<std::uint64_t, std::uint64_t>>
-      copied;             // by shard: bytes so far, and in all
-  UnixMs changed_at = 0;  // see record_change
+  std::uint64_t round = 0;         // Incrementing this makes every shard acknowledge and fetch once.
+  std::uint64_t upload_round = 0;  // The latest round in which the shards must also upload.
+  std::size_t buffer_bytes = 0;    // A shard uploads early when it has buffered this many bytes.
+  std::size_t copies = 0;          // The number of running snapshot copies.
+  // For each shard, the bytes of its snapshot that are copied so far, and the total bytes.
+  std::map<std::string, std::pair<std::uint64_t, std::uint64_t>> copied;
+  UnixMs changed_at = 0;  // The archive time of the newest change. See record_change().
   MonoTime change_seen_at{};
-  bool lacks_room = false;     // since the Archiver last made some
-  std::optional<Error> fatal;  // ends the archiver
-  std::string note = {};       // an encoded ArchiveNote, which follows each acknowledgement; or empty
+  bool lacks_room = false;     // True if the store has been full since the last attempt to prune it.
+  std::optional<Error> fatal;  // If set, the archiver ends with this error.
+  std::string note = {};       // An encoded ArchiveNote that is appended to each acknowledgement, or empty.
 };
 
 class ShardArchiver {
  public:
-  // `last`: the span to go on with, or null; only read during the call. `is_late`: the shard may have come
-  // after the archive began.
+  // `last` is the span to continue, or null. It is only read during this call. `is_late` is true if the shard
+  // may have joined the cluster after the archive began.
   ShardArchiver(ArchiveRun& run, ShardName shard, const ShardInfo& info, const Span* last, bool is_late);
 
-  // The last round that it has completed.
+  // Returns the last round that this shard has completed.
   std::uint64_t round() const { return round_; }
   bool has_history() const { return scanner_.has_value(); }
   bool has_left() const { return task_->has_ended(); }
-  // Why its last attempts have failed, and since when; nullopt while it gets on.
+  // Returns the error of the recent failed attempts, or nullopt while the archiver makes progress.
   const std::optional<Error>& trouble() const { return trouble_; }
   MonoTime trouble_since() const { return trouble_since_; }
 
@@ -100,19 +106,19 @@ class ShardArchiver {
   StoreFailures store_failures_;
 
   std::uint64_t history_ = 0;
-  std::uint64_t history_begin_ = 0;  // the shard need not keep this entry, nor earlier ones
+  std::uint64_t history_begin_ = 0;  // The shard may discard the entries up to and including this index.
   std::optional<LogScanner> scanner_;
-  ByteBuffer entries_;  // fetched and scanned, but not uploaded
-  LogRecord scanned_;   // what they are; `last` stays
+  ByteBuffer entries_;  // Entries that are fetched and scanned, but not uploaded yet.
+  LogRecord scanned_;   // Describes `entries_`. Its field `last` is kept after an upload.
   Volume* volume_ = nullptr;
-  LogRecord* record_ = nullptr;  // that the next upload is added to; null: it begins one
+  LogRecord* record_ = nullptr;  // The record that the next upload extends, or null to begin a new record.
   std::string stored_state_;
 
-  // The history's newest snapshot.
+  // The next three fields describe the newest snapshot of the history.
   UnixMs snapshot_time_ = 0;
   std::uint64_t snapshot_bytes_ = 0;
   ReleaseLevel snapshot_level_ = kOwnLevel;
-  std::uint64_t log_bytes_ = 0;  // since then
+  std::uint64_t log_bytes_ = 0;  // The bytes of log that were uploaded since that snapshot.
   MonoTime next_snapshot_attempt_{};
   std::unique_ptr<Task> snapshot_task_;
   std::unique_ptr<Task> task_;

@@ -42,7 +42,8 @@ UnixMs ShardReplay::time_of(const raft::Entry& entry) const {
 }
 
 Result<void> ShardReplay::apply(const raft::Entry& entry) {
-  // What a replica logs about an entry, such as "deleting keys", does not happen to the cluster here.
+  // Suppress the replica's informational messages. A message such as "deleting keys" would wrongly suggest
+  // that the live cluster is affected.
   const bool hides_info = log::enabled(log::Level::kInfo) && !log::enabled(log::Level::kDebug);
   if (hides_info) log::set_level(log::Level::kWarn);
   machine_.apply(entry);

@@ -1,5 +1,5 @@
-// ShardReplay: one shard's state in this process. It is loaded from a snapshot or a cache's backup, and
-// applies the shard's log by the code of a replica. For code in a task.
+// ShardReplay: reconstructs one shard's state in this process. It loads a snapshot or a cache's backup, and
+// applies the shard's log with the same code as a replica. It may be used only from a task.
 #pragma once
 
 #include <memory>
@@ -13,41 +13,41 @@ namespace ringhold::transfer {
 
 class ShardReplay final : private ReplyTaker {
  public:
-  // The state before the log's first entry.
+  // Creates the empty state that precedes the log's first entry.
   ShardReplay(const World& world, const Id128& shard);
 
-  // Takes the state beside the keys.
+  // Loads everything except the keys.
   Result<void> load_header(const BackupHeader& header);
-  // Then the keys, from the same file.
+  // Loads the keys. Call this after load_header(), with the same file.
   Result<void> load_keys(std::unique_ptr<ReadableFile> file) {
     return machine_.restore_keys(std::move(file));
   }
-  // Of the last entry that the state contains.
+  // Returns the position of the last entry that the state contains.
   raft::Position position() const { return position_; }
 
-  // The archive time that the next entry has.
+  // Returns the archive time of `entry`, which must be the next entry to apply.
   UnixMs time_of(const raft::Entry& entry) const;
-  // An error if this release does not know what it says.
+  // Returns an error if this release does not understand the entry.
   Result<void> apply(const raft::Entry& entry);
 
-  // Applies the entry, and returns the keys that its flush with this number has deleted. Afterwards the state
-  // is of no more use.
+  // Applies `entry`, and returns the keys that the entry's flush with this `number` deleted. The replay
+  // cannot be used afterwards.
   Result<std::unique_ptr<Store>> take_flushed(const raft::Entry& entry, std::uint32_t number);
 
-  // The libraries at the moment of that flush.
+  // Returns the function libraries at the time of the flush that take_flushed() has found.
   const FunctionLibraries::Codes& flushed_libraries() const { return flushed_libraries_; }
 
-  // Moves the keys of these units into a store of their own.
+  // Moves the keys of these slots and databases into a new store.
   std::unique_ptr<Store> take_units(const SlotSet& units);
 
   LogScanner::State scanner_state() const;
   const SlotLocks& locks() const { return state_.locks(); }
   const Store& store() const { return store_; }
-  // Keys that are due by then are gone.
+  // Returns the time of the log. Keys whose expiry time is not later than this count as deleted.
   UnixMs log_time() const { return machine_.log_time(); }
   const LoadJobs& jobs() { return state_.loader().jobs(); }
   const FunctionLibraries::Codes& libraries() { return state_.functions().all(); }
-  // Those that it has the keys of: served or fenced.
+  // Returns the slots and databases whose keys the shard has, whether they are served or fenced.
   SlotSet units() const;
 
  private:
@@ -71,13 +71,14 @@ class ShardReplay final : private ReplyTaker {
   FunctionLibraries::Codes flushed_libraries_;
 };
 
-// Whether a replay has the same keys, functions and users after the entry as before it.
+// True if applying `entry` leaves the keys, functions and users unchanged.
 bool changes_nothing(const raft::Entry& entry);
 
-// Passes on the keys of some units, without the halves of large values that a load had open.
+// A filter that forwards only the keys of the given slots and databases. It also drops the incomplete large
+// values that a load was still building.
 class ShardKeys final : public RecordSink {
  public:
-  // Its progress is the range from `done` to `done` + `share`, of `total`.
+  // Maps this filter's progress to the range from `done` to `done + share`, out of `total`.
   struct Scale {
     std::uint64_t done = 0;
     std::uint64_t share = 0;
@@ -92,7 +93,8 @@ class ShardKeys final : public RecordSink {
     return sink_.take_misfit(database, key, cause);
   }
   void advance(std::uint64_t done, std::uint64_t total) override;
-  // Tells an error of the sink from one of the source.
+  // True if the wrapped sink has returned an error. This distinguishes the sink's errors from the source's
+  // errors.
   bool has_failed() const { return has_failed_; }
 
  private:
@@ -103,13 +105,14 @@ class ShardKeys final : public RecordSink {
   bool has_failed_ = false;
 };
 
-// Yields the keys of a backup file as they stand in it. An error of the file begins with `name`.
+// Yields the keys of a backup file in the order in which they are stored. An error about the file begins with
+// `name`.
 Result<void> yield_backup(std::unique_ptr<ReadableFile> file, const std::string& name, RecordSink& sink);
-// Reads its first chunk.
+// Reads the header, which is the file's first chunk.
 Result<BackupHeader> read_header_of(std::unique_ptr<ReadableFile> file, const std::string& name);
 
-// The error if a load was filling one of these databases: they have a part of its keys. They are added
-// to `found`, unless that is null.
+// Returns an error if a load was filling one of `databases`, so that the database has only some of its keys.
+// The affected databases are added to `found`, unless `found` is null.
 Result<void> check_not_half_loaded(const LoadJobs& jobs, DatabaseSet databases, DatabaseSet* found = nullptr);
 
 }  // namespace ringhold::transfer

@@ -13,7 +13,7 @@ namespace ringhold::transfer {
 
 namespace {
 
-// The bytes that a shard serves, as a file. What is read goes into the archive.
+// Reads a snapshot from a shard as if it were a file, and stores the bytes in the archive as they are read.
 class SnapshotCopy {
  public:
   SnapshotCopy(Cluster& cluster, ArchiveWriter& writer, const CopyRequest& request, bool& is_store_error)
@@ -25,7 +25,7 @@ class SnapshotCopy {
         name_(draw_id(tasks_.world().rng).hex()),
         volume_(writer.volume()),
         objects_(writer.new_objects()) {}
-  // Also when its task is cancelled.
+  // This also runs when the task is cancelled.
   ~SnapshotCopy() {
     if (!is_complete_) writer_.abandon(volume_, objects_);
   }
@@ -37,7 +37,7 @@ class SnapshotCopy {
     if (!begun) return begun.error();
     const Result<BackupHeader> header = read_chunks();
     if (!header && failure_) return *failure_;
-    // The shard lets go of it by itself, too.
+    // An error is harmless, because the shard also releases the snapshot by itself.
     static_cast<void>(ask("RELEASE"));
     if (!header) return unusable(header.error());
     if (const Result<void> stored = store(0); !stored) return stored.error();
@@ -61,7 +61,7 @@ class SnapshotCopy {
   class AsFile final : public ReadableFile {
    public:
     explicit AsFile(SnapshotCopy& copy) : copy_(copy) {}
-    // The last chunk says that it is the last.
+    // The size is not needed, because the last chunk marks the end.
     std::uint64_t size() const override { return std::numeric_limits<std::uint64_t>::max(); }
     Result<std::string> read(std::size_t /*bytes_max*/) override { return copy_.read(); }
 
@@ -78,7 +78,7 @@ class SnapshotCopy {
         fmt::format("the snapshot of shard '{}' cannot be used: {}", request_.shard.name, why.message)};
   }
 
-  // Waits while the shard is writing the snapshot.
+  // Fetches the next bytes, and waits if the shard has not written them yet.
   Result<std::string> fetch() {
     constexpr auto kPauseMax = std::chrono::milliseconds(20);
     for (auto pause = std::chrono::milliseconds(1);; pause = std::min(2 * pause, kPauseMax)) {
@@ -93,7 +93,7 @@ class SnapshotCopy {
     }
   }
 
-  // Stores objects while there are more than `bytes_left` bytes.
+  // Uploads objects until at most `bytes_left` bytes remain buffered.
   Result<void> store(std::size_t bytes_left) {
     while (unstored_.size() > bytes_left) {
       const std::string_view body = std::string_view(unstored_).substr(0, limits::kObjectBytes);
@@ -148,7 +148,7 @@ class SnapshotCopy {
   bool is_complete_ = false;
   std::uint64_t offset_ = 0;
   std::string unstored_;
-  std::optional<Error> failure_;  // of the link or the store, not of the bytes
+  std::optional<Error> failure_;  // An error of the connection or the store, as opposed to damaged content.
 };
 
 }  // namespace

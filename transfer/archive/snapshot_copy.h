@@ -1,4 +1,5 @@
-// Copies one snapshot of a shard into an archive, and checks each chunk of it on the way. Within a task.
+// Copies one snapshot of a shard into an archive, and verifies each chunk on the way. This must run in a
+// task.
 #pragma once
 
 #include <functional>
@@ -13,19 +14,19 @@ namespace ringhold::transfer {
 struct CopyRequest {
   ShardName shard;
   ShardInfo info;
-  std::string reader;  // the archiver's name for itself
-  bool is_new = true;  // else the newest one that the leader has
-  // `total` is 0 while it is not known.
+  std::string reader;  // The name by which the archiver identifies itself to the shard.
+  bool is_new = true;  // If true, take a new snapshot. If false, copy the leader's newest existing snapshot.
+  // Reports the bytes copied so far. `total` is 0 while the size is unknown.
   std::function<void(std::uint64_t bytes, std::uint64_t total)> on_progress;
 };
 
 struct CopiedSnapshot {
-  Volume* volume = nullptr;  // that has its objects
-  SnapshotRecord record;     // without its history; it is in no volume yet
+  Volume* volume = nullptr;  // The volume that holds the snapshot's objects.
+  SnapshotRecord record;     // The caller must set the record's history, and add the record to the volume.
   LogScanner::State state;
 };
 
-// On failure it sets `is_store_error` if the archive could not be written.
+// Sets `is_store_error` if the copy fails because the archive cannot be written.
 Result<CopiedSnapshot> copy_snapshot(Cluster& cluster, ArchiveWriter& writer, const CopyRequest& request,
                                      bool& is_store_error);
 

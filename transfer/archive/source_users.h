@@ -1,5 +1,5 @@
-// SourceUsers: the users and tenants of a backup. Its shards may have had different topologies at that
-// moment.
+// SourceUsers: the users and tenants of a backup. The shards may have had different topologies at the time of
+// the backup, so this class combines them.
 #pragma once
 
 #include <array>
@@ -12,7 +12,7 @@ namespace ringhold::transfer {
 
 class SourceUsers {
  public:
-  // A shard's topology, and the units that are taken from that shard.
+  // Adds a shard's topology. `units` are the slots and databases that are restored from that shard.
   void add(const TopologyPtr& topology, const SlotSet& units) {
     if (newest_ == nullptr || newest_->version < topology->version) newest_ = topology;
     const TenantTable tenants = TenantTable::of_users(topology->users);
@@ -23,17 +23,17 @@ class SourceUsers {
     });
   }
 
-  // acl::UserSet::encode, by the newest topology.
+  // Returns the users of the newest topology, in the format of acl::UserSet::encode.
   std::string_view text() const { return newest_ != nullptr ? newest_->users : std::string_view(); }
   TenantTable tenants() const { return TenantTable::of_users(text()); }
-  // False if the backup has nothing of the database, or keys of its previous owner.
+  // False if the backup lacks `database`, or if the backed-up keys belong to the database's previous tenant.
   bool has_keys_of(const Tenant& tenant, Database database) const {
     return owners_[database.number] == tenant.id;
   }
 
  private:
   TopologyPtr newest_;
-  // By database, as the shard says from which it is taken.
+  // The tenant of each database, according to the shard from which the database is restored.
   std::array<TenantId, kWholeDatabases + 1> owners_{};
   std::array<TopologyVersion, kWholeDatabases + 1> versions_{};
 };

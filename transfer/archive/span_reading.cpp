@@ -16,8 +16,8 @@ namespace ringhold::transfer {
 
 namespace {
 
-// Reads the objects of a record in order. The next ones are fetched meanwhile: a day of log is 17,000 of
-// them.
+// Reads the objects of a record in order. It prefetches the next objects, because one day of log has about
+// 17,000 objects.
 class ObjectQueue {
  public:
   ObjectQueue(Tasks& tasks, ObjectStore& store, const Volume& volume, const ObjectRun& run)
@@ -28,7 +28,7 @@ class ObjectQueue {
 
   Result<std::string> next() {
     constexpr std::uint32_t kAheadMax = 4;
-    // Often only the first is wanted.
+    // Do not prefetch at first, because often only the first object is needed.
     const std::uint32_t ahead = taken_ == 0 ? 1 : kAheadMax;
     expect_small_objects(ahead);
     while (fetches_.size() < ahead && taken_ + fetches_.size() < run_.count) {
@@ -50,7 +50,7 @@ class ObjectQueue {
     std::unique_ptr<Task> task;
   };
 
-  // The further the reader has come, the further it is expected to go.
+  // The prefetch window grows with the number of objects that have been read.
   void expect_small_objects(std::uint32_t ahead) {
     if (run_.bytes > std::uint64_t{run_.count} * limits::kSmallObjectBytes) return;
     const std::uint32_t end =

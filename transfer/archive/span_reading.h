@@ -1,4 +1,5 @@
-// Reads the objects of a span: its snapshot as one file, and its entries in order. For code in a task.
+// SpanReading: reads the objects of a span. It presents the snapshot as one file, and the log entries in
+// order. It may be used only from a task.
 #pragma once
 
 #include <functional>
@@ -12,20 +13,20 @@ namespace ringhold::transfer {
 
 class SpanReading {
  public:
-  // Gets the number of bytes that have just been read.
+  // Called with the number of bytes that have just been read.
   using OnBytes = std::function<void(std::uint64_t bytes)>;
   SpanReading(Tasks& tasks, ObjectStore& store, const Span& span, OnBytes on_bytes)
       : tasks_(tasks), store_(store), span_(span), on_bytes_(std::move(on_bytes)) {}
 
-  // For messages.
+  // Returns a description of the snapshot for messages.
   std::string snapshot_name() const;
   // Precondition: the snapshot has objects.
   std::unique_ptr<ReadableFile> open_snapshot();
-  // The state at the snapshot, without its keys, and then with them.
+  // load_header() returns the state at the snapshot without its keys. load_keys() then adds the keys.
   Result<std::unique_ptr<ShardReplay>> load_header();
   Result<void> load_keys(ShardReplay& replay);
 
-  // Calls `visit` for each entry after the snapshot, until it returns false.
+  // Calls `visit` for each entry after the snapshot, until `visit` returns false.
   Result<void> visit_entries(const std::function<Result<bool>(const raft::Entry&)>& visit);
 
  private:

@@ -1,4 +1,4 @@
-// How long an archiver that follows waits: after failures of its store, and while the cluster is idle. Pure.
+// Computes the pauses of a continuous backup: after failures of the store, and while the cluster is idle.
 #pragma once
 
 #include <algorithm>
@@ -9,7 +9,7 @@
 
 namespace ringhold::transfer {
 
-// The attempts of one task that have failed in a row because of the store.
+// Tracks one task's consecutive failures to use the store.
 struct StoreFailures {
   void add(MonoTime now) {
     if (count++ == 0) since = now;
@@ -19,10 +19,11 @@ struct StoreFailures {
 
   std::uint64_t count = 0;
   MonoTime since{};
-  std::chrono::milliseconds pause{0};  // before the next attempt
+  std::chrono::milliseconds pause{0};  // The pause before the next attempt.
 };
 
-// Between two uploads, if nothing has changed for `idle`; 0: they go on as usual.
+// Returns the pause between two uploads when nothing has changed for `idle`. Returns 0 if uploads should
+// continue at the normal interval.
 inline std::chrono::microseconds idle_upload_pause(std::chrono::microseconds idle) {
   if (idle < limits::kArchiveIdleTime) return {};
   return std::min<std::chrono::microseconds>(idle / 4, limits::kArchiveIdlePauseMax);

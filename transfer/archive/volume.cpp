@@ -15,7 +15,8 @@ constexpr std::uint8_t kIndexFormat = 1;
 constexpr std::size_t kClusterDigits = 32;
 constexpr std::size_t kTimeDigits = 13;
 constexpr std::size_t kTokenDigits = 16;
-// Each takes 2 KB in memory, and a few bytes in an index. An archiver begins another volume long before.
+// The maximum number of unit changes in one index. A change takes only a few bytes in an index, but 2 KB in
+// memory. An archiver begins a new volume long before it reaches this limit.
 constexpr std::size_t kChangesMax = std::size_t{64} * 1024;
 
 void write_time(WireWriter& out, UnixMs time) {
@@ -25,8 +26,9 @@ void write_time(WireWriter& out, UnixMs time) {
 constexpr std::uint8_t kAsRuns = 1;
 constexpr std::uint8_t kHasTenants = 2;
 
-// As lengths of runs that are out and in by turns; or as bits, where the ring has scattered them. Those
-// for tenants are left out where with_unplaced() gives them, so that earlier releases can read the index.
+// Encodes a set of units as the lengths of alternating runs of absent and present units, or as a bitmap if
+// the units are scattered. Tenant databases are omitted if with_unplaced() can reconstruct them, so that
+// earlier releases can read the index.
 void write_units(WireWriter& out, SlotSet units) {
   const bool has_tenants = units != with_unplaced(units);
   if (!has_tenants) units &= shared_units();

@@ -1,5 +1,5 @@
-// Volume: a folder of objects that one archiver has written, and the index that says what they are. README.md
-// has the names and the encoding.
+// Volume: a folder of objects that one archiver has written, and the index that describes those objects.
+// README.md has the object names and the encoding.
 #pragma once
 
 #include <cstdint>
@@ -14,19 +14,20 @@
 
 namespace ringhold::transfer {
 
-// From one entry of a shard's log on, these units are in this state there.
+// Records that some slots or databases (units) entered a new state on a shard, at the log entry `index`.
 struct UnitChange {
   enum class State : std::uint8_t { kServed, kFenced, kGone };
   std::uint64_t index = 0;
   UnixMs time = 0;
-  TopologyVersion version;  // of the topology in the log
+  TopologyVersion version;  // The version of the topology in the shard's log.
   State state = State::kServed;
-  Id128 heir;  // the shard that is to get them, or has them
+  Id128 heir;  // For units that are fenced or gone, the shard that receives them.
   SlotSet units;
 };
 
-// A database for tenants that no topology has placed yet is empty, and counts as being where the one behind
-// --one-redis is. Returns `units` with those from number `placed` on set by that rule.
+// Returns `units` with every tenant database from unit number `placed` onwards set like the one-redis
+// database. A tenant database that no topology has assigned yet is empty, and counts as being on the same
+// shard as the one-redis database.
 SlotSet with_unplaced(SlotSet units, std::uint32_t placed = kSharedUnits);
 
 struct Flush {
@@ -34,40 +35,43 @@ struct Flush {
   DatabaseSet databases;
 };
 
-// Numbered objects in the volume's folder.
+// A sequence of consecutively numbered objects in the volume's folder.
 struct ObjectRun {
-  std::uint32_t number = 0;  // of the record, within its volume
+  std::uint32_t number = 0;  // The number of the record within its volume.
   std::uint32_t count = 0;
-  std::uint64_t bytes = 0;  // of their bodies
+  std::uint64_t bytes = 0;  // The total size of the objects' bodies.
 };
 
-// A history is a sequence of a shard's entries without a gap. It begins with a snapshot, and may have more.
+// Describes an archived snapshot. The snapshot belongs to a history, which is a sequence of a shard's log
+// entries without a gap. A history begins with a snapshot, and may contain later snapshots.
 struct SnapshotRecord {
   std::uint64_t history = 0;
   Id128 shard;
   std::string shard_name;
   bool is_cache = false;
-  std::uint8_t precision = 0;  // ShardInfo::precision
-  raft::Position position;     // of its last entry
+  std::uint8_t precision = 0;  // See ShardInfo::precision.
+  raft::Position position;     // The position of the last entry that the snapshot contains.
   UnixMs time = 0;
   TopologyVersion version;
-  std::vector<UnitChange> units;  // those that are served or fenced
-  ObjectRun objects;              // none: the empty state before the log's first entry
+  std::vector<UnitChange> units;  // The units that the shard serves or has fenced.
+  ObjectRun objects;  // If there are no objects, this is the empty state before the log's first entry.
 };
 
 struct LogRecord {
   std::uint64_t history = 0;
   std::uint64_t first = 0;
   raft::Position last;
-  UnixMs last_time = 0;  // of a cache, which has no entries: until when its snapshot stands in for it
+  // The archive time of the last entry. For a cache, which has no entries, the time until which its snapshot
+  // is used.
+  UnixMs last_time = 0;
   ObjectRun objects;
-  std::uint32_t state = 0;  // the object after which LogScanner's state was stored last
+  std::uint32_t state = 0;  // The number of the object after which the LogScanner's state was last stored.
   std::vector<UnitChange> changes;
   std::vector<Flush> flushes;
 };
 
-// What the archiver's clock showed at an archive time. Only where the two begin or cease to agree, and while
-// they differ.
+// A pair of an archive time and the archiver's clock at that time. A mark is recorded at the start of a
+// volume, and whenever the offset between the two changes.
 struct ClockMark {
   UnixMs clock = 0;
   UnixMs time = 0;
@@ -81,25 +85,27 @@ struct Volume {
   std::uint64_t bytes() const;
 
   std::string name;
-  Id128 cluster;             // of a server without a topology: its shard
-  UnixMs written_at = 0;     // the index, by the archiver's clock
-  bool is_finished = false;  // or its archiver follows the log: a single backup does not go on with it
-  // When its cluster first wrote to this archive, if another cluster had written there before; else 0.
+  Id128 cluster;          // The cluster's id, or the shard's id for a server without a topology.
+  UnixMs written_at = 0;  // When the index was written, by the archiver's clock.
+  // True if the backup has completed or is continuous. A one-time backup resumes only an unfinished volume.
+  bool is_finished = false;
+  // If another cluster used this archive before, the time at which this cluster first wrote to it. Otherwise
+  // 0.
   UnixMs took_over_at = 0;
-  // Random, and the same in all volumes of an archive; 0 in one that an earlier release has begun.
+  // A random id that all volumes of an archive share. It is 0 in an archive that an earlier release created.
   std::uint64_t archive_id = 0;
-  // Records stay where they are while others are added.
+  // These are deques, so that pointers to records stay valid when records are added.
   std::deque<SnapshotRecord> snapshots;
   std::deque<LogRecord> logs;
   std::vector<ClockMark> marks;
 };
 
 std::string make_volume_name(const Id128& cluster, UnixMs now, std::uint64_t token);
-// When it was begun; nullopt if it is no volume's name.
+// Returns the time at which the volume was begun, or nullopt if `name` is not a volume's name.
 std::optional<UnixMs> time_of_volume(std::string_view name);
 
 std::string encode_index(const Volume& volume);
-// Without its name. Nullopt if it is malformed.
+// Decodes an index, but does not set Volume::name. Returns nullopt if the index is malformed.
 std::optional<Volume> decode_index(std::string_view bytes);
 
 }  // namespace ringhold::transfer
