@@ -38,7 +38,8 @@ Result<std::unique_ptr<ObjectStore>> open_archive_store(Tasks& tasks, const std:
   return with_encryption(std::move(*store), std::move(secrets));
 }
 
-// Unlike read(), poll() ends at a signal.
+// Prints `question` and reads one line. It waits with poll(), because a signal interrupts poll() but not
+// read().
 std::optional<std::string> ask_user(std::string_view question) {
   constexpr std::size_t kAnswerBytesMax = 100;
   write_stderr(question);
@@ -54,7 +55,7 @@ std::optional<std::string> ask_user(std::string_view question) {
   return has_line || (!line.empty() && isatty(STDIN_FILENO) != 1) ? std::optional(line) : std::nullopt;
 }
 
-// A process in the background would be stopped for reading the answer.
+// A background process does not count as being at a terminal, because reading the answer would stop it.
 bool is_at_terminal() {
   const pid_t foreground = tcgetpgrp(STDIN_FILENO);
   return isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1 &&
@@ -87,7 +88,7 @@ Result<Report> run_on(Reactor& reactor, const Options& options) {
     outcome = std::move(report);
     reactor.loop().stop();
   });
-  // The second signal does not wait for a command that follows.
+  // The first signal lets a command with --follow finish cleanly. A second signal stops it immediately.
   bool was_signalled = false;
   const SignalWatch signals(reactor.loop(), SignalWatch::Kind::kStop, [&](int /*signal*/) {
     if (std::exchange(was_signalled, true) || !program.stop()) reactor.loop().stop();
@@ -102,19 +103,20 @@ Result<Report> carry_out(Options options) {
   prepare_process();
   if (options.request.follow) queue_standard_streams();
   CertificateFiles::Options files{.files = options.tls, .needs = {.role = Role::kAdmin}};
-  // A command that does not follow ends with the cluster's own error if its certificate is refused.
+  // A short-lived command needs no certificate warnings. If its certificate is refused, it reports the
+  // cluster's error.
   if (!options.request.follow) files.warn = [](const std::string& /*text*/) {};
   CertificateFiles tls(std::move(files));
   if (const Result<void> loaded = options.needs_cluster() ? tls.load() : Result<void>(); !loaded)
     return loaded.error();
-  queue_stop_signals();  // the work directory has to be removed
+  queue_stop_signals();  // A signal must not end the process before the work directory is removed.
   const auto work_dir =
       options.needs_work_dir() ? WorkDir::make(options.work_root) : std::unique_ptr<WorkDir>();
   if (!work_dir) return work_dir.error();
   if (*work_dir != nullptr) options.request.work_dir = (*work_dir)->path();
   options.request.load.notes_total_keys = true;
   Reactor reactor(std::make_shared<ProcessResources>(), tls.context());
-  // A command that follows may outlive its certificate.
+  // A command with --follow may outlive its certificate, so it reloads the certificate files.
   std::optional<CertificateReloader> certificates;
   if (options.request.follow) {
     certificates.emplace(reactor.world(), std::move(tls),

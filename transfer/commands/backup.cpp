@@ -1,4 +1,4 @@
-// ringhold backup, backup list and backup check.
+// Implements `ringhold backup`, `ringhold backup list` and `ringhold backup check`.
 #include <fmt/format.h>
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// The commands of ringhold-transfer. Each has a file of its name. Within a task.
+// The entry points of the commands of ringhold-transfer. They must be called from a task.
 #pragma once
 
 #include "transfer/commands/context.h"

@@ -1,4 +1,4 @@
-// Context: what each command works with, within its task.
+// Context: the objects that every command uses while it runs in its task.
 #pragma once
 
 #include <functional>
@@ -21,11 +21,11 @@ struct Context {
   Result<std::unique_ptr<ObjectStore>> open_store(const std::string& location) const {
     return surroundings.open_store(tasks, location);
   }
-  // The cut that the request names.
+  // Returns the point in time and the databases that the request asks for.
   CutRequest cut() const {
     CutRequest cut{.to = request.to, .is_partial = request.partial, .cluster = request.cluster_id};
     cut.databases = request.load.selection.sources();
-    // Only the source knows which tenant has which.
+    // Request all tenant databases, because only the archive knows which databases belong to which tenant.
     if (request.load.selection.takes_all()) cut.databases.add(DatabaseSet::for_tenants());
     if (!request.load.selection.source_tenant().empty()) cut.databases = DatabaseSet::for_tenants();
     return cut;

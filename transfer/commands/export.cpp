@@ -1,5 +1,5 @@
-// ringhold export: a cut of an archive as an RDB file. A running cluster is first backed up into the work
-// directory.
+// Implements `ringhold export`, which writes one point in time of an archive as an RDB file. To export a
+// running cluster, it first backs up the cluster into the work directory.
 #include <fmt/format.h>
 
 #include <optional>
@@ -19,7 +19,7 @@ namespace ringhold::transfer {
 
 namespace {
 
-// Passes on what is selected, in the databases that it has in the file.
+// Forwards the selected keys, and maps their databases to the database numbers in the file.
 class ExportFilter final : public RecordSink {
  public:
   ExportFilter(const Context& context, Selection selection, RecordSink& out)
@@ -77,7 +77,7 @@ class ExportFilter final : public RecordSink {
   std::uint64_t libraries_ = 0;
 };
 
-// Appends one piece while the next is made.
+// Appends to a file asynchronously, so that the next piece can be produced during the write.
 class FileWriter {
  public:
   FileWriter(Tasks& tasks, std::unique_ptr<WritableFile> file) : tasks_(tasks), file_(std::move(file)) {}
@@ -96,7 +96,7 @@ class FileWriter {
     if (Result<void> written = settle(); !written) return written;
     return tasks_.await<Result<void>>([this](auto done) { file_->sync(std::move(done)); });
   }
-  // Waits for the last append.
+  // Waits for the last append to finish, and returns its result.
   Result<void> settle() {
     tasks_.wait([this] { return outcome_.has_value(); });
     return *outcome_;
@@ -106,7 +106,8 @@ class FileWriter {
  private:
   Tasks& tasks_;
   std::unique_ptr<WritableFile> file_;
-  std::optional<Result<void>> outcome_{std::in_place};  // of the last append; none while it runs
+  // The result of the last append, or nullopt while that append is running.
+  std::optional<Result<void>> outcome_{std::in_place};
   std::uint64_t bytes_ = 0;
 };
 
@@ -165,7 +166,7 @@ Result<Report> write_export(const Context& context, FileWriter& file, std::set<s
   return report;
 }
 
-// Each further attempt has one snapshot less to choose from, and begins the file anew.
+// After a damaged snapshot, the export starts the file again without that snapshot.
 Result<Report> export_to(const Context& context, const std::string& path) {
   for (std::set<std::string> damaged;;) {
     auto created = context.tasks.await<Result<std::unique_ptr<WritableFile>>>(
@@ -174,7 +175,7 @@ Result<Report> export_to(const Context& context, const std::string& path) {
     FileWriter file(context.tasks, std::move(*created));
     const std::size_t known = damaged.size();
     Result<Report> report = write_export(context, file, damaged);
-    // No append may be under way when the file is replaced or removed.
+    // Wait for the last append before the file is replaced or removed.
     const Result<void> settled = file.settle();
     if (damaged.size() == known) return report;
     if (!settled) return settled.error();
@@ -191,7 +192,7 @@ Result<Report> run_export(const Context& context) {
   const std::string& unfinished = replacement.aside();
   if (const Result<void> free = check_destination(context, path); !free) return free.error();
   Result<Report> report = export_to(context, unfinished);
-  // Somebody may have made the file meanwhile.
+  // Check again, because another process may have created the file in the meantime.
   Result<void> placed = report ? check_destination(context, path) : report.error();
   if (placed) placed = tasks.await<Result<void>>([&](auto done) { replacement.commit(std::move(done)); });
   if (placed) return report;

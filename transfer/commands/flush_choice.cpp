@@ -12,12 +12,13 @@ namespace ringhold::transfer {
 
 namespace {
 
-// Beside the unusual ones, a question lists only the newest flushes.
+// The prompt lists this many of the newest flushes, and all older flushes that are marked as unusual.
 constexpr std::size_t kNewestFlushesShown = 10;
-// A mistake is often repeated before it is noticed, and then deletes only what was written in between.
+// The user is warned of a larger flush within this time before the chosen flush. A mistaken flush is often
+// repeated before it is noticed, and the repetition deletes only what was written in between.
 constexpr std::chrono::milliseconds kJustBeforeTime = std::chrono::hours(1);
 
-// Null unless all of the databases are one tenant's.
+// Returns the tenant that owns all of `databases`, or null if there is no such tenant.
 const Tenant* sole_owner(const TenantTable& tenants, DatabaseSet databases) {
   const auto found = std::ranges::find_if(tenants.all(), [databases](const Tenant& tenant) {
     return !without(databases, tenant.all_databases()).any();
@@ -25,7 +26,7 @@ const Tenant* sole_owner(const TenantTable& tenants, DatabaseSet databases) {
   return found != tenants.all().end() ? &*found : nullptr;
 }
 
-// Nullopt if the request is not about that flush.
+// Returns nullopt if the selection does not match the flush.
 std::optional<Candidate> candidate_of(const KeptFlush& flush, const Selection& selection,
                                       const TenantTable& present) {
   const FlushRecord& record = flush.first();
@@ -36,7 +37,7 @@ std::optional<Candidate> candidate_of(const KeptFlush& flush, const Selection& s
                 selection,
                 flush.databases(),
                 {}};
-  // Its databases may be another tenant's by now.
+  // The databases of a dropped tenant may belong to another tenant by now.
   if (record.tenant != kNoTenant && present.find(record.tenant) == nullptr) {
     one.obstacle = "its tenant was dropped";
     return named.empty() || named == record.tenant_name ? std::optional(std::move(one)) : std::nullopt;
@@ -51,12 +52,12 @@ std::optional<Candidate> candidate_of(const KeptFlush& flush, const Selection& s
   return one.databases.any() || one.libraries() > 0 ? std::optional(std::move(one)) : std::nullopt;
 }
 
-// Empty unless it is about one tenant.
+// Returns the tenant's name if the flush concerns exactly one tenant, and otherwise an empty string.
 const std::string& tenant_of(const Candidate& one) {
   return one.cause() == FlushCause::kCommand ? one.flush->first().tenant_name : one.selection.source_tenant();
 }
 
-// The databases that had keys, by the numbers that their clients know.
+// Describes the databases that had keys, with the numbers that their clients use.
 std::string databases_text(const Candidate& one) {
   if (!one.obstacle.empty()) return "its databases";
   const DatabaseSet filled = one.flush->filled() & one.databases;
@@ -68,7 +69,7 @@ std::string databases_text(const Candidate& one) {
   return describe(numbers);
 }
 
-// Empty for FLUSHALL and FLUSHDB.
+// Returns the ringhold command that deleted the keys, or an empty string for FLUSHALL and FLUSHDB.
 std::string command_of(const Candidate& one) {
   return one.cause() == FlushCause::kDrop ? "tenant drop " + tenant_of(one) : one.flush->first().title;
 }
@@ -100,7 +101,7 @@ void show_flushes(const std::vector<Candidate>& candidates, Progress& progress) 
   if (more > 0) progress.say(fmt::format("--list also shows {} more, which repeat earlier ones", more));
 }
 
-// `name`: a number or a time.
+// `name` is the flush's number or its time.
 Result<FlushChoice> find_named(const std::vector<Candidate>& candidates, const std::string& name) {
   const std::optional<std::uint64_t> number = parse_uint64(name);
   const Result<UnixMs> time = parse_time(name, 0);
@@ -113,7 +114,8 @@ Result<FlushChoice> find_named(const std::vector<Candidate>& candidates, const s
                   printable(name))};
 }
 
-// With --replace, an undo makes a newer flush. A repeated command must go on, and not undo itself.
+// Removes the newest flushes if an earlier run of this same command has caused them. An undo with --replace
+// itself creates a flush, and a repeated command must resume its work instead of undoing it.
 void drop_own_deletions(const Context& context, std::vector<Candidate>& candidates) {
   const std::uint64_t job = candidates.back().flush->first().job;
   const auto before = std::find_if(candidates.rbegin(), candidates.rend(),
@@ -125,7 +127,8 @@ void drop_own_deletions(const Context& context, std::vector<Candidate>& candidat
   candidates.erase(before.base(), candidates.end());
 }
 
-// Earlier deletions by loads and drops do not make the only FLUSHALL a matter of choice.
+// True if there is only one candidate, or if the newest candidate is the only FLUSHALL or FLUSHDB. Earlier
+// deletions by loads and tenant drops do not make the choice ambiguous.
 bool is_choice_plain(const std::vector<Candidate>& candidates) {
   const auto first = std::ranges::find(candidates, FlushCause::kCommand, &Candidate::cause);
   return candidates.size() == 1 || first == candidates.end() - 1;
@@ -140,7 +143,8 @@ Result<FlushChoice> ask_for_flush(const Context& context, const std::vector<Cand
   if (knows_all && (request.yes || request.load.is_dry_run) &&
       (forgets ? is_one : is_choice_plain(candidates)))
     return FlushChoice{candidates.back()};
-  // A dropped tenant is defined before there is a plan.
+  // For a dropped tenant, ask now instead of at the plan, because the tenant is created again before the plan
+  // exists.
   if (is_one && request.load.confirm && !forgets && candidates.back().cause() != FlushCause::kDrop)
     return FlushChoice{candidates.back(), /*is_confirmed=*/false};
   const std::string question =

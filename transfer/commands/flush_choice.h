@@ -1,4 +1,5 @@
-// Which of the kept flushes a request is about, how they are listed, and which one it means. Within a task.
+// Finds the kept flushes that match an undo-flush request, lists them, and chooses the flush to undo. These
+// functions must be called from a task.
 #pragma once
 
 #include <string>
@@ -9,14 +10,16 @@
 
 namespace ringhold::transfer {
 
-// A flush, with what the request wants of it.
+// A kept flush, together with the part of it that the request selects.
 struct Candidate {
   const KeptFlush* flush = nullptr;
-  std::size_t number = 0;  // among all that have deleted something, so that options do not change it
-  TenantTable tenants;     // that its databases have belonged to
-  Selection selection;     // without the tenants of the target
+  // The flush's number in the list. It counts all flushes that deleted something, so it does not depend on
+  // the options.
+  std::size_t number = 0;
+  TenantTable tenants;  // The tenants that owned the flushed databases.
+  Selection selection;  // The request's selection. The target's tenants have not been added to it yet.
   DatabaseSet databases;
-  std::string obstacle;  // that --partial cannot overcome
+  std::string obstacle;  // If not empty, the reason why the flush cannot be undone even with --partial.
 
   FlushCause cause() const { return flush->first().cause; }
   std::uint64_t keys() const { return flush->keys(databases); }
@@ -26,24 +29,25 @@ struct Candidate {
   bool is_undone() const {
     return flush->undone().any() && !without(flush->filled() & databases, flush->undone()).any();
   }
-  // "5 keys of database 0, by `ringhold import dump.rdb --replace`"
+  // Describes the deleted data, such as "5 keys of database 0, by `ringhold import dump.rdb --replace`".
   std::string content_text() const;
 };
 
-// Ascending by time; also those that have deleted nothing, or are forgotten. They refer to `found`.
+// Returns the matching flushes in ascending order of time, including flushes that deleted nothing or were
+// forgotten. The results point into `found`.
 std::vector<Candidate> candidates_of(const KeptFlushes& found, const Selection& selection,
                                      const Layout& layout);
 
 Report list_flushes(const std::vector<Candidate>& candidates);
 
-// The load that undoes the flush.
+// Returns the request for the load that undoes the flush.
 LoadRequest load_to_undo(const Request& request, const Candidate& one);
 
 struct FlushChoice {
   Candidate candidate;
-  bool is_confirmed = true;  // otherwise the user is to be asked about the plan
+  bool is_confirmed = true;  // If false, the user must still confirm the plan.
 };
-// Picks the flush that the request names, or else asks the user. `knows_all` says that every replica has
+// Returns the flush that the request names, or else asks the user. `knows_all` is true if every replica has
 // reported its flushes. Precondition: `candidates` is not empty.
 Result<FlushChoice> choose_flush(const Context& context, std::vector<Candidate> candidates, bool knows_all);
 

@@ -1,4 +1,4 @@
-// ringhold import and ringhold verify.
+// Implements `ringhold import` and `ringhold verify`.
 #include <fmt/format.h>
 
 #include <utility>
@@ -35,7 +35,7 @@ Result<RedisSourceOptions> redis_source(const Context& context) {
 Result<Report> import_files(const Context& context, LoadRequest load) {
   const Request& request = context.request;
   const std::string& path = request.places.front();
-  // It is not quoted, since it may be a mistyped URL with a password.
+  // The error does not quote the path, because it may be a mistyped URL with a password.
   const bool is_like_address = path.find(':') < path.find('/');
   if (is_like_address && !context.tasks.world().disk.file_exists(path))
     return Error{

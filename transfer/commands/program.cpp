@@ -9,13 +9,14 @@ namespace ringhold::transfer {
 
 namespace {
 
-// At a proxy's --one-redis address, database 0 is another one than at its main address.
+// Adjusts the request if the address is a proxy's --one-redis address, where database 0 is a different
+// database than at the main address.
 Result<void> adapt_to_address(Cluster& cluster, Request& request) {
   Selection& selection = request.load.selection;
   const bool ends_job = request.abort || request.finish;
   const bool is_of_redis = (request.verb == Verb::kImport || request.verb == Verb::kVerify) &&
                            (!ends_job || !selection.named_databases().empty());
-  // A source of Ringhold's has both databases.
+  // A Ringhold source has both database 0 and the one-redis database, so "0" is ambiguous.
   const bool is_of_ringhold = request.verb == Verb::kRestore || request.verb == Verb::kUndoFlush ||
                               (request.verb == Verb::kExport && request.from.empty());
   const bool is_ambiguous = is_of_ringhold && !ends_job && selection.names({}) && !selection.names(kOneRedis);
@@ -76,7 +77,7 @@ struct Program::Impl {
   Tasks tasks;
   Cluster cluster;
   Guard guard;
-  std::unique_ptr<Task> task;  // last: its stack refers to the others
+  std::unique_ptr<Task> task;  // Declared last, because the task's stack refers to the other members.
 };
 
 Program::Program(const World& world, Request request, Surroundings surroundings,

@@ -1,5 +1,5 @@
-// Program: carries out one Request on a World. ringhold-transfer adds the process; the simulator runs it
-// without.
+// Program: runs one Request on a World. ringhold-transfer wraps it in a process, and the simulator runs it
+// directly.
 #pragma once
 
 #include <functional>
@@ -15,29 +15,32 @@
 
 namespace ringhold::transfer {
 
-// What a World does not have. All of it outlives the program.
+// The dependencies that a World does not provide. They must outlive the Program.
 struct Surroundings {
   Progress* progress = nullptr;
   std::function<Result<std::unique_ptr<ObjectStore>>(Tasks& tasks, const std::string& location)> open_store;
-  // Whether a process holds the lock on that file; null: none does.
+  // Returns true if a process holds the lock on this file. If the function is null, no file counts as locked.
   std::function<bool(const std::string& path)> is_locked;
-  // For connections to a Redis.
+  // Returns the network for connections to a Redis.
   std::function<Result<Network*>(bool with_tls)> redis_network;
-  // Returns the user's line; nullopt if there is none. It may block. Null: there is no user.
+  // Asks the user, and returns the answer, or nullopt if there is no answer. It may block. Null if there is
+  // no user.
   std::function<std::optional<std::string>(std::string_view question)> ask = {};
-  bool has_terminal = false;  // a person is there, and no script that does not expect a question
+  // True if a person is at the terminal, as opposed to a script that expects no questions.
+  bool has_terminal = false;
 };
 
 class Program {
  public:
-  // `done` is called once, from a later callback, in which the program may be destroyed.
+  // `done` is called once, from a later callback of the loop. It may destroy the Program.
   Program(const World& world, Request request, Surroundings surroundings,
           std::function<void(Result<Report>)> done);
-  ~Program();  // like a kill
+  ~Program();  // Cancels the command, with the same effect as killing the process.
   Program(const Program&) = delete;
   Program& operator=(const Program&) = delete;
 
-  // SIGTERM. True if the command follows, and ends in order soon; any other can simply be destroyed.
+  // Handles SIGTERM. Returns true if the command has --follow, in which case it soon ends cleanly. Any other
+  // command can simply be destroyed.
   bool stop();
 
  private:

@@ -1,4 +1,4 @@
-// Request: one command of ringhold-transfer, as its command line gives it.
+// Request: one command of ringhold-transfer, as parsed from its command line.
 #pragma once
 
 #include <chrono>
@@ -26,10 +26,11 @@ enum class Verb : std::uint8_t {
 };
 
 inline constexpr std::string_view kNewestFlush = "newest";
-inline constexpr std::string_view kAllFlushes = "all";  // with --forget
+inline constexpr std::string_view kAllFlushes = "all";  // Valid only with --forget.
 
 struct Request {
-  // Users refer to databases and tenants by number and name, so they come only with all of these unchanged.
+  // True if the selection allows --users. Users refer to database numbers and tenant names, so they can be
+  // restored only with the whole cluster or one tenant, without renaming.
   bool may_restore_users() const {
     const Selection& selection = load.selection;
     return selection.source_tenant() == selection.target_tenant() &&
@@ -38,46 +39,47 @@ struct Request {
 
   Verb verb = Verb::kBackup;
   Endpoint cluster;
-  // An archive; files; a Redis's URL, without its password; the file of an export.
+  // The positional arguments: an archive, files, a Redis URL without its password, or the output file of an
+  // export.
   std::vector<std::string> places;
-  std::string work_dir;  // exists, and is this process's alone
+  std::string work_dir;  // An existing directory that only this process uses.
   bool follow = false;
   bool abort = false;
 
-  // backup
+  // Options of backup.
   bool no_snapshot = false;
   std::optional<std::chrono::milliseconds> keep;
   std::optional<std::chrono::milliseconds> snapshot_interval;
   std::optional<std::chrono::milliseconds> give_up_after;
 
-  // restore, import, verify, export. Its title and words are not set.
+  // Options of restore, import, verify and export. `load.title` and `load.words` are not set.
   LoadRequest load;
 
-  std::string job;  // restore, import: the id of the one that --abort or --finish means
+  std::string job;  // For restore and import, the id of the job that --abort or --finish refers to.
 
-  // restore
+  // Options of restore.
   bool users = false;
   bool no_users = false;
 
-  // restore, export, backup check
-  std::string to;  // a time, or before-flush; empty: the newest cut
+  // Options of restore, export and backup check.
+  std::string to;  // A time, or "before-flush". If empty, the newest point in time is used.
   bool partial = false;
-  std::string cluster_id;  // or its beginning: of an archive that has several clusters
-  std::string from;        // export: an archive, in place of the running cluster
+  std::string cluster_id;  // A prefix of the cluster's id, for an archive that contains several clusters.
+  std::string from;        // For export, the archive to read instead of the running cluster.
   std::optional<std::uint32_t> one_redis_as;
-  rdb::Dialect format = rdb::Dialect::kRedis;  // export
-  bool no_field_deadlines = false;             // export
+  rdb::Dialect format = rdb::Dialect::kRedis;  // Only for export.
+  bool no_field_deadlines = false;             // Only for export.
 
-  // undo-flush
-  std::string flush;  // a number, a time, kNewestFlush or kAllFlushes; empty: the user is asked
+  // Options of undo-flush.
+  std::string flush;  // A number, a time, kNewestFlush or kAllFlushes. If empty, the user is asked.
   bool list = false;
-  bool yes = false;  // also restore, import
+  bool yes = false;  // Also for restore and import.
 
-  // import, verify
+  // Options of import and verify.
   bool allows_cut_end = false;
   bool scan = false;
   bool finish = false;
-  bool force = false;  // also backup --abort
+  bool force = false;  // Also for backup --abort.
   std::string source_user;
   std::optional<std::string> source_password;
   std::optional<std::string> sentinel_password;

@@ -1,4 +1,4 @@
-// ringhold restore: from an archive, or from the files of data servers.
+// Implements `ringhold restore`, from an archive or from the files of data servers.
 #include <fmt/format.h>
 
 #include <set>
@@ -25,7 +25,8 @@ Result<bool> is_archive(Disk& disk, const std::string& place) {
   if (!path) return path.error();
   if (path->kind == PathInfo::Kind::kMissing) return Error{fmt::format("{} does not exist", place)};
   if (path->kind != PathInfo::Kind::kDirectory) return false;
-  // Backups may have gone into a server's data directory; its folder `raft` then names the server's files.
+  // A server's data directory may also contain an archive. The path then means the archive, and its `raft`
+  // subfolder means the server's files.
   const Result<PathInfo> index = disk.inspect_path(place + "/index");
   return (index && index->kind == PathInfo::Kind::kDirectory) || !is_data_directory(disk, place);
 }
@@ -35,15 +36,16 @@ bool is_same_cluster(const Target& target, const Id128& cluster) {
                                            : target.shards.front().info.shard == cluster;
 }
 
-// They may be parts of the same mistake. But to go back before them would lose the writes in between.
+// Flushes shortly before the chosen one may be part of the same mistake. They only cause a warning, because
+// restoring to before them would lose the writes in between.
 void warn_of_earlier_flushes(const ArchiveSource& source, Progress& progress) {
   for (const Flush& flush : source.flushes_just_before())
     progress.warn(fmt::format("an earlier flush of {} is not undone; the moment before it is --to {}",
                               describe(flush.databases), format_time(flush.time - 1)));
 }
 
-// The databases that a load was filling at the moment of the source. An attempt fails when it meets some, and
-// the next one may go without them.
+// Tracks the databases that another restore or import had only half loaded at the source's point in time. An
+// attempt to restore fails when it finds such databases, and the next attempt may leave them out.
 class HalfLoads {
  public:
   explicit HalfLoads(const Context& context) : context_(context) {}
@@ -55,7 +57,8 @@ class HalfLoads {
     wanted_ = selection.sources();
   }
 
-  // Whether to try again after this outcome. If not, the outcome gets what there is to say.
+  // Returns true if the restore should be retried without the databases just found. Otherwise it adds any
+  // advice and the list of omitted databases to `outcome`.
   bool tries_again(Result<Report>& outcome, const SourceUsers& users) {
     if (outcome && !names_.empty()) outcome->fields.texts("left_out", names_);
     const DatabaseSet found = std::exchange(found_, {});
@@ -63,7 +66,8 @@ class HalfLoads {
     if (found.meets(wanted_)) {
       const Request& request = context_.request;
       const std::string name = describe(found & wanted_, users.tenants());
-      // After a disaster, one tenant must not keep the others from coming back.
+      // In a restore of the whole cluster, one half-loaded tenant must not prevent the recovery of the
+      // others.
       const bool is_of_bystander =
           request.to.empty() && request.load.selection.takes_all() && !found.meets(DatabaseSet::shared());
       if (!request.partial && !is_of_bystander) {
@@ -94,7 +98,8 @@ Result<OpenedSource> open_cut(const Context& context, ObjectStore& store, const 
   cut.half_loaded = half.found();
   auto source = open_archive(context, store, cut);
   if (!source) return source.error();
-  // The job has begun with the keys that the shards keep. A cut of that time may be of a much older backup.
+  // The job being resumed began with the flush that the shards keep. The archive's state for that time may
+  // come from a much older backup.
   if (moment != 0 && equals_ignore_case(cut.to, kBeforeFlush) && !(*source)->flushed().any())
     return Error{fmt::format(
         "{} lacks the flush that this restore has begun to undo: give it up with --abort", store.location())};
@@ -110,7 +115,7 @@ Result<OpenedSource> open_cut(const Context& context, ObjectStore& store, const 
       !found)
     return found.error();
   if (equals_ignore_case(cut.to, kBeforeFlush)) warn_of_earlier_flushes(**source, context.progress);
-  // To undo a FLUSHDB must not take back what clients have written to the other databases since.
+  // Undoing a FLUSHDB must not roll back what clients have written to the other databases since.
   if (equals_ignore_case(cut.to, kBeforeFlush) && is_same_cluster(target, (*source)->cluster()) &&
       selection.source_tenant() == selection.target_tenant()) {
     const Result<void> newest =
@@ -141,8 +146,8 @@ Result<OpenedSource> open_cut(const Context& context, ObjectStore& store, const 
   return opened;
 }
 
-// The shards keep a flush for longer than their logs have it. They stand in only for their own archive, and
-// not for a later flush that it has.
+// Falls back to a flush that the shards have kept, which they do for longer than they keep their logs. The
+// fallback applies only if the archive belongs to this cluster and contains no later flush.
 std::optional<OpenedSource> open_flush_of_shards(const Context& context, ObjectStore& store,
                                                  const Target& target, UnixMs moment) {
   const Request& request = context.request;
@@ -165,7 +170,7 @@ std::optional<OpenedSource> open_flush_of_shards(const Context& context, ObjectS
   return open_newest_flush(context, target.layout, newest, moment);
 }
 
-// Users come last: the one who restores may lose rights by them.
+// Users are restored last, because they may take permissions away from the user who runs the restore.
 Result<Report> with_users(const Context& context, const SourceUsers& users, Result<Report> report) {
   if (!report || !report->failure.empty()) return report;
   if (const Result<void> done = settle_users(context, users, *report); !done)
@@ -183,7 +188,7 @@ Result<Report> restore_archive(const Context& context) {
   if (!request.cluster_id.empty()) load.options += " --cluster " + request.cluster_id;
   if (request.partial) load.options += " --partial";
   HalfLoads half(context);
-  // Each further attempt has one snapshot less to choose from, or fewer databases.
+  // Each retry excludes a damaged snapshot or some half-loaded databases, so the loop ends.
   for (std::set<std::string> damaged;;) {
     const std::size_t known = damaged.size();
     SourceUsers users;
@@ -216,7 +221,7 @@ Result<Report> restore_server_files(const Context& context) {
     if (!files) return files.error();
     if (load.ttl_remaining && files->time == 0)
       return Error{"--ttl remaining needs the time of a backup, which a data directory does not have"};
-    // A merge deletes nothing, and is the way to bring back one shard's keys.
+    // A merge may lack shards, because it deletes nothing and is the way to bring back a single shard's keys.
     if (!files->missing.empty() && !is_merge(load.existing) && !request.partial)
       return Error{files->missing + ": name one for each shard, or say --partial to do without these keys"};
     if (!files->missing.empty()) context.progress.warn(files->missing);
@@ -252,7 +257,8 @@ Result<Report> run_restore(const Context& context) {
     if (is_redis_url(place)) return Error{"for a running Redis, use `ringhold import`"};
     const Result<bool> archive = is_archive(context.tasks.world().disk, place);
     if (!archive) return archive.error();
-    // Its files change while they are read; those of the target's own shard would show the restore itself.
+    // Refuse the directory of a running server. Its files change while they are read, and if the server
+    // belongs to the target, they would include the restore's own writes.
     const auto& is_locked = context.surroundings.is_locked;
     if (!*archive && is_locked && (is_locked(place + "/lock") || is_locked(place + "/../lock")))
       return Error{fmt::format("a server is running on {}: stop it, or use `ringhold backup`", place)};

@@ -11,7 +11,7 @@ namespace ringhold::transfer {
 
 namespace {
 
-// Without the databases in which the backup has no keys of it.
+// Returns `tenant` without the databases for which the backup does not have that tenant's keys.
 Tenant as_backed_up(const SourceUsers& users, Tenant tenant) {
   for (Database& database : tenant.databases) {
     if (!users.has_keys_of(tenant, database)) database = {};
@@ -34,7 +34,7 @@ Result<std::optional<Tenant>> tenant_of_cluster(const Context& context, const st
   return found != nullptr ? std::optional(*found) : std::nullopt;
 }
 
-// The cluster's tenant `name`, with at least these databases.
+// Returns the cluster's tenant `name`, after creating it or adding the database `numbers` that it lacks.
 Result<Tenant> provide_tenant(const Context& context, const Tenant& source, const std::string& name,
                               std::bitset<kSelectableDatabases> numbers) {
   const auto has_all = [numbers](const std::optional<Tenant>& one) {
@@ -57,7 +57,7 @@ Result<Tenant> provide_tenant(const Context& context, const Tenant& source, cons
   return Error{fmt::format("tenant '{}' has not reached all servers yet: repeat the command", name)};
 }
 
-// `databases`: those of `source` that need a place.
+// `databases` are the databases of `source` that need a target.
 Result<void> provide_target(const Context& context, const Tenant& source, DatabaseSet databases,
                             Selection& selection) {
   std::bitset<kSelectableDatabases> numbers;

@@ -1,5 +1,5 @@
-// Tenants in restore, import, verify and export. Tenants are matched by name: their databases have
-// other numbers in each cluster.
+// The handling of tenants in restore, import, verify and export. Tenants are matched by name, because their
+// databases have different internal numbers in each cluster.
 #pragma once
 
 #include <memory>
@@ -9,18 +9,19 @@
 
 namespace ringhold::transfer {
 
-// The cut for the request. For --tenant, only the flushes of that tenant count.
+// Opens the archive at `cut`. With --tenant, `before-flush` considers only that tenant's flushes.
 Result<std::unique_ptr<ArchiveSource>> open_archive(const Context& context, ObjectStore& store,
                                                     CutRequest cut);
 
-// For --tenant: takes only that one of a backup.
+// Makes `selection` read the backup's tenant that --tenant names.
 Result<void> select_source_tenant(const SourceUsers& users, Selection& selection);
-// For --tenant: writes into that one of the cluster.
+// Makes `selection` write into the cluster's tenant that --tenant names, if that option is given.
 Result<void> select_target_tenant(const Context& context, Selection& selection);
-// Adds to `selection` the tenants of a restore. Those that the cluster lacks are added to it, without users.
+// Adds the tenants of a restore to `selection`. Tenants that the cluster lacks are created, without their
+// users.
 Result<void> select_restored_tenants(const Context& context, const SourceUsers& users, Selection& selection);
-// Likewise for the owners of `databases` among `tenants`. For --tenant, `selection` already reads from that
-// one.
+// Like select_restored_tenants(), for the `tenants` that own any of `databases`. With --tenant, `selection`
+// must already read from that tenant.
 Result<void> select_flushed_tenants(const Context& context, const TenantTable& tenants, DatabaseSet databases,
                                     Selection& selection);
 

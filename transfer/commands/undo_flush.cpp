@@ -1,4 +1,5 @@
-// ringhold undo-flush: loads the keys that a flush has deleted, from the files that the replicas keep.
+// Implements `ringhold undo-flush`, which loads the keys that a flush has deleted from the files that the
+// replicas keep.
 #include "transfer/commands/undo_flush.h"
 
 #include <fmt/format.h>
@@ -27,12 +28,14 @@ void add_marks(const KeptFlush& flush, FlushMark::Kind kind, DatabaseSet databas
     marks.push_back({part.shard, {kind, part.record.id, part.entry.index.value, part.number, databases}});
 }
 
-// A look at the old keys in another database undoes nothing.
+// True if the keys return to their own databases. Loading them into another database, or with --match, does
+// not count as undoing the flush.
 bool undoes_in_place(const Selection& selection) {
   return !selection.renames() && !selection.has_match();
 }
 
-// The numbers that the clients of `tenant`, or else of no tenant, find empty; descending.
+// Returns the unused database numbers of `tenant`, in descending order. If `tenant` is null, it considers the
+// databases that belong to no tenant.
 std::vector<int> free_numbers(const Target& target, const LoadPlan& plan, const Tenant* tenant) {
   DatabaseSet taken;
   for (const DatabasePlan& one : plan.databases()) taken.add(one.database);
@@ -45,11 +48,12 @@ std::vector<int> free_numbers(const Target& target, const LoadPlan& plan, const 
   return numbers;
 }
 
-// Adds a command for each database with keys that have stayed, which loads its old state into a free one.
+// Some keys were written again after the flush, and were not overwritten. For each database with such keys,
+// this suggests a command that loads the old state into a free database.
 void advise_on_staying_keys(const Context& context, const Candidate& one, const Selection& selection,
                             const Target& target, const LoadPlan& plan, Report& report) {
   const LoadRequest load = load_to_undo(context.request, one);
-  std::map<const Tenant*, std::size_t> given;  // of the free numbers
+  std::map<const Tenant*, std::size_t> given;  // How many free numbers are already suggested.
   std::vector<std::string> commands;
   one.databases.for_each([&](Database source) {
     const std::optional<Database> place = selection.target_of(source_database(source));
@@ -74,7 +78,7 @@ void advise_on_staying_keys(const Context& context, const Candidate& one, const 
                   plan.may_replace && !context.request.partial ? "--replace" : "--merge overwrite"));
 }
 
-// `replaced`: those of its databases that --replace empties.
+// `replaced` is the subset of the flush's databases that --replace empties.
 Result<OpenedSource> source_of(const Context& context, const Candidate& one, DatabaseSet replaced) {
   Selection selection = one.selection;
   if (const Result<void> found = select_flushed_tenants(context, one.tenants, replaced, selection); !found)
@@ -120,7 +124,8 @@ Result<Report> undo(const Context& context, const FlushChoice& choice) {
   if (const Result<void> complete = check_complete(context, one); !complete) return complete.error();
   LoadRequest load = load_to_undo(context.request, one);
   load.always_asks = !choice.is_confirmed;
-  // Another application may have come since into a database that this flush has not changed.
+  // --replace empties only the databases that the flush has changed. Another application may have started to
+  // use one of the others since.
   DatabaseSet changed = one.flush->filled();
   changed.add(one.flush->loaded());
   Result<Report> report =
@@ -140,7 +145,8 @@ Result<Report> undo(const Context& context, const FlushChoice& choice) {
   return report;
 }
 
-// The error unless all of the flush is meant, and all of its shards can be told.
+// Returns an error unless the request covers the whole flush, and every shard that keeps it can receive the
+// mark.
 Result<void> check_can_forget(const Candidate& one, const Target& target) {
   if (without(one.flush->filled(), one.databases).any())
     return Error{fmt::format(
@@ -191,7 +197,8 @@ Result<Report> forget(const Context& context, const std::vector<Candidate>& chos
 Result<Report> run_undo_flush(const Context& context) {
   const Request& request = context.request;
   if (request.abort) return run_restore(context);
-  // A job begins only at shards that have the newest topology, and so know of a tenant that was just dropped.
+  // Run an empty job first as a barrier. A job begins only on shards with the newest topology, so afterwards
+  // all shards know of a tenant that was just dropped.
   if (request.flush == kAllFlushes && !request.load.is_dry_run) {
     if (const Result<void> done = run_empty_job(context.cluster, context.progress, kForgetTitle, {}); !done)
       return done.error();
@@ -241,7 +248,7 @@ std::optional<OpenedSource> open_newest_flush(const Context& context, const Layo
            (moment != 0 && one.flush->time != moment + 1);
   });
   if (candidates.empty() || candidates.back().flush->time < not_before) return std::nullopt;
-  // A later flush may be known only to a replica that is silent, or to one that has left the topology since.
+  // A later flush may be known only to a replica that does not answer, or that has left the topology since.
   const KeptFlush& last = *candidates.back().flush;
   const bool is_newest = found->unheard.empty() && last.first().epoch == layout.version().epoch.value &&
                          context.tasks.wall_ms() - last.time < found->least_keep.count();
@@ -252,7 +259,7 @@ std::optional<OpenedSource> open_newest_flush(const Context& context, const Layo
     return std::nullopt;
   }
   const Flush newest{candidates.back().flush->time, candidates.back().databases};
-  // As in an archive, a flush that was repeated at once counts from its first time.
+  // As with an archive, a flush that was repeated immediately is undone from its first occurrence.
   const auto first = std::find_if(candidates.begin(), candidates.end(), [&newest](const Candidate& one) {
     return one.keys() > 0 && are_one_flush(newest, {one.flush->time, one.databases});
   });

@@ -1,4 +1,5 @@
-// What `ringhold restore --to before-flush` uses of `ringhold undo-flush`. Within a task.
+// The parts of `ringhold undo-flush` that `ringhold restore --to before-flush` also uses. They must be called
+// from a task.
 #pragma once
 
 #include <optional>
@@ -9,12 +10,13 @@
 
 namespace ringhold::transfer {
 
-// The newest flush that the request is about, from the shards. Nullopt unless it is certain which that is, it
-// is not before `not_before`, and all of its keys are kept. `moment`: as for OpenSource.
+// Opens the newest matching flush that the shards keep. Returns nullopt if it is uncertain which flush is the
+// newest, if that flush is older than `not_before`, or if some of its keys are no longer kept. For `moment`,
+// see OpenSource.
 std::optional<OpenedSource> open_newest_flush(const Context& context, const Layout& layout, UnixMs not_before,
                                               UnixMs moment);
 
-// What tells the shards that the request has undone this flush of their archive.
+// Returns the marks that tell the shards that a restore from their archive has undone `flush`.
 std::vector<ShardMark> marks_of_undone(const Context& context, const Layout& layout, const Flush& flush);
 
 }  // namespace ringhold::transfer

@@ -18,7 +18,7 @@ acl::UserSet users_of(const Layout& layout) {
   return acl::UserSet::decode(layout.topology != nullptr ? layout.topology->users : "");
 }
 
-// With --tenant, only the users of that one.
+// Returns the backup's users. With --tenant, it returns only that tenant's users.
 acl::UserSet selected_users(const Context& context, const SourceUsers& users) {
   acl::UserSet set = acl::UserSet::decode(users.text());
   const std::string& only = context.request.load.selection.source_tenant();
@@ -27,11 +27,11 @@ acl::UserSet selected_users(const Context& context, const SourceUsers& users) {
   return set;
 }
 
-// `words` follow ACL.
+// `words` are the arguments of an ACL command.
 Result<void> pretend_change(Cluster& cluster, acl::Words words) {
   Result<Layout> layout = cluster.layout();
   if (!layout) return layout.error();
-  // The users of a server that stands alone are not known here.
+  // The users of a standalone server are not available here, so the change cannot be simulated.
   if (layout->topology == nullptr)
     return words[0] == "tenant" ? Error{std::string(kTenantsNeedCluster)} : Result<void>();
   const acl::UserSet before = users_of(*layout);
@@ -72,7 +72,8 @@ Result<void> restore_users(const Context& context, const acl::UserSet& set, cons
   if (set.is_partial) return Error{"the users have rules of a later release: upgrade this program"};
   const std::string& only = context.request.load.selection.source_tenant();
   std::vector<std::string> lines;
-  // Also for one tenant: a user may come back whose certificate was revoked.
+  // Revocations are restored even for a single tenant, because a restored user's certificate may have been
+  // revoked.
   for (const std::string& hash : set.revoked) {
     if (!running.revoked.contains(hash)) lines.push_back("revoke " + hash);
   }
@@ -91,10 +92,11 @@ Result<void> restore_users(const Context& context, const acl::UserSet& set, cons
       continue;
     }
     ++count;
-    // A change by command would keep the file of users from changing this user later.
+    // Skip an unchanged user. Once a command has changed a user, the users file can no longer change that
+    // user.
     if (running.users.contains(name) && running.find(name)->user->rules_text() == entry.user->rules_text())
       continue;
-    // The rule `cert` is refused while the default user is open.
+    // The default user goes first, because the rule `cert` is refused while the default user is open.
     lines.insert(name == acl::kDefaultUser ? lines.begin() + first_user : lines.end(),
                  fmt::format("setuser {} reset notenant {}", name, entry.user->rules_text()));
   }

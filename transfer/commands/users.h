@@ -1,4 +1,4 @@
-// The users and revocations of a backup, in a restore.
+// Restores the users and certificate revocations of a backup.
 #pragma once
 
 #include <optional>
@@ -9,19 +9,21 @@
 
 namespace ringhold::transfer {
 
-// `line` follows ACL, and is harmless to repeat. A dry run checks it, and goes on as if it had been executed.
+// Executes `ACL line` on the cluster. The command must be safe to repeat. A dry run only validates the
+// command, and continues as if it had been executed.
 Result<void> change_users(const Context& context, const std::string& line);
 
-// What the shards are to remember of a load from this backup, until the cluster has users. Also with --users,
-// since a restore may be killed before it defines them.
+// Returns what the shards should record about the backup's users, so that they can warn until the cluster has
+// users. This applies with --users too, because a restore may be killed before it has defined the users.
 std::optional<LeftOutUsers> users_to_miss(const Context& context, const SourceUsers& users,
                                           const Layout& layout);
 
-// After the keys. With --users, it defines the backup's users and revocations; with --no-users, it waives
-// them; otherwise it warns of those that the cluster lacks.
+// Called after the keys are loaded. With --users, it defines the backup's users and revocations. With
+// --no-users, it clears the warning about them. Otherwise it warns about the users and revocations that the
+// cluster lacks.
 Result<void> settle_users(const Context& context, const SourceUsers& users, Report& report);
 
-// --no-users without a source.
+// Implements `restore --no-users` without a source, which only clears the warning.
 Result<Report> waive_users(const Context& context);
 
 }  // namespace ringhold::transfer

@@ -19,7 +19,7 @@ namespace {
 using raft_io::KeptList;
 using raft_io::KeptPoint;
 
-// A leader may change while its files are read.
+// Each replica is tried this many times, because the leader may change while its files are read.
 constexpr int kKeeperRounds = 3;
 constexpr std::chrono::milliseconds kPendingPause{200};
 
@@ -56,7 +56,7 @@ class FlushSource final : public Source {
  private:
   struct Replayed {
     std::unique_ptr<ShardReplay> replay;
-    std::unique_ptr<Store> keys;  // null until the flush is reached
+    std::unique_ptr<Store> keys;  // Null until the replay reaches the flush.
   };
 
   Result<void> replay_at_any(const FlushPart& part, Replayed& replayed) {
@@ -64,7 +64,7 @@ class FlushSource final : public Source {
     for (int round = 0; round < kKeeperRounds; ++round) {
       for (const std::shared_ptr<Keeper>& keeper : part.keepers) {
         replayed.keys.reset();
-        replayed.replay.reset();  // first, or there would have to be room for both
+        replayed.replay.reset();  // Free the old replay first, so that only one is in memory.
         replayed.replay = std::make_unique<ShardReplay>(tasks_.world(), part.shard);
         Result<void> done = replay_at(*keeper, part, replayed);
         if (done) return done;
@@ -75,7 +75,8 @@ class FlushSource final : public Source {
                              first_error->message)};
   }
 
-  // Leaves only the part's point in the list.
+  // Waits until the replica has stored the files for `part`. The returned list contains only the point of
+  // `part`.
   Result<KeptList> wait_until_kept(Keeper& keeper, const FlushPart& part) {
     for (const MonoTime until = tasks_.now() + limits::kShardPatience;; tasks_.sleep(kPendingPause)) {
       Result<KeptList> list = keeper.list();
@@ -113,7 +114,8 @@ class FlushSource final : public Source {
                              keeper.name());
         }};
     std::iota(segments.numbers.begin(), segments.numbers.end(), point.first_segment);
-    // An entry with that index and term has the right ones before it, whatever was read behind it.
+    // If the entry's index and term match, all earlier entries are correct too, regardless of any damage
+    // after it.
     bool has_ended = false;
     const auto apply = [&](const raft::Entry& entry) -> Result<void> {
       if (entry.position.index < part.entry.index) return replay.apply(entry);
@@ -138,7 +140,7 @@ class FlushSource final : public Source {
 }  // namespace
 
 std::unique_ptr<Source> make_flush_source(Tasks& tasks, KeptFlush flush, DatabaseSet databases) {
-  bool has_libraries = false;  // one shard has them all
+  bool has_libraries = false;  // One shard is enough, because each has all libraries.
   std::erase_if(flush.parts, [&](const FlushPart& part) {
     const auto is_wanted = [databases](const auto& keys) { return databases.has(keys.first); };
     if (part.keepers.empty()) return true;

@@ -1,5 +1,5 @@
-// The keys that a flush has deleted, as a source. Each shard's are found by replaying its kept snapshot and
-// log up to that command, so they include all writes before it, also those of the same transaction.
+// A Source that yields the keys that a flush has deleted. It replays each shard's kept snapshot and log up to
+// the flush command. The result includes all earlier writes, even those in the same transaction as the flush.
 #pragma once
 
 #include <memory>
@@ -9,7 +9,8 @@
 
 namespace ringhold::transfer {
 
-// Only of `databases`, and the libraries that a load has replaced. Parts whose files are gone are left out.
+// The source yields the keys of `databases`, and the function libraries that a load has replaced. Shards
+// whose kept files are gone are skipped.
 std::unique_ptr<Source> make_flush_source(Tasks& tasks, KeptFlush flush, DatabaseSet databases);
 
 }  // namespace ringhold::transfer

@@ -58,7 +58,7 @@ class RemoteKeptFile final : public ReadableFile {
   std::string replica_;
   std::string name_;
   std::uint64_t size_ = 0;
-  std::uint64_t offset_ = 0;  // of range_
+  std::uint64_t offset_ = 0;  // The file offset of `range_`.
   std::string range_;
   std::size_t at_ = 0;
 };

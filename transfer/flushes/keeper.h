@@ -1,5 +1,5 @@
-// Keeper: a replica that keeps the files that undo flushes (cluster/raft_io/kept_history.h), as this program
-// reaches it. For code in a task.
+// Keeper: gives access to one replica's kept files, from which flushes can be undone (see
+// cluster/raft_io/kept_history.h). It may be used only from a task.
 #pragma once
 
 #include <memory>
@@ -13,21 +13,21 @@ namespace ringhold::transfer {
 class Keeper {
  public:
   virtual ~Keeper() = default;
-  // For people.
+  // Returns a name for messages.
   virtual std::string name() const = 0;
   virtual Result<raft_io::KeptList> list() = 0;
-  // A file that `list` names. It must not outlive the keeper.
+  // Opens a file that `list` names. The file must not outlive the Keeper.
   virtual Result<std::unique_ptr<ReadableFile>> open(const raft_io::KeptList& list,
                                                      const std::string& file) = 0;
-  // Whether a pending point will be kept in a moment.
+  // True if the replica is running, so that a pending point will soon be stored.
   virtual bool runs() const { return true; }
 };
 
-// Whichever replica leads the shard, through the cluster's address.
+// Returns a Keeper for the shard's current leader, reached through the cluster's address.
 std::shared_ptr<Keeper> leader_keeper(Cluster& cluster, const ShardName& shard);
-// One server, at its own address.
+// Returns a Keeper for one server, reached at its own address.
 std::shared_ptr<Keeper> server_keeper(Cluster& cluster, const Address& address);
-// `folder` has a replica's log.
+// Returns a Keeper that reads `folder`, which contains a replica's log.
 std::shared_ptr<Keeper> directory_keeper(Disk& disk, const std::string& folder);
 
 }  // namespace ringhold::transfer

@@ -16,7 +16,7 @@ namespace ringhold::transfer {
 
 namespace {
 
-// The addresses of the servers may lead nowhere from this machine.
+// The timeout is short, because the servers' own addresses may be unreachable from this machine.
 constexpr std::chrono::seconds kReplicaPatience{3};
 
 std::uint64_t keys_in(const FlushPart& part, DatabaseSet databases) {
@@ -31,11 +31,13 @@ DatabaseSet union_of(const std::vector<FlushPart>& parts, DatabaseSet FlushRecor
   return all;
 }
 
-// A client that knows Redis Cluster sends a flush to each shard by itself, and no id connects those.
+// True if `part` belongs to `flush`. Parts without an id are matched by time, because a Redis Cluster client
+// sends a separate flush to each shard.
 bool belongs_to(const KeptFlush& flush, const FlushPart& part) {
   const FlushRecord& first = flush.first();
   const FlushRecord& own = part.record;
-  // Several runs of a load may each have cleared other databases.
+  // The databases are not compared here, because several runs of one load may have cleared different
+  // databases.
   if (own.cause != FlushCause::kCommand) return own.id == first.id && own.cause == first.cause;
   if (own.id != first.id || own.databases != first.databases) return false;
   const auto is_its_shard = [&part](const FlushPart& other) { return other.shard == part.shard; };
@@ -109,7 +111,7 @@ class FlushSearch {
       const auto [found, is_new] = parts_.try_emplace({list->shard, point.entry.index, point.number});
       FlushPart& part = found->second;
       if (is_new) part = {list->shard, name_of_shard(*list), point.entry, point.number, *record, 0, {}};
-      // A replica may not have applied a mark yet.
+      // Combine the marks of all replicas, because a replica may not have applied a mark yet.
       part.record.loaded.add(record->loaded);
       part.record.undone.add(record->undone);
       part.record.is_forgotten = part.record.is_forgotten || record->is_forgotten;
@@ -200,7 +202,7 @@ std::string KeptFlush::what_is_missing(DatabaseSet databases) const {
     if (const std::uint64_t keys = keys_in(part, databases); keys > 0 && part.kept_until == 0)
       return fmt::format("shard '{}' has given up its {}", part.shard_name, counted(keys, "key"));
   }
-  // A flush that was sent to one data server has cleared only that shard.
+  // A flush that was sent directly to one data server cleared only that shard, so nothing is missing.
   const std::string unknown = first().id != 0 || parts.size() > 1 ? what_is_unknown(databases) : "";
   return unknown.empty() ? "" : "no replica knows what it did to " + unknown;
 }

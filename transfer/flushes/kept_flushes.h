@@ -1,4 +1,4 @@
-// The flushes that the replicas of a cluster know of, each put together from the parts of its shards.
+// Finds the flushes that a cluster's replicas know of, and joins the shards' parts of each flush.
 #pragma once
 
 #include <memory>
@@ -16,50 +16,52 @@ struct FlushPart {
   raft::Position entry;
   std::uint32_t number = 0;
   FlushRecord record;
-  UnixMs kept_until = 0;                         // 0: no replica has its files
-  std::vector<std::shared_ptr<Keeper>> keepers;  // that may have them
+  UnixMs kept_until = 0;                         // When the files expire, or 0 if no replica has the files.
+  std::vector<std::shared_ptr<Keeper>> keepers;  // The replicas that may have the files.
 };
 
 struct KeptFlush {
-  UnixMs time = 0;  // of its first part; no other flush has the same
+  UnixMs time = 0;  // The time of the first part, adjusted so that it is unique among the flushes.
   std::vector<FlushPart> parts;
 
   const FlushRecord& first() const { return parts.front().record; }
-  // That it has cleared.
+  // Returns the databases that this flush cleared.
   DatabaseSet databases() const;
-  // Those of them that had keys.
+  // Returns the cleared databases that had keys.
   DatabaseSet filled() const;
-  // Those that its load has filled again, and those that have been brought back.
+  // Returns the databases that were refilled by the load that caused this flush.
   DatabaseSet loaded() const;
+  // Returns the databases for which this flush has been undone.
   DatabaseSet undone() const;
-  // That are kept with it.
+  // Returns the number of function libraries that are kept with this flush.
   std::uint64_t libraries() const;
-  // Whether no part is to keep anything.
+  // True if every part is forgotten or has no content.
   bool is_forgotten() const;
-  // These look only at `databases`.
+  // Returns the number of deleted keys. This and the following functions consider only `databases`.
   std::uint64_t keys(DatabaseSet databases) const;
-  // 0 if none of their keys are kept.
+  // Returns when the first of the kept files expires, or 0 if no keys are kept.
   UnixMs kept_until(DatabaseSet databases) const;
-  // The slots or databases that no part has had; empty if there are none.
+  // Describes the slots or databases that no part covers. Returns an empty string if all are covered.
   std::string what_is_unknown(DatabaseSet databases) const;
-  // Why not all of their keys can come back; empty if they can.
+  // Returns the reason why some keys cannot be brought back, or an empty string if all can.
   std::string what_is_missing(DatabaseSet databases) const;
 };
 
-// Ascending by time. Pure.
+// Groups the parts into flushes, in ascending order of time. This function is pure.
 std::vector<KeptFlush> join_parts(std::vector<FlushPart> parts);
 
 struct KeptFlushes {
   std::vector<KeptFlush> flushes;
-  // Why some replicas have not answered. One that has got its keys from a snapshot does not know the flushes
-  // before it, so these may know more.
+  // The errors of the replicas that have not answered. Those replicas may know more flushes, because a
+  // replica that was initialised from a snapshot does not know earlier flushes.
   std::vector<std::string> unheard;
-  // The shortest time for which a shard with keys keeps flushes; 0 if one is a cache.
+  // The shortest time for which a shard with keys keeps its flushes. It is 0 if any such shard is a cache.
   std::chrono::milliseconds least_keep{};
 };
 
-// Within a task. Asks each leader, each other replica at its own address, and `places`: addresses or data
-// directories of servers that have left. `is_partial`: a shard without a leader is no error.
+// Asks each leader, every other replica at its own address, and `places`, which are addresses or data
+// directories of servers that have left. If `is_partial` is true, a shard without a leader is not an error.
+// This must be called from a task.
 Result<KeptFlushes> find_kept_flushes(Cluster& cluster, const Layout& layout,
                                       const std::vector<std::string>& places, bool is_partial);
 

@@ -17,7 +17,8 @@ constexpr std::string_view kOfBuckets = "s3-endpoint s3-region s3-credentials s3
 constexpr std::string_view kOfRunningSources =
     "source-user source-password-file sentinel-password-file source-ca source-cert source-key";
 
-// A server's backup file, or a data directory. Backups may have gone into a data directory, too.
+// True for a server's backup file or data directory. A data directory that also contains an archive counts as
+// an archive.
 bool is_of_a_server(const std::string& place) {
   std::error_code ignored;
   return std::filesystem::is_regular_file(place, ignored) ||
@@ -25,7 +26,7 @@ bool is_of_a_server(const std::string& place) {
           !std::filesystem::exists(place + "/index", ignored));
 }
 
-// --abort and --finish read no source, and neither does a restore that only gives up the users.
+// --abort and --finish read no source. Neither does `restore --no-users` without a SOURCE.
 void add_job_uses(const Request& request, std::vector<OptionUse>& uses) {
   const bool goes_on = request.verb == Verb::kBackup || (!request.abort && !request.finish);
   const bool has_source = request.verb != Verb::kRestore || !request.places.empty();
@@ -76,9 +77,9 @@ std::vector<OptionUse> option_uses(const Options& options) {
   const Request& request = options.request;
   const bool undoes = request.verb == Verb::kUndoFlush;
   std::vector<OptionUse> uses = {
-      // The client passes these on to every command.
+      // The client passes these options on to every command.
       {"json addr ca cert key"},
-      // These choose what is done, or are refused in the wrong place before this table is read.
+      // These options select the action, or their misuse is refused before this table is used.
       {"follow abort finish force job list from snapshot-every give-up-after"},
       {"yes dry-run format no-field-deadlines one-redis-as"},
       {"user", request.cluster.password.has_value(), "without a password in RINGHOLD_PASSWORD"},

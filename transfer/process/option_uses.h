@@ -1,4 +1,4 @@
-// Says which options of ringhold-transfer have an effect on the command that was asked for.
+// Determines which options of ringhold-transfer have an effect on the requested command.
 #pragma once
 
 #include <vector>
@@ -8,7 +8,7 @@
 
 namespace ringhold::transfer {
 
-// The table for CommandLine::check_use(), for all verbs together.
+// Returns the table for CommandLine::check_use(). One table covers all verbs.
 std::vector<OptionUse> option_uses(const Options& options);
 
 }  // namespace ringhold::transfer

@@ -316,7 +316,7 @@ class Parser {
       return Error{fmt::format("there can be only one {}", help_.places)};
     if (request_.verb == Verb::kVerify && !has_url())
       return Error{"verify compares with a running Redis: name it as redis://HOST:PORT"};
-    // The export is renamed to its name, which would replace a device.
+    // The export is written to a temporary file and renamed, which would replace a device node.
     std::error_code ignored;
     if (request_.verb == Verb::kExport && std::filesystem::is_other(places.front(), ignored))
       return Error{fmt::format("{} is a device, pipe or socket; name a file", places.front())};

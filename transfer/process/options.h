@@ -1,4 +1,4 @@
-// The command line of ringhold-transfer: `VERB [OPTIONS] PLACE...`, as the client passes it on.
+// Parses the command line of ringhold-transfer, which the client passes on as `VERB [OPTIONS] PLACE...`.
 #pragma once
 
 #include <string>
@@ -12,22 +12,23 @@
 namespace ringhold::transfer {
 
 struct Options {
-  // Whether the command connects to a Ringhold, and so needs its certificate.
+  // True if the command connects to a Ringhold cluster, and therefore needs a certificate.
   bool needs_cluster() const;
   bool needs_work_dir() const;
 
-  Request request;      // without its work_dir
-  std::string program;  // for messages: "ringhold backup"
+  Request request;      // `request.work_dir` is not set.
+  std::string program;  // The command's name for messages, such as "ringhold backup".
   bool json = false;
   std::string work_root;
   TlsOptions tls;
   RedisTls source_tls;
   S3Options s3;
-  std::string encryption_key_file;  // empty: archives are not encrypted
+  std::string encryption_key_file;  // If empty, archives are not encrypted.
 };
 
-// The exit code if the program should end now; all has been printed then. It overwrites a URL's password in
-// `argv`, so that lists of processes do not show it.
+// Returns the options, or an exit code if the program should end now. In the latter case, the help or the
+// error has been printed. A password in a URL is overwritten in `argv`, so that process listings do not show
+// it.
 std::variant<Options, int> parse_options(int argc, char** argv);
 
 }  // namespace ringhold::transfer

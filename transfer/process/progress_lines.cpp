@@ -30,7 +30,7 @@ void ProgressLines::begin(std::string_view stage) {
 
 void ProgressLines::advance(std::uint64_t done, std::uint64_t total) {
   const auto spent = std::chrono::duration_cast<milliseconds>(clock_.now() - began_);
-  // An hour of work makes some dozens of lines.
+  // The interval grows with the elapsed time, so that an hour of work prints only a few dozen lines.
   if (!is_due(std::clamp(spent / 10, kLogInterval, kLogStateInterval))) return;
   if (total == 0 || done == 0) return put_state(fmt::format("{}: for {}", stage_, format_period(spent)));
   const double share = std::min(1.0, static_cast<double>(done) / static_cast<double>(total));
@@ -70,7 +70,7 @@ bool ProgressLines::is_due(milliseconds log_interval) {
 
 void ProgressLines::put_state(std::string_view text) {
   if (!is_terminal_) return say(text);
-  // Without wrapping, so that the next one covers it.
+  // Line wrapping is turned off, so that the next status line overwrites this one completely.
   write_(fmt::format("\r\x1b[?7l{}\x1b[?7h\x1b[K", text));
   has_line_ = true;
 }

@@ -1,5 +1,5 @@
-// ProgressLines: shows progress as text. A terminal gets one line that changes; a log gets a line now and
-// then.
+// ProgressLines: shows progress as text. On a terminal, it updates one status line in place. Otherwise it
+// prints a new line from time to time.
 #pragma once
 
 #include <functional>
@@ -26,11 +26,11 @@ class ProgressLines final : public Progress {
   void advance(std::uint64_t done, std::uint64_t total) override;
   void show(std::string_view state) override;
   void say(std::string_view text) override;
-  // A source is read twice, so a warning that is repeated within some minutes is shown once.
+  // A warning that repeats within a few minutes is shown only once, because a source is read twice.
   void warn(std::string_view text) override;
-  // Takes the changing line away.
+  // Erases the status line.
   void clear();
-  // The recent ones.
+  // Returns the recent warnings.
   std::vector<std::string> warnings() const { return {warned_.begin(), warned_.end()}; }
 
  private:

@@ -17,12 +17,13 @@ namespace {
 
 constexpr std::string_view kPattern = "ringhold-transfer-work.XXXXXX";
 constexpr std::string_view kPrefix = kPattern.substr(0, kPattern.find('X'));
-// Another process may take a new directory for an abandoned one before it is locked.
+// Creation is retried, because another process may mistake a new directory for an abandoned one before it is
+// locked.
 constexpr int kAttempts = 5;
 
 }  // namespace
 
-// Null if it is in use, gone, or not this user's.
+// Locks the directory. Returns null if it is in use, does not exist, or belongs to another user.
 std::unique_ptr<WorkDir> WorkDir::take(const std::string& path) {
   const int lock = open(path.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
   if (lock < 0) return nullptr;

@@ -1,5 +1,5 @@
-// WorkDir: a directory for this process alone, which is removed with its content at the end. What a killed
-// process has left is removed by the next one.
+// WorkDir: a private directory of this process, which the destructor removes with its content. If a process
+// is killed, the next process removes the directory that it has left behind.
 #pragma once
 
 #include <memory>
@@ -12,7 +12,7 @@ namespace ringhold::transfer {
 
 class WorkDir {
  public:
-  // Makes it in `root`, and `root` if that is missing.
+  // Creates a work directory in `root`. Also creates `root` if necessary.
   static Result<std::unique_ptr<WorkDir>> make(const std::string& root);
   ~WorkDir();
   WorkDir(const WorkDir&) = delete;

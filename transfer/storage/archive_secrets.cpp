@@ -14,7 +14,7 @@ namespace ringhold::transfer {
 namespace {
 
 constexpr std::size_t kSecretBytesMin = 32;
-// Room for 4 KB of text as UTF-16 with CRLF.
+// This is enough for 4 KB of text in UTF-16 with CRLF line endings.
 constexpr std::size_t kSecretFileBytesMax = 16 * limits::kKiB;
 constexpr std::string_view kSecretBlanks = " \t\r\n";
 
@@ -34,11 +34,12 @@ std::string undecoded_secret(const std::string& bytes) {
   return is_ascii_secret(bytes) ? trimmed_secret(bytes) : bytes;
 }
 
-// Nullopt if the file is not text.
+// Returns nullopt if the file is not text.
 std::optional<std::string> decoded_secret(const std::string& bytes) {
   const Result<TextFile> file = read_text(bytes);
   if (!file || !check_utf8(file->text)) return std::nullopt;
-  // Random bytes that begin with a zero often pass as UTF-16.
+  // Random bytes that begin with a zero often look like UTF-16, so a guessed encoding is accepted only for
+  // ASCII text.
   const bool is_guess = file->form.encoding != TextEncoding::kUtf8 && !file->form.has_mark;
   if (is_guess && !is_ascii_secret(file->text)) return std::nullopt;
   return trimmed_secret(file->text);
@@ -59,7 +60,8 @@ Result<ArchiveSecrets> read_archive_secrets(Disk& disk, const std::string& path)
   const Result<std::string> bytes = disk.read_file(path, kSecretFileBytesMax);
   if (!bytes) return Error{"cannot read the encryption key: " + bytes.error().message};
   ArchiveSecrets secrets = {undecoded_secret(*bytes)};
-  // A text that is long enough only as it was saved keeps that secret, since archives may have it.
+  // If the decoded text is too short, the undecoded bytes remain the secret, because existing archives may
+  // use them.
   if (const auto text = decoded_secret(*bytes); text && text->size() >= kSecretBytesMin) {
     secrets.insert(secrets.begin(), *text);
     add_saved_forms(*text, secrets);

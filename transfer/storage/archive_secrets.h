@@ -1,8 +1,8 @@
-// Turns the file of --encryption-key into the secrets of an archive.
+// Derives an archive's secrets from the file that --encryption-key names.
 //
-// The file has at least 32 random bytes, or as many of text. A text's secret is its UTF-8 with '\n' as line
-// end, without blanks around it. Release 0.2 did not decode the text, so the secret of its archives depends
-// on how the file was saved.
+// The file contains at least 32 bytes, either random bytes or text. The secret of a text is its UTF-8
+// encoding, with '\n' line endings and without surrounding whitespace. Release 0.2 did not decode the text,
+// so the secret of an archive from that release depends on how the file was saved.
 #pragma once
 
 #include <string>
@@ -13,7 +13,8 @@
 
 namespace ringhold::transfer {
 
-// The first encrypts. The others are what release 0.2 made of this file, and of its text in other forms.
+// The first secret encrypts new objects. The other secrets only decrypt: they are what release 0.2 would
+// derive from this file, and from the same text in other encodings.
 using ArchiveSecrets = std::vector<std::string>;
 
 Result<ArchiveSecrets> read_archive_secrets(Disk& disk, const std::string& path);

@@ -14,10 +14,10 @@ namespace {
 struct AwsPartition {
   std::string_view region_prefix;
   std::string_view domain;
-  std::string_view dual_stack_domain;  // S3 does not use it
+  std::string_view dual_stack_domain;  // Only STS uses this domain.
 };
 
-// The first row that matches counts.
+// The first matching row is used.
 constexpr std::array<AwsPartition, 7> kAwsPartitions = {{
     {"cn-", "amazonaws.com.cn", "api.amazonwebservices.com.cn"},
     {"eusc-", "amazonaws.eu", "api.amazonwebservices.eu"},

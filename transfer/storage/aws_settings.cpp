@@ -13,7 +13,7 @@ namespace ringhold::transfer {
 
 namespace {
 
-// Room for hundreds of profiles with session tokens.
+// This is enough for hundreds of profiles with session tokens.
 constexpr std::size_t kAwsFileBytesMax = limits::kMiB;
 
 std::string_view without_blanks(std::string_view text) {
@@ -22,7 +22,8 @@ std::string_view without_blanks(std::string_view text) {
   return text.substr(0, text.find_last_not_of(kBlanks) + 1);
 }
 
-// People add quotes and comments. A secret may contain '#' or ';', but hardly after a blank.
+// Strips quotes and a trailing comment. A secret may contain '#' or ';', so these begin a comment only after
+// whitespace.
 std::string bare_setting(std::string_view value) {
   for (const char* comment : {" #", "\t#", " ;", "\t;"}) value = value.substr(0, value.find(comment));
   value = without_blanks(value);
@@ -31,7 +32,7 @@ std::string bare_setting(std::string_view value) {
   return std::string(is_quoted ? value.substr(1, value.size() - 2) : value);
 }
 
-// [KIND NAME]; a profile may also be [NAME].
+// A heading has the form [KIND NAME]. The heading of a profile may also be [NAME].
 bool is_aws_heading(std::string_view heading, const std::string& kind, const std::string& name) {
   if (heading.starts_with(kind + ' ')) return bare_setting(heading.substr(kind.size())) == name;
   return kind == "profile" && heading == name;
@@ -41,7 +42,7 @@ bool is_aws_heading(std::string_view heading, const std::string& kind, const std
 struct AwsLines {
   std::map<std::string, std::string> settings;
   bool is_listed = false;
-  std::string parent;  // with its dot
+  std::string parent;  // Includes the trailing dot.
   std::size_t parent_indent = 0;
 
   bool add(std::string_view line) {
@@ -110,7 +111,8 @@ std::string AwsSettings::endpoint(const std::string& service) const {
   return url.empty() ? profile_.get("endpoint_url") : url;
 }
 
-// Empty if the variable is not set, and ~/.aws has no such file.
+// Returns the path from the variable, or else the usual file in ~/.aws. Returns an empty string if neither
+// exists.
 std::string AwsSettings::path_of(const char* variable_name, const char* usual_name, Disk& disk) const {
   const std::string home = variables_("HOME");
   std::string path = variables_(variable_name);

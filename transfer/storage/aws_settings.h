@@ -1,5 +1,5 @@
-// AwsSettings: the AWS_* variables, and the profiles in AWS's credentials file and config file. Errors never
-// quote a line of a file.
+// AwsSettings: reads the AWS_* environment variables, and the profiles in AWS's credentials file and config
+// file. Errors never quote a line of those files.
 #pragma once
 
 #include <functional>
@@ -14,35 +14,37 @@
 
 namespace ringhold::transfer {
 
-// The value of an environment variable; empty if it is not set.
+// Returns the value of an environment variable, or an empty string if it is not set.
 using Variables = std::function<std::string(const char* name)>;
 
-// A section of both files. Where they differ, the credentials file counts.
+// A section, merged from the credentials file and the config file. The credentials file takes precedence.
 struct AwsSection {
   std::string name;
-  std::string path;  // of the first file that has it; empty if none has
-  // By their names in lower case, as they stand in the file. One that is indented below "s3 =" is "s3.NAME".
+  std::string path;  // The first file that contains the section, or empty if no file does.
+  // The raw values, by lower-case name. A setting that is indented below "s3 =" is named "s3.NAME".
   std::map<std::string, std::string> settings;
 
-  // Without quotes and comment; empty if it is not set.
+  // Returns the value without quotes and trailing comment, or an empty string if it is not set.
   std::string get(const std::string& setting) const;
 };
 
 class AwsSettings {
  public:
-  // `file`, unless empty, takes the place of both files.
+  // If `file` is not empty, it is read instead of both the credentials file and the config file.
   static Result<AwsSettings> read(const std::string& file, Variables variables, Disk& disk);
 
-  // Without blanks around it.
+  // Returns an environment variable without surrounding whitespace.
   std::string variable(const char* name) const;
-  // That of AWS_PROFILE, or "default".
+  // Returns the profile that AWS_PROFILE names, or else the profile "default".
   const AwsSection& profile() const { return profile_; }
   Result<AwsSection> find_profile(const std::string& name) const { return find_section("profile", name); }
-  // `service` is "s3" or "sts". Empty: that of AWS.
+  // Returns the configured endpoint of `service`, which is "s3" or "sts". An empty result means AWS's own
+  // endpoint.
   std::string endpoint(const std::string& service) const;
-  // Empty if no file was read.
+  // Returns the path of the first file that was read, or an empty string if there was none.
   std::string first_path() const { return files_.empty() ? "" : files_.front().path; }
-  // Why a file was left out. That is no error by itself: a service may have no access to its home directory.
+  // Returns the reason why a file could not be read. This is not an error by itself, because a service may
+  // have no access to its home directory.
   const std::optional<Error>& unreadable() const { return unreadable_; }
 
  private:
@@ -60,7 +62,7 @@ class AwsSettings {
   std::vector<File> files_;
   std::optional<Error> unreadable_;
   AwsSection profile_;
-  AwsSection services_;  // the section that the profile's `services` names
+  AwsSection services_;  // The section that the profile's `services` setting names.
 };
 
 }  // namespace ringhold::transfer

@@ -31,7 +31,7 @@ class ChildProcess {
   ChildProcess(const ChildProcess&) = delete;
   ChildProcess& operator=(const ChildProcess&) = delete;
 
-  // 0, or an errno.
+  // Returns 0 on success, and otherwise an errno value.
   int start(std::string command) {
     std::array<int, 2> ends{};
     if (::pipe2(ends.data(), O_CLOEXEC) != 0) return errno;
@@ -56,7 +56,7 @@ class ChildProcess {
     return code;
   }
 
-  // As waitpid gives it; nullopt while it runs.
+  // Returns the status from waitpid(), or nullopt while the process is running.
   std::optional<int> take_status() {
     int status = 0;
     if (::waitpid(pid_, &status, WNOHANG) == 0) return std::nullopt;
@@ -64,7 +64,7 @@ class ChildProcess {
     return status;
   }
 
-  // Appends what it has printed, and stops beyond `bytes_max`.
+  // Appends the available output to `text`, and stops once `text` exceeds `bytes_max`.
   void read(std::string& text, std::size_t bytes_max) const {
     std::array<char, 4096> bytes{};
     while (text.size() <= bytes_max) {

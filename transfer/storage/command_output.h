@@ -1,4 +1,4 @@
-// Runs a command of the user's, and returns what it prints. For code in a task.
+// Runs a command that the user has configured, and returns its output. This must be called from a task.
 #pragma once
 
 #include <chrono>
@@ -9,9 +9,9 @@
 
 namespace ringhold::transfer {
 
-// By /bin/sh, without input and without the RINGHOLD_* variables, which hold passwords. Its errors go to this
-// process's stderr. It is killed beyond either limit, and if the task is cancelled. The error is a predicate:
-// "has ended with status 1".
+// Runs `command` with /bin/sh, without standard input and without the RINGHOLD_* variables, which contain
+// passwords. The command shares this process's stderr. It is killed if it exceeds either limit, or if the
+// task is cancelled. An error message lacks a subject, which the caller adds: "has ended with status 1".
 Result<std::string> output_of_command(Tasks& tasks, const std::string& command, std::size_t bytes_max,
                                       std::chrono::seconds time_max);
 

@@ -18,7 +18,7 @@ namespace ringhold::transfer {
 
 namespace {
 
-// Sets a flag for as long as it lives, also if its task is cancelled.
+// Sets a flag for its lifetime, so that the flag is cleared even if the task is cancelled.
 class RaisedFlag {
  public:
   explicit RaisedFlag(bool& flag) : flag_(flag) { flag_ = true; }
@@ -30,7 +30,7 @@ class RaisedFlag {
   bool& flag_;
 };
 
-// All kinds of roles use these names. `field` gives "" for one that is missing.
+// All providers of credentials use the same field names. `field` returns "" for a missing field.
 Result<S3Credentials> credentials_of(const std::function<std::string(const char*)>& field) {
   S3Credentials found{field("AccessKeyId"), field("SecretAccessKey"), field("SessionToken")};
   if (found.token.empty()) found.token = field("Token");
@@ -60,7 +60,7 @@ Result<S3Credentials> credentials_in_xml(const std::string& xml, const std::stri
   return credentials_of([&found](const char* name) { return found.child_value(name); });
 }
 
-// Checks fetched credentials, and names their origin in them or in the error.
+// Validates fetched credentials, and adds `origin` to the credentials or to the error.
 Result<S3Credentials> with_origin(Result<S3Credentials> fetched, const std::string& origin) {
   if (!fetched)
     return Error{fmt::format("cannot get credentials from {}: {}", origin, fetched.error().message)};
@@ -81,7 +81,7 @@ bool CredentialKeeper::is_valid() const {
          (credentials_.expires_at == 0 || tasks_.wall_ms() < credentials_.expires_at);
 }
 
-// While a renewal runs or fails, the old credentials serve until they expire.
+// While a renewal is running or failing, the old credentials are used until they expire.
 Result<S3Credentials> CredentialKeeper::current() {
   tasks_.wait([this] { return !is_fetching_ || is_valid(); });
   if (options_.source.needs_fetching() && !is_fetching_ && tasks_.now() >= fetch_due_at_) fetch();

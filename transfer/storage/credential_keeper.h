@@ -1,5 +1,6 @@
-// CredentialKeeper: the present credentials of one S3Store. It fetches those of a role before they expire,
-// once for all tasks, and looks for others when the service refuses them. For code in tasks.
+// CredentialKeeper: holds the current credentials of one S3Store. It renews a role's credentials before they
+// expire, with one fetch for all tasks. When the service rejects the credentials, it looks for new ones. It
+// may be used only from tasks.
 #pragma once
 
 #include <chrono>
@@ -10,11 +11,12 @@
 
 namespace ringhold::limits {
 
-// A role's credentials are renewed so long before they expire, or after half of a shorter life.
+// A role's credentials are renewed this long before they expire, or after half of their lifetime if that is
+// later.
 inline constexpr auto kCredentialRenewalLead = std::chrono::minutes(5);
-// Of a token, and of a reply with credentials: real ones have a few kilobytes.
+// The maximum size of a token, and of a reply with credentials. Real ones have a few kilobytes.
 inline constexpr std::size_t kCredentialBytesMax = 64 * kKiB;
-// A credential_process may itself wait for a service.
+// The timeout of a credential_process. It is long, because the process may itself wait for a service.
 inline constexpr auto kCredentialProcessTime = std::chrono::seconds(60);
 
 }  // namespace ringhold::limits
@@ -26,16 +28,17 @@ class CredentialKeeper {
   struct Options {
     CredentialSource source;
     std::function<Result<CredentialSource>()> find_again;
-    S3Request blank_request;          // with the region, the CAs and the time-out
-    std::chrono::milliseconds pause;  // between two fetches, at least
-    std::string sts_url = {};         // for a role that names no STS
+    S3Request blank_request;          // The template for requests, with the region, the CAs and the timeout.
+    std::chrono::milliseconds pause;  // The minimum time between two fetches.
+    std::string sts_url = {};         // The STS endpoint for roles that do not name one.
   };
   CredentialKeeper(Tasks& tasks, S3Thread& thread, Options options);
 
   Result<S3Credentials> current();
-  // Whether the last error of current() may pass by itself.
+  // True if the last error of current() may go away on a retry.
   bool is_failure_temporary() const { return is_failure_temporary_; }
-  // True if current() has other credentials now.
+  // Looks for new credentials after the service has rejected `refused`. Returns true if current() now returns
+  // different credentials.
   bool replace(const S3Credentials& refused);
 
  private:
@@ -54,7 +57,7 @@ class CredentialKeeper {
   S3Thread& thread_;
   Options options_;
   S3Credentials credentials_;
-  std::optional<Error> failure_;  // of the last fetch
+  std::optional<Error> failure_;  // The error of the last fetch.
   bool is_failure_temporary_ = false;
   bool is_fetching_ = false;
   MonoTime fetch_due_at_ = MonoTime::min();

@@ -15,11 +15,11 @@ namespace ringhold::transfer {
 
 namespace {
 
-// A temporary file's name has this character, and no object's has.
+// This character appears in the names of temporary files, and never in the names of objects.
 constexpr char kTemporaryMark = '~';
-// Each removal waits for a sync of the directory; libuv's pool has four threads.
+// Each removal waits for a sync of the directory, and libuv's thread pool has four threads.
 constexpr std::size_t kRemovalsAtOnce = 4;
-// A folder that was forgotten costs one more sync.
+// The size of the cache of folders that are known to be synced. A miss only costs one more sync.
 constexpr std::size_t kDurableFoldersMax = 1024;
 
 std::string without_final_slashes(std::string path) {
@@ -59,7 +59,7 @@ class DirectoryStore final : public ObjectStore {
   Tasks& tasks_;
   Disk& disk_;
   std::string root_;
-  std::optional<std::uint64_t> device_;  // the root's, once it was seen
+  std::optional<std::uint64_t> device_;  // The device of the root directory, once that is known.
   std::set<std::string> durable_folders_;
 };
 
@@ -74,7 +74,8 @@ std::string DirectoryStore::path_of(const std::string& name) const {
   return root_ == "/" ? root_ + name : root_ + '/' + name;
 }
 
-// After an unmount, all objects would seem to be missing, and new ones would go to another disk.
+// Detects an unmounted file system. Otherwise all objects would seem to be missing, and new objects would go
+// to another disk.
 Result<void> DirectoryStore::check_root() {
   const Result<PathInfo> root = disk_.inspect_path(root_);
   if (!root) return root.error();
@@ -90,7 +91,7 @@ Result<void> DirectoryStore::check_root() {
   return {};
 }
 
-// False only if it is certain that nothing has that name.
+// Returns false only if it is certain that nothing has this name.
 Result<bool> DirectoryStore::exists(const std::string& name, PathInfo::Kind expected) {
   const Result<PathInfo> found = disk_.inspect_path(path_of(name));
   if (Result<void> root = check_root(); !root) return root.error();
@@ -101,7 +102,8 @@ Result<bool> DirectoryStore::exists(const std::string& name, PathInfo::Kind expe
                            expected == PathInfo::Kind::kFile ? "file" : "directory")};
 }
 
-// A folder that exists is made too, once: the process that created it may have ended before the sync.
+// An existing folder is also created and synced once, because the process that created it may have ended
+// before the sync.
 Result<void> DirectoryStore::make_folder(const std::string& folder) {
   const Result<bool> is_there = exists(folder, PathInfo::Kind::kDirectory);
   if (!is_there) return is_there.error();
@@ -137,7 +139,8 @@ Result<void> DirectoryStore::put(const std::string& name, std::string bytes) {
   Result<void> outcome = make_folder(folder_of(name));
   if (outcome) outcome = write_and_rename(replacement, std::move(bytes));
   if (outcome) return check_root();
-  // A full disk gets its room back. If this fails too, the first error is the one that matters.
+  // Remove the temporary file, to free space on a full disk. If that fails too, only the first error is
+  // reported.
   (void)on_disk([&](auto done) { disk_.remove_file(replacement.aside(), done); }).ok();
   return Error{
       fmt::format("{}; check that {} is writable and has free space", outcome.error().message, root_)};
@@ -152,7 +155,7 @@ Result<std::optional<std::string>> DirectoryStore::get(const std::string& name) 
       [&](auto done) { disk_.read_range(path, 0, limits::kObjectBytesMax + 1, done); });
   if (!bytes) {
     const Result<bool> remains = exists(name, PathInfo::Kind::kFile);
-    if (remains && !*remains) return std::optional<std::string>();  // it was removed meanwhile
+    if (remains && !*remains) return std::optional<std::string>();  // It was removed in the meantime.
     return bytes.error();
   }
   if (bytes->size() > limits::kObjectBytesMax) {

@@ -1,4 +1,4 @@
-// An ObjectStore in a directory of the world's disk, which is made by the first put().
+// An ObjectStore in a directory on the World's disk. The first put() creates the directory.
 #pragma once
 
 #include <memory>

@@ -64,7 +64,7 @@ class EncryptedStore final : public ObjectStore {
     if (!is_encrypted || object.size() < kCiphertextAt + kTagBytes) return stored;
     const auto id =
         std::find(key_ids_.begin(), key_ids_.end(), object.substr(kEncryptedObjectMagic.size(), kKeyIdBytes));
-    // An unknown id may only be damaged.
+    // If the key id is unknown, try the first secret, because only the id may be damaged.
     const std::size_t index = id == key_ids_.end() ? 0 : static_cast<std::size_t>(id - key_ids_.begin());
     if (transform(secrets_[index], name, object, /*encrypts=*/false))
       return std::optional(object.substr(kCiphertextAt, object.size() - kCiphertextAt - kTagBytes));
@@ -75,7 +75,7 @@ class EncryptedStore final : public ObjectStore {
   }
 
  private:
-  // Encrypts or decrypts the object's middle in place, and writes or checks its tag.
+  // Encrypts or decrypts the object's payload in place, and writes or verifies its tag.
   static bool transform(std::string_view secret, std::string name, std::string& object, bool encrypts) {
     constexpr std::array<unsigned char, 12> kNonce{};
     const std::unique_ptr<EVP_CIPHER_CTX, decltype(&EVP_CIPHER_CTX_free)> owner(EVP_CIPHER_CTX_new(),
@@ -97,7 +97,7 @@ class EncryptedStore final : public ObjectStore {
 
   std::unique_ptr<ObjectStore> store_;
   ArchiveSecrets secrets_;
-  std::vector<std::string> key_ids_;  // one for each secret
+  std::vector<std::string> key_ids_;  // The key id of each secret.
 };
 
 }  // namespace

@@ -1,11 +1,12 @@
-// An ObjectStore that encrypts the objects of another one. An archive is encrypted as a whole, or not at all:
-// whoever can write to the bucket must not be able to add a plain backup that a restore would take.
+// An ObjectStore that encrypts the objects of another store. An archive is either fully encrypted or not
+// encrypted at all. Otherwise anyone with write access to the bucket could add a plaintext backup that a
+// restore would accept.
 //
 //   "RHCRYPT1" | 8 bytes key id | 24 bytes random salt | ciphertext | 16 bytes tag
 //
-// The cipher is AES-256-GCM. Each object has a key of its own, HMAC-SHA256(secret, "object" | salt), so its
-// nonce is 0. The object's name is authenticated with it. The key id is the beginning of HMAC-SHA256(secret,
-// "id").
+// The cipher is AES-256-GCM. Each object has its own key, HMAC-SHA256(secret, "object" | salt), so the nonce
+// can be 0. The object's name is authenticated as associated data. The key id is the first 8 bytes of
+// HMAC-SHA256(secret, "id").
 #pragma once
 
 #include <memory>
@@ -15,9 +16,9 @@
 
 namespace ringhold::transfer {
 
-// Without a secret it stores objects as they are. get() fails if the object needs another secret, or none. Of
-// an object that is not authentic it returns only the magic, so that readers treat it like any other damaged
-// one.
+// Wraps `store`. Without a secret, objects are stored unchanged. get() fails if an object was encrypted with
+// another secret, or if its encryption does not match the presence of a secret. If an object fails
+// authentication, get() returns only the magic bytes, so that readers treat it like any other damaged object.
 std::unique_ptr<ObjectStore> with_encryption(std::unique_ptr<ObjectStore> store, ArchiveSecrets secrets);
 
 }  // namespace ringhold::transfer

@@ -12,7 +12,7 @@
 
 namespace ringhold::transfer {
 
-// 32 bytes.
+// Returns the 32-byte digest.
 inline std::string hmac_sha256(std::string_view key, std::string_view text) {
   std::string digest(SHA256_DIGEST_LENGTH, '\0');
   INVARIANT(HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()),

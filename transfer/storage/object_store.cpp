@@ -7,7 +7,7 @@
 namespace ringhold::transfer {
 
 bool is_lack_of_room(const Error& error) {
-  // The system's words for ENOSPC and EDQUOT, and the codes of Ceph and MinIO.
+  // These are the system's messages for ENOSPC and EDQUOT, and the error codes of Ceph and MinIO.
   constexpr std::string_view kSigns[] = {"no space left", "quota exceeded", "quotaexceeded", "storagefull"};
   const std::string text = to_lower(error.message);
   return std::any_of(std::begin(kSigns), std::end(kSigns),

@@ -1,9 +1,9 @@
-// ObjectStore: where an archive is kept: a directory, or a prefix in an S3 bucket.
+// ObjectStore: the storage of an archive, which is a directory or a prefix in an S3 bucket.
 //
-// A name is a path of letters, digits, '-', '.' and '/'. An object appears whole or not at all, and is
-// durable once put() has returned. All methods are called within a task, by several at a time, and wait
-// (transfer/base/tasks.h). They try again what may be temporary, for a bounded time. Errors name the object
-// and say what to do.
+// An object's name is a path of letters, digits, '-', '.' and '/'. An object appears atomically, and is
+// durable once put() has returned. The methods must be called from a task, and suspend that task (see
+// transfer/base/tasks.h). Several tasks may call them concurrently. Temporary failures are retried for a
+// limited time. An error names the object and says what to do.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,7 @@
 
 namespace ringhold::transfer {
 
-// How the objects of an archive begin (transfer/archive/objects.h, encrypted_store.h).
+// The first bytes of an archive's objects. See transfer/archive/objects.h and encrypted_store.h.
 inline constexpr std::string_view kPlainObjectMagic = "RHARCHV1";
 inline constexpr std::string_view kEncryptedObjectMagic = "RHCRYPT1";
 
@@ -24,26 +24,27 @@ class ObjectStore {
  public:
   virtual ~ObjectStore() = default;
 
-  // For messages, and to tell archives apart: an absolute path, or s3://BUCKET/PREFIX. It has no secrets.
+  // Returns an absolute path or s3://BUCKET/PREFIX, which identifies the archive. It contains no secrets, so
+  // messages may show it.
   virtual std::string location() const = 0;
-  // Replaces an object of that name.
+  // Stores an object, and replaces any existing object with this name.
   virtual Result<void> put(const std::string& name, std::string bytes) = 0;
-  // Nullopt if there is no such object. One above limits::kObjectBytesMax is an error.
+  // Returns nullopt if there is no such object. An object larger than limits::kObjectBytesMax is an error.
   virtual Result<std::optional<std::string>> get(const std::string& name) = 0;
-  // A hint that get() will soon be asked for this object, which never changes and is probably small. It does
-  // not wait.
+  // A hint that get() will soon be called for this object, which must be immutable and is probably small.
+  // This does not wait.
   virtual void expect(const std::string& /*name*/) {}
-  // The names of what is directly in the folder ("index", "data/1f"), without the folder's, ascending; also
-  // those of folders in it. Empty if there is no such folder.
+  // Returns the sorted names of the objects and subfolders that are directly in `folder`, such as "index" or
+  // "data/1f". The names do not include the folder. A missing folder yields an empty list.
   virtual Result<std::vector<std::string>> list(const std::string& folder) = 0;
-  // It is no error if there is no such object.
+  // Removing a missing object is not an error.
   virtual Result<void> remove(const std::string& name) = 0;
-  // Removes a folder that has no folders in it, with all its objects, and with what an interrupted put() has
-  // left.
+  // Removes a folder with all its objects, including the remains of an interrupted put(). The folder must
+  // have no subfolders.
   virtual Result<void> remove_folder(const std::string& folder) = 0;
 };
 
-// Whether a put() has failed because the disk or the bucket is full.
+// True if `error` says that a put() has failed because the disk or the bucket is full.
 bool is_lack_of_room(const Error& error);
 
 }  // namespace ringhold::transfer

@@ -21,7 +21,8 @@ Result<std::unique_ptr<ObjectStore>> open_store(Tasks& tasks, const std::string&
     });
   }
   if (text.empty()) return Error{"the archive's name is empty; name a directory, or s3://BUCKET[/PREFIX]"};
-  // Otherwise a mistyped URL would become a local directory, and seem to work.
+  // Reject names that look like URLs. Otherwise a mistyped URL would become a local directory, and seem to
+  // work.
   const std::string_view first = text.substr(0, text.find('/'));
   if (first.ends_with(':') || equals_ignore_case(text.substr(0, 3), "s3:")) {
     return Error{

@@ -5,7 +5,7 @@
 namespace ringhold::transfer {
 
 void ReadAhead::expect(const std::string& name) {
-  // Beyond the kept ones, only objects that were expected in vain add up.
+  // The cache grows this large only through objects that were prefetched but never taken, so drop everything.
   if (weight_ > 2 * limits::kSmallObjectsKeptBytes) {
     std::erase_if(objects_, [](const auto& item) { return item.second.has_arrived; });
     weight_ = 0;

@@ -1,5 +1,5 @@
-// ReadAhead: fetches small objects before they are asked for, many at a time, and keeps them while there is
-// room. It serves ObjectStore::expect for a store whose requests take long. For code in tasks.
+// ReadAhead: prefetches small objects concurrently, and caches them while there is room. It implements
+// ObjectStore::expect() for a store with high latency. It may be used only from tasks.
 #pragma once
 
 #include <deque>
@@ -17,19 +17,21 @@ namespace ringhold::transfer {
 
 class ReadAhead {
  public:
-  // Nullopt if the object is larger than limits::kSmallObjectBytes, or for any failure.
+  // Fetches an object. Returns nullopt after any failure, or if the object is larger than
+  // limits::kSmallObjectBytes.
   using Fetch = std::function<std::optional<std::string>(const std::string& name)>;
   ReadAhead(Tasks& tasks, Fetch fetch) : tasks_(tasks), fetch_(std::move(fetch)) {}
 
   void expect(const std::string& name);
-  // Waits for an object that is expected. Nullopt: the caller must read it by itself.
+  // Waits for an object that was passed to expect(). If the result is nullopt, the caller must fetch the
+  // object itself.
   std::optional<std::string> take(const std::string& name);
 
  private:
   struct Object {
     bool has_arrived = false;
     std::optional<std::string> bytes;
-    std::size_t weight = 0;  // in memory, once it has arrived
+    std::size_t weight = 0;  // The memory that the object takes once it has arrived.
   };
 
   void fetch_for_ever();
@@ -39,7 +41,8 @@ class ReadAhead {
   std::map<std::string, Object> objects_;
   std::size_t weight_ = 0;
   std::deque<std::string> queue_;
-  std::vector<std::unique_ptr<Task>> workers_;  // last: their stacks refer to the others
+  // Declared last, because the workers' stacks refer to the other members.
+  std::vector<std::unique_ptr<Task>> workers_;
 };
 
 }  // namespace ringhold::transfer

@@ -12,10 +12,11 @@ namespace ringhold::transfer {
 
 namespace {
 
-// Real chains of source_profile have two or three roles; a longer one is a loop.
+// Real chains of source_profile have two or three roles. A chain longer than this limit is treated as a loop.
 constexpr std::size_t kAssumedRolesMax = 8;
 
-// Plain HTTP is only for this machine, and for the addresses of ECS and EKS, as in AWS's own libraries.
+// As in AWS's own libraries, plain HTTP is allowed only for this machine and for the addresses of ECS and
+// EKS.
 bool may_hand_out_credentials(std::string_view url) {
   constexpr std::string_view kPlain = "http://";
   if (!url.starts_with(kPlain)) return url.starts_with("https://");
@@ -54,7 +55,8 @@ class CredentialSearch {
                   profile.name);
       return std::move(*found);
     }
-    // Whoever names a profile, or credentials in it, does not mean the container's role.
+    // If the user has named a profile or configured credentials in it, do not fall back to the container's
+    // role.
     const bool means_profile = !value("AWS_PROFILE").empty() || settings_.unreadable() ||
                                has_any_setting(profile, {"aws_access_key_id", "aws_secret_access_key",
                                                          "credential_process", "role_arn", "sso_role_name"});
@@ -63,7 +65,7 @@ class CredentialSearch {
   }
 
  private:
-  // Nullopt: nothing names this source.
+  // Nullopt means that the source is not configured.
   using Found = std::optional<Result<CredentialSource>>;
 
   std::string value(const char* name) const { return settings_.variable(name); }
@@ -118,7 +120,8 @@ class CredentialSearch {
                                    .token = value("AWS_CONTAINER_AUTHORIZATION_TOKEN")}};
   }
 
-  // `depth`: how many roles wait for these credentials. As in botocore, a source's keys come before its role.
+  // `depth` is the number of roles that will be assumed with these credentials. As in botocore, the keys of a
+  // source profile take precedence over its role.
   Result<CredentialSource> of_profile(const AwsSection& profile, std::size_t depth) const {
     const std::string arn = profile.get("role_arn");
     if (arn.empty() || (depth > 0 && !profile.get("aws_access_key_id").empty())) return without_role(profile);

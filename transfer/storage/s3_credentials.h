@@ -1,5 +1,6 @@
-// Finds where the credentials for S3 come from: the AWS_* variables, a file, or a role. It asks no service,
-// and finds none that the environment does not name. Errors never quote a credential, or a line of the file.
+// Finds the source of the credentials for S3: the AWS_* variables, a file, or a role. This code contacts no
+// service, and uses only sources that the environment names. Errors never quote a credential or a line of a
+// file.
 #pragma once
 
 #include <cstdint>
@@ -18,26 +19,27 @@ namespace ringhold::transfer {
 struct S3Credentials {
   std::string key_id;
   std::string secret;
-  std::string token;      // only of temporary credentials
-  std::string origin;     // for messages: the variable, or the profile and its file
-  UnixMs expires_at = 0;  // 0: not known
+  std::string token;      // The session token. Only temporary credentials have one.
+  std::string origin;     // For messages: the variable, or the profile and its file.
+  UnixMs expires_at = 0;  // 0 if the expiry time is unknown.
   bool operator==(const S3Credentials&) const = default;
 };
 
-// Who hands out temporary credentials.
+// A provider of temporary credentials.
 struct S3Role {
   enum class Kind : std::uint8_t { kWebIdentity, kContainer, kProcess };
   Kind kind = Kind::kWebIdentity;
-  std::string address;     // a URL, or the command line of the process. Empty: the STS of the bucket's region
-  std::string token_file;  // read for each request, since another program renews it
-  std::string token;       // in place of the file
-  std::string arn;         // these two for kWebIdentity
+  // A URL, or the command line for kProcess. If empty, the STS of the bucket's region is used.
+  std::string address;
+  std::string token_file;  // This file is read for each request, because another program renews it.
+  std::string token;       // Used if there is no `token_file`.
+  std::string arn;         // `arn` and `session` are used only for kWebIdentity.
   std::string session;
 };
 
-// A profile's role_arn: STS exchanges other credentials for those of this role.
+// The role that a profile's role_arn names. STS exchanges other credentials for the credentials of this role.
 struct AssumedRole {
-  std::string address;  // empty: the STS of the bucket's region
+  std::string address;  // If empty, the STS of the bucket's region is used.
   std::string arn;
   std::string session;
   std::string external_id;
@@ -45,21 +47,26 @@ struct AssumedRole {
 };
 
 struct CredentialSource {
-  S3Credentials keys;  // with `role`, only their origin
+  S3Credentials keys;  // If `role` is set, only `keys.origin` is set.
   std::optional<S3Role> role;
-  std::vector<AssumedRole> assumed;  // in turn, beginning with the credentials of `keys` or `role`
+  // The roles to assume in order, starting with the credentials of `keys` or `role`.
+  std::vector<AssumedRole> assumed;
 
   bool needs_fetching() const { return role || !assumed.empty(); }
 };
 
-// The first that is given counts: `file`, AWS_ACCESS_KEY_ID, AWS_WEB_IDENTITY_TOKEN_FILE, the profile in the
-// shared credentials file or in the config file, AWS_CONTAINER_CREDENTIALS_RELATIVE_URI or _FULL_URI.
+// Returns the first of these sources that is configured:
+// - `file`
+// - AWS_ACCESS_KEY_ID
+// - AWS_WEB_IDENTITY_TOKEN_FILE
+// - the profile in the shared credentials file or in the config file
+// - AWS_CONTAINER_CREDENTIALS_RELATIVE_URI or AWS_CONTAINER_CREDENTIALS_FULL_URI
 Result<CredentialSource> find_credentials(const std::string& file, const Variables& variables, Disk& disk);
 
-// An error if they cannot go into HTTP headers.
+// Returns an error if the credentials contain characters that are invalid in HTTP headers.
 Result<void> check_credentials(const S3Credentials& credentials);
 
-// Replaces the credentials in a text from a server.
+// Masks any occurrence of the credentials in `text`, which is a server's reply.
 std::string without_credentials(std::string text, const S3Credentials& credentials);
 
 }  // namespace ringhold::transfer

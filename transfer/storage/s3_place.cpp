@@ -14,7 +14,7 @@ namespace ringhold::transfer {
 
 namespace {
 
-// A key has at most 1024 bytes, and an archive's own names need room.
+// An S3 key has at most 1024 bytes, and the rest is reserved for the names of the archive's objects.
 constexpr std::size_t kS3PrefixBytesMax = 768;
 
 bool is_alphanumeric_or(char c, std::string_view others) {
@@ -43,7 +43,7 @@ std::string first_given(std::initializer_list<std::string> values) {
   return {};
 }
 
-// Servers and proxies disagree on what "a//b" and "a/../b" mean.
+// Prefixes such as "a//b" and "a/../b" are rejected, because servers and proxies disagree on their meaning.
 Result<std::string> parse_prefix(std::string_view text) {
   while (text.ends_with('/')) text.remove_suffix(1);
   if (text.empty()) return std::string();
@@ -62,7 +62,7 @@ Result<std::string> parse_prefix(std::string_view text) {
   return framed.substr(1);
 }
 
-// The error does not quote it, because it may contain a password.
+// The error does not quote the endpoint, because it may contain a password.
 Result<std::string> parse_endpoint(std::string_view text) {
   while (text.ends_with('/')) text.remove_suffix(1);
   for (const std::string_view scheme : {"https://", "http://"}) {
@@ -109,7 +109,7 @@ std::string S3Place::location(const std::string& name) const {
 Result<S3Place> find_place(std::string_view path, const S3Options& options, const AwsSettings& settings) {
   S3Place place;
   place.bucket = path.substr(0, path.find('/'));
-  // The error does not quote it, because it may be KEY:SECRET@BUCKET.
+  // The error does not quote the name, because it may be KEY:SECRET@BUCKET.
   if (!is_word_with(place.bucket, "-._") || !is_alphanumeric_or(place.bucket[0], "")) {
     return Error{
         "expected s3://BUCKET[/PREFIX], with letters, digits, '-' and '.' in BUCKET; credentials and the "

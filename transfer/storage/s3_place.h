@@ -1,4 +1,5 @@
-// S3Place: where a prefix in a bucket is, from its s3:// name, the options and AWS's settings.
+// S3Place: the address of a prefix in a bucket, derived from its s3:// name, the options and the AWS
+// settings.
 #pragma once
 
 #include <memory>
@@ -12,24 +13,24 @@ namespace ringhold::transfer {
 
 struct S3Place {
   std::string bucket;
-  std::string prefix;  // empty, or it ends with '/'
+  std::string prefix;  // Either empty, or ends with '/'.
   std::string region;
-  std::string server;                         // scheme, host and port, for messages
-  std::string bucket_url;                     // without a final '/'
-  std::string ca_file;                        // empty: the system's CAs
-  std::shared_ptr<const std::string> ca_pem;  // see S3Request
+  std::string server;                         // The scheme, host and port, for messages.
+  std::string bucket_url;                     // Has no trailing '/'.
+  std::string ca_file;                        // If empty, the system's CAs are used.
+  std::shared_ptr<const std::string> ca_pem;  // See S3Request::ca_pem.
   std::string kms_key;
-  std::string sts_url;  // AWS's own STS in the bucket's region
+  std::string sts_url;  // The URL of AWS's own STS in the bucket's region.
 
-  // s3://BUCKET/PREFIX/NAME, without a final '/'.
+  // Returns s3://BUCKET/PREFIX/NAME, without a trailing '/'.
   std::string location(const std::string& name = {}) const;
 };
 
-// `path`: what follows s3://.
+// `path` is the part of the name after s3://.
 Result<S3Place> find_place(std::string_view path, const S3Options& options, const AwsSettings& settings);
 
-// Percent-encoding as Signature Version 4 prescribes it: of all but letters, digits and "-._~". A path also
-// keeps its slashes.
+// Percent-encodes everything except letters, digits and "-._~", as Signature Version 4 prescribes.
+// encode_url_path() also keeps slashes.
 std::string encode_url_value(std::string_view text);
 std::string encode_url_path(std::string_view text);
 

@@ -10,10 +10,10 @@ namespace ringhold::transfer {
 
 namespace {
 
-// So much of a server's text is quoted.
+// The maximum length of a server's text that an error message quotes.
 constexpr std::size_t kS3QuotedBytesMax = 300;
 
-// All empty if the body is not an error of S3.
+// The fields of an S3 error reply. All are empty if the body is not an S3 error.
 struct S3Complaint {
   std::string code;
   std::string message;
@@ -27,7 +27,7 @@ S3Complaint complaint_in(const S3Reply& reply) {
   return {error.child_value("Code"), error.child_value("Message"), error.child_value("Region")};
 }
 
-// Empty if there is none.
+// Returns an empty string if there is no advice for this error.
 std::string advice_for(const S3Reply& reply, const S3Complaint& complaint, const S3Place& place,
                        const std::string& origin) {
   const std::string& code = complaint.code;
@@ -90,7 +90,7 @@ std::string describe_failure(const S3Reply& reply, const S3Place& place, const S
   return advice.empty() ? answer : fmt::format("{} ({})", advice, answer);
 }
 
-// A listing that is wrongly short would make objects seem to be missing, so nothing doubtful is accepted.
+// The parser is strict, because an incomplete listing would make objects seem to be missing.
 Result<S3Page> parse_page(const std::string& xml, const std::string& prefix) {
   pugi::xml_document document;
   const bool is_xml = document.load_buffer(xml.data(), xml.size());
@@ -113,7 +113,7 @@ Result<S3Page> parse_page(const std::string& xml, const std::string& prefix) {
     name.remove_prefix(prefix.size());
     const std::size_t slash = name.find('/');
     name = name.substr(0, slash);
-    // A web console makes an empty object with the folder's own name.
+    // Skip the empty object with the folder's own name, which web consoles create.
     if (!name.empty())
       (is_folder || slash != std::string_view::npos ? page.folders : page.objects).emplace_back(name);
   }

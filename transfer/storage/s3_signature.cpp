@@ -14,7 +14,7 @@ namespace ringhold::transfer {
 namespace {
 
 struct UrlParts {
-  std::string_view host;  // with the port, unless that is the scheme's own
+  std::string_view host;  // Includes the port, unless that is the scheme's default port.
   std::string_view path;
   std::string_view query;
 };
@@ -29,7 +29,7 @@ UrlParts split_url(std::string_view url) {
   return {host, url.substr(path_at, query_at - path_at), url.substr(std::min(query_at + 1, url.size()))};
 }
 
-// "20260301T140500Z"
+// Formats a time like "20260301T140500Z".
 std::string signature_time(UnixMs time) {
   std::string text = format_time(time);
   std::erase_if(text, [](char c) { return c == '-' || c == ':'; });

@@ -1,5 +1,5 @@
-// Signs a request by AWS Signature Version 4. Pure. libcurl could do that, but some of its releases sign a
-// '+' in a query wrongly.
+// Signs a request with AWS Signature Version 4. libcurl could do the signing, but some of its releases sign a
+// '+' in a query incorrectly.
 #pragma once
 
 #include <map>
@@ -9,7 +9,8 @@
 
 namespace ringhold::transfer {
 
-// Adds the headers host, authorization and those of AWS to `headers`, and signs all of them.
+// Adds the `host` and `x-amz-*` headers to `headers`, and then an `authorization` header that signs all of
+// them.
 void sign_request(const S3Request& request, const S3Credentials& credentials, HttpHeaders& headers);
 
 }  // namespace ringhold::transfer

@@ -51,7 +51,7 @@ class S3Store final : public ObjectStore {
 
   Tasks& tasks_;
   S3Place place_;
-  S3Credentials credentials_;  // of the last request, for messages
+  S3Credentials credentials_;  // The credentials of the last request, for error messages.
   S3Timing timing_;
   std::optional<MonoTime> warned_at_;
   S3Thread thread_;
@@ -84,14 +84,15 @@ S3Reply S3Store::perform_signed(S3Request& request) {
   return reply;
 }
 
-// Credentials may expire or be replaced while a backup runs.
+// Retries once with new credentials if they are rejected, because credentials may expire or be replaced
+// during a backup.
 S3Reply S3Store::attempt(S3Request& request) {
   S3Reply reply = perform_signed(request);
   if (reply.status != 400 && reply.status != 403) return reply;
   return keeper_.replace(*request.credentials) ? perform_signed(request) : reply;
 }
 
-// The last reply. All requests can be repeated without harm.
+// Sends a request with retries, and returns the last reply. All requests are idempotent.
 S3Reply S3Store::send(S3Request request) {
   std::optional<MonoTime> deadline;
   for (auto pause = timing_.pause_min;; pause = std::min(2 * pause, timing_.pause_max)) {
@@ -100,7 +101,7 @@ S3Reply S3Store::send(S3Request request) {
     const MonoTime now = tasks_.now();
     if (!deadline) deadline = now + timing_.retry_time;
     if (now >= *deadline) return reply;
-    // A single failure is normal for S3.
+    // Warn only after repeated failures, because a single failure is normal for S3.
     if (pause == timing_.pause_max && (!warned_at_ || now - *warned_at_ >= timing_.retry_time)) {
       warned_at_ = now;
       log::warn("{}: trying again: {}", location(), describe_failure(reply, place_, credentials_));
@@ -205,13 +206,14 @@ Result<void> S3Store::remove_folder(const std::string& folder) {
     return remove(folder + '/' + all->objects[i]);
   });
   if (!emptied) return emptied;
-  // A service that keeps real directories would go on listing the empty one.
+  // Remove the folder itself, because a service with real directories would keep listing it.
   return remove(folder + '/');
 }
 
-// libcurl reads a plain file itself, and so notices when it is renewed.
+// Converts the CA file only if it is not plain PEM. libcurl reads a plain file itself, and therefore notices
+// when it is renewed.
 Result<void> prepare_ca_file(Disk& disk, S3Place& place) {
-  constexpr std::size_t kBundleBytesMax = 16 * limits::kMiB;  // all public CAs take 0.2 MB
+  constexpr std::size_t kBundleBytesMax = 16 * limits::kMiB;  // All public CAs together take 0.2 MB.
   if (place.ca_file.empty()) return {};
   const Result<std::string> bytes = disk.read_file(place.ca_file, kBundleBytesMax);
   if (!bytes) return Error{fmt::format("cannot read the CAs for S3: {}", bytes.error().message)};

@@ -10,7 +10,7 @@
 
 namespace ringhold::limits {
 
-// A listing is in memory as a whole; a page usually has 1000 names.
+// The limits of a listing, which is held in memory as a whole. A page usually has 1000 names.
 inline constexpr std::size_t kS3ListNamesMax = 4'000'000;
 inline constexpr std::size_t kS3ListPagesMax = 40'000;
 
@@ -19,16 +19,18 @@ inline constexpr std::size_t kS3ListPagesMax = 40'000;
 namespace ringhold::transfer {
 
 struct S3Timing {
-  // From a request's first failure on. It outlasts the restart of a server or a load balancer.
+  // How long a request is retried after its first failure. This is longer than the restart of a server or a
+  // load balancer.
   std::chrono::milliseconds retry_time = std::chrono::seconds(60);
-  // The pause between attempts doubles from the first value to the second; a random part is left out.
+  // The pause between attempts doubles from `pause_min` to `pause_max`. Random jitter shortens it by up to
+  // half.
   std::chrono::milliseconds pause_min{100};
   std::chrono::milliseconds pause_max = std::chrono::seconds(5);
   // An attempt ends if it takes this long to connect, or makes no progress for this long.
   std::chrono::seconds stall_timeout{20};
 };
 
-// `path`: what follows s3://. It finds where the credentials come from, and sends no request.
+// `path` is the part of the name after s3://. This finds the source of the credentials, but sends no request.
 Result<std::unique_ptr<ObjectStore>> make_s3_store(Tasks& tasks, std::string_view path,
                                                    const S3Options& options, const Variables& variables,
                                                    const S3Timing& timing = {});

@@ -48,7 +48,7 @@ void S3Thread::run() {
   drop_running(true);
 }
 
-// False if there is no room, or no request.
+// Starts a queued request. Returns false if no request is queued, or if the concurrency limit is reached.
 bool S3Thread::start_next() {
   {
     const std::scoped_lock lock(mutex_);
@@ -93,7 +93,7 @@ void S3Thread::report(Job& job, CURLcode code) {
       [done = std::move(job.done), reply = job.transfer->finish(code)]() mutable { done(std::move(reply)); });
 }
 
-// Drops the cancelled requests, or all.
+// Drops the cancelled requests, or all requests if `all` is true.
 void S3Thread::drop_running(bool all) {
   running_.remove_if([&](const Job& job) {
     if (!all && !job.wanted.expired()) return false;

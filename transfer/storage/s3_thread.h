@@ -1,9 +1,9 @@
-// S3Thread: runs requests on a thread of its own, several at a time, over connections that it keeps open.
+// S3Thread: runs HTTP requests concurrently on its own thread, over persistent connections.
 //
-// The life of a request: a task queues it and waits; the thread starts it when there is room, and posts the
-// reply to the loop. If the task is cancelled, the thread drops the request within limits::kS3CancelTime. The
-// queue has at most one live request for each task. Destroying the S3Thread drops all requests at once; that
-// must happen before the loop is destroyed.
+// A task queues a request and waits. The thread starts the request when it is below its concurrency limit,
+// and posts the reply to the loop. If the task is cancelled, the thread drops the request within
+// limits::kS3CancelTime. The queue holds at most one live request for each task. Destroying the S3Thread
+// drops all requests immediately. It must be destroyed before the loop.
 #pragma once
 
 #include <atomic>
@@ -19,8 +19,8 @@
 
 namespace ringhold::limits {
 
-// One connection to S3 carries 50 to 100 MB/s, and each request holds an object in memory. Requests
-// for small objects do not count: ReadAhead limits those.
+// The maximum number of concurrent requests. One connection to S3 carries 50 to 100 MB/s, and each request
+// holds an object in memory. Requests for small objects do not count, because ReadAhead limits them.
 inline constexpr std::size_t kS3RequestsAtOnce = 8;
 // The thread looks for cancelled requests this often.
 inline constexpr auto kS3CancelTime = std::chrono::milliseconds(100);
@@ -36,14 +36,14 @@ class S3Thread {
   S3Thread(const S3Thread&) = delete;
   S3Thread& operator=(const S3Thread&) = delete;
 
-  // Within a task. One attempt.
+  // Performs one attempt at the request, without retries. This must be called from a task.
   S3Reply perform(S3Request request);
 
  private:
   struct Job {
     bool is_small = false;
     S3Request request;
-    Guard::Watch wanted;  // expires when the task stops waiting
+    Guard::Watch wanted;  // Expires when the task stops waiting.
     std::function<void(S3Reply)> done;
     std::unique_ptr<S3Transfer> transfer;
   };
@@ -58,8 +58,8 @@ class S3Thread {
   Scheduler& scheduler_;
   CURLM* multi_ = nullptr;
   std::mutex mutex_;
-  std::deque<Job> queued_;  // under mutex_
-  std::list<Job> running_;  // only the thread uses it
+  std::deque<Job> queued_;  // Guarded by `mutex_`.
+  std::list<Job> running_;  // Used only by the thread.
   std::atomic<bool> is_stopping_ = false;
   std::thread thread_;
 };

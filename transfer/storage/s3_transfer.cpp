@@ -27,7 +27,7 @@ void read_header_line(std::string_view line, S3Reply& reply) {
     reply.bucket_region = trim_blanks(line.substr(colon + 1));
 }
 
-// Empty if the system's policy forbids the algorithm.
+// Returns an empty string if the system's policy forbids MD5.
 std::string md5_of(std::string_view bytes) {
   std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
   unsigned size = 0;
@@ -62,7 +62,7 @@ void S3Transfer::set(CURLoption option, Value value) {
 }
 
 S3Transfer::S3Transfer(S3Request request) : request_(std::move(request)), handle_(curl_easy_init()) {
-  INVARIANT(handle_ != nullptr);  // only for lack of memory
+  INVARIANT(handle_ != nullptr);  // This fails only if memory is exhausted.
   set_up_connection();
   set_up_trust();
   set_up_headers();
@@ -83,7 +83,7 @@ void S3Transfer::set_up_connection() {
   set(CURLOPT_URL, request_.url.c_str());
 #if CURL_AT_LEAST_VERSION(7, 87, 0)
   set(CURLOPT_PROTOCOLS_STR, "http,https");
-  set(CURLOPT_QUICK_EXIT, 1L);  // a cancellation does not wait for a name server
+  set(CURLOPT_QUICK_EXIT, 1L);  // A cancellation must not wait for a DNS lookup.
 #else
   set(CURLOPT_PROTOCOLS, long{CURLPROTO_HTTP | CURLPROTO_HTTPS});
 #endif
@@ -113,7 +113,7 @@ void S3Transfer::set_up_trust() {
 
 void S3Transfer::set_up_headers() {
   HttpHeaders headers = request_.headers;
-  // Not every service checks the SHA-256, and a bucket with Object Lock requires this.
+  // Send an MD5 too. Not every service checks the SHA-256, and a bucket with Object Lock requires the MD5.
   if (const std::string md5 = request_.method == S3Method::kPut ? md5_of(*request_.body) : ""; !md5.empty())
     headers["content-md5"] = base64(md5);
   if (request_.credentials) sign_request(request_, *request_.credentials, headers);
@@ -131,7 +131,7 @@ void S3Transfer::set_up_upload() {
     self.sent_ += copied;
     return copied;
   };
-  // libcurl starts again if a reused connection was closed.
+  // libcurl rewinds the body if a reused connection turns out to be closed.
   const curl_seek_callback seek = [](void* user, curl_off_t offset, int origin) {
     if (origin != SEEK_SET || offset != 0) return CURL_SEEKFUNC_CANTSEEK;
     static_cast<S3Transfer*>(user)->sent_ = 0;
@@ -182,7 +182,7 @@ S3Reply S3Transfer::finish(CURLcode code) {
   if (code != CURLE_OK) {
     S3Reply failed;
     failed.failure = describe(code);
-    // These are OpenSSL's words for a port that speaks plain HTTP.
+    // This is OpenSSL's message for a port that speaks plain HTTP.
     const bool is_plain_port = failed.failure.find("wrong version number") != std::string::npos;
     if (is_plain_port) failed.failure = "the server does not speak TLS; check the endpoint's scheme and port";
     failed.is_failure_temporary = is_network_trouble(code) && !is_plain_port;
