@@ -5,6 +5,6 @@
 
 namespace ringhold::zsets {
 
-enum class Aggregate : std::uint8_t { kSum, kMin, kMax, kCount };  // kCount: every score counts as 1
+enum class Aggregate : std::uint8_t { kSum, kMin, kMax, kCount };  // With kCount, every score counts as 1.
 
 }  // namespace ringhold::zsets

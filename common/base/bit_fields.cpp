@@ -10,7 +10,7 @@ namespace {
 
 constexpr unsigned kBitsMax = 64;
 
-// The lowest bits of `bits`, as the type reads them.
+// Interprets the lowest bits of `bits` as a value of `type`.
 std::int64_t wrap(const FieldType& type, std::uint64_t bits) {
   const unsigned unused = kBitsMax - type.bits;
   const std::uint64_t high = bits << unused;
@@ -37,7 +37,7 @@ std::optional<FieldType> FieldType::parse(std::string_view text) {
 }
 
 std::int64_t FieldType::max() const {
-  const unsigned magnitude = is_signed ? bits - 1 : bits;  // at most 63
+  const unsigned magnitude = is_signed ? bits - 1 : bits;  // At most 63.
   return static_cast<std::int64_t>((std::uint64_t{1} << magnitude) - 1);
 }
 
@@ -45,7 +45,8 @@ std::int64_t FieldType::min() const {
   return is_signed ? -max() - 1 : 0;
 }
 
-// A field touches up to nine bytes: the first eight as one number, and what the ninth has.
+// A field spans up to nine bytes. The first eight are read as one number, and the rest is shifted in from the
+// ninth.
 std::int64_t read_field(std::string_view bytes, const FieldType& type, std::uint64_t offset) {
   const std::uint64_t first = offset / 8;
   const auto byte = [&](std::uint64_t i) -> std::uint64_t {
@@ -61,7 +62,7 @@ std::int64_t read_field(std::string_view bytes, const FieldType& type, std::uint
 void write_field(char* bytes, const FieldType& type, std::uint64_t offset, std::int64_t value) {
   std::uint64_t left = type.bits;
   while (left > 0) {
-    // As many bits as end within one byte, from the highest on.
+    // Write as many bits as fit into the current byte, highest bits first.
     const auto at = static_cast<unsigned>(offset & 7U);
     const auto count = static_cast<unsigned>(std::min<std::uint64_t>(left, 8U - at));
     const unsigned shift = 8U - at - count;
@@ -74,7 +75,8 @@ void write_field(char* bytes, const FieldType& type, std::uint64_t offset, std::
   }
 }
 
-// A negative value counts as too large for an unsigned field, as in Redis, where it is a large number then.
+// For an unsigned field, a negative value counts as too large, because Redis interprets it as a large
+// unsigned number.
 std::optional<std::int64_t> fit(const FieldType& type, std::int64_t value, Overflow overflow) {
   if (value >= type.min() && value <= type.max()) return value;
   const bool too_small = type.is_signed && value < 0;

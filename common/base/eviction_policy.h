@@ -1,4 +1,5 @@
-// Eviction policies: which keys are removed when memory is at its bound. The names are Redis's.
+// Eviction policies, which decide which keys are removed when memory reaches its limit. The names match
+// Redis.
 #pragma once
 
 #include <array>
@@ -11,9 +12,9 @@
 
 namespace ringhold {
 
-// A later policy may remove every key that an earlier one may.
+// The order matters: each policy may evict every key that the policies before it may evict.
 enum class EvictionPolicy : std::uint8_t {
-  kNone,  // commands that add data are refused
+  kNone,  // Commands that add data are refused.
   kVolatileTtl,
   kVolatileLfu,
   kVolatileLru,
@@ -23,7 +24,7 @@ enum class EvictionPolicy : std::uint8_t {
   kAllKeysRandom,
 };
 
-// By EvictionPolicy.
+// Indexed by EvictionPolicy.
 inline constexpr std::array<std::string_view, 8> kEvictionPolicyNames = {
     "noeviction",      "volatile-ttl", "volatile-lfu", "volatile-lru",
     "volatile-random", "allkeys-lfu",  "allkeys-lru",  "allkeys-random"};
@@ -32,7 +33,7 @@ constexpr std::string_view name_of(EvictionPolicy policy) {
   return kEvictionPolicyNames[static_cast<std::size_t>(policy)];
 }
 
-// Case does not matter.
+// The name is not case-sensitive.
 inline std::optional<EvictionPolicy> parse_eviction_policy(std::string_view name) {
   for (std::size_t i = 0; i < kEvictionPolicyNames.size(); ++i) {
     if (equals_ignore_case(name, kEvictionPolicyNames[i])) return static_cast<EvictionPolicy>(i);
@@ -40,17 +41,17 @@ inline std::optional<EvictionPolicy> parse_eviction_policy(std::string_view name
   return std::nullopt;
 }
 
-// Whether keys without a deadline may be evicted, too.
+// Returns true if the policy may also evict keys that have no expiry.
 constexpr bool evicts_any_key(EvictionPolicy policy) {
   return policy >= EvictionPolicy::kAllKeysLfu;
 }
 
-// Whether it finds something to evict in a store where `expires` keys have a deadline.
+// Returns true if the policy can evict anything from a store in which `expires` keys have an expiry.
 constexpr bool evicts_some_key(EvictionPolicy policy, std::uint64_t expires) {
   return evicts_any_key(policy) || (policy != EvictionPolicy::kNone && expires > 0);
 }
 
-// Whether the policy needs to know how often keys are used.
+// Returns true if the policy needs to know how often keys are used.
 constexpr bool is_lfu(EvictionPolicy policy) {
   return policy == EvictionPolicy::kVolatileLfu || policy == EvictionPolicy::kAllKeysLfu;
 }

@@ -7,8 +7,9 @@
 namespace ringhold::geo {
 
 struct Position {
-  double longitude = 0;  // degrees, -180 to 180
-  double latitude = 0;   // degrees, up to kLatitudeMax north and south, where Mercator's map is a square
+  double longitude = 0;  // In degrees, from -180 to 180.
+  // In degrees, up to kLatitudeMax north or south. At that limit the Mercator map is square.
+  double latitude = 0;
 };
 
 inline constexpr double kLongitudeMax = 180;
@@ -18,15 +19,15 @@ inline bool is_on_map(const Position& position) {
   return std::fabs(position.longitude) <= kLongitudeMax && std::fabs(position.latitude) <= kLatitudeMax;
 }
 
-// What a search covers: a circle, a box whose sides run north and east, or a polygon whose sides are straight
-// on the map of longitudes and latitudes. Lengths are in metres.
+// The area that a search covers: a circle, a box that is aligned with north and east, or a polygon whose
+// sides are straight lines in longitude and latitude. Lengths are in metres.
 struct Area {
   Position center;
   bool is_box = false;
   double radius = 0;
   double width = 0;
   double height = 0;
-  std::vector<Position> polygon = {};  // empty: it is none
+  std::vector<Position> polygon = {};  // Empty unless the area is a polygon.
 };
 
 }  // namespace ringhold::geo

@@ -1,5 +1,5 @@
-// What a shard reports of the restores and imports that fill it. It travels in pongs, and ends in `ringhold
-// status`.
+// The status that a shard reports about restores, imports and backups. It is sent in pongs, and shown by
+// `ringhold status`.
 #pragma once
 
 #include <cstdint>
@@ -8,27 +8,28 @@
 
 namespace ringhold {
 
-// A restore or import that has begun, and has neither ended nor been given up.
+// A restore or import that has begun, and has neither finished nor been aborted.
 struct JobStatus {
-  std::string title;           // "import redis://old:6379"
-  std::string phase;           // "begun", "loading", "readable"
-  std::string error;           // why it cannot go on; empty if it can
-  std::string id = {};         // for --job; empty if an earlier release reports it
-  std::int64_t silent_ms = 0;  // since its process was last heard of
-  // The keys that it has handled so far; nullopt: not reported.
+  std::string title;           // For example "import redis://old:6379".
+  std::string phase;           // "begun", "loading" or "readable".
+  std::string error;           // The reason why the job cannot continue, or empty.
+  std::string id = {};         // The id for --job. Earlier releases leave it empty.
+  std::int64_t silent_ms = 0;  // The time since the job's process last contacted the shard.
+  // The number of keys that the job has handled so far, or nullopt if it has not reported that.
   std::optional<std::uint64_t> keys = {};
-  std::uint64_t total_keys = 0;  // of its source, for all shards; 0: not known
+  std::uint64_t total_keys = 0;  // The number of keys in the source, for all shards. 0 means unknown.
   bool operator==(const JobStatus&) const = default;
 };
 
-// How far backups have copied the snapshots that they are reading at a shard.
+// The progress of the backups that are copying a shard's snapshots.
 struct CopyProgress {
   std::uint64_t bytes = 0;
-  std::uint64_t total_bytes = 0;  // 0: not known
+  std::uint64_t total_bytes = 0;  // 0 means unknown.
   bool operator==(const CopyProgress&) const = default;
 };
 
-// What a restore has left out of a backup, in a cluster that had nothing of the kind. The values are stored.
+// Says what a restore did not take from a backup, although the target cluster had no users or revocations of
+// its own. The values are written to disk, so do not renumber them.
 enum class LeftOutUsers : std::uint8_t { kNone, kRevocations, kUsers };
 
 }  // namespace ringhold

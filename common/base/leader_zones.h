@@ -1,4 +1,4 @@
-// LeaderZones: the value of --leader-zones, the zones in which leaders should be, the best first.
+// LeaderZones: the value of --leader-zones, which lists the preferred zones for leaders, best first.
 #pragma once
 
 #include <cstddef>
@@ -13,12 +13,13 @@ namespace ringhold {
 class LeaderZones {
  public:
   static constexpr const char* kParameter = "leader-zones";
-  // The list travels in every pong. It has room for more zones than a shard has replicas.
+  // The list is sent in every pong, so it must be short. This limit still allows more zones than a shard has
+  // replicas.
   static constexpr std::size_t kZonesMax = 16;
   // The rank of each zone that is not listed.
   static constexpr std::size_t kLastRank = kZonesMax;
 
-  // Reads names with commas between them. An empty text is an empty list.
+  // Parses a comma-separated list of names. An empty text yields an empty list.
   static Result<LeaderZones> parse(std::string_view text);
   std::string text() const;
 
@@ -32,7 +33,7 @@ class LeaderZones {
   std::vector<std::string> names_;
 };
 
-// Whether a zone or a machine may have this name.
+// Returns true if `name` is a valid name for a zone or a machine.
 bool is_zone_name(std::string_view name);
 
 }  // namespace ringhold

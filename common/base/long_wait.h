@@ -1,5 +1,5 @@
-// LongWait: something that has waited for limits::kLongWait or more, as operators are shown it.
-// docs/waits.md lists the names.
+// LongWait: an operation that has been waiting for at least limits::kLongWait, in the form in which operators
+// see it. docs/waits.md lists the names.
 #pragma once
 
 #include <chrono>
@@ -17,12 +17,13 @@ struct LongWait {
 
 namespace limits {
 
-// A command's deadline by default: what waits this long is felt by clients.
+// This equals the default timeout of a command, so clients notice any wait that lasts this long.
 inline constexpr auto kLongWait = std::chrono::seconds(2);
-// A process has one wait per name, so this is more than there are names. Both bound the size of a Pong.
+// These two limits bound the size of a Pong. A process reports one wait for each name, and there are fewer
+// names than kLongWaitsMax.
 inline constexpr std::size_t kLongWaitsMax = 64;
 inline constexpr std::size_t kWaitReasonBytesMax = 300;
-// The least time between two log lines that say that a wait of one name has become long.
+// The minimum time between two log lines about long waits with the same name.
 inline constexpr auto kWaitLogInterval = std::chrono::seconds(10);
 
 }  // namespace limits

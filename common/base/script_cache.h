@@ -1,7 +1,7 @@
 // ScriptCache: the scripts that a data server or a proxy knows, by their SHA-1.
 //
-// Clients that use SCRIPT LOAD rely on the script being there later, so it stays until clear(). Texts that
-// came with EVAL have a bound of their own, at which the least recently used are dropped.
+// Clients that use SCRIPT LOAD rely on the script being there later, so a loaded script stays until clear().
+// Scripts that came with EVAL have a separate limit, at which the least recently used script is dropped.
 #pragma once
 
 #include <cstddef>
@@ -17,7 +17,7 @@
 
 namespace ringhold {
 
-// A script on its way to another cache.
+// A script that is being copied to another process's cache.
 struct ScriptText {
   std::string text;
   bool is_loaded = false;
@@ -27,21 +27,21 @@ struct ScriptText {
 template <typename Value>
 class ScriptCache {
  public:
-  // Null if there is none. Valid until the next change.
+  // Returns null if the script is unknown. The pointer is valid until the cache changes.
   Value* find(std::string_view name) {
     const auto found = loaded_.find(name);
     return found != loaded_.end() ? &found->second : recent_.find(name);
   }
   bool is_loaded(std::string_view name) const { return loaded_.contains(name); }
 
-  // Adds a script that may be dropped, unless it is known. Calls `on_gone(name)` for each one that is
-  // dropped.
+  // Adds a script that may be dropped later, unless the script is already known. Calls `on_gone(name)` for
+  // each script that is dropped to make room.
   template <typename OnGone>
   void add(std::string name, Value value, std::size_t bytes, OnGone&& on_gone) {
     if (!is_loaded(name)) recent_.add(std::move(name), std::move(value), bytes, on_gone);
   }
 
-  // Precondition: there is one that may be dropped.
+  // Drops the least recently used script that is not loaded. Precondition: such a script exists.
   template <typename OnGone>
   void drop_oldest(OnGone&& on_gone) {
     recent_.drop_oldest(on_gone);
@@ -52,20 +52,21 @@ class ScriptCache {
     return is_loaded(name) || (loaded_.size() < limits::kLoadedScriptsMax &&
                                loaded_bytes_ + bytes <= limits::kLoadedScriptBytesMax);
   }
-  // Adds a script that stays, or replaces its value. Precondition: can_load().
+  // Adds a script that stays until clear(), or replaces its value. Precondition: can_load().
   void load(const std::string& name, Value value, std::size_t bytes) {
     if (loaded_.insert_or_assign(name, std::move(value)).second) loaded_bytes_ += bytes;
     recent_.erase(name);
   }
 
-  // Calls `visit(value, is_loaded)` for each: the loaded ones first, then the most recently used.
+  // Calls `visit(value, is_loaded)` for each script: first for the loaded scripts, and then for the others,
+  // most recently used first.
   template <typename Visit>
   void for_each(Visit&& visit) const {
     for (const auto& [name, value] : loaded_) visit(value, true);
     recent_.for_each([&visit](const Value& value) { visit(value, false); });
   }
 
-  // Drops the least recently used script that is not loaded. False if there is none.
+  // Drops the least recently used script that is not loaded. Returns false if there is none.
   bool drop_oldest() { return recent_.drop_oldest(); }
   void clear() {
     loaded_.clear();

@@ -1,4 +1,4 @@
-// What a data server reports of its machine's resources. It travels in pongs, and ends in CLUSTER STATUS.
+// The resource usage that a data server reports. It is sent in pongs, and shown by CLUSTER STATUS.
 #pragma once
 
 #include <cstdint>
@@ -9,10 +9,11 @@
 
 namespace ringhold {
 
-// The largest key that commands on several slots have lately copied, if it is large.
+// The largest key that commands on several slots have recently had to copy. It is reported only if it is
+// large.
 struct CopiedKey {
-  std::string name;         // printable
-  std::uint64_t bytes = 0;  // 0: there is none
+  std::string name;         // Escaped for printing.
+  std::uint64_t bytes = 0;  // 0 means that there is no such key.
   bool operator==(const CopiedKey&) const = default;
 
   std::string warning() const {
@@ -23,12 +24,13 @@ struct CopiedKey {
 };
 
 struct ServerUsage {
-  std::uint64_t cpu_millicores = 0;  // over the last second
+  std::uint64_t cpu_millicores = 0;  // Averaged over the last second.
   std::uint64_t resident_bytes = 0;
-  std::uint64_t memory_limit_bytes = 0;  // of its cgroup; 0: none
+  std::uint64_t memory_limit_bytes = 0;  // The limit of the server's cgroup, or 0 if it has none.
   std::uint64_t machine_memory_bytes = 0;
   CopiedKey copied = {};
-  std::string backup_failure = {};  // BackupState::failure, of a backup or a snapshot
+  // The reason why the last backup or snapshot failed (BackupState::failure).
+  std::string backup_failure = {};
   bool operator==(const ServerUsage&) const = default;
 };
 

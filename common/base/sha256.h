@@ -1,4 +1,4 @@
-// SHA-256, by which passwords and public keys are known.
+// SHA-256, which identifies passwords and public keys.
 #pragma once
 
 #include <string>
@@ -6,7 +6,7 @@
 
 namespace ringhold {
 
-// 64 lower-case hexadecimal digits.
+// Returns the hash as 64 lower-case hexadecimal digits.
 std::string sha256_hex(std::string_view bytes);
 
 }  // namespace ringhold

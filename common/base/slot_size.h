@@ -1,4 +1,5 @@
-// The largest slots of a shard. They travel in pongs, for the forecast of memory.
+// The sizes of a shard's largest slots. They are sent in pongs, and used to predict memory use after a
+// resize.
 #pragma once
 
 #include <cstddef>
@@ -6,13 +7,14 @@
 
 namespace ringhold {
 
-// A shard reports at most this many, which keeps pongs short. Its other slots count as equal.
+// A shard reports at most this many slots, which keeps pongs short. Its other slots are assumed to be equal
+// in size.
 inline constexpr std::size_t kLargeSlotsMax = 16;
-// A smaller slot does not matter to any shard's memory.
+// A smaller slot is not reported, because it makes no difference to a shard's memory.
 inline constexpr std::uint64_t kLargeSlotBytesMin = std::uint64_t{64} * 1024;
 
 struct SlotSize {
-  std::uint16_t slot = 0;  // of database 0
+  std::uint16_t slot = 0;  // A slot of database 0.
   std::uint64_t keys = 0;
   std::uint64_t bytes = 0;
   bool operator==(const SlotSize&) const = default;

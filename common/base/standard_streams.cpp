@@ -25,11 +25,12 @@ namespace ringhold {
 
 namespace {
 
-// Some thousand lines, which outlasts the restart of a log collector. As much again may be being written.
+// This holds a few thousand lines, enough for the restart of a log collector. The thread may hold the same
+// amount again while it writes.
 constexpr std::size_t kQueuedOutputBytesMax = limits::kMiB;
-// A reader that works needs far less, and one that hangs must not keep the process from ending.
+// A working reader needs far less time, and a stuck reader must not keep the process from exiting.
 constexpr std::chrono::seconds kOutputFlushTimeout{1};
-// Stacks count towards `ulimit -d` in full.
+// The stack is kept small, because its full size counts towards `ulimit -d`.
 constexpr std::size_t kOutputStackBytes = 256 * limits::kKiB;
 
 bool write_and_wait(int descriptor, std::string_view text) {
@@ -54,7 +55,8 @@ class OutputQueue {
     writing_.reserve(kQueuedOutputBytesMax);
   }
 
-  // The queue is never destroyed, since its thread may be stuck in a write. Null if there is no thread.
+  // Returns null if the thread cannot be started. The queue is never destroyed, because its thread may be
+  // stuck in a write.
   static OutputQueue* start(int descriptor) {
     auto queue = std::make_unique<OutputQueue>(descriptor);
     pthread_attr_t attributes;
@@ -113,7 +115,7 @@ class OutputQueue {
   std::mutex mutex_;
   std::condition_variable changed_;
   std::string waiting_;
-  std::string writing_;  // only the thread changes it
+  std::string writing_;  // Only the writer thread modifies this buffer.
   std::uint64_t dropped_ = 0;
 };
 
@@ -136,7 +138,7 @@ void queue_standard_streams() {
   if (::fstat(STDOUT_FILENO, &output) != 0 || ::fstat(STDERR_FILENO, &errors) != 0) return;
   if (!S_ISREG(errors.st_mode)) stderr_queue = OutputQueue::start(STDERR_FILENO);
   if (output.st_dev == errors.st_dev && output.st_ino == errors.st_ino) {
-    stdout_queue = stderr_queue;  // keeps the order of their lines
+    stdout_queue = stderr_queue;  // Sharing one queue keeps the lines of both streams in order.
   } else if (!S_ISREG(output.st_mode)) {
     stdout_queue = OutputQueue::start(STDOUT_FILENO);
   }

@@ -1,4 +1,4 @@
-// The IDs of a stream's entries: a time, and a number among those of the same time.
+// The ID of a stream entry: a time in milliseconds, and a sequence number within that millisecond.
 #pragma once
 
 #include <compare>
@@ -18,7 +18,7 @@ struct StreamId {
   auto operator<=>(const StreamId&) const = default;
 
   std::string text() const { return std::to_string(ms) + '-' + std::to_string(number); }
-  // The nearest ones; none where there is none.
+  // These functions return the adjacent ID, or nullopt at the end of the range.
   std::optional<StreamId> next() const {
     if (number < kMax) return StreamId{ms, number + 1};
     return ms < kMax ? std::optional(StreamId{ms + 1, 0}) : std::nullopt;

@@ -13,7 +13,7 @@ namespace ringhold {
 namespace {
 
 constexpr std::size_t kTenantNameBytesMax = 64;
-constexpr std::uint64_t kTenantCountMax = 1'000'000'000;  // of commands per second, and of clients
+constexpr std::uint64_t kTenantCountMax = 1'000'000'000;  // The highest value of `rate` and `clients`.
 
 Result<void> parse_database_numbers(std::string_view list, TenantSettings& settings) {
   settings.numbers = 1;
@@ -57,7 +57,7 @@ std::string exact_size_text(std::uint64_t bytes) {
   return std::to_string(bytes) + unit;
 }
 
-// Database 0 if the text names none of a tenant.
+// Returns database 0 if the text is not the number of a tenant database.
 Database parse_tenant_database(std::string_view text) {
   const std::uint64_t number = parse_uint64(text).value_or(0);
   return {static_cast<std::uint8_t>(number > kSharedDatabases && number <= kWholeDatabases ? number : 0)};
@@ -103,7 +103,7 @@ std::optional<int> Tenant::number_of(Database database) const {
   return static_cast<int>(number);
 }
 
-// --- questions ---
+// --- queries ---
 
 const Tenant* TenantTable::find(std::string_view name) const {
   const auto found =
@@ -138,7 +138,7 @@ DatabaseSet TenantTable::flushed_with(Database first) const {
 }
 
 std::uint8_t TenantTable::databases_in_use() const {
-  // They are given out in ascending order.
+  // Databases are assigned in ascending order.
   std::uint8_t last = kSharedDatabases;
   while (last < kWholeDatabases && (owners_[last + 1U] != 0 || clearings_[last + 1U] != 0)) ++last;
   return last;
@@ -148,7 +148,8 @@ DatabaseSet TenantTable::cleared_since(const TenantTable& before) const {
   DatabaseSet cleared;
   if (broken(Bug::kTenantInheritsKeys)) return cleared;
   DatabaseSet::for_tenants().for_each([&](Database database) {
-    // Caches that come back from older backups may have forgotten a tenant, or given its database to another.
+    // Caches that restart from older backups may have forgotten a tenant, or given its database to another
+    // tenant.
     const Tenant* last = before.owner(database);
     const Tenant* next = owner(database);
     const bool is_orphaned = last != nullptr && (next == nullptr || next->name != last->name ||
@@ -211,7 +212,8 @@ Result<void> TenantTable::check() const {
                   kTenantDatabases, needed)};
 }
 
-// One that was used before is emptied once more: a write of its last owner may have followed the drop.
+// A database that was used before is emptied again, because a write of its last owner may have arrived after
+// the drop.
 Database TenantTable::take_free_database() {
   Database best;
   DatabaseSet::for_tenants().for_each([&](Database one) {
@@ -235,7 +237,7 @@ void TenantTable::assign(std::uint64_t change) {
   }
 }
 
-// --- in the topology ---
+// --- encoding ---
 
 std::string TenantTable::encode() const {
   std::string text;
@@ -275,7 +277,7 @@ TenantTable TenantTable::take(std::string_view& text, bool& is_partial) {
       is_partial = true;
     }
   }
-  // Databases behind a gap would have no shard.
+  // Databases after a gap in the numbers would have no shard.
   for (std::size_t number = table.databases_in_use() + 1U; number <= kWholeDatabases; ++number) {
     if (table.owners_[number] == 0 && table.clearings_[number] == 0) continue;
     is_partial = true;

@@ -1,5 +1,5 @@
-// Tenants: their settings, and the databases that each has. Values. The table is the first part of the
-// topology's users; common/acl/README.md has its format and invariants.
+// Value types for tenants, their settings and their databases. The encoded TenantTable is the first part of
+// the topology's users. common/acl/README.md describes its format and invariants.
 #pragma once
 
 #include <array>
@@ -20,18 +20,19 @@ namespace ringhold {
 inline constexpr std::string_view kTenantsNeedCluster =
     "ERR tenants need a cluster, and this server is not part of one yet: start a proxy that lists it";
 
-// 1 to 64 letters, digits and . _ -
+// A valid name has 1 to 64 letters, digits, '.', '_' and '-'.
 Result<void> check_tenant_name(std::string_view name);
 
-// What the operator chooses. A limit of 0 is none.
+// The settings that an operator chooses for a tenant. A limit of 0 means no limit.
 struct TenantSettings {
-  std::bitset<kSelectableDatabases> numbers = 1;  // that its clients may select
-  std::uint64_t memory = 0;                       // bytes of each database
+  // The database numbers that the tenant's clients may select.
+  std::bitset<kSelectableDatabases> numbers = 1;
+  std::uint64_t memory = 0;  // The memory limit of each database, in bytes.
   EvictionPolicy eviction = EvictionPolicy::kNone;
-  std::uint64_t rate = 0;     // commands per second at each process
-  std::uint64_t clients = 0;  // at each process
+  std::uint64_t rate = 0;     // The limit on commands per second at each process.
+  std::uint64_t clients = 0;  // The limit on clients at each process.
 
-  // Takes words such as "memory=2gb". After an error, some of them have been applied.
+  // Applies settings such as "memory=2gb". After an error, some of the settings may have been applied.
   Result<void> apply(std::span<const std::string_view> words);
   std::uint64_t memory_of_all() const { return memory * numbers.count(); }
   std::string text() const;
@@ -41,27 +42,29 @@ struct TenantSettings {
 struct Tenant {
   std::string name;
   TenantSettings settings;
-  TenantId id = kNoTenant;  // none until a cluster has given it databases
-  // By the numbers that its clients know; database 0 where it has none. It keeps them until it is dropped.
+  TenantId id = kNoTenant;  // kNoTenant until a cluster has assigned databases to the tenant.
+  // The tenant's real databases, indexed by the numbers that its clients use. An unused number maps to
+  // database 0. The tenant keeps its databases until it is dropped.
   std::array<Database, kSelectableDatabases> databases{};
-  bool is_removed = false;  // only its keys are left
-  bool is_edited = false;   // by a command, since a file was last applied
+  bool is_removed = false;  // True if the tenant was removed and only its keys remain.
+  bool is_edited = false;   // True if a command has changed the tenant since a file was last applied.
 
-  // Its database 0, which also has its channels.
+  // Returns the tenant's database 0, which also holds its Pub/Sub channels.
   Database home() const { return databases.front(); }
   DatabaseSet all_databases() const;
-  // Nullopt if the database is not one of its own.
+  // Returns the number by which the tenant's clients know `database`, or nullopt if the tenant does not own
+  // it.
   std::optional<int> number_of(Database database) const;
-  // Its line in ACL TENANTS and in files.
+  // Returns the tenant's line in ACL TENANTS and in the users file.
   std::string text() const { return "tenant " + name + " " + settings.text(); }
   bool operator==(const Tenant&) const = default;
 };
 
 class TenantTable {
  public:
-  // Ascending by name, with the removed ones.
+  // Returns all tenants sorted by name, including removed tenants.
   const std::vector<Tenant>& all() const { return tenants_; }
-  // Each is null if there is none.
+  // The next three functions return null if there is no such tenant.
   const Tenant* find(std::string_view name) const;
   const Tenant* find(TenantId id) const;
   const Tenant* owner(Database database) const {
@@ -71,30 +74,33 @@ class TenantTable {
     const Tenant* tenant = owner(database);
     return tenant != nullptr ? tenant->id : kNoTenant;
   }
-  // The database in which the clients of `database` have their channels: 0, unless it is for tenants.
+  // Returns the database that holds the Pub/Sub channels for clients of `database`. This is database 0,
+  // unless `database` is reserved for tenants.
   Database home_of(Database database) const;
-  // The number by which its clients know it.
+  // Returns the number by which clients know `database`.
   int number_of(Database database) const;
-  // What FLUSHALL clears for a client whose database 0 this is.
+  // Returns the databases that FLUSHALL clears for a client whose database 0 is `first`.
   DatabaseSet flushed_with(Database first) const;
-  // The number of whole databases that need an owner in the topology.
+  // Returns the number of unsharded databases that need an owner in the topology.
   std::uint8_t databases_in_use() const;
-  // The databases whose keys a shard deletes when it goes from `before` to this table.
+  // Returns the databases whose keys a shard deletes when it switches from `before` to this table.
   DatabaseSet cleared_since(const TenantTable& before) const;
 
-  // Adds or changes a tenant. One that was removed gets its keys back.
+  // Adds or changes a tenant. A tenant that was removed but not dropped gets its keys back.
   void define(std::string_view name, const TenantSettings& settings, bool is_edit);
-  // Each does nothing if there is no such tenant.
+  // remove() keeps the tenant's keys, and drop() frees its databases. Both do nothing if there is no such
+  // tenant.
   void remove(std::string_view name, bool is_edit);
   void drop(std::string_view name);
-  // Whether there are enough databases for all.
+  // Fails if there are not enough databases for all tenants.
   Result<void> check() const;
-  // Gives each tenant the databases that it lacks. `change` numbers this change. Precondition: check().
+  // Gives each tenant the databases that it lacks. `change` is the number of the current change.
+  // Precondition: check() succeeds.
   void assign(std::uint64_t change);
 
   std::string encode() const;
-  // Reads the table's lines from the front of `text`, and removes them. A setting of a later release is
-  // ignored, and sets `is_partial`.
+  // Parses the table's lines at the front of `text`, and removes them from `text`. A setting of a later
+  // release is ignored, and sets `is_partial`.
   static TenantTable take(std::string_view& text, bool& is_partial);
   static TenantTable of_users(std::string_view text);
   bool operator==(const TenantTable&) const = default;
@@ -106,8 +112,10 @@ class TenantTable {
   void index_owners();
 
   std::vector<Tenant> tenants_;
-  std::array<std::uint8_t, kWholeDatabases + 1> owners_{};      // by database: 1 + its owner's place; 0: none
-  std::array<std::uint64_t, kWholeDatabases + 1> clearings_{};  // by database: how often it was emptied
+  // For each database, 1 plus the index of its owner in tenants_, or 0 if it has no owner.
+  std::array<std::uint8_t, kWholeDatabases + 1> owners_{};
+  // For each database, the number of times that it was emptied.
+  std::array<std::uint64_t, kWholeDatabases + 1> clearings_{};
 };
 
 }  // namespace ringhold

@@ -1,15 +1,16 @@
-// What a command asks of its shard for client-side caching: see common/tracking/README.md.
+// The flags by which a command asks its shard for client-side caching. See common/tracking/README.md.
 #pragma once
 
 #include <cstdint>
 
 namespace ringhold {
 
-// The values are used in messages between servers.
+// These values are sent between servers, so do not renumber them.
 enum TrackingFlag : std::uint8_t {
-  kTracks = 1U << 0U,        // its client caches, so a release that reports no changes must not answer
-  kTracksReads = 1U << 1U,   // report the next change of the keys that it reads
-  kTracksNoLoop = 1U << 2U,  // name its client in the invalidations that it causes
+  // The client caches replies, so a release that cannot report changes must not answer the command.
+  kTracks = 1U << 0U,
+  kTracksReads = 1U << 1U,   // Report the next change of the keys that the command reads.
+  kTracksNoLoop = 1U << 2U,  // Include the client's id in the invalidations that the command causes.
 };
 
 }  // namespace ringhold

@@ -1,7 +1,8 @@
-// The types of values, and a row of properties for each.
+// The types of values, and a table of their properties.
 //
-// Code that differs from type to type stands in switches without a default, so that the compiler names each
-// of them when a type is added. What is only a name, a number, or yes or no, stands here.
+// Behaviour that differs between types belongs in switches without a default case, so that the compiler flags
+// each switch when a type is added. Simple properties, such as a name, a number or a flag, belong in this
+// table.
 #pragma once
 
 #include <array>
@@ -13,25 +14,26 @@
 
 namespace ringhold {
 
-// The numbers stand in backups.
+// These values are written to backups, so do not renumber them.
 enum class ValueType : std::uint8_t { kString, kList, kSet, kZset, kHash, kStream, kJson };
 
 struct ValueTypeRow {
-  std::string_view name;                 // Redis's, as TYPE and SCAN use it
-  std::string_view plural;               // in messages
-  std::string_view length_command = {};  // empty if the type has none
+  std::string_view name;                 // The name in Redis, as TYPE and SCAN use it.
+  std::string_view plural;               // The plural name for messages.
+  std::string_view length_command = {};  // The command that returns the length, or empty.
   // The release level that added the type. It decides the backup version, and which shards may get a value.
   ReleaseLevel level = kFirstLevel;
-  bool is_text = false;    // it is one run of bytes, rather than a collection
-  bool has_pairs = false;  // of items: a field with its value, a member with its score
-  // The order of its items depends on the layout in memory, and so differs between replicas.
+  bool is_text = false;    // True if a value is one run of bytes rather than a collection.
+  bool has_pairs = false;  // True if items come in pairs: a field and its value, or a member and its score.
+  // True if the order of items depends on the layout in memory, and so differs between replicas.
   bool is_unordered = false;
-  bool can_be_sorted = false;  // by SORT
-  // Clients may wait on a key that exists, and have to learn that it is gone.
+  bool can_be_sorted = false;  // True if SORT accepts the type.
+  // True if clients can block on an existing key of this type, and must be woken when the key is removed.
   bool wakes_on_removal = false;
 };
 
-// The table. It is a switch so that a type without a row does not compile; use type_row().
+// Defines the table. It is a switch so that a type without a row does not compile. Use type_row() to look up
+// a row.
 constexpr ValueTypeRow make_type_row(ValueType type) {
   switch (type) {
     case ValueType::kString:
@@ -75,7 +77,7 @@ inline constexpr std::size_t kValueTypes = [] {
   return count;
 }();
 
-// By ValueType.
+// Indexed by ValueType.
 inline constexpr auto kValueTypeRows = [] {
   std::array<ValueTypeRow, kValueTypes> rows;
   for (std::size_t i = 0; i < rows.size(); ++i) rows[i] = make_type_row(static_cast<ValueType>(i));
@@ -86,7 +88,8 @@ constexpr const ValueTypeRow& type_row(ValueType type) {
   return kValueTypeRows[static_cast<std::size_t>(type)];
 }
 
-// How a value's items are to be read (dataserver/backup/value_items.h), and its byte in files and messages.
+// Says how a value's items are laid out (dataserver/backup/value_items.h). byte() encodes it for files and
+// messages.
 struct ItemForm {
   static constexpr std::uint8_t kHashWithDeadlines = 64 + static_cast<std::uint8_t>(ValueType::kHash);
 
@@ -106,11 +109,13 @@ struct ItemForm {
 // Everything about a value that an older release may not support. See needs_of() in backup/value_items.h.
 struct ValueNeeds {
   ItemForm form;
-  ReleaseLevel content_level = kFirstLevel;  // for parts that are newer than the type: a stream's producers
+  // The level of parts that are newer than the type itself, such as a stream's producers.
+  ReleaseLevel content_level = kFirstLevel;
 };
 inline constexpr ValueNeeds kTimedHashNeeds{{ValueType::kHash, true}};
 
-// Whether a shard at this level can hold the value. Moves, loads, imports, transactions and RESTORE ask here.
+// Returns true if a shard at `level` can hold the value. Slot migrations, restores, imports, transactions and
+// RESTORE all use this check.
 constexpr bool can_hold(ReleaseLevel level, ValueNeeds value) {
   return level >= type_row(value.form.type).level && level >= value.content_level &&
          (!value.form.has_field_deadlines || level >= kLevelOfFieldDeadlines);

@@ -1,15 +1,16 @@
-// Counts the elements and bytes that a thread works on. The simulator turns that into time
-// (tests/sim/README.md). Released programs are built without the tests, and count nothing.
+// Counts the elements and bytes that a thread processes. The simulator converts this count into virtual time
+// (tests/sim/README.md). Release builds, which omit the tests, count nothing.
 //
-// It is called in the few functions that all work on values goes through, so a command needs no call of its
-// own. A count must not depend on the compiler, the allocator or an address, or seeds would not replay.
+// The counting functions are called from the few low-level functions that all work on values passes through,
+// so commands need no calls of their own. A count must not depend on the compiler, the allocator or an
+// address, because a seed would then not replay.
 #pragma once
 
 #include <cstdint>
 
 namespace ringhold {
 
-// Roughly what they take on one core.
+// The approximate time that one element and one byte take on one core.
 inline constexpr std::uint64_t kWorkOfElementNs = 150;
 inline constexpr std::uint64_t kWorkOfByteNs = 2;
 

@@ -8,7 +8,7 @@
 
 namespace ringhold {
 
-// As in Redis, an event counts towards an equal one among the last few, if that is recent.
+// As in Redis, an event is merged with an equal recent event among the last few entries.
 void AclLog::record(const Event& event, std::string client, UnixMs now) {
   constexpr std::size_t kCompared = 10;
   constexpr UnixMs kRecentMs = 60'000;

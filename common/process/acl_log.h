@@ -1,4 +1,5 @@
-// AclLog: the latest refusals and failed logins of a process, for ACL LOG. Shared by its loops; thread-safe.
+// AclLog: the most recent refused commands and failed logins of a process, for ACL LOG. It is thread-safe,
+// and all event loops share it.
 #pragma once
 
 #include <cstdint>
@@ -16,12 +17,12 @@ namespace ringhold {
 class AclLog {
  public:
   struct Event {
-    std::string_view reason;   // "command", "key", "channel", "database" or "auth"
-    std::string_view context;  // "toplevel", "multi" or "lua"
+    std::string_view reason;   // "command", "key", "channel", "database" or "auth".
+    std::string_view context;  // "toplevel", "multi" or "lua".
     std::string_view object;
     std::string_view user;
   };
-  // How many events there have been since the start. A database counts as a key.
+  // The numbers of events since the process started. A refused database counts as a refused key.
   struct Counts {
     std::uint64_t auth = 0;
     std::uint64_t command = 0;
@@ -29,12 +30,12 @@ class AclLog {
     std::uint64_t channel = 0;
   };
 
-  // `client`: its line of CLIENT LIST.
+  // `client` is the client's line in CLIENT LIST.
   void record(const Event& event, std::string client, UnixMs now);
   void write(ReplyWriter& reply, std::size_t count, UnixMs now) const;
   void reset();
   Counts counts() const;
-  // acllog-max-len. The log outlives it.
+  // Returns the CONFIG parameter acllog-max-len. This object must outlive the parameter.
   ConfigParameter length_parameter();
 
  private:
@@ -51,7 +52,7 @@ class AclLog {
   };
 
   mutable std::mutex mutex_;
-  std::deque<Entry> entries_;  // the newest first
+  std::deque<Entry> entries_;  // Newest first.
   std::size_t length_max_ = 128;
   std::int64_t next_id_ = 0;
   Counts counts_;

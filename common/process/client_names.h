@@ -1,5 +1,6 @@
-// ClientNames: the keys and channels that one client watches, waits for or listens to, as far as INFO needs
-// them to count the different ones of a process. A value, made for a snapshot of the client.
+// ClientNames: the keys and channels that one client watches, blocks on or subscribes to. INFO uses these to
+// count the distinct keys and channels of a process, so only counts and checksums are kept. It is a value
+// type that is filled for a snapshot of the client.
 #pragma once
 
 #include <array>
@@ -24,14 +25,15 @@ class ClientNames {
     kShardChannel,
     kKinds
   };
-  // Bounds the work of INFO for each client and kind. Further names count as if no other client had them.
+  // The number of names that are compared for each client and kind, which bounds the work of INFO. Further
+  // names count as if no other client had them.
   static constexpr std::size_t kComparedMax = 64;
 
   struct Names {
     std::size_t count = 0;
-    std::vector<std::uint64_t> checksums;  // of the first ones
+    std::vector<std::uint64_t> checksums;  // The checksums of the first kComparedMax names.
 
-    // False if there is no room for it.
+    // Returns false if `checksums` is full.
     bool add(Database database, std::string_view name) {
       if (checksums.size() == kComparedMax) return false;
       checksums.push_back(checksum(name, database.number));

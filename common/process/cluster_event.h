@@ -1,5 +1,5 @@
-// ClusterEvent: something that has happened in the cluster, as EVENTS shows it. A value. cluster/events keeps
-// and spreads them.
+// ClusterEvent: a value that describes something that happened in the cluster, as EVENTS shows it.
+// cluster/events stores and distributes events.
 #pragma once
 
 #include <cstddef>
@@ -14,7 +14,7 @@
 
 namespace ringhold {
 
-// The values of these two are stored.
+// These two enums are written to disk, so do not renumber them.
 enum class EventKind : std::uint8_t {
   kFlush,
   kLeader,
@@ -30,9 +30,9 @@ enum class EventSeverity : std::uint8_t { kInfo, kGood, kWarning, kError };
 
 struct EventCaller {
   std::string user;
-  std::string certificate;  // its name; empty: none
-  std::string address;      // HOST:PORT
-  std::string name = {};    // CLIENT SETNAME
+  std::string certificate;  // The name in the client's certificate, or empty.
+  std::string address;      // In the form HOST:PORT.
+  std::string name = {};    // The name given by CLIENT SETNAME.
   bool operator==(const EventCaller&) const = default;
 };
 
@@ -40,35 +40,42 @@ struct ClusterEvent {
   EventKind kind = EventKind::kFlush;
   EventSeverity severity = EventSeverity::kInfo;
   std::string text = {};
-  // All who see the same happening derive the same id. 0: only this process sees it, and draws one.
+  // All processes that observe the same occurrence derive the same id. Leave it 0 if only this process
+  // observes the event; a random id is then assigned.
   std::uint64_t id = 0;
-  // Equal for events that repeat each other. 0: derived from the text, the tenant and the caller's names.
+  // Events that repeat each other have the same series. If it is 0, it is derived from the text, the tenant
+  // and the caller's names.
   std::uint64_t series = 0;
-  UnixMs time = 0;  // 0: now
-  UnixMs last = 0;  // of the last repeat
+  UnixMs time = 0;  // 0 means the current time.
+  UnixMs last = 0;  // The time of the last repetition.
   std::uint64_t count = 1;
-  bool is_uncertain = false;  // the command may have taken effect, or only in part
-  std::string database = {};  // of a flush: as its client names it, or "all"; of a backup: the archive
+  // True if it is unknown whether the command took effect, or if it may have done so only in part.
+  bool is_uncertain = false;
+  // For a flush, the database as the client names it, or "all". For a backup, the archive.
+  std::string database = {};
   std::string shard = {};
   TenantId tenant_id = kNoTenant;
   std::string tenant = {};
   std::optional<EventCaller> by = {};
-  // The id of the client, if only another process knows who that is (EventCallers); else 0.
+  // The client's id if only another process knows who the client is (see EventCallers). Otherwise 0.
   std::uint64_t client = 0;
-  std::string via = {};      // the process that has recorded it
-  std::uint64_t amount = 0;  // of a move: its slots; of a backup: ArchiveNote::covers_from
+  std::string via = {};  // The process that recorded the event.
+  // For a slot migration, the number of slots. For a backup, ArchiveNote::covers_from.
+  std::uint64_t amount = 0;
   bool operator==(const ClusterEvent&) const = default;
 };
 
-// EventCallers: the clients that have lately sent a script or a command of a transfer. Only the shard sees
-// what these do, and it knows a client only by its id. One per process; all loops share it.
+// EventCallers: remembers who recently sent a script or a command of ringhold-transfer. Only the shard sees
+// the effects of these commands, and it knows the client only by its id. This table maps the id back to the
+// caller. A process has one instance, which all its loops share.
 class EventCallers {
  public:
   void add(std::uint64_t client, EventCaller caller);
   std::optional<EventCaller> find(std::uint64_t client) const;
 
  private:
-  // A shard's event arrives within a second, and a client is added at most once in that time.
+  // The size of each of the two maps. This is enough because a shard's event arrives within a second, and a
+  // client is added at most once a second.
   static constexpr std::size_t kGenerationMax = 2048;
 
   mutable std::mutex mutex_;
@@ -76,7 +83,7 @@ class EventCallers {
   std::map<std::uint64_t, EventCaller> older_;
 };
 
-// Where sessions report events. Can be called from any loop that has sessions.
+// The interface through which sessions report events. It may be called from any loop that has sessions.
 class EventSink {
  public:
   virtual ~EventSink() = default;

@@ -13,7 +13,7 @@ namespace ringhold {
 
 namespace {
 
-// A rule with a password or its hash may stand in the place of a forgotten name.
+// If the caller forgot the user's name, a rule with a password or its hash may stand in the name's position.
 bool may_be_secret(std::string_view word) {
   return word.find_first_of("><#!") == 0;
 }
@@ -71,7 +71,8 @@ std::optional<ClusterEvent> command_event(const CommandRow& row, std::span<const
 }
 
 EventCaller event_caller(const ClientState& client) {
-  // A name can be as long as a value. This is more than an event keeps, so that the event marks the cut.
+  // A client's name can be as long as a value. Copy a little more than an event keeps, so that the event
+  // shows that the name was truncated.
   constexpr std::size_t kCopiedBytesMax = 256;
   return {client.user, client.certificate_name, client.address.text(),
           client.name.substr(0, kCopiedBytesMax)};

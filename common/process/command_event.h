@@ -1,4 +1,5 @@
-// Which commands of clients are events, and what those say. No password, hash or value enters one.
+// Decides which client commands are recorded as cluster events, and builds those events. An event never
+// contains a password, a password hash or a value.
 #pragma once
 
 #include <optional>
@@ -11,11 +12,12 @@
 
 namespace ringhold {
 
-// Nullopt if the command is no event.
+// Returns nullopt if the command is not recorded as an event.
 std::optional<EventKind> event_kind_of(const CommandRow& row);
-// FLUSHALL, or FLUSHDB of `database`. `tenant` owns that, and may be null.
+// Returns the event for FLUSHALL, or for FLUSHDB of `database`. `tenant` is the database's owner, or null.
 ClusterEvent flush_event(const CommandRow& row, Database database, const Tenant* tenant);
-// The event if the command succeeds in `database`; nullopt if it is none, or cannot succeed.
+// Returns the event to record if the command succeeds in `database`. Returns nullopt if the command is not
+// recorded, or cannot succeed.
 std::optional<ClusterEvent> command_event(const CommandRow& row, std::span<const std::string_view> args,
                                           const ClientState& client, Database database);
 EventCaller event_caller(const ClientState& client);

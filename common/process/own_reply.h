@@ -1,4 +1,5 @@
-// The bound on a reply that a process makes itself. A short command can name the same long answer many times.
+// Limits the size of a reply that a process builds itself, without a shard. The limit is needed because a
+// short command can request the same long answer many times.
 #pragma once
 
 #include <span>
@@ -10,14 +11,14 @@
 
 namespace ringhold {
 
-// Calls `write`, and replaces its reply by an error if that passes the bound. A loop over arguments should
-// stop at ReplyWriter::is_beyond_end(). The reply to a command of few words is as large as the process's own
-// state, and is left alone.
+// Calls `write`, and replaces its reply with an error if the reply exceeds the limit. A loop over the
+// arguments should stop when ReplyWriter::is_beyond_end() is true. Commands with few arguments are not
+// limited, because their replies are no larger than the process's own state.
 template <typename Write>
 void write_own_reply(ReplyWriter& reply, std::span<const std::string_view> args, const Write& write) {
   if (args.size() <= 3) return write();
   const std::size_t start = reply.out().size();
-  // The arguments may come back, each with a few words about it. The session has reserved that.
+  // The reply may echo each argument with a few words about it. The session has reserved memory for that.
   std::size_t end = start + limits::kOwnReplyBytesMax;
   for (const std::string_view argument : args) end += argument.size() + limits::kBytesPerArgument / 2;
   const std::size_t outer_end = reply.end_max();

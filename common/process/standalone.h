@@ -1,5 +1,6 @@
-// What a client of a proxy's --one-redis address, or of a tenant, is refused, because a standalone Redis
-// refuses it. Libraries that find a cluster would go to the proxy's other address, and use another database.
+// Clients of a proxy's --one-redis address and clients of tenants see a standalone Redis, so Redis Cluster
+// commands are refused for them. Otherwise, client libraries would discover a cluster, connect to the proxy's
+// other address, and use a different database.
 #pragma once
 
 #include <string_view>
@@ -15,7 +16,7 @@ inline bool sees_standalone(const ClientState& client) {
   return client.first_database == kOneRedis || client.tenant != nullptr;
 }
 
-// Ringhold's own commands about the cluster still work, so that `ringhold status` does.
+// Ringhold's own cluster commands are not refused, so that `ringhold status` still works.
 inline bool is_refused_as_standalone(const ClientState& client, const CommandRow& row) {
   return sees_standalone(client) && row.group == CommandGroup::kCluster && row.since != rows::kOurs;
 }

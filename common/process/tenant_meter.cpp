@@ -55,7 +55,7 @@ std::shared_ptr<TenantMeter> TenantMeters::of(TenantId tenant) {
   return meter;
 }
 
-// Another loop may know a newer tenant already.
+// A meter that is in use is kept, because another loop may already know a newer tenant.
 void TenantMeters::keep_only(const TenantTable& tenants) {
   const std::lock_guard lock(mutex_);
   std::erase_if(meters_, [&](const auto& one) {

@@ -1,4 +1,5 @@
-// TenantMeter: the clients and commands of one tenant at this process, and their limits. All loops share it.
+// TenantMeter: counts the clients and commands of one tenant in this process, and enforces their limits. All
+// event loops share it.
 #pragma once
 
 #include <cstdint>
@@ -14,18 +15,19 @@ namespace ringhold {
 
 class TenantMeter {
  public:
-  // False if there are `clients_max` already; 0 is no limit.
+  // Counts a new client. Returns false if there are already `clients_max` clients. A `clients_max` of 0 means
+  // no limit.
   bool enter(std::uint64_t clients_max);
   void leave();
 
-  // Books `count` commands, and returns when they may begin. Those who book first begin first. This is the
-  // generic cell rate algorithm; a `rate` of 0 is no limit.
+  // Reserves capacity for `count` commands, and returns the time at which they may start. Reservations are
+  // served in order, by the generic cell rate algorithm. A `rate` of 0 means no limit.
   MonoTime book(std::uint64_t count, std::uint64_t rate, MonoTime now);
 
   struct Stats {
     std::uint64_t clients = 0;
     std::uint64_t commands = 0;
-    std::uint64_t delayed = 0;  // of the commands
+    std::uint64_t delayed = 0;  // The number of commands that had to wait.
     double commands_per_second = 0;
   };
   Stats stats(MonoTime now);
@@ -36,14 +38,16 @@ class TenantMeter {
   std::mutex mutex_;
   Stats stats_;
   std::uint64_t rate_ = 0;
-  std::chrono::nanoseconds booked_until_{};  // since the clock's epoch
+  // The time up to which the rate is reserved, measured from the clock's epoch.
+  std::chrono::nanoseconds booked_until_{};
   MonoTime sampled_at_{};
   std::uint64_t sampled_commands_ = 0;
 };
 
 class TenantMeters {
  public:
-  // Sessions keep the meter of a tenant that is dropped until they end.
+  // Returns the tenant's meter, and creates it if needed. It is shared because sessions keep the meter of a
+  // dropped tenant until they end.
   std::shared_ptr<TenantMeter> of(TenantId tenant);
   void keep_only(const TenantTable& tenants);
 

@@ -30,7 +30,7 @@ TenantView::TenantView(const ServerCommandContext& context)
   add_keys(tenant);
 }
 
-// Its databases appear under the numbers that it knows.
+// The tenant's databases appear under the numbers that its clients use.
 void TenantView::add_keys(const Tenant& tenant) {
   for (DatabaseFigures one : whole_.store.databases) {
     if (!client_.sees(one.database)) continue;

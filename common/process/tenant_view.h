@@ -1,5 +1,5 @@
-// What the commands about a process show to a client where there are tenants. A tenant's view is built up
-// from nothing, so a new figure stays hidden until it is added here.
+// TenantView: filters what INFO, CLIENT LIST and similar commands show to a client in a cluster with tenants.
+// A tenant's view starts empty, so a new statistic stays hidden from tenants until it is added here.
 #pragma once
 
 #include <string>
@@ -12,7 +12,7 @@ class TenantView {
  public:
   explicit TenantView(const ServerCommandContext& context);
 
-  // Valid as long as this object and the context.
+  // The result is valid as long as this object and the context exist.
   ProcessSnapshot process() const;
 
  private:
@@ -27,7 +27,7 @@ class TenantView {
   TenantMeter::Stats use_;
 };
 
-// The value that CONFIG GET shows to a tenant.
+// Returns the value that CONFIG GET shows to a tenant.
 std::string parameter_for(const Tenant& tenant, const ConfigPair& parameter);
 
 }  // namespace ringhold

@@ -10,7 +10,7 @@ namespace {
 
 using UserEntry = acl::UserSet::Entry;
 
-// The client keeps the number of its database.
+// The client keeps its selected database number, which may now refer to another database.
 void set_tenant(ClientState& client, std::shared_ptr<const Tenant> tenant) {
   const int number = client.lacking_number.value_or(client.database_number());
   // NOLINTNEXTLINE(clang-analyzer-core.NullDereference): it does not follow the comparison of a shared_ptr
@@ -31,7 +31,7 @@ void set_unrestricted(ClientState& client, Login login, std::string_view name, R
 }  // namespace
 
 void UserDirectory::take(acl::UserSetPtr users, const Clock& clock) {
-  // Wall times are whole milliseconds.
+  // Allow for wall-clock times being rounded to milliseconds.
   constexpr UnixMs kRounding = 2;
   const std::optional<UnixMs> changed_at = users->time_of_change_after(users_->change);
   outdated_since_ =
@@ -47,8 +47,8 @@ ClientState UserDirectory::as_with(acl::UserSetPtr users, ClientState client, co
   return client;
 }
 
-// `off` and a new password close no connection. But a process that hears of them late may have let a client
-// in after them.
+// Disabling a user or changing its password closes no existing connection. But a process that learns of the
+// change late may have admitted a client after the change. Returns true for such a client.
 bool UserDirectory::was_login_outdated(const ClientState& client, const acl::User& user) const {
   if (std::max(client.connected_at, client.logged_in_at) <= outdated_since_) return false;
   const bool has_proof = client.login == Login::kCertificate ||
@@ -101,7 +101,7 @@ bool UserDirectory::log_in(ClientState& client, std::string_view name, std::stri
   const UserEntry* named = user_of_certificate(client);
   if (const auto found = users_->users.find(name); found != users_->users.end()) {
     const acl::User& user = *found->second.user;
-    // A tenant's certificate opens no door outside its tenant.
+    // A tenant's certificate cannot log in as a passwordless user outside its tenant.
     const bool is_confined =
         named != nullptr && !named->user->tenant().empty() && named->user->tenant() != user.tenant();
     if (!(user.has_password(password) || (user.needs_no_password() && has_certificate && !is_confined)) ||
@@ -112,8 +112,8 @@ bool UserDirectory::log_in(ClientState& client, std::string_view name, std::stri
     client.password_hash = sha256_hex(password);
     return true;
   }
-  // Where there are no passwords, the default user has any, as in Redis: many clients have one left over in
-  // their settings.
+  // As in Redis, the default user accepts any password if no passwords are set. Many clients have a leftover
+  // password in their settings.
   if (name == acl::kDefaultUser && has_certificate && !local_users_.has_passwords()) {
     log_in(client);
     return true;
@@ -123,7 +123,7 @@ bool UserDirectory::log_in(ClientState& client, std::string_view name, std::stri
   return role.has_value();
 }
 
-// A client must not go on with other keys than it had.
+// A client is disconnected if the change would switch it to different keys.
 bool UserDirectory::renew(ClientState& client, bool are_first) const {
   const std::shared_ptr<const Tenant> tenant = client.tenant;
   const TenantId tenant_id = client.tenant_id;
@@ -134,7 +134,7 @@ bool UserDirectory::renew(ClientState& client, bool are_first) const {
   if (renew_user(client, are_first) && client.database_number() == number &&
       (!has_had_keys || client.tenant_id == tenant_id))
     return true;
-  // Its commands that are under way end as they have begun.
+  // Restore the tenant and database, so that commands in progress finish where they began.
   set_tenant(client, tenant);
   client.database = database;
   client.role = Role::kNone;

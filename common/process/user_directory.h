@@ -1,5 +1,5 @@
-// UserDirectory: the users that one loop admits clients by, and how a client becomes one of them. The rules
-// are in common/acl/README.md.
+// UserDirectory: one event loop's copy of the users. It logs clients in, and updates their rights when the
+// users change. The rules are in common/acl/README.md.
 #pragma once
 
 #include <chrono>
@@ -18,11 +18,11 @@ namespace ringhold {
 
 class UserDirectory {
  public:
-  // All three outlive it.
+  // All three arguments must outlive this object.
   UserDirectory(const Authenticator& local_users, AclLog& log, TenantMeters& meters)
       : local_users_(local_users), log_(log), meters_(meters) {}
 
-  // Those of --password-file.
+  // Returns the users of --password-file.
   const Authenticator& local_users() const { return local_users_; }
   const acl::UserSet& users() const { return *users_; }
   AclLog& log() const { return log_; }
@@ -30,26 +30,28 @@ class UserDirectory {
   bool has_user(std::string_view name) const {
     return users_->find(name) != nullptr || local_users_.has_user(name);
   }
-  // Whether `AUTH password` can only be a mistake.
+  // Returns true if the default user has no password, so that `AUTH password` can only be a mistake.
   bool has_no_default_password() const;
 
-  // Until the first users come, commands that need them wait, for at most `patience`.
+  // Makes commands that need the users wait until the first set of users arrives, for at most `patience`.
   void await_users(std::chrono::milliseconds patience) { patience_ = patience; }
   const std::optional<std::chrono::milliseconds>& patience() const { return patience_; }
-  // The owner then calls RespSession::on_users_changed.
+  // Installs a new set of users. The owner must then call RespSession::on_users_changed() on its sessions.
   void replace(acl::UserSetPtr users, bool are_first, const Clock& clock) {
     take(std::move(users), clock);
     meters_.keep_only(users_->tenants);
     if (are_first) patience_.reset();
   }
 
-  // Gives the client what its certificate alone gives: when it connects, and at RESET.
+  // Logs the client in by its certificate alone. Called when the client connects, and on RESET.
   void log_in(ClientState& client) const;
-  // False if the password is wrong; then nothing has changed.
+  // Logs the client in by password. If the password is wrong, returns false and leaves the client unchanged.
   bool log_in(ClientState& client, std::string_view name, std::string_view password) const;
-  // Gives the client its user's present rules. False if it must be disconnected; then it has no role.
+  // Gives the client its user's current rules. Returns false if the client must be disconnected, and then
+  // also removes its role.
   bool renew(ClientState& client, bool are_first) const;
-  // What replace() and renew() would make of the client. At any thread, on a copy of the directory.
+  // Returns the state that the client would have after replace() and renew() with these users. It works on a
+  // copy of the directory, so any thread may call it.
   ClientState as_with(acl::UserSetPtr users, ClientState client, const Clock& clock) const;
   bool is_revoked(const ClientState& client) const {
     return users_->revoked.contains(client.certificate_key);
@@ -67,7 +69,7 @@ class UserDirectory {
   TenantMeters& meters_;
   acl::UserSetPtr users_ = std::make_shared<const acl::UserSet>();
   std::optional<std::chrono::milliseconds> patience_;
-  MonoTime outdated_since_ = MonoTime::max();  // of the users before the present ones
+  MonoTime outdated_since_ = MonoTime::max();  // The time since which the previous set of users was outdated.
 };
 
 }  // namespace ringhold

@@ -28,7 +28,8 @@ void WaitWatch::update(std::size_t loop, MonoTime now, std::vector<LongWait> wai
   record_ends();
 }
 
-// A wait that begins too soon after the last line gets its own line later, if it lasts until then.
+// If a wait begins too soon after the last log line, it is logged later, provided that it is still in
+// progress.
 void WaitWatch::record(const LongWait& wait, MonoTime now) {
   History& history = histories_[wait.name];
   if (!history.waited) ++total_;
@@ -64,7 +65,7 @@ void WaitWatch::add_info(std::vector<std::pair<std::string, std::string>>& field
   fields.emplace_back("long_waits", std::to_string(waits_.size()));
   fields.emplace_back("long_waits_total", std::to_string(total_));
   for (const LongWait& wait : waits_) {
-    // Clients split a field at these.
+    // Clients split an INFO field at these characters.
     std::string reason = wait.reason;
     std::replace(reason.begin(), reason.end(), ',', ';');
     std::replace_if(

@@ -1,7 +1,8 @@
-// WaitWatch: the long waits of a process. It logs each when it becomes long and when it ends, and has them
-// for `ringhold status`, INFO and the metrics.
+// WaitWatch: tracks the long waits of a process. It logs each wait when it becomes long and when it ends, and
+// provides the waits to `ringhold status`, INFO and the metrics.
 //
-// One per process; thread-safe. Each loop gives it the result of its WaitReport at every tick.
+// A process has one instance, which is thread-safe. At every tick, each loop passes it the result of its
+// WaitReport.
 #pragma once
 
 #include <cstddef>
@@ -24,7 +25,7 @@ class WaitWatch {
   // Replaces the waits of the loop with that number.
   void update(std::size_t loop, MonoTime now, std::vector<LongWait> waits);
 
-  // One per name, the longest first.
+  // Returns one wait for each name, longest first.
   std::vector<LongWait> waits() const;
   void add_info(std::vector<std::pair<std::string, std::string>>& fields) const;
   void write_metrics(MetricsWriter& out) const;
@@ -32,10 +33,11 @@ class WaitWatch {
  private:
   // The history of one wait name, kept from its first long wait on.
   struct History {
-    std::optional<std::chrono::milliseconds> waited;  // nullopt: no wait of this name is long now
-    bool is_logged = false;                           // the present one
+    // The duration so far, or nullopt if no wait with this name is currently long.
+    std::optional<std::chrono::milliseconds> waited;
+    bool is_logged = false;  // True if the current wait has been logged.
     std::optional<MonoTime> logged_at;
-    std::uint64_t unlogged = 0;  // waits that have ended since then without a line
+    std::uint64_t unlogged = 0;  // The number of waits since `logged_at` that ended without being logged.
   };
 
   void record(const LongWait& wait, MonoTime now);
@@ -43,7 +45,7 @@ class WaitWatch {
 
   mutable std::mutex mutex_;
   std::vector<std::vector<LongWait>> by_loop_;
-  std::vector<LongWait> waits_;  // of all loops
+  std::vector<LongWait> waits_;  // The merged waits of all loops.
   std::map<std::string, History> histories_;
   std::uint64_t total_ = 0;
 };

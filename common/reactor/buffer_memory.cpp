@@ -12,7 +12,7 @@ constexpr std::size_t in_counted_steps(std::size_t bytes) {
   return bytes - bytes % limits::kCountedStepBytes;
 }
 
-// It does not read all of a long text: equal keys are compared anyway.
+// Hashes only the two ends of a long text. Texts with equal keys are compared in full anyway.
 std::size_t key_of_shared_text(std::string_view bytes) {
   const std::size_t part = std::min<std::size_t>(bytes.size(), 256);
   const std::hash<std::string_view> hash;
@@ -39,7 +39,8 @@ void BufferMemory::add(Use use, std::size_t change) {
   total_ += change;
 }
 
-// An eighth of the limit below the ceiling stays free for reservations.
+// Returns the memory that clients may hold. An eighth of the limit below the ceiling stays free for
+// reservations.
 std::size_t BufferMemory::clients_max() const {
   const std::size_t both_max = limit_ + limit_ / 8 * 3;
   return std::clamp(both_max - std::min<std::size_t>(of_common_, both_max), limit_ / 4, limit_);
@@ -53,17 +54,19 @@ void BufferMemory::choose_clients(MonoTime now) {
   for (Account* account : accounts_) {
     const std::size_t weight = account->weight_;
     if (weight == 0) continue;
-    // Else a crowd of small holders could have each client closed that sends a value larger than theirs.
+    // Long-standing holders rank higher. Otherwise, many small holders could cause every client that sends a
+    // larger value to be closed.
     const bool is_long = now - account->since_.load() >= limits::kLongHoldTime;
     const std::size_t raised = std::min(weight * limits::kLongHoldFactor, weight + limit_ / 8);
     ranked.emplace_back(is_long ? raised : weight, account);
   }
   std::sort(ranked.begin(), ranked.end(), [](const auto& a, const auto& b) { return a.first > b.first; });
   std::size_t leaving = 0;
-  std::size_t shared = 0;  // the weight of the first chosen one that mostly holds shared texts
+  std::size_t shared = 0;  // The weight of the first chosen account that mostly holds shared texts.
   for (const auto& [rank, account] : ranked) {
     const std::size_t weight = account->weight_;
-    // A text is freed only when all have gone that are as far behind.
+    // A shared text is freed only when all clients that lag equally far behind are closed, so choose them
+    // all.
     const bool shares = shared > 0 && account->is_mostly_shared_ && weight >= shared - shared / 8;
     if (!shares && of_clients_ <= clients_max() + leaving) continue;
     if (!shares) leaving += weight;
@@ -72,7 +75,7 @@ void BufferMemory::choose_clients(MonoTime now) {
   }
 }
 
-// Clients that stay just below the limit must not keep large values from the others for ever.
+// Clients that stay just below the limit must not block other clients' large values forever.
 void BufferMemory::choose_hoarder(std::size_t bytes, std::size_t holding, MonoTime now) {
   if (bytes > 2 * message_bytes_max() || of_clients_ <= limit_ / 2) return;
   const std::scoped_lock lock(accounts_mutex_);
@@ -105,7 +108,7 @@ SharedText BufferMemory::share(std::string_view bytes, Use use) {
   SharedText known = find_text(key);
   if (known != nullptr && (known->data() == bytes.data() || *known == bytes) && known->size() == bytes.size())
     return known;
-  // Other loops get the same message at the same time, and wait for this copy.
+  // Other loops receive the same message at the same time. The lock makes them wait for this copy.
   const std::scoped_lock lock(texts_mutex_);
   if (SharedText newer = find_text(key); newer != known && newer != nullptr && *newer == bytes) return newer;
   constexpr std::size_t kNodeBytes = 160;
@@ -153,7 +156,8 @@ void BufferMemory::Account::update(Use use, std::size_t own, std::size_t shared)
   if (weight_ != weight) weight_ = weight;
   if (is_mostly_shared_ != (shared > counted)) is_mostly_shared_ = shared > counted;
   is_empty_ = counted == 0 && weight == 0;
-  // Closing a client whose replies have left meanwhile would free nothing, and lose what it has popped.
+  // If a chosen client's replies have been sent in the meantime, spare it. Closing it would free nothing, and
+  // could lose elements that it has popped.
   if (weight == 0 && is_chosen_) {
     const std::scoped_lock lock(memory_->accounts_mutex_);
     is_chosen_ = false;

@@ -7,22 +7,24 @@ namespace ringhold {
 
 namespace {
 
-// Smaller slices would use up a disk's operations.
+// Smaller slices would use up a disk's quota of operations.
 constexpr std::size_t kDiskSliceBytesMin = 32 * limits::kKiB;
-// A shard lacks a replica while a snapshot is sent, so that gets most of the disk.
+// A shard lacks a replica while a snapshot is being sent, so sending gets a larger share of the disk.
 constexpr std::size_t kSentSliceBytesMin = 256 * limits::kKiB;
 // Clients do not notice a shorter delay, and timers cannot make a shorter pause.
 constexpr std::chrono::microseconds kDiskSliceTimeMin{1000};
 // A slice has stalled if it takes this many times as long as it should.
 constexpr int kDiskStallFactor = 16;
-// A save pauses for this multiple of a slice's time. A stall doubles it, and a second of slices takes 1 off.
+// A save pauses for a multiple of each slice's duration. A stall doubles the factor, and each second of
+// slices without a stall reduces it by 1.
 constexpr double kDiskPauseFactorMin = 0.5;
 constexpr double kDiskPauseFactorMax = 8;
 constexpr std::chrono::microseconds kDiskPauseMax{100'000};
-// After this time without a write of the log, snapshots have the whole disk.
+// After this time without a log write, snapshots may use the whole disk.
 constexpr auto kLogIdleTime = std::chrono::seconds(1);
-// So has a save that handles fewer bytes than this for each byte of the log. It writes and reads its file, so
-// the log grows by at most half of that.
+// A save also gets the whole disk if it handles fewer bytes than this for each byte that is written to the
+// log. A save writes its file and reads it back, so the log grows by at most half of the file's size during
+// the save.
 constexpr std::uint64_t kSavedBytesPerLogByte = 4;
 
 }  // namespace
@@ -38,12 +40,13 @@ struct DiskShare::Reading {
 DiskShare::DiskShare(const World& world)
     : world_(world), slice_bytes_(kDiskSliceBytesMin), pause_factor_(kDiskPauseFactorMin) {}
 
-// A write that has waited for a slice ends after it. It must not count, or slices would make each other grow.
+// A log write that waited for a slice is left out of the average. Otherwise slices would lengthen the
+// average, which would lengthen the slices.
 void DiskShare::record_log_write(MonoTime began) {
   constexpr int kAveragedWrites = 16;
   log_idle_at_ = now() + kLogIdleTime;
   if (slice_ended_ > began) return;
-  // One write that has stalled says little about the next.
+  // Cap the sample, because one stalled write says little about the next.
   const auto took = std::min(now() - began, 2 * slice_time());
   log_write_time_ += (took - log_write_time_) / kAveragedWrites;
 }

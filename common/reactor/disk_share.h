@@ -1,10 +1,10 @@
-// DiskShare: keeps snapshots from delaying the log that is on the same disk.
+// DiskShare: keeps snapshots from delaying writes to a log on the same disk.
 //
-// A write of the log waits for whatever the disk is doing. So while the log is in use, a snapshot is written
-// and read in slices that take little longer than a write of the log does by itself. A save also pauses
-// between slices, and pauses longer after a stall: that is how a disk shows that a quota is used up.
+// A log write has to wait for whatever the disk is doing. So while the log is in use, a snapshot is written
+// and read in slices that take only slightly longer than a log write. A save also pauses between slices. It
+// pauses longer after a stall, because a stall is how a throttled disk shows that its quota is used up.
 //
-// Lives on one loop. No callback follows its destruction.
+// The object lives on one loop. It runs no callback after its destruction.
 #pragma once
 
 #include <chrono>
@@ -20,9 +20,9 @@
 
 namespace ringhold::limits {
 
-// A smaller snapshot is over before slices would help.
+// A smaller snapshot finishes before slicing would help.
 inline constexpr std::uint64_t kSlicedSnapshotBytesMin = 8 * kMiB;
-// A slice is held in memory.
+// The size of a slice is limited because the slice is held in memory.
 inline constexpr std::size_t kDiskSliceBytesMax = 32 * kMiB;
 
 }  // namespace ringhold::limits
@@ -34,16 +34,17 @@ class DiskShare {
   explicit DiskShare(const World& world);
 
   void record_log_bytes(std::uint64_t bytes) { log_bytes_ += bytes; }
-  // A write of the log has ended. `began` is by Clock::listening_time.
+  // Called when a log write has finished. `began` is a value of Clock::listening_time().
   void record_log_write(MonoTime began);
 
-  // One save at a time. It asks begin_slice() for the most bytes that its next operation may have, and
-  // reports the end of that operation. `go_on` is called after the pause, or at once.
+  // Only one save may run at a time. Before each disk operation, the save calls begin_slice(), which returns
+  // the maximum size of the operation. Afterwards it calls end_slice(), which calls `go_on` either
+  // immediately or after a pause.
   void begin_save();
   std::size_t begin_slice();
   void end_slice(std::size_t bytes, std::function<void()> go_on);
 
-  // Disk::read_range for a snapshot that is sent: in slices, without pauses.
+  // read() is Disk::read_range() for a snapshot that is being sent. It reads in slices, but does not pause.
   using ReadDone = std::function<void(Result<std::string>)>;
   void read(const std::string& path, std::uint64_t offset, std::size_t bytes_max, ReadDone done);
 
@@ -55,17 +56,18 @@ class DiskShare {
   bool save_gives_way() const;
   std::chrono::microseconds slice_time() const;
   void record_slice(std::size_t bytes, MonoTime began);
-  // Shared with the disk's callback, which must be copyable.
+  // `reading` is a shared_ptr because the disk's callback must be copyable.
   void read_slice(const std::shared_ptr<Reading>& reading);
 
   World world_;
-  std::chrono::microseconds log_write_time_{0};  // the moving average of those that met no slice
+  // The moving average of the log writes that did not overlap a slice.
+  std::chrono::microseconds log_write_time_{0};
   MonoTime log_idle_at_;
   std::size_t slice_bytes_;
-  MonoTime slice_began_;           // the last one of a save
-  MonoTime slice_ended_;           // the last one of any kind
-  std::uint64_t log_bytes_ = 0;    // since the save began
-  std::uint64_t saved_bytes_ = 0;  // written and read back
+  MonoTime slice_began_;           // The start of the save's last slice.
+  MonoTime slice_ended_;           // The end of the last slice, of a save or of a read.
+  std::uint64_t log_bytes_ = 0;    // The bytes written to the log since the save began.
+  std::uint64_t saved_bytes_ = 0;  // The bytes that the save has written and read back.
   double pause_factor_;
   std::chrono::microseconds pause_owed_{0};
   std::unique_ptr<Timer> pause_;

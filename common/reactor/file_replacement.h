@@ -1,6 +1,6 @@
-// FileReplacement: how a program puts a new file into the place of an old one. A symbolic link stays one, and
-// the file that it leads to keeps who may use it (common/disk/file_access.h). A file that did not exist is
-// for its owner alone.
+// FileReplacement: atomically replaces a file with a new version. A symbolic link is preserved, and the file
+// that it points to keeps its permissions (common/disk/file_access.h). A file that did not exist before is
+// accessible only to its owner.
 //
 // The caller creates, writes and syncs aside(), and then calls commit().
 #pragma once
@@ -17,11 +17,12 @@ class FileReplacement {
   FileReplacement(Disk& disk, const std::string& path, const std::string& suffix = ".new")
       : disk_(&disk), target_(disk.follow_links(path)), aside_(target_ + suffix) {}
 
-  // Where the file really is, and the temporary name beside it.
+  // target() is the file's real path after following links. aside() is the temporary path next to it.
   const std::string& target() const { return target_; }
   const std::string& aside() const { return aside_; }
 
-  // Atomic and durable, as Disk::rename_file. This object need not outlive the call.
+  // Renames the temporary file atomically and durably, like Disk::rename_file(). This object need not outlive
+  // the call.
   void commit(DiskDone done) const {
     disk_->copy_access(target_, aside_);
     disk_->rename_file(aside_, target_, std::move(done));

@@ -36,7 +36,8 @@ LocalNetwork::LocalNetwork(const World& outer)
 Result<std::unique_ptr<Listener>> LocalNetwork::listen(const Address& address, const ListenOptions& options,
                                                        AcceptHandler& handler) {
   Result<std::unique_ptr<Listener>> listener = outer_.network.listen(address, options, handler);
-  // A local link has the role of a server, which nobody has at a port without certificates.
+  // A local link has the role of a server. A port without client certificates must not grant that role, so it
+  // gets no local links.
   if (!listener || !options.asks_for_certificate) return listener;
   return std::unique_ptr<Listener>(std::make_unique<LocalListener>(*this, std::move(*listener), handler));
 }

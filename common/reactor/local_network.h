@@ -1,8 +1,9 @@
-// LocalNetwork: a Network on which links to a listener of the same loop are buffers in memory, without TLS
-// and without system calls. All other connections are those of the network that it wraps.
+// LocalNetwork: a Network in which links to a listener on the same loop are in-memory buffers, without TLS or
+// system calls. All other connections go through the wrapped network.
 //
-// It lets a proxy and a data server share a loop. They speak the usual peer protocol, and neither knows where
-// the other one runs. It lives on that loop, and must outlive its listeners; its streams may outlive it.
+// It lets a proxy and a data server share a loop. They use the normal peer protocol, and neither knows where
+// the other runs. The object lives on that loop. It must outlive its listeners, but its streams may outlive
+// it.
 #pragma once
 
 #include <map>
@@ -17,14 +18,14 @@ class LocalStreamHub;
 
 class LocalNetwork final : public Network {
  public:
-  // It shares the --buffer-memory of `outer`.
+  // The new network shares the BufferMemory of `outer`.
   explicit LocalNetwork(const World& outer);
   LocalNetwork(const LocalNetwork&) = delete;
   LocalNetwork& operator=(const LocalNetwork&) = delete;
 
-  // The same world with this network.
+  // Returns the outer World with this object as its network.
   World world() { return {outer_.clock, outer_.rng, outer_.scheduler, *this, outer_.disk}; }
-  // Links to `advertised` go to the listener at `listening`, too.
+  // Makes links to `advertised` also go to the local listener at `listening`.
   void add_alias(const Address& advertised, const Address& listening) { aliases_[advertised] = listening; }
 
   Result<std::unique_ptr<Listener>> listen(const Address& address, const ListenOptions& options,
@@ -37,11 +38,11 @@ class LocalNetwork final : public Network {
  private:
   class LocalListener;
 
-  // Null if the connection must use the outer network.
+  // Returns null if the connection must use the outer network.
   std::unique_ptr<Stream> connect_locally(const Address& address, Protocol protocol, StreamHandler& handler);
 
   World outer_;
-  std::shared_ptr<LocalStreamHub> hub_;  // shared with the streams
+  std::shared_ptr<LocalStreamHub> hub_;  // The streams co-own the hub.
   std::map<Address, Address> aliases_;
   std::map<Address, LocalListener*> listeners_;
 };

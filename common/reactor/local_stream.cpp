@@ -52,13 +52,13 @@ void LocalStreamHub::run_round() {
     stream->deliver();
   }
   delivering_.clear();
-  // Only now, when it is known how much of the turn this round has used.
+  // The next round is planned only now, because it depends on how much of the turn this round has used.
   is_round_planned_ = false;
   if (!flushed_.empty()) plan_round();
 }
 
-// Nobody can listen while the loop computes, so a busy signal is sent when the long turn is over. A timer
-// does that, because it fires before the deadlines that have passed later in that turn.
+// The other end cannot receive anything while the shared loop is busy, so the busy signal is sent after the
+// long turn. A timer sends it, because that timer fires before any timeouts that expired later in the turn.
 void LocalStreamHub::add_signalling(LocalStream& stream) {
   if (std::ranges::find(signalling_, &stream) == signalling_.end()) signalling_.push_back(&stream);
   if (busy_timer_ != nullptr) return;
@@ -117,7 +117,7 @@ void LocalStream::connect(const Target& target) {
 
 bool LocalStream::reserve(std::size_t bytes) {
   if (state_ == State::kClosed) return false;
-  flush();  // the delivery counts the buffers, and so ends the reservation
+  flush();  // The delivery recounts the buffers, which ends the reservation.
   return account_.reserve(bytes);
 }
 
@@ -127,7 +127,8 @@ void LocalStream::count_memory() {
                  input_.capacity() + output_.capacity() + held(), 0);
 }
 
-// A busy link keeps its buffers, which would otherwise grow and be copied in each turn. A ping frees them.
+// Frees buffers that are much larger than their recent use. A busy link keeps its buffers, which would
+// otherwise be regrown in each turn. On an idle link, the next ping frees them.
 void LocalStream::trim_buffers(std::size_t sent_bytes) {
   const auto trim = [](ByteBuffer& buffer, std::size_t used) {
     if (buffer.capacity() > std::clamp(16 * used, limits::kCountedStepBytes / 4, limits::kTurnBytesMax))
@@ -167,7 +168,7 @@ void LocalStream::deliver() {
   note_if_high();
   std::size_t sent = 0;
   while (!output_.empty() && other_ != nullptr && other_->has_room()) {
-    // Each stream gets to send something, however much the others have sent in this turn.
+    // Each stream may send at least one chunk, however much other streams have sent in this turn.
     if (sent > 0 && hub_->bytes_ >= limits::kTurnBytesMax) {
       flush();
       break;
@@ -220,7 +221,7 @@ void LocalStream::wake_other() {
   if (other_ != nullptr && !other_->output_.empty() && has_room()) other_->flush();
 }
 
-// --- the end ---
+// --- closing ---
 
 void LocalStream::close() {
   if (state_ == State::kConnecting) return abort();
@@ -235,7 +236,7 @@ void LocalStream::abort() {
   finish(kClosedHere);
 }
 
-// An owner that has paused reading has not seen all of its input yet.
+// If the owner has paused reading, it has not seen all its input yet, so it gets time to do so.
 void LocalStream::on_other_gone() {
   other_ = nullptr;
   state_ == State::kOpen&& is_paused_ ? finish_at_timeout(kClosedThere) : finish(kClosedThere);
@@ -250,7 +251,7 @@ void LocalStream::finish(const char* why) {
   if (std::exchange(state_, State::kClosed) == State::kClosed) return;
   close_timer_.reset();
   detach();
-  // Deferred, because the owner may be on the stack, and may be in the middle of its input.
+  // This is deferred, because the owner may be on the call stack in the middle of processing its input.
   hub_->scheduler_.defer(guard_.wrap([this, why] {
     input_ = {};
     output_ = {};

@@ -1,12 +1,12 @@
 // LocalStream: one end of a link whose other end is on the same loop. LocalNetwork creates them.
 //
-// At the end of a turn, the output of one end is copied into the input of the other, whose handler is called
-// at once. So a command and its reply need no further turn. In all else it behaves like a socket: input comes
-// in pieces of limits::kReadChunkBytes, a paused reader holds the writer back, and both buffers count towards
-// --buffer-memory.
+// At the end of a loop turn, the output of one end is copied into the input of the other end, whose handler
+// is called immediately. So a command and its reply need no extra turn. Otherwise the stream behaves like a
+// socket: input arrives in pieces of limits::kReadChunkBytes, a paused reader blocks the writer, and both
+// buffers count towards --buffer-memory.
 //
-// It fails only when one end is closed, aborted or destroyed, or if the listener has gone before the link was
-// accepted.
+// The stream fails only if one end is closed, aborted or destroyed, or if the listener is destroyed before it
+// has accepted the link.
 #pragma once
 
 #include <cstddef>
@@ -27,8 +27,8 @@ class LocalStream;
 // Decides when the local streams of one loop deliver their output.
 class LocalStreamHub : public std::enable_shared_from_this<LocalStreamHub> {
  public:
-  // A delivery causes replies, which cause further commands. After so many rounds of that, or after
-  // limits::kTurnBytesMax, the rest waits until the loop has looked at its sockets and timers.
+  // A delivery causes replies, which cause further commands. After this many rounds, or after
+  // limits::kTurnBytesMax bytes, further deliveries wait until the loop has polled its sockets and timers.
   static constexpr std::size_t kRoundsPerTurnMax = 16;
 
   explicit LocalStreamHub(const World& world);
@@ -47,29 +47,30 @@ class LocalStreamHub : public std::enable_shared_from_this<LocalStreamHub> {
   Scheduler& scheduler_;
   std::shared_ptr<BufferMemory> memory_;
 
-  std::vector<LocalStream*> flushed_;     // for the next round
-  std::vector<LocalStream*> delivering_;  // in this round; null where one has been destroyed
+  std::vector<LocalStream*> flushed_;  // The streams to deliver in the next round.
+  // The streams of the current round. A destroyed stream's entry is null.
+  std::vector<LocalStream*> delivering_;
   bool is_round_planned_ = false;
-  MonoTime turn_{};  // which the next two belong to
+  MonoTime turn_{};  // The loop turn to which rounds_ and bytes_ refer.
   std::size_t rounds_ = 0;
   std::size_t bytes_ = 0;
 
   std::vector<LocalStream*> signalling_;
   std::unique_ptr<Timer> busy_timer_;
-  std::chrono::microseconds busy_time_{0};  // of the loop, when that timer last fired
+  std::chrono::microseconds busy_time_{0};  // The loop's Clock::busy_time() when busy_timer_ last fired.
 };
 
 class LocalStream final : public Stream {
  public:
   struct Target {
     AcceptHandler* handler;
-    Guard::Watch listener;  // expires when it no longer accepts
+    Guard::Watch listener;  // Expires when the listener stops accepting.
   };
 
   LocalStream(std::shared_ptr<LocalStreamHub> hub, Address peer, StreamHandler* handler);
   ~LocalStream() override;
 
-  // Creates the other end later, and hands it to the target.
+  // Creates the other end asynchronously, and passes it to the target's handler.
   void connect(const Target& target);
 
   void set_handler(StreamHandler* handler) override { handler_ = handler; }
@@ -104,12 +105,12 @@ class LocalStream final : public Stream {
   std::shared_ptr<LocalStreamHub> hub_;
   PeerInfo peer_;
   StreamHandler* handler_;
-  LocalStream* other_ = nullptr;  // null before the link is accepted, and after either end has finished
+  LocalStream* other_ = nullptr;  // Null before the link is accepted, and after either end has finished.
   State state_ = State::kConnecting;
   BufferMemory::Account account_;
   std::unique_ptr<Timer> close_timer_;
   std::string busy_signal_;
-  std::size_t received_bytes_ = 0;  // since the buffers were last trimmed
+  std::size_t received_bytes_ = 0;  // The bytes received since the buffers were last trimmed.
   bool is_flushed_ = false;
   bool is_paused_ = false;
   bool was_high_ = false;

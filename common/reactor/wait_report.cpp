@@ -33,7 +33,8 @@ MonoTime WaitReport::first_seen(WaitName name, std::uint64_t instance) {
   return clock_.turn_time();
 }
 
-// No tick runs during a long turn, so this wait is reported when it is over. The start is not a wait.
+// No tick runs during a long loop turn, so this wait is reported after it has ended. The time before the
+// first tick is start-up, and is not reported.
 void WaitReport::add_busy_time() {
   const auto before = std::exchange(busy_time_, clock_.busy_time());
   if (!before) return;

@@ -1,8 +1,8 @@
-// WaitReport: collects, at a periodic tick, what has been waiting for long on one loop.
+// WaitReport: collects the long waits of one event loop at each periodic tick.
 //
-// Whatever makes others wait has a method `void report_waits(WaitReport&) const`, which adds its oldest wait
-// of each kind. It is only asked, so a wait costs nothing when it begins or ends. Clients that wait by their
-// own wish, as in BLPOP, are not reported.
+// Each component that can make others wait has a method `void report_waits(WaitReport&) const`, which adds
+// its oldest wait of each kind. Components are polled, so beginning or ending a wait costs nothing. Clients
+// that block by their own choice, as in BLPOP, are not reported.
 //
 //   if (!queue_.empty()) waits.add(WaitName("fence"), queue_.front().since, "{} slots are fenced", count);
 //
@@ -23,35 +23,36 @@
 
 namespace ringhold {
 
-// A literal of lower-case words with hyphens. It is a label of a metric, so it never changes.
+// The name of a wait: a literal of lower-case words with hyphens. It is a metric label, so never change a
+// name.
 struct WaitName {
   explicit consteval WaitName(const char* literal) : text(literal) {}
   std::string_view text;
 };
 
-// Keeps one wait per name, the longest, and keeps `waits` sorted with the longest first.
+// Adds `wait` to `waits`. Only the longest wait of each name is kept, and `waits` stays sorted longest first.
 void merge_wait(std::vector<LongWait>& waits, LongWait wait);
 
 class WaitReport {
  public:
   explicit WaitReport(const Clock& clock) : clock_(clock) {}
 
-  // Something has waited since that time. The reason is formatted only if that is long.
+  // Reports a wait that began at `since`. The reason is formatted only if the wait is long.
   template <typename... Args>
   void add(WaitName name, MonoTime since, fmt::format_string<Args...> reason, Args&&... args) {
     if (clock_.turn_time() - since >= limits::kLongWait)
       add_long(name, since, fmt::format(reason, std::forward<Args>(args)...));
   }
-  // For an owner that keeps no time: the wait counts from the first of the ticks in a row that have reported
-  // this name with this `instance`. That is any number which changes when the wait has ended and another has
-  // begun, so that many short waits are not taken for a long one.
+  // Like add(), for a component that does not record when its wait began. The wait counts from the first of
+  // the consecutive ticks that reported this name and `instance`. `instance` is any number that changes when
+  // one wait ends and another begins, so that many short waits are not mistaken for one long wait.
   template <typename... Args>
   void add_ongoing(WaitName name, std::uint64_t instance, fmt::format_string<Args...> reason,
                    Args&&... args) {
     add(name, first_seen(name, instance), reason, std::forward<Args>(args)...);
   }
 
-  // Ends a tick: returns its long waits, the longest first.
+  // Ends a tick, and returns its long waits, longest first.
   std::vector<LongWait> take();
 
  private:
@@ -59,7 +60,7 @@ class WaitReport {
     std::string_view name;
     std::uint64_t instance = 0;
     MonoTime since{};
-    bool is_reported = false;  // in this tick
+    bool is_reported = false;  // True if the wait was reported in the current tick.
   };
 
   void add_long(WaitName name, MonoTime since, std::string reason);
@@ -69,7 +70,7 @@ class WaitReport {
   const Clock& clock_;
   std::vector<LongWait> waits_;
   std::vector<Ongoing> ongoing_;
-  std::optional<std::chrono::microseconds> busy_time_;  // the clock's, at the last tick
+  std::optional<std::chrono::microseconds> busy_time_;  // Clock::busy_time() at the last tick.
 };
 
 }  // namespace ringhold

@@ -1,4 +1,5 @@
-// Classifies errors by their text, which begins with the code: no '-', no CRLF.
+// Classifies error replies by their text. The text begins with the error code, and has no leading '-' or
+// trailing CRLF.
 #pragma once
 
 #include <cstdint>
@@ -26,8 +27,8 @@ enum class ErrorKind : std::uint8_t {
   kOther,
   kMemoryFull,
   kBuffersFull,
-  kRequestTooLarge,  // for a server's --buffer-memory
-  kTooLarge,         // for any other limit
+  kRequestTooLarge,  // The request exceeds a server's --buffer-memory.
+  kTooLarge,         // The request exceeds any other limit.
   kReplyTooLarge,
   kScriptRunning,
   kDirectoryLost,
@@ -46,21 +47,22 @@ enum class ErrorKind : std::uint8_t {
   kSaveFailed,
   kValueLost,
   kTargetFull,
-  kOutdatedPart,  // never from a shard: see Scatter::outdated
+  kOutdatedPart,  // No shard returns this kind. See Scatter::outdated.
 };
-// How an older server replies to an option that it does not know.
+// The reply of an older server to an option that it does not know.
 inline constexpr std::string_view kSyntaxErrorReply = "-ERR syntax error\r\n";
-// LoadJob::error after an eviction or a flush in a merge. Loading again helps.
+// The value of LoadJob::error if an eviction or a flush interfered with a merging load. Loading again fixes
+// it.
 inline constexpr std::string_view kLoadValueLost = "a large value was removed while its parts were arriving";
 inline constexpr std::string_view kTargetIsFull = "is full (--max-memory)";
-// Redis has this code for a full disk, and released proxies and libraries know it as a refusal.
+// Redis uses the code MISCONF for a full disk, and released proxies and libraries recognise it as a refusal.
 inline constexpr std::string_view kDiskIsFull =
     "MISCONF the disk of this shard is full, so it only reads and deletes; make room on the disk";
 inline constexpr std::string_view kDiskReserveIsUsedUp =
     "MISCONF the disk of this shard is full, and its reserve is used up; make room on the disk";
 
-// The first match counts. Redis and released versions of Ringhold give many errors no code of their own, so
-// only the sentence identifies them. Give a new error a code instead.
+// The first matching prefix wins. Redis and released versions of Ringhold give many errors no distinct code,
+// so only the message identifies them. Give any new error its own code instead.
 inline ErrorKind kind_of_error(std::string_view error) {
   static constexpr std::pair<std::string_view, ErrorKind> kPrefixes[] = {
       {text_of_error(kNoBufferMemory), ErrorKind::kBuffersFull},

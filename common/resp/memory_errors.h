@@ -1,4 +1,4 @@
-// The errors of a client for which --buffer-memory has no room, as complete replies.
+// The complete error replies for requests and replies that do not fit into --buffer-memory.
 #pragma once
 
 #include <string_view>
@@ -10,14 +10,14 @@ inline constexpr std::string_view kNoBufferMemory =
 inline constexpr std::string_view kRequestBeyondBufferMemory =
     "-ERR a command to a shard is too large for its server's --buffer-memory; it was not executed\r\n";
 
-// Replaces a reply that has no room.
+// Returns the error that replaces a reply which does not fit.
 constexpr std::string_view reply_too_large(bool has_changed_nothing) {
   return has_changed_nothing
              ? "-ERR the reply is too large; ask for less at a time\r\n"
              : "-ERR the command was executed, but its reply is too large; ask for less at a time\r\n";
 }
 
-// The text of an error reply, as ReplyWriter::error takes it.
+// Strips the '-' and CRLF from an error reply, which gives the text that ReplyWriter::error() takes.
 constexpr std::string_view text_of_error(std::string_view reply) {
   return reply.substr(1, reply.size() - 3);
 }

@@ -31,7 +31,7 @@ Result<void> CertificateFiles::load() {
   Result<TlsMaterial> material = TlsContext::read_material(options_.files);
   if (!material) return material.error();
   if (context_ != nullptr && *material == context_->material()) return {};
-  // This is the clock by which OpenSSL judges the dates.
+  // Use the system clock, because OpenSSL checks validity dates against it.
   const std::int64_t now_s = std::time(nullptr);
   if (refusal_ && refusal_->material == *material && refusal_->from_s <= now_s && now_s < refusal_->until_s)
     return refusal_->why;
@@ -59,7 +59,8 @@ Result<void> CertificateFiles::take(const TlsMaterial& material) {
   return {};
 }
 
-// Clients and servers.json may use any name of the previous certificate, and this process cannot know which.
+// Warns of host names that the new certificate lacks. Clients and servers.json may use any name of the
+// previous certificate, and this process cannot know which.
 void CertificateFiles::warn_of_lost_hosts(const TlsContext& next) {
   X509* certificate = SSL_CTX_get0_certificate(next.client());
   if (certificate == nullptr) return;
@@ -72,7 +73,7 @@ void CertificateFiles::warn_of_lost_hosts(const TlsContext& next) {
       options_.files.cert_file, fmt::join(lost, ", ")));
 }
 
-// The next time at which a certificate becomes valid or expires, among the refused ones and those in use.
+// Returns the next time at which a refused certificate, or a certificate in use, becomes valid or expires.
 std::int64_t CertificateFiles::next_date(const TlsMaterial& material, std::int64_t now_s) const {
   std::int64_t next_s = std::numeric_limits<std::int64_t>::max();
   const auto consider = [&next_s, now_s](std::int64_t date_s) {

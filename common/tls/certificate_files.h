@@ -1,8 +1,9 @@
-// CertificateFiles: the files of --cert, --key and --ca of a program that runs for long, and the TlsContext
-// that was last made from them. The start and every reload go through load(), so they check the same things.
+// CertificateFiles: the --cert, --key and --ca files of a long-running program, and the TlsContext that was
+// last built from them. Start-up and every reload use load(), so they apply the same checks.
 //
-// A certificate that peers will refuse is loaded at the start with a warning, because it may still serve
-// clients. Later it does not replace a better one: see reason_to_keep. Used by one thread.
+// At start-up, a certificate that peers will refuse is loaded with a warning, because it may still work for
+// clients. On a reload, such a certificate does not replace a better one (see reason_to_keep()). The class is
+// not thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -22,30 +23,33 @@ class CertificateFiles {
   struct Options {
     TlsOptions files;
     CertificateNeeds needs = {};
-    // What the program cannot run with. Its error ends the start, and refuses a reload. May be null.
+    // An optional check for conditions that the program requires. If it fails, start-up fails or the reload
+    // is refused.
     std::function<Result<void>(const TlsContext&)> check = nullptr;
-    // Gets the warnings about files that are loaded all the same. Null: they go to the log.
+    // Receives warnings about files that are loaded despite a flaw. If it is null, warnings go to the log.
     std::function<void(const std::string&)> warn = nullptr;
-    // Warnings wait for release_warnings(), so that a start that fails for another reason says only that.
+    // If true, warnings are held back until release_warnings(), so that a start-up that fails for another
+    // reason reports only that reason.
     bool holds_warnings = false;
   };
 
   explicit CertificateFiles(Options options);
 
-  // Reads the files, and replaces context() if their content is new. After an error, context() is unchanged.
-  // A call that finds the same content as the call before costs little more than reading it.
+  // Reads the files, and replaces context() if their content has changed. After an error, context() is
+  // unchanged. If the content is the same as in the previous call, the call costs little more than reading
+  // the files.
   Result<void> load();
   void release_warnings();
-  // Null until load() has succeeded.
+  // Returns null until load() has succeeded.
   const TlsContextPtr& context() const { return context_; }
   const TlsOptions& files() const { return options_.files; }
 
  private:
-  // The verdict on some content holds until one of the certificates becomes valid or expires.
+  // A cached refusal of some file content. It holds until one of the certificates becomes valid or expires.
   struct Refusal {
     TlsMaterial material;
     Error why;
-    std::int64_t from_s = 0;  // Unix time
+    std::int64_t from_s = 0;  // `from_s` and `until_s` are Unix times.
     std::int64_t until_s = 0;
   };
 

@@ -17,8 +17,9 @@ namespace {
 
 using FlawKind = CertificateFlaw::Kind;
 
-// Connects the context to itself in memory, and returns why that fails; empty if it works. This finds what a
-// check of the chain cannot, such as a curve that TLS 1.3 does not have.
+// Connects the context to itself in memory. Returns the reason why the handshake fails, or an empty string if
+// it succeeds. This finds problems that verifying the chain cannot, such as a curve that TLS 1.3 does not
+// support.
 std::string why_handshake_fails(const TlsContext& context, const std::string& host) {
   using Status = TlsSession::Status;
   // TLS 1.3 needs two round trips, and one more if the server asks for another key share.
@@ -49,7 +50,8 @@ std::string_view consequence_of(FlawKind kind, const CertificateNeeds& needs) {
   return "other servers will not connect to this one";
 }
 
-// A server can have such a flaw and still serve its clients: they may trust other CAs than it does.
+// Returns true for flaws that affect only connections between servers. Clients may still work, for example
+// because they trust other CAs.
 bool concerns_only_servers(FlawKind kind) {
   return kind == FlawKind::kIssuer || kind == FlawKind::kClientUse || kind == FlawKind::kRole;
 }
@@ -88,7 +90,7 @@ std::vector<CertificateFlaw> find_flaws(const TlsContext& context, const std::st
 }
 
 const CertificateFlaw* reason_to_keep(const CertificateChange& change, const CertificateNeeds& needs) {
-  // Nobody accepts the present certificate, so there is nothing to lose.
+  // No peer accepts the current certificate, so switching cannot make things worse.
   if (has_flaw(change.present, FlawKind::kDates)) return nullptr;
   const bool serves_only_clients = needs.serves && std::any_of(change.present.begin(), change.present.end(),
                                                                [](const CertificateFlaw& flaw) {

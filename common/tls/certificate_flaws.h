@@ -1,4 +1,4 @@
-// Finds out, when a certificate is loaded, whether its peers will refuse it.
+// Checks, when a certificate is loaded, whether peers will refuse it.
 #pragma once
 
 #include <string>
@@ -10,25 +10,27 @@
 
 namespace ringhold {
 
-// What a program's peers expect of its certificate.
+// The requirements that a program's peers place on its certificate.
 struct CertificateNeeds {
-  bool serves = false;      // false: the program only connects
-  Role role = Role::kNone;  // at least this one
-  std::string host = {};    // under which peers connect to it; empty if that is not known
+  bool serves = false;      // False if the program only makes outgoing connections.
+  Role role = Role::kNone;  // The minimum role.
+  std::string host = {};    // The host name that peers connect to, or empty if it is unknown.
 };
 
-// The flaws at this moment, each as a whole sentence for the log. `file` is the certificate's path.
+// Returns the certificate's current flaws, each with a complete sentence for the log. `file` is the
+// certificate's path.
 std::vector<CertificateFlaw> find_flaws(const TlsContext& context, const std::string& file,
                                         const CertificateNeeds& needs);
 
-// The flaws of the files in use, and of those that would replace them.
+// The flaws of the files in use, and of the files that would replace them.
 struct CertificateChange {
   const std::vector<CertificateFlaw>& present;
   const std::vector<CertificateFlaw>& next;
-  bool is_same_certificate = false;  // only the CAs have changed
+  bool is_same_certificate = false;  // True if only the CAs have changed.
 };
 
-// The flaw for which a running process keeps the files that it has, or null if it should take the next ones.
+// Returns the flaw because of which a running process should keep its current files, or null if it should
+// switch to the new files.
 const CertificateFlaw* reason_to_keep(const CertificateChange& change, const CertificateNeeds& needs);
 
 }  // namespace ringhold

@@ -1,5 +1,5 @@
-// What the first bytes of a connection show before any cryptography is spent on them. Nothing is verified
-// yet.
+// Inspects the first bytes of a connection before any cryptographic work is spent on it. The bytes are not
+// authenticated.
 #pragma once
 
 #include <cstddef>
@@ -9,12 +9,13 @@
 
 namespace ringhold {
 
-// Whether they offer the peer protocol, as a link from another server does.
+// Returns true if the bytes offer the peer protocol, as a link from another server does.
 inline bool offers_peer_protocol(std::string_view bytes) {
   return bytes.find(alpn_offer(Protocol::kPeer)) != std::string_view::npos;
 }
 
-// Whether they are one ordinary ClientHello in one record, and announce no further message (RFC 8446, 5.1).
+// Returns true if the bytes are exactly one ordinary ClientHello in one record, with no further message (RFC
+// 8446, section 5.1).
 inline bool is_lone_client_hello(std::string_view bytes) {
   constexpr std::size_t kRecordHead = 5;
   constexpr std::size_t kBothHeads = 9;

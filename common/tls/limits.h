@@ -5,12 +5,13 @@
 
 namespace ringhold::limits {
 
-// A connection whose client has ended its sending side is closed when it has carried no reply for this long:
-// the client may have gone. Twice as long as a server may be busy (kBusyMax).
+// If a client has shut down its sending side, its connection is closed after this time without a reply,
+// because the client may be gone. This is twice as long as a server may be busy (kBusyMax).
 inline constexpr auto kHalfClosedTimeout = std::chrono::seconds(60);
 
-// When a process gets a certificate from another CA, it renews one link in this time, which is enough
-// for the one before to be back. A process with many links goes faster, so that all take kLinkRenewalTimeMax.
+// When a process gets a certificate from another CA, it reconnects one link in each pause, which gives the
+// previous link time to come back. A process with many links shortens the pause, so that all links are
+// renewed within kLinkRenewalTimeMax.
 inline constexpr std::chrono::microseconds kLinkRenewalPause = std::chrono::milliseconds(200);
 inline constexpr std::chrono::microseconds kLinkRenewalTimeMax = std::chrono::seconds(20);
 

@@ -1,7 +1,8 @@
-// TrustCheck: whether a new TlsContext would accept the certificates of connections that are open already.
+// TrustCheck: checks whether a new TlsContext would accept the certificates of connections that are already
+// open.
 //
-// Thousands of connections show the same few certificates, so each is verified once. Dates do not count: a
-// connection may outlast its certificate.
+// Thousands of connections present the same few certificates, so each certificate is verified only once.
+// Validity dates are ignored, because a connection may outlast its certificate.
 #pragma once
 
 #include <map>
@@ -13,7 +14,7 @@ namespace ringhold {
 
 class TrustCheck {
  public:
-  // `context` must outlive it.
+  // `context` must outlive this object.
   explicit TrustCheck(const TlsContext& context) : context_(context) {}
 
   // `intermediates` may be null.
@@ -21,7 +22,8 @@ class TrustCheck {
 
  private:
   const TlsContext& context_;
-  std::map<std::string, bool> verdicts_;  // by a certificate's digest, and whether it came with intermediates
+  // The key is a certificate's digest, plus a character that says whether it came with intermediates.
+  std::map<std::string, bool> verdicts_;
 };
 
 }  // namespace ringhold

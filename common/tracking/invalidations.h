@@ -1,8 +1,8 @@
-// Invalidations: the keys that have changed, as a shard sends them.
+// The encoding in which a shard reports changed keys for client-side caching.
 //
 //   for each key: database u8 | writer varint | name with its length
 //
-// No key at all says that every key is invalid.
+// An empty list means that all keys are invalid.
 #pragma once
 
 #include <cstdint>
@@ -17,11 +17,11 @@ namespace ringhold {
 struct Invalidation {
   Database database;
   std::string_view key;
-  std::uint64_t writer = 0;  // the id of the client that has changed it, if that has asked for NOLOOP
+  std::uint64_t writer = 0;  // The id of the client that changed the key, if that client uses NOLOOP.
 };
 
 void append_invalidation(ByteBuffer& out, const Invalidation& invalidation);
-// Empty if every key is invalid, which malformed bytes also mean.
+// An empty result means that all keys are invalid. Malformed input also yields an empty result.
 std::vector<Invalidation> decode_invalidations(std::string_view bytes);
 
 }  // namespace ringhold

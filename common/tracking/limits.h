@@ -5,12 +5,13 @@
 
 namespace ringhold::limits {
 
-// Of each table, for about 350,000 short keys. Beyond it, the oldest entries are invalidated.
+// The size of each tracking table, which is enough for about 350,000 short keys. Beyond it, the oldest
+// entries are invalidated.
 inline constinit Knob kTrackingTableBytesMax = 64 * kMiB;
-// Each is a request that every leader holds, and compares with every changed key.
+// Each BCAST prefix is a subscription that every leader holds and compares with every changed key.
 inline constexpr std::size_t kTrackingPrefixesMax = 1000;
-// A link with this much unsent gets no more broadcasts and lines of MONITOR. A turn that changes more names
-// than this broadcasts that everything is invalid.
+// A link with this much unsent output gets no more broadcasts or MONITOR lines. If the names of the keys that
+// change in one loop turn exceed this size, the broadcast invalidates all keys instead.
 inline constexpr std::size_t kFeedBytesMax = 8 * kMiB;
 inline constexpr std::size_t kMonitorLineBytesMax = kKiB;
 

@@ -1,11 +1,12 @@
-// The keys that are tracked for a command. The client's process and the shard must agree on them.
+// Determines the keys that are tracked for a command. The client's process and the shard must agree on these
+// keys.
 #pragma once
 
 #include "common/command/envelopes.h"
 
 namespace ringhold {
 
-// Calls visit(key) for the keys of reads, and for those that scripts declare.
+// Calls visit(key) for each key of a read-only command, and for each key that a script declares.
 template <typename Visit>
 void for_each_read_key(const CommandRow& row, std::span<const std::string_view> args, const Visit& visit) {
   thread_local std::vector<std::uint32_t> positions;

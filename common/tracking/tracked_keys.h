@@ -11,10 +11,10 @@ namespace ringhold {
 
 class TrackedKeys {
  public:
-  // A client with CLIENT TRACKING. Its callbacks must not use this table.
+  // The interface of a client that uses CLIENT TRACKING. Its methods must not call back into TrackedKeys.
   class Cache {
    public:
-    // `mark`: that of its last read of the key.
+    // `mark` identifies the client's last read of the key (see ReplyQueue::mark).
     virtual void invalidate(std::string_view key, std::uint64_t mark) = 0;
     virtual void invalidate_all() = 0;
 
@@ -28,9 +28,10 @@ class TrackedKeys {
     table_.add(database, key, client);
   }
 
-  // Takes what a shard has sent: see invalidations.h.
+  // Handles invalidations from a shard, encoded as in invalidations.h.
   void on_invalidations(std::string_view encoded);
-  // For slots whose changes may go unreported.
+  // Invalidates all keys in the slots that pass `test`. Use it when changes in those slots might go
+  // unreported.
   void invalidate_slots(const TrackingTable::SlotTest& test) { table_.remove_if(test, tell_readers_); }
   void count_in(BufferMemory& memory, std::size_t tables) { table_.count_in(memory, tables); }
   void set_keys_max(std::size_t keys) { table_.set_keys_max(keys); }

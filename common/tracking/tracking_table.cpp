@@ -7,7 +7,7 @@
 namespace ringhold {
 
 std::size_t TrackingTable::bytes() const {
-  constexpr std::size_t kNodeBytes = 80;  // of the list and the index
+  constexpr std::size_t kNodeBytes = 80;  // The overhead of a list node and an index node.
   return key_bytes_ + entries_.size() * (sizeof(Entry) + kNodeBytes) + items_ * 2 * sizeof(Reader);
 }
 

@@ -1,5 +1,5 @@
-// TrackingTable: who has read which key. At a shard the readers are links, at the other end clients. Readers
-// that have gone stay in it until their keys leave.
+// TrackingTable: records which readers have read each key. At a shard the readers are links, and at the
+// client's process they are clients. A disconnected reader stays in the table until its keys are removed.
 #pragma once
 
 #include <cstdint>
@@ -22,30 +22,30 @@ class TrackingTable {
  public:
   struct Reader {
     std::uint64_t id = 0;
-    std::uint64_t mark = 0;  // of its last read: see ReplyQueue::mark
+    std::uint64_t mark = 0;  // Identifies the reader's last read of the key. See ReplyQueue::mark.
   };
   struct Entry {
     std::string key;
     Slot slot;
-    std::vector<Reader> readers;  // ascending by id
+    std::vector<Reader> readers;  // Sorted by id.
   };
   using SlotTest = std::function<bool(Slot)>;
-  // Gets an entry that leaves the table. It must not change the table.
+  // A callback for an entry that is being removed. It must not modify the table.
   using Report = std::function<void(const Entry&)>;
 
-  // `on_evicted` gets the oldest entries when the table is full.
+  // `on_evicted` is called for the oldest entries when the table is full.
   explicit TrackingTable(Report on_evicted) : on_evicted_(std::move(on_evicted)) {}
 
   bool empty() const { return entries_.empty(); }
   void add(Database database, std::string_view key, Reader reader);
-  // Null if nobody has read it. Valid until the next change.
+  // Returns null if no reader has read the key. The pointer is valid until the table changes.
   const Entry* find(Database database, std::string_view key) const;
   void remove(const Entry& entry);
   void remove_if(const SlotTest& test, const Report& report);
 
-  // Makes the table count in `memory`, where it shares the room for tracking with so many tables in all.
+  // Charges the table to `memory`. The share for tracking is divided equally among `tables` tables.
   void count_in(BufferMemory& memory, std::size_t tables);
-  // It holds beside limits::kTrackingTableBytesMax. 0 is no limit.
+  // Limits the number of keys, in addition to limits::kTrackingTableBytesMax. 0 means no limit.
   void set_keys_max(std::size_t keys);
   std::size_t keys_max() const { return keys_max_; }
 
@@ -64,13 +64,13 @@ class TrackingTable {
   void evict();
 
   Report on_evicted_;
-  std::list<Entry> entries_;  // the oldest first
+  std::list<Entry> entries_;  // Oldest first.
   std::unordered_map<Name, std::list<Entry>::iterator, NameHash> index_;
-  std::size_t keys_max_ = 1'000'000;  // as in Redis
+  std::size_t keys_max_ = 1'000'000;  // The default matches Redis.
   std::size_t bytes_max_ = SIZE_MAX;
   std::optional<BufferMemory::Reservation> reserved_;
   std::size_t key_bytes_ = 0;
-  std::size_t items_ = 0;  // readers of all entries
+  std::size_t items_ = 0;  // The total number of readers in all entries.
 };
 
 }  // namespace ringhold
