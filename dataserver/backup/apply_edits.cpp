@@ -22,7 +22,7 @@ namespace ringhold {
 
 namespace {
 
-// Before every deadline.
+// A time that precedes every expiry time, so that no key counts as expired.
 constexpr UnixMs kNoTime = 0;
 
 bool edit_string(Store& store, const HashedKey& key, Place& place, const ValueEdit& edit) {
@@ -143,7 +143,8 @@ bool edit_stream_value(CountedHeap& heap, StreamValue& stream, const ValueEdit& 
     case ValueEdit::kAddEntry:
       if (id <= stream.top_id() || !StreamFields::check(edit.value)) return false;
       stream.add(heap, {id, edit.value});
-      // Its kMarks may come with the next piece, and a snapshot in between must be consistent.
+      // The entry's kMarks edit may arrive only with the next piece, and a snapshot taken before then must be
+      // consistent.
       stream.marks.last = std::max(stream.marks.last, id);
       return true;
     case ValueEdit::kRemoveEntry:
@@ -242,7 +243,8 @@ std::optional<EditedKey> read_edited_key(WireReader& in) {
 UnixMs shifted_deadline(UnixMs deadline, UnixMs later, ReleaseLevel level) {
   UnixMs shifted = 0;
   if (!__builtin_add_overflow(deadline, later, &shifted)) return std::max(shifted, kLongAgo);
-  // Replicas of earlier releases let the sum wrap around, and so the key expires.
+  // Replicas of earlier releases let the sum overflow, so that the key expires. An old log must replay in the
+  // same way.
   const bool wraps = level < kLevelOfMovedTimes || broken(Bug::kMovedDeadlineOverflows);
   return wraps ? kLongAgo : std::numeric_limits<UnixMs>::max();
 }

@@ -1,4 +1,5 @@
-// Does to the copy of a value that is moving what was done to the value (store/value_edits.h). Pure.
+// While a large value migrates to another shard, its changes follow it as edits (store/value_edits.h). These
+// functions apply the edits to the copy at the target. The edits of several keys are encoded as:
 //
 //   edits of keys   (u8 database | bytes key | bytes: its edits)...
 #pragma once
@@ -18,14 +19,14 @@ struct EditedKey {
   std::string_view edits;
 };
 void write_edited_key(ByteBuffer& out, const EditedKey& key);
-// Nothing if the bytes are malformed.
+// Returns nullopt if the bytes are malformed.
 std::optional<EditedKey> read_edited_key(WireReader& in);
 
-// A deadline on a clock that is `later` ms ahead, in a log of this level.
+// Converts an expiry time to a clock that is `later` ms ahead. `level` is the level of the shard's log.
 UnixMs shifted_deadline(UnixMs deadline, UnixMs later, ReleaseLevel level);
 
-// No key expires, and times become `later` ms later. False if an edit is malformed or does not fit the value;
-// those before it have been applied.
+// Applies the edits of one key, and adds `later` ms to all times in them. No key expires meanwhile. Returns
+// false if an edit is malformed or does not fit the value. The edits before it remain applied.
 bool apply_edits(Store& store, const EditedKey& key, UnixMs later);
 
 }  // namespace ringhold

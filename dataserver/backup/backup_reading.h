@@ -1,5 +1,5 @@
-// BackupReading: goes through the chunks of one backup file, verifies their order and totals, and hands on
-// their records.
+// BackupReading reads the chunks of one backup file, verifies their order and totals, and passes their
+// records to a callback.
 #pragma once
 
 #include <cstdint>
@@ -16,15 +16,15 @@ class BackupReading {
  public:
   BackupReading(ChunkReader reader, TakeRecord take) : reader_(std::move(reader)), take_(std::move(take)) {}
 
-  // Reads one chunk. Errors say what is wrong, and at which byte. Precondition: !is_finished().
+  // Reads one chunk. An error says what is wrong, and at which byte. Precondition: !is_finished().
   Result<void> next();
   bool is_finished() const { return finished_; }
   const ChunkReader& chunks() const { return reader_; }
-  // Of what has been read so far.
+  // Returns the summary of the chunks that have been read so far.
   BackupSummary& summary() { return summary_; }
 
  private:
-  // A value whose parts are still coming.
+  // A value whose last part has not been read yet.
   struct Open {
     BackupKey about;
     std::string key;

@@ -7,7 +7,7 @@
 
 namespace ringhold {
 
-// Whether the record is a part of a value that was evicted before it was whole.
+// Returns true if the record is part of a value that was evicted before it was complete.
 bool BoundedRestorer::is_dropped(const BackupRecord& record, const HashedKey& key, bool last) {
   if (growing_.empty() && too_large_.empty()) return false;
   const NamedKey name{record.database, record.key};
@@ -28,7 +28,7 @@ Result<void> BoundedRestorer::take(const BackupRecord& record, bool first, bool 
 
   Place place = store_.find(key, 0, Use::kWrite);
   if (!place) return {};
-  // A value needs its rank before it is whole.
+  // Set the attributes now, because an incomplete value must already be ranked for eviction.
   if (place.entry->deadline() != record.deadline) store_.set_deadline(key, place, record.deadline);
   place.entry->set_idle_s(record.idle_s, now_);
   if (!last) growing_.insert({record.database, record.key});

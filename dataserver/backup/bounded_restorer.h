@@ -1,8 +1,9 @@
-// BoundedRestorer: a Restorer that keeps a cache within its memory bound, and keeps the keys that the
-// eviction policy ranks best.
+// BoundedRestorer restores a backup into a cache without exceeding the cache's memory limit. It keeps the
+// keys that the eviction policy values most.
 //
-// A file is in slot order, so sampled eviction would meet the first slots again and again, and take recently
-// used keys from them. Instead, whenever the store is a sixteenth above the bound, it evicts exactly.
+// A backup is in slot order, so sampled eviction would examine the first slots again and again, and evict
+// recently used keys from them. Instead, whenever the store is a sixteenth above the limit, this class ranks
+// all keys and evicts exactly the least valuable.
 #pragma once
 
 #include <cstdint>
@@ -15,14 +16,14 @@ namespace ringhold {
 
 class BoundedRestorer {
  public:
-  // `too_large` has keys that are left out, and gets the evictable ones that alone are above the bound.
+  // Keys in `too_large` are skipped. Evictable values that exceed the limit by themselves are added to it.
   BoundedRestorer(Store& store, UnixMs now, const RestoreBound& bound, std::set<NamedKey>& too_large)
       : store_(store), now_(now), bound_(bound), too_large_(too_large) {}
 
   // See TakeRecord.
   Result<void> take(const BackupRecord& record, bool first, bool last);
-  // Call it after the last record. Returns 0, or the memory that the keys need which may not be evicted, if
-  // that is above the ceiling; then the store is incomplete.
+  // Must be called after the last record. Returns 0 on success. If the keys that may not be evicted exceed
+  // the ceiling, returns the memory that they need, and the store is incomplete.
   std::uint64_t finish();
   std::uint64_t expired() const { return restorer_.expired(); }
 
@@ -35,10 +36,15 @@ class BoundedRestorer {
   const RestoreBound bound_;
   std::set<NamedKey>& too_large_;
   Restorer restorer_{store_, now_};
-  std::set<NamedKey> growing_;                   // values that have got items, and get more parts
-  std::uint64_t evicted_rank_ = UINT64_MAX;      // the lowest of the last eviction
-  std::uint64_t kept_bytes_ = bound_.bytes_max;  // what that has left, but at least the bound
-  std::uint64_t needed_bytes_ = 0;               // once it is not 0, keys are only measured
+  // The values of which some parts have been read, and more parts follow.
+  std::set<NamedKey> growing_;
+  // The lowest rank that the last eviction has removed.
+  std::uint64_t evicted_rank_ = UINT64_MAX;
+  // The size of the store after the last eviction, but at least the limit.
+  std::uint64_t kept_bytes_ = bound_.bytes_max;
+  // The memory that the unevictable keys need, once they exceed the ceiling. From then on, keys are only
+  // measured and not kept.
+  std::uint64_t needed_bytes_ = 0;
 };
 
 }  // namespace ringhold

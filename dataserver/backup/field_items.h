@@ -1,5 +1,5 @@
-// The items of a hash whose fields may have deadlines (ItemForm::has_field_deadlines). They are pairs, as
-// those of any hash, but each field's name is followed by its deadline. Pure.
+// The items of a hash whose fields may expire (ItemForm::has_field_deadlines). As for any hash, the items are
+// pairs of a field and a value, but each field's name is followed by its expiry time:
 //
 //   field   name | i64 deadline, ms, little-endian (-1: none)
 #pragma once
@@ -22,15 +22,16 @@ struct FieldItem {
 };
 
 std::string encode_field_item(const FieldItem& field);
-// Nullopt if it is too short, or its deadline is out of range.
+// Returns nullopt if the item is too short, or if its expiry time is out of range.
 std::optional<FieldItem> decode_field_item(std::string_view item);
 
-// A deadline, or kNoDeadline, on a clock that is `later` ms ahead.
+// Converts an expiry time to a clock that is `later` ms ahead. kNoDeadline stays unchanged.
 UnixMs shifted_field_deadline(UnixMs deadline, UnixMs later);
-// Malformed items stay as they are.
+// Applies shifted_field_deadline() to all fields. Malformed items stay unchanged.
 void shift_field_deadlines(std::vector<std::string>& items, UnixMs later);
 
-// See add_items. Fields that are due are added, too. Precondition: the items are pairs.
+// Like add_items(), for a hash with expiring fields. Expired fields are added, too. Precondition: the number
+// of items is even.
 Result<void> add_timed_fields(Store& store, std::string_view key, const std::vector<std::string>& items,
                               UnixMs now);
 

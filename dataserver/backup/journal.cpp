@@ -15,10 +15,10 @@ namespace ringhold {
 
 namespace {
 
-// How long one write of the journal may take. The reply to a flush waits for it.
+// The longest time that one write of the journal may take. The reply to a flush waits for this write.
 constexpr std::chrono::seconds kJournalPatience{10};
-// The backups that a segment names. Only a series of failed backups reaches this, and of those only the
-// latest can have replaced FILE.
+// The most backups that a segment names. Only a series of failed backups reaches this limit. The oldest of
+// those are dropped, because only a recent one can have replaced FILE.
 constexpr std::size_t kJournalBackupsMax = 16;
 
 }  // namespace
@@ -36,7 +36,7 @@ Journal::Journal(const World& world, const std::string& backup_file)
 
 Result<void> Journal::open(const BackupHeader* backup, const TakeJournalRecord& take) {
   backups_ = {backup == nullptr ? BackupId{} : id_of_backup(*backup)};
-  // A directory that is missing is reported when the first backup fails.
+  // A missing directory is not an error here. It is reported when the first backup fails.
   const Result<PathInfo> directory = world_.disk.inspect_path(directory_);
   if (!directory || directory->kind != PathInfo::Kind::kDirectory) return {};
   const Result<std::vector<std::string>> names = world_.disk.list_directory(directory_);
@@ -156,7 +156,7 @@ void Journal::on_written() {
   patience_timer_->stop();
   const Batch batch = std::move(batches_.front());
   batches_.pop_front();
-  // A backup has made the segment obsolete while it was being created.
+  // Remove the segment if a backup has made it obsolete while it was being created.
   const auto is_its = [&batch](const Segment& segment) { return segment.path == batch.path; };
   if (std::none_of(segments_.begin(), segments_.end(), is_its)) remove(batch.path);
   write_next();
@@ -176,7 +176,7 @@ void Journal::fail(const Error& why) {
   }
 }
 
-// A failure is ignored: a segment that stays does not name the present backup.
+// A failure is harmless, because a leftover segment does not name the current backup, and so is not replayed.
 void Journal::remove(const std::string& path) {
   ++removals_;
   const DiskDone on_synced = guard_.wrap([this](const Result<void>& /*outcome*/) {
@@ -208,7 +208,8 @@ void Journal::on_backup_saved() {
   const auto obsolete_end = has_new_segment_ ? segments_.end() - 1 : segments_.end();
   for (auto segment = segments_.begin(); segment != obsolete_end; ++segment) remove(segment->path);
   segments_.erase(segments_.begin(), obsolete_end);
-  if (!has_new_segment_ && batches_.empty()) file_.reset();  // an open file would keep its space
+  // Close the removed file, because an open file would keep its disk space.
+  if (!has_new_segment_ && batches_.empty()) file_.reset();
   if (!drops_records_) failure_.clear();
 }
 

@@ -1,15 +1,15 @@
-// Journal: records that continue a backup file. A start reads the backup, and then the records that were
-// added after the point in time that the backup shows. README.md has the format.
+// Journal stores the records that continue a backup file. At startup, the server reads the backup, and then
+// the records that were appended after the backup began. README.md describes the format.
 //
-//   append ─▶ queued ─▶ written to FILE.journal-N, and synced ─▶ a later backup is complete ─▶ removed
-//                    └─▶ the disk fails, or takes too long: records are dropped until a later backup is
-//                    complete
+// An appended record is queued, written to a segment FILE.journal-N, and synced. The segment is removed when
+// a later backup is complete. If the disk fails or takes too long, the journal reports a failure until a
+// later backup is complete, and drops records until that backup begins.
 //
-// Each backup that begins starts a new segment. A segment names the backups that it continues: the one in
-// FILE, and those that may replace it. So the two files need no common commit, and a FILE that somebody has
-// replaced is never combined with the records of another.
+// Each backup starts a new segment. A segment names the backups that it continues: the backup in FILE, and
+// any backup in progress that may replace it. So the backup and the journal need no common commit. And if
+// somebody replaces FILE, the new file is never combined with the records of another backup.
 //
-// Owned by the CacheJournal, on the data server's loop.
+// The CacheJournal owns the only instance, which runs on the data server's loop.
 #pragma once
 
 #include <cstdint>
@@ -32,10 +32,11 @@ class Journal {
  public:
   Journal(const World& world, const std::string& backup_file);
 
-  // Passes the records that continue this backup to `take`, and removes the segments of other backups.
-  // `backup` is null if there is no file. Call it once, before the other methods. Errors say what to do.
+  // Passes the records that continue `backup` to `take`, and removes the segments of other backups. `backup`
+  // is null if there is no backup file. Must be called once, before the other methods. An error includes
+  // advice for the operator.
   Result<void> open(const BackupHeader* backup, const TakeJournalRecord& take);
-  // Passes the same records once more. Precondition: nothing was appended.
+  // Passes the same records to `take` again. Precondition: nothing has been appended.
   Result<void> read_again(const TakeJournalRecord& take);
 
   void append(std::string_view record);
@@ -43,19 +44,20 @@ class Journal {
   using Done = std::function<void(const Result<void>&)>;
   void when_synced(Done done);
 
-  // A backup shows the present moment. Its time is raised if it could not be told from an earlier one.
+  // Called when a backup of the current state begins. Increases the header's creation time if the backup
+  // would otherwise have the same id as an earlier backup.
   void on_backup_point(BackupHeader& header);
-  // The backup of the last point has replaced FILE.
+  // Called when the backup that began last has replaced FILE.
   void on_backup_saved();
 
-  // Calls `done` when the obsolete segments are removed, which may be at once.
+  // Calls `done` when the obsolete segments have been removed, which may be immediately.
   void when_removed(std::function<void()> done);
 
-  // Why records were dropped since the last complete backup; empty if none was.
+  // Returns why records were dropped since the last complete backup, or an empty string if none were dropped.
   const std::string& failure() const { return failure_; }
-  // Whether a start would find a backup or a segment.
+  // Returns true if a restart would find a backup or a segment.
   bool has_files() const { return has_files_; }
-  // The size of all segments.
+  // Returns the total size of all segments.
   std::uint64_t bytes() const;
 
  private:
@@ -63,41 +65,45 @@ class Journal {
     std::string path;
     std::uint64_t bytes = 0;
   };
-  // The records of one write, and those who wait for them.
+  // The records of one disk write, and the callbacks that wait for them.
   struct Batch {
     std::string path;
-    std::optional<std::string> head;  // set if the segment has to be created
+    std::optional<std::string> head;  // Set if the segment has to be created first.
     std::vector<std::string> records = {};
     std::vector<Done> waiting = {};
   };
 
-  // Nullopt if the segment does not continue the backup.
+  // Returns nullopt if the segment does not continue the backup.
   Result<std::optional<Segment>> read_segment(const std::string& path, const TakeJournalRecord& take);
   void write_next();
   void write_batch();
   void on_written();
   void fail(const Error& why);
   void remove(const std::string& path);
-  // Makes a callback for the disk, which calls `next` after a success.
+  // Returns a disk callback that calls `next` on success, and fail() on an error.
   DiskDone then(std::function<void()> next);
 
   World world_;
-  std::string prefix_;  // of the segments' paths
+  std::string prefix_;  // The path of a segment without its number.
   std::string directory_;
-  std::vector<BackupId> backups_;  // the one in FILE, and all that were begun after it
+  // The backup in FILE, followed by all backups that began after it.
+  std::vector<BackupId> backups_;
   std::vector<Segment> segments_;
   std::uint64_t next_number_ = 1;
-  bool has_new_segment_ = false;  // the last segment was begun after the last backup point
-  std::deque<Batch> batches_;     // the first one is being written
+  // True if the last segment was started after the last backup began.
+  bool has_new_segment_ = false;
+  // The first batch is the one that is being written.
+  std::deque<Batch> batches_;
   std::unique_ptr<WritableFile> file_;
-  std::uint64_t offset_ = 0;  // in file_
+  std::uint64_t offset_ = 0;  // The write position in `file_`.
   bool has_files_ = false;
-  std::size_t removals_ = 0;  // in progress
+  std::size_t removals_ = 0;  // The number of removals in progress.
   std::function<void()> on_removed_;
   std::string failure_;
-  bool drops_records_ = false;  // from a failure until the next backup point
+  // True from a failure until the next backup begins.
+  bool drops_records_ = false;
   std::unique_ptr<Timer> patience_timer_;
-  Guard writes_;  // ends with a failure
+  Guard writes_;  // Guards the callbacks of writes. A failure replaces the guard, which cancels them.
   Guard guard_;
 };
 

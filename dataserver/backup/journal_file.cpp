@@ -17,9 +17,10 @@ namespace {
 
 constexpr std::uint8_t kJournalVersion = 1;
 constexpr std::size_t kJournalFrameHeadBytes = 24;
-constexpr std::size_t kJournalCheckedBytes = 16;  // of the frame's head
+// The number of bytes in a frame's head that the head's checksum covers.
+constexpr std::size_t kJournalCheckedBytes = 16;
 
-// Returns fewer bytes only at the end of the file.
+// Reads `count` bytes. Returns fewer bytes only at the end of the file.
 Result<std::string> read_journal_bytes(ReadableFile& file, std::size_t count) {
   std::string bytes;
   while (bytes.size() < count) {
@@ -37,8 +38,8 @@ bool is_journal_frame_head(std::string_view bytes, std::uint64_t offset) {
              load_fixed<std::uint64_t>(bytes, kJournalCheckedBytes);
 }
 
-// Whether the head of a frame stands anywhere in `bytes`, which begin at `offset`, or in the rest of the
-// file.
+// Returns true if a valid frame head occurs anywhere in `bytes` or in the rest of the file. `offset` is the
+// position of `bytes` in the file.
 Result<bool> has_later_journal_frame(ReadableFile& file, std::string bytes, std::uint64_t offset) {
   for (;;) {
     std::size_t at = 0;
@@ -53,7 +54,8 @@ Result<bool> has_later_journal_frame(ReadableFile& file, std::string bytes, std:
   }
 }
 
-// The body of the frame at `offset`; nullopt at the end of the file, or if it is the last frame and torn.
+// Returns the body of the frame at `offset`. Returns nullopt at the end of the file, or for a torn last
+// frame.
 Result<std::optional<std::string>> read_journal_frame(ReadableFile& file, std::uint64_t offset) {
   const Error damaged{fmt::format("it is damaged at byte {}", offset)};
   const Result<std::string> head = read_journal_bytes(file, kJournalFrameHeadBytes);

@@ -17,7 +17,7 @@ namespace ringhold {
 // A segment's path is that of the backup file, this suffix, and a number.
 inline constexpr const char* kJournalSuffix = ".journal-";
 
-// Tells the backups of one file apart. The default stands for a file that does not exist.
+// Distinguishes the backups that are written to one file. The default value means that there is no file.
 struct BackupId {
   std::uint64_t hash_seed = 0;
   std::uint64_t created_ms = 0;
@@ -27,15 +27,15 @@ inline BackupId id_of_backup(const BackupHeader& header) {
   return {header.hash_seed, header.created_ms};
 }
 
-// The first record of a segment, which names the backups that the segment continues.
+// Encodes the first record of a segment, which names the backups that the segment continues.
 std::string encode_journal_head(const std::vector<BackupId>& backups);
-// A frame that will stand at `offset` of its segment.
+// Encodes a frame that will be written at `offset` of its segment.
 std::string encode_journal_frame(std::uint64_t offset, const std::vector<std::string>& records);
 
-// Returns false if the record is malformed.
+// A callback that receives one record, and returns false if the record is malformed.
 using TakeJournalRecord = std::function<bool(std::string_view record)>;
-// Passes the segment's records to `take` if the segment continues `backup`, and returns whether it does. A
-// torn last frame is left out. Errors say at which byte the segment is damaged.
+// Returns whether the segment continues `backup`. If it does, its records are passed to `take`. A torn last
+// frame is ignored. An error says at which byte the segment is damaged.
 Result<bool> read_journal_segment(ReadableFile& file, const BackupId& backup, const TakeJournalRecord& take);
 
 }  // namespace ringhold

@@ -7,7 +7,8 @@
 
 namespace ringhold {
 
-// Ends with the present chunk, so that the reader cannot read ahead: unread() always begins with a chunk.
+// Presents the given bytes as a file. Reads stop at the end of the current chunk, so the reader cannot read
+// ahead, and unread() always starts at a chunk boundary.
 class ReadBack::GivenBytes final : public ReadableFile {
  public:
   explicit GivenBytes(ReadBack& owner) : owner_(owner) {}
@@ -51,7 +52,7 @@ Result<void> ReadBack::step() {
   if (Result<void> good = reading_->next(); !good) return good;
   is_finished_ = reading_->is_finished();
   if (reading_->chunks().chunks() > 1) return {};
-  // A replica's header may be large.
+  // The first chunk is the header, which may be large for a replica, so release its memory.
   given_.erase(0, std::exchange(read_, 0));
   given_.shrink_to_fit();
   const BackupHeader header = std::move(reading_->summary().header);

@@ -1,6 +1,7 @@
-// ReadBack: checks a backup file as a start would, in small steps and without keeping its keys.
+// ReadBack checks that a backup file can be restored. It works in small steps, and does not keep the keys.
 //
-// It does no input itself: its owner reads the file and gives it the bytes, as long as wants_bytes().
+// The class does no I/O. While wants_bytes() is true, its owner reads the file and passes the bytes to
+// give().
 #pragma once
 
 #include <cstdint>
@@ -17,17 +18,17 @@ namespace ringhold {
 
 class ReadBack {
  public:
-  // What a start does with the header, without its effects; may be empty.
+  // Validates the header as a restore would, but without any effect. The function may be empty.
   using CheckHeader = std::function<Result<void>(const BackupHeader&)>;
-  // `seed`: see SeenKeys.
+  // `seed` is passed to SeenKeys.
   ReadBack(std::uint64_t file_bytes, std::uint64_t seed, CheckHeader check_header);
   ReadBack(const ReadBack&) = delete;
   ReadBack& operator=(const ReadBack&) = delete;
 
-  // Whether the next step needs more of the file, from offset() on.
+  // Returns true if the next step needs more of the file, starting at offset().
   bool wants_bytes() const { return !has_ended_ && offset_ < file_bytes_ && unread().size() < next_bytes(); }
   std::uint64_t offset() const { return offset_; }
-  // Empty: the file ends here.
+  // Supplies the next bytes of the file. An empty view means that the file ends here.
   void give(std::string_view bytes);
 
   // Checks one chunk, or frees a slice of memory. Preconditions: !wants_bytes(), !is_finished().
@@ -37,7 +38,7 @@ class ReadBack {
  private:
   class GivenBytes;
   std::string_view unread() const { return std::string_view(given_).substr(read_); }
-  // Of the file's header, or of the next chunk.
+  // Returns the size of the next unit to read, which is the file's header or the next chunk.
   std::uint64_t next_bytes() const;
 
   std::uint64_t file_bytes_;
@@ -45,8 +46,8 @@ class ReadBack {
   std::uint64_t offset_ = 0;
   bool has_ended_ = false;
   std::string given_;
-  std::size_t read_ = 0;      // of given_
-  std::size_t readable_ = 0;  // bytes that the present step may still read
+  std::size_t read_ = 0;      // The number of bytes of `given_` that have been read.
+  std::size_t readable_ = 0;  // The number of bytes that the current step may still read.
   Restorer restorer_;
   std::optional<BackupReading> reading_;
   bool is_finished_ = false;

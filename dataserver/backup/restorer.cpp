@@ -6,7 +6,7 @@
 
 namespace ringhold {
 
-// Values that were good when they were written are good now, whatever --value-bytes-max says.
+// A value that was valid when it was written must be restored, even if --value-bytes-max is lower now.
 Restorer::Restorer(Store& store, UnixMs now) : store_(store), now_(now) {
   store_.set_value_bytes_max(limits::kStringBytesMax);
   if (store_.size() == 0 && now != 0) store_.restart_aging(now);
@@ -34,7 +34,7 @@ Result<void> Restorer::take(const BackupRecord& record, bool first, bool last) {
   if (first && (keeps ? store_.peek(key) != nullptr : !seen_->add(record.key, record.database)))
     return Error{"it contains a key twice"};
   if (!keeps && !first && !record.items.empty()) drop_checked_items(store_, key);
-  // At time 0, so that no field expires before its hash is whole.
+  // Add the items at time 0, so that no field expires before its hash is complete.
   if (Result<void> added = add_items(store_, record.form(), record.key, record.items, 0); !added)
     return added;
   if (!last) return {};
@@ -50,7 +50,7 @@ void drop_checked_items(Store& store, const HashedKey& key) {
   const Place place = store.find(key, 0, Use::kWrite);
   if (!place || place.entry->bytes() < limits::kCheckedValueBytesMax) return;
   if (place.entry->type() != ValueType::kStream) return store.erase(key, place);
-  // Later items are checked against its marks, its last entry and its groups.
+  // Keep a stream's marks, its groups and its last entry, because later items are validated against them.
   streams::Stream stream(store, key.bytes, 0, Use::kWrite);
   if (stream.value().size() > 1) stream.cut(stream.value().size() - 1);
 }

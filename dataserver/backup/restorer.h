@@ -1,4 +1,4 @@
-// Restorer: makes keys of a backup's records: for a store, or only to see that they can be made.
+// Restorer builds keys from the records of a backup, either to fill a store or only to check the records.
 #pragma once
 
 #include <cstdint>
@@ -12,16 +12,17 @@
 
 namespace ringhold {
 
-// For a check: drops what a value has so far if that is limits::kCheckedValueBytesMax or more, except what
-// its next items are checked against. A single value may be most of the data.
+// Limits the memory of a check, because a single value may be most of the data. If the incomplete value has
+// reached limits::kCheckedValueBytesMax, drops its items, except for the data against which later items are
+// validated.
 void drop_checked_items(Store& store, const HashedKey& key);
 
 class Restorer {
  public:
-  // Fills `store`, without the keys that have expired at `now`.
+  // Fills `store`, and skips the keys that have expired at `now`.
   Restorer(Store& store, UnixMs now);
-  // Only checks: each value is dropped when it is whole, or has limits::kCheckedValueBytesMax. `seed`: see
-  // SeenKeys.
+  // Only checks the records. Each value is dropped when it is complete, or when it reaches
+  // limits::kCheckedValueBytesMax. `seed` is passed to SeenKeys.
   explicit Restorer(std::uint64_t seed = 0);
   ~Restorer();
   Restorer(const Restorer&) = delete;
@@ -29,13 +30,13 @@ class Restorer {
 
   // See TakeRecord.
   Result<void> take(const BackupRecord& record, bool first, bool last);
-  // Frees about `steps` items of the values that a check has dropped; true while there are more.
+  // Frees about `steps` items of the values that a check has dropped. Returns true if there is more to free.
   bool free_dropped(std::size_t steps) { return scratch_ != nullptr && scratch_->free_slice(steps); }
   std::uint64_t expired() const { return expired_; }
 
  private:
-  std::unique_ptr<Store> scratch_;  // null: the keys are kept
-  std::optional<SeenKeys> seen_;    // of a check
+  std::unique_ptr<Store> scratch_;  // The temporary store of a check, or null if keys are kept.
+  std::optional<SeenKeys> seen_;    // Set only for a check.
   Store& store_;
   UnixMs now_ = 0;
   std::uint64_t value_bytes_max_ = store_.options().value_bytes_max;

@@ -8,8 +8,8 @@
 namespace ringhold {
 
 bool SeenKeys::add(std::string_view key, Database database) {
-  // The database must not go into the seed: XXH3 only XORs that into a short key, so that different keys get
-  // the same hash under neighbouring seeds.
+  // Do not mix the database into the seed. XXH3 only XORs the seed into a short key, so different keys would
+  // get the same hash under neighbouring seeds.
   XXH128_hash_t hash = XXH3_128bits_withSeed(key.data(), key.size(), seed_);
   hash.low64 += database.number;
   hash.high64 += database.number;

@@ -1,6 +1,6 @@
-// SeenKeys: recognises a key that comes twice, by 74 bits of its hash. It takes 10 to 14 bytes for each key.
+// SeenKeys detects duplicate keys by comparing 74 bits of their hashes. It takes 10 to 14 bytes for each key.
 //
-// Among a billion keys, two are mistaken for each other once in 40,000 files.
+// With a billion keys in a file, a false duplicate occurs once in 40,000 files.
 #pragma once
 
 #include <cstddef>
@@ -14,15 +14,15 @@ namespace ringhold {
 
 class SeenKeys {
  public:
-  // Another seed mistakes other keys for each other.
+  // A different seed produces different false duplicates.
   explicit SeenKeys(std::uint64_t seed) : seed_(seed) {}
-  // False if the key was added before.
+  // Returns false if the key was added before.
   bool add(std::string_view key, Database database);
 
  private:
-  // Many small tables, so that no growth takes long.
+  // There are many small tables, so that growing one table never takes long.
   static constexpr std::size_t kTables = 1024;
-  // Open addressing with linear probing; 0 is a free bucket.
+  // The table uses open addressing with linear probing. A bucket with the value 0 is free.
   struct Table {
     std::vector<std::uint64_t> buckets;
     std::size_t used = 0;

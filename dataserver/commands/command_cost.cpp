@@ -11,7 +11,7 @@ void replace_large_reply(const CommandRow& row, ReplyWriter& reply, std::size_t 
 }
 
 void CommandCost::free_as_much_as_allocated() {
-  // Few, so that a small write after FLUSHALL takes little longer than otherwise.
+  // Free in small slices, so that a small write after FLUSHALL is hardly slower than usual.
   constexpr std::size_t kSteps = 16;
   Store& store = context_.store;
   while (store.used_bytes() > used_bytes_ && store.freeing_bytes() > 0 && store.free_slice(kSteps)) {

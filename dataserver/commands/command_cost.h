@@ -1,5 +1,5 @@
-// CommandCost: bounds what one handler leaves behind, whatever the command: its reply, and deleted values
-// that are not freed yet. It lives on the stack while the handler runs.
+// CommandCost limits the memory that any one command leaves behind: its reply, and deleted values that have
+// not been freed yet. An instance lives on the stack while the command's handler runs.
 #pragma once
 
 #include <algorithm>
@@ -15,30 +15,32 @@
 
 namespace ringhold {
 
-// A write that does not use BoundedReply learns too late that its reply does not fit.
+// The error for a write that does not use BoundedReply, and so finds out only after its changes that its
+// reply is too large.
 inline constexpr std::string_view kReplyDropped =
     "ERR the command was executed, but its reply is too large; ask for less at a time";
 
-// The bound on replies that follows from --buffer-memory.
+// Returns the limit on the size of a reply that follows from --buffer-memory.
 inline std::size_t reply_bytes_bound(const CommandContext& context) {
   const std::size_t logged = context.bounds.logged_reply_bytes_max;
   return logged != 0 ? logged : limits::kReplyBytesMax;
 }
 
-// The bound on the reply to a write. In a log it depends only on what the entry says, so replicas agree on
-// it.
+// Returns the limit on the size of the reply to a write. On a durable shard, the limit depends only on the
+// log entry, so all replicas agree on it.
 inline std::size_t write_reply_bytes_max(const CommandContext& context) {
   const std::size_t bytes =
       std::max<std::size_t>(limits::kTransactionReplyBytesMax, 2 * context.store.options().value_bytes_max);
   return std::min(bytes, reply_bytes_bound(context));
 }
 
-// Replaces the reply that begins at `start` by the error for one that is too large, unless it is an error.
+// Replaces the reply that begins at `start` with a "too large" error, unless the reply is already an error.
 void replace_large_reply(const CommandRow& row, ReplyWriter& reply, std::size_t start);
 
 class CommandCost {
  public:
-  // GET and the like allocate nothing, and return one value at most.
+  // Returns true for commands such as GET, which need no limits because they allocate nothing and return at
+  // most one value.
   static bool is_negligible(const CommandRow& row) {
     return row.has(kFast) && row.has(kReadOnly) && row.arity > 0;
   }
@@ -49,7 +51,7 @@ class CommandCost {
         start_(context.reply.out().size()),
         outer_end_max_(context.reply.end_max()),
         used_bytes_(context.store.used_bytes()) {
-    // Transactions and scripts bound the replies of their commands, and their own.
+    // Transactions and scripts limit their own replies, and the replies of the commands inside them.
     if ((row.flags & (kInternal | kNoScript)) != 0 && !row.has(kBlocking)) return;
     context.reply.set_end_max(std::min(outer_end_max_, start_ + reply_bytes_max()));
   }

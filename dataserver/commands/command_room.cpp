@@ -42,7 +42,7 @@ bool CommandRoom::refuses_value(std::uint64_t bytes) {
 
 bool CommandRoom::refuses_string(std::string_view key, std::uint64_t size) {
   const Store& store = context_.store;
-  // A size that no string can have gets its own error.
+  // If the size exceeds the limit for values, the handler replies with a different error.
   if (!passes_ceiling(context_, size) || size > store.options().value_bytes_max) return false;
   const Entry* entry = store.peek(store.hash(key));
   const bool is_string = entry != nullptr && entry->type() == ValueType::kString &&

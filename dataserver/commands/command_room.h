@@ -1,8 +1,9 @@
-// CommandRoom: the memory that a costly command (kCostly) may take. Its handler asks here before it takes
-// any, and before it changes a key, so a refusal has no effect.
+// CommandRoom is the memory budget of a costly command (kCostly). The handler checks the budget before it
+// allocates memory or changes a key, so a refused command has no effect.
 //
-// There is a bound only where one server decides (CostBounds). A leader logs a refusal in place of the
-// command, so replicas execute only what had room.
+// The budget is limited only where a single server decides the outcome, on a cache or a leader (see
+// CostBounds). A leader logs a refusal instead of the command, so followers execute only commands that
+// fitted.
 #pragma once
 
 #include <cstdint>
@@ -16,24 +17,25 @@ namespace ringhold {
 inline constexpr std::string_view kNoScratch =
     "OOM the command needs more memory than is left for it; ask for less at a time";
 
-// Whether `added_bytes` would take the store, or the selected database, more than `allowed_bytes` above its
-// ceiling.
+// Returns true if adding `added_bytes` would take the store or the selected database more than
+// `allowed_bytes` above its memory ceiling.
 bool passes_ceiling(const CommandContext& context, std::uint64_t added_bytes,
                     std::uint64_t allowed_bytes = 0);
 
-// The most that a tenant's command may hold or return; no bound without a quota.
+// Returns the most memory that a tenant's command may hold or return. There is no limit without a quota.
 std::uint64_t tenant_bytes_max(const CostBounds& bounds);
 
 class CommandRoom : public Scratch {
  public:
   explicit CommandRoom(CommandContext& context);
 
-  // These return true after replying with an error.
-  // If the scratch memory is spent, or would be with `bytes` more.
+  // Each of these three functions returns true if it has refused the command and replied with an error.
+  //
+  // Takes `bytes` from the scratch memory, and refuses the command if there is not enough.
   bool refuses(std::uint64_t bytes = 0);
-  // The same, or if the store has no room for a new value of this size.
+  // Like refuses(), but also refuses the command if the store has no room for a new value of this size.
   bool refuses_value(std::uint64_t bytes);
-  // If the string at `key` may not grow to this size.
+  // Refuses the command if there is no room to grow the string at `key` to this size.
   bool refuses_string(std::string_view key, std::uint64_t size);
 
  private:

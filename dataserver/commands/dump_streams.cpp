@@ -87,10 +87,10 @@ void dump_stream(const StreamValue& stream, dumps::Writer& writer) {
 }
 
 std::optional<std::uint64_t> restored_stream_bytes(const rdb::Stream& stream, std::uint64_t field_bytes_max) {
-  // Constants, not sizeof: every replica must come to the same sum.
+  // These are constants instead of sizeof, because every replica must compute the same sum.
   constexpr std::uint64_t kIdBytes = 4;
   constexpr std::uint64_t kPendingBytes = 16;
-  constexpr std::uint64_t kNamedBytes = 192;  // of a group or a consumer
+  constexpr std::uint64_t kNamedBytes = 192;  // The overhead of a group or a consumer.
   std::uint64_t bytes = 0;
   const bool fits =
       stream.visit_entries([&](const rdb::EntryId& /*id*/, std::span<const std::string_view> fields) {

@@ -1,4 +1,4 @@
-// Streams in the payloads of DUMP and RESTORE.
+// Converts streams to and from the payloads of DUMP and RESTORE.
 #pragma once
 
 #include <cstdint>
@@ -13,8 +13,8 @@ namespace ringhold {
 
 void dump_stream(const StreamValue& stream, dumps::Writer& writer);
 
-// About what the stream would take in the store, where each entry repeats the names of its fields. Nullopt if
-// a field is longer than `field_bytes_max`.
+// Estimates the memory that the stream would take in the store, counting the field names of every entry.
+// Returns nullopt if a field is longer than `field_bytes_max`.
 std::optional<std::uint64_t> restored_stream_bytes(const rdb::Stream& stream, std::uint64_t field_bytes_max);
 
 // Precondition: the key does not exist.

@@ -1,5 +1,6 @@
-// FunctionIndex: which functions the libraries of a shard have. Only Lua can tell, so the index follows the
-// changes of FunctionLibraries, and has each library compiled once. Owned by a ScriptRunner.
+// FunctionIndex lists the functions in a shard's function libraries. Only Lua can find out which functions a
+// library defines, so the index follows the changes of FunctionLibraries and compiles each library once. A
+// ScriptRunner owns the index.
 #pragma once
 
 #include <cstddef>
@@ -21,7 +22,7 @@ class FunctionIndex {
  public:
   struct Found {
     std::string_view library;
-    const LibraryFunction* function = nullptr;  // null: there is none
+    const LibraryFunction* function = nullptr;  // Null if there is no such function.
   };
 
   explicit FunctionIndex(ScriptRunner& scripts) : scripts_(scripts) {}
@@ -31,7 +32,8 @@ class FunctionIndex {
   void update_some(const FunctionLibraries& libraries, std::size_t count_max);
 
   std::size_t size() const { return functions_.size(); }
-  // By its name in any case. Libraries that entered a log together may share one: the first by name has it.
+  // Looks up a function by name, ignoring case. Libraries that entered the log together may define the same
+  // name. In that case the library whose name sorts first wins.
   Found find(std::string_view function) const;
   std::span<const LibraryFunction> functions_in(std::string_view library) const;
 
@@ -41,15 +43,16 @@ class FunctionIndex {
 
   ScriptRunner& scripts_;
   const FunctionLibraries* source_ = nullptr;
-  // Versions of the source: up to which its libraries were added, and its removals followed; and at which
-  // those of `failed_` were last tried.
+  // These three fields are versions of `source_`. New libraries have been indexed up to `added_`, removals
+  // have been applied up to `removed_`, and the libraries in `failed_` were last compiled at `retried_`.
   std::uint64_t added_ = 0;
   std::uint64_t removed_ = 0;
   std::uint64_t retried_ = 0;
   std::map<std::string, std::vector<LibraryFunction>, std::less<>> libraries_;
-  // By name in lower case, and library.
+  // The key is the function's name in lower case and the library's name.
   std::map<std::pair<std::string, std::string_view>, const LibraryFunction*> functions_;
-  std::set<std::string> failed_;  // libraries for which Lua lacked time or memory
+  // The libraries that could not be compiled, because Lua ran out of time or memory.
+  std::set<std::string> failed_;
 };
 
 }  // namespace ringhold

@@ -6,9 +6,9 @@
 
 namespace ringhold {
 
-// Longitude and latitude, as an array of two.
+// Writes an array of two elements: the longitude and the latitude.
 void reply_position(CommandContext& context, const geo::Position& position);
-// With four digits behind the point.
+// Writes the distance with four decimal places.
 void reply_distance(CommandContext& context, double distance);
 
 }  // namespace ringhold

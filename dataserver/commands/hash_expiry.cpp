@@ -1,4 +1,4 @@
-// The commands that set and tell the deadlines of a hash's fields, and HGETDEL.
+// The commands that set and report the expiry times of hash fields, and HGETDEL.
 #include <algorithm>
 #include <cstdint>
 #include <optional>
@@ -22,8 +22,8 @@ using hashes::HashEditor;
 constexpr std::int64_t kNoSuchField = -2;
 constexpr std::int64_t kFieldLasts = -1;
 
-// Gives fields of one hash the same deadline, and sends one event for all. A deadline that is over deletes
-// them.
+// Sets the same expiry time for several fields of one hash, and sends one keyspace notification for all of
+// them. If the time is in the past, the fields are deleted.
 class DeadlineChange {
  public:
   DeadlineChange(CommandContext& context, HashEditor& hash, UnixMs deadline)
@@ -34,7 +34,7 @@ class DeadlineChange {
            context_.store.is_over(deadline_, context_.store.database(), context_.now);
   }
 
-  // Returns what HEXPIRE or HPERSIST answers for the field.
+  // Applies the change to one field, and returns the code that HEXPIRE or HPERSIST replies for the field.
   std::int64_t apply(std::string_view field, const ExpireRule& rule = {}) {
     constexpr std::int64_t kDeleted = 2;
     if (!hash_.fields().find(field)) return kNoSuchField;
@@ -42,7 +42,7 @@ class DeadlineChange {
     const bool persists = deadline_ == kNoDeadline;
     if (persists && before == kNoDeadline) return kFieldLasts;
     if (!rule_allows(rule, before, deadline_)) return 0;
-    // The event comes first, since the store may add `del`.
+    // Send the notification first, because the store sends `del` if the hash becomes empty.
     if (!std::exchange(has_notified_, true))
       tell_key_event(context_,
                      persists    ? "hpersist"
@@ -94,15 +94,16 @@ void httl(CommandContext& context, TimeUnit unit, TimeBase base) {
     if (!hash.fields().find(field)) return kNoSuchField;
     const UnixMs deadline = hash.deadline(field);
     if (deadline == kNoDeadline) return kFieldLasts;
-    // A follower has a field until the log's time passes its deadline.
+    // A follower keeps an expired field until the log's time has passed its expiry, so clamp the result at 0.
     const std::int64_t ms = std::max<std::int64_t>(deadline - (base == TimeBase::kNow ? context.now : 0), 0);
-    return unit == TimeUnit::kSeconds ? (ms + 999) / 1000 : ms;  // rounded up, as in Redis
+    return unit == TimeUnit::kSeconds ? (ms + 999) / 1000 : ms;  // Redis rounds up, too.
   };
   context.reply.array(fields->size());
   for (const std::string_view field : *fields) context.reply.integer(time_of(field));
 }
 
-// Nothing changes unless the whole reply fits.
+// Replies with the values of the fields, and then sets their expiry. No field changes unless the whole reply
+// fits.
 void get_and_change_fields(CommandContext& context, HashEditor& hash,
                            std::span<const std::string_view> fields, std::optional<UnixMs> deadline) {
   DeadlineChange change(context, hash, deadline.value_or(kNoDeadline));

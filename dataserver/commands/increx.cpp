@@ -1,4 +1,4 @@
-// INCREX: a counter with bounds and a deadline.
+// INCREX increments a counter within bounds, and can set its expiry.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -16,7 +16,7 @@ namespace ringhold::handlers {
 
 namespace {
 
-// The two kinds of numbers. `Wide` holds the sum of any two.
+// IntegerCounter and FloatCounter describe the two kinds of counters. `Wide` can hold the sum of two values.
 struct IntegerCounter {
   __extension__ using Wide = __int128;
   using Limits = std::numeric_limits<std::int64_t>;

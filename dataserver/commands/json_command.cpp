@@ -67,7 +67,7 @@ bool JsonCommand::fits_size(std::uint64_t before, std::uint64_t after) {
          fail("ERR document exceeds maximum allowed size (proto-max-bulk-len)");
 }
 
-// What a command adds beyond its arguments has not been counted when it was admitted.
+// Admission has checked room only for the size of the arguments, so growth beyond that is checked here.
 bool JsonCommand::has_room_for(std::uint64_t added_bytes) {
   if (!context.bounds.has_ceiling()) return true;
   std::uint64_t admitted = 0;

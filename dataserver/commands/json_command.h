@@ -1,6 +1,7 @@
-// JsonCommand: what the handlers of JSON commands share. It lives on the stack for one command, and replies
-// with the errors of keys, paths and limits. An error replaces whatever has been replied before, and nothing
-// changes before commit(). So a handler writes its reply as it goes.
+// JsonCommand holds the logic that the handlers of JSON commands share. It lives on the stack for one
+// command, and writes the error replies for bad keys, bad paths and exceeded limits. An error replaces any
+// reply that was written before it, and no document changes before commit(). So a handler can write its reply
+// as it goes.
 #pragma once
 
 #include <optional>
@@ -16,16 +17,16 @@
 
 namespace ringhold {
 
-// Redis's words, which libraries and their tests look for.
+// This is the wording of Redis, which client libraries and their tests look for.
 inline constexpr std::string_view kNoDocument =
     "ERR could not perform this operation on a key that doesn't exist";
 
-// The path at args[at]; the legacy root if the command ends before.
+// Returns the path at args[at], or the legacy root path "." if the command has no such argument.
 inline std::string_view path_argument(const CommandContext& context, std::size_t at = 2) {
   return at < context.args.size() ? context.args[at] : ".";
 }
 
-// Functions that return false or nullopt have replied with an error.
+// A method that returns false or nullopt has already replied with an error.
 class JsonCommand {
  public:
   explicit JsonCommand(CommandContext& command_context)
@@ -35,22 +36,22 @@ class JsonCommand {
   json::Budget& budget() { return budget_; }
 
   bool fail(std::string_view error);
-  // "ERR Path '.a' does not exist", and `more`.
+  // Fails with "ERR Path '<path>' does not exist", followed by `more`.
   bool fail_at(std::string_view path, std::string_view more = {});
-  // Whether the budget and the bound on the reply have held so far.
+  // Returns true if neither the budget nor the limit on the reply has been exceeded so far.
   bool is_within_limits();
 
   std::optional<json::Path> parse_path(std::string_view text);
   std::optional<json::Canonical> parse_value(std::string_view text);
-  // Fails if the key has another type.
+  // Opens the document at `key`. Fails if the key has another type.
   std::optional<documents::Document> open(std::string_view key, Use use);
 
-  // Whether a value may stand in so many arrays and objects.
+  // Returns true if the value stays within the depth limit when it is nested in `depth` arrays and objects.
   bool fits_at_depth(std::uint32_t depth, const json::Canonical& value);
-  // Whether a document may go from one size to another.
+  // Returns true if a document may change its size from `before` to `after` bytes.
   bool fits_size(std::uint64_t before, std::uint64_t after);
   bool has_room_for(std::uint64_t added_bytes);
-  // Applies the splices, if all limits hold.
+  // Applies the splices to the document, unless a limit would be exceeded.
   bool commit(documents::Document& document, json::Splices& splices);
 
  private:
@@ -59,7 +60,7 @@ class JsonCommand {
   json::Budget budget_;
 };
 
-// A number as a reply of its own: an integer, or a double.
+// Writes a JSON number as a RESP integer or double.
 void reply_json_number(ReplyWriter& reply, std::string_view number);
 
 }  // namespace ringhold

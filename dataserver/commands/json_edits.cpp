@@ -1,4 +1,4 @@
-// Commands that change values of one kind in their places: numbers, booleans, strings and arrays.
+// The JSON commands that modify numbers, booleans, strings and arrays in place.
 #include <algorithm>
 #include <string>
 
@@ -11,10 +11,11 @@ namespace ringhold::handlers {
 
 namespace {
 
-// One command's matches, and its changes of them. Each is made to the document as it was before the command.
+// Finds the matches of one command's path, and collects the changes to them. Each change refers to the
+// document as it was before the command.
 class MatchEditor {
  public:
-  // `other_kind`: how the error ends for a legacy path that has no match of this kind.
+  // `other_kind` is the end of the error message for a legacy path that matches no value of `kind`.
   MatchEditor(JsonCommand& command, std::string_view path, json::Kind kind, std::string_view other_kind)
       : command_(command), path_(path), kind_(kind), other_kind_(other_kind) {}
 
@@ -24,7 +25,7 @@ class MatchEditor {
   std::string_view text() const { return document_->text(); }
   bool has_kind(const json::Match& match) const { return json::kind_of(match.in(text())) == kind_; }
 
-  // False after replying with an error.
+  // Opens the document and finds the matches. Returns false after replying with an error.
   bool open() {
     const std::optional<json::Path> path = command_.parse_path(path_);
     if (const auto document = path ? command_.open(command_.context.args[1], Use::kWrite) : std::nullopt)
@@ -39,8 +40,8 @@ class MatchEditor {
   }
   void commit() { command_.commit(*document_, *splices_); }
 
-  // `edit(match, value)` adds splices and writes the match's reply, or fails. A legacy path gets the last
-  // reply.
+  // Calls `edit(match, value)` for each match, and then commits. `edit` adds splices and writes the reply for
+  // its match, or returns false. For a legacy path, only the reply for the last match is kept.
   template <typename Edit>
   void run(Edit&& edit) {
     if (!open()) return;
@@ -53,7 +54,7 @@ class MatchEditor {
         continue;
       }
       if (is_legacy()) reply.out().truncate(start);
-      // An edit of an array passes it up to three times.
+      // Editing an array scans its text up to three times.
       command_.budget().step(std::uint64_t{match.end - match.at} * (kind_ == json::Kind::kArray ? 3 : 1));
       if (!command_.is_within_limits() || !edit(match, match.in(text()))) return;
     }
@@ -74,7 +75,8 @@ class MatchEditor {
 
 using Arithmetic = std::optional<json::Number> (json::Number::*)(const json::Number&) const;
 
-// RESP3 gets an array of numbers. RESP2 gets JSON text: an array, or for a legacy path the last number.
+// A RESP3 client gets an array of numbers. A RESP2 client gets JSON text, which is an array, or only the last
+// number for a legacy path.
 void change_numbers(CommandContext& context, Arithmetic arithmetic) {
   JsonCommand command(context);
   const std::optional<json::Canonical> given = command.parse_value(context.args[3]);
@@ -149,7 +151,7 @@ std::int64_t length_of_array(std::string_view array) {
   return static_cast<std::int64_t>(json::count_children(array));
 }
 
-// Precondition: the array has it.
+// Precondition: the array has an element at `index`.
 json::Match element_at(const json::Match& array, std::string_view document, std::int64_t index) {
   json::Children element(document, array.at);
   while (element.next() && index > 0) --index;
@@ -157,10 +159,11 @@ json::Match element_at(const json::Match& array, std::string_view document, std:
   return {at, at, static_cast<std::uint32_t>(element.end()), array.depth + 1};
 }
 
-// Inserts the values from args[first] on. Without an index, at the end.
+// Inserts the values from args[first] on into each matching array. Without an index, they are appended.
 void insert_elements(CommandContext& context, std::size_t first, std::optional<std::int64_t> given_index) {
   JsonCommand command(context);
-  std::string values = ",";  // with a comma at both ends
+  // The values are joined by commas, with an extra comma at each end.
+  std::string values = ",";
   json::Canonical deepest;
   for (const std::string_view word : context.args.subspan(first)) {
     std::optional<json::Canonical> value = command.parse_value(word);
@@ -194,7 +197,7 @@ void json_arrinsert(CommandContext& context) {
   if (const auto index = integer_argument(context, context.args[3])) insert_elements(context, 4, index);
 }
 
-// An index outside the array means its nearest element.
+// An index outside the array is clamped to the first or last element.
 void json_arrpop(CommandContext& context) {
   if (context.args.size() > 4) return context.reply.error(errors::kSyntax);
   const auto given = context.args.size() > 3 ? integer_argument(context, context.args[3]) : -1;
@@ -215,7 +218,7 @@ void json_arrpop(CommandContext& context) {
   });
 }
 
-// `stop` is included.
+// The range includes the element at `stop`.
 void json_arrtrim(CommandContext& context) {
   const auto start = integer_argument(context, context.args[3]);
   const auto stop = start ? integer_argument(context, context.args[4]) : std::nullopt;

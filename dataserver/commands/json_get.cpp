@@ -1,4 +1,4 @@
-// Documents as text: JSON.GET and JSON.MGET.
+// JSON.GET and JSON.MGET, which return documents as text.
 #include <set>
 #include <span>
 #include <string>
@@ -18,8 +18,9 @@ struct PathResult {
   json::Matches matches;
 };
 
-// The text of a reply: one result, or an object with one for each path. A result is its first match if all
-// paths are legacy ones, and else an array.
+// Describes the text of a reply. For one path, the text is that path's result. For several paths, it is an
+// object with one result for each path. A result is an array of the matches, or only the first match if all
+// paths are legacy paths.
 struct ResultText {
   std::string_view document;
   std::span<const PathResult> results;
@@ -27,7 +28,7 @@ struct ResultText {
   bool is_legacy = false;
   bool names_paths = false;
 
-  // `out` has text(bytes), line(depth) and value(text, depth).
+  // `out` must have the methods text(bytes), line(depth) and value(text, depth).
   template <typename Out>
   void write(Out& out) const {
     if (!names_paths) return write_result(out, results.front().matches, 0);
@@ -87,7 +88,7 @@ struct TextWriter {
   }
 };
 
-// A few bytes of arguments may ask for gigabytes, so the text is counted first.
+// Short arguments can ask for gigabytes of output, so measure the text before writing it.
 bool reply_result_text(JsonCommand& command, const ResultText& text) {
   ReplyWriter& reply = command.context.reply;
   TextCounter counter{text.layout, command.budget()};
@@ -101,7 +102,8 @@ bool reply_result_text(JsonCommand& command, const ResultText& text) {
   return true;
 }
 
-// Options may stand anywhere among the paths, which are returned; none if an option is wrong.
+// Parses the options into `layout`, and returns the paths. Options may appear anywhere among the paths.
+// Returns no paths if an option is invalid.
 std::vector<std::string_view> take_get_options(std::span<const std::string_view> words,
                                                json::Layout& layout) {
   std::vector<std::string_view> paths;

@@ -1,4 +1,4 @@
-// What the values at a path are like: their types, lengths and names; JSON.ARRINDEX and JSON.RESP.
+// The JSON commands that report types, lengths and field names, as well as JSON.ARRINDEX and JSON.RESP.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -15,16 +15,17 @@ namespace {
 
 using json::Kind;
 
-// Where there is nothing to read, Redis's commands each answer in their own way.
+// The reply when there is nothing to read. In Redis, it differs from command to command.
 enum class Absence : std::uint8_t { kNil, kZero, kEmptyArray, kNoKeyError, kNoPathError };
 
 struct ReadRules {
-  std::optional<Kind> kind = {};  // none: any
-  // For a missing key with a JSONPath, and with a legacy path; for a legacy path without a match.
+  std::optional<Kind> kind = {};  // The kind of value that the command reads, or nullopt for any kind.
+  // The next three fields are the replies for a missing key with a JSONPath, for a missing key with a legacy
+  // path, and for a legacy path without a match.
   Absence no_key = Absence::kNoKeyError;
   Absence no_key_legacy = Absence::kNil;
   Absence no_match = Absence::kNoPathError;
-  // How the error for a legacy path to another kind ends. Empty: it is WRONGTYPE.
+  // The end of the error message when a legacy path matches another kind. If empty, the error is WRONGTYPE.
   std::string_view other_kind = {};
   std::size_t key_at = 1;
 };
@@ -47,7 +48,7 @@ void reply_other_kind(JsonCommand& command, const ReadRules& rules, std::string_
                            json::type_name(value)));
 }
 
-// `reply_one(value)` writes the reply for a match. A legacy path gets that for its first.
+// Calls `reply_one(value)` to write the reply for each match, or only for the first match of a legacy path.
 template <typename ReplyOne>
 void read_matches(JsonCommand& command, const ReadRules& rules, ReplyOne&& reply_one) {
   CommandContext& context = command.context;
@@ -142,7 +143,8 @@ void json_resp(CommandContext& context) {
                [&](std::string_view value) { reply_nested(context.reply, value, command.budget()); });
 }
 
-// `start` is moved into the array. `stop` is not included, and 0 is the end.
+// Returns the index of `wanted` in the range [start, stop) of the array, or -1. `start` is clamped to the
+// array, and a `stop` of 0 means the end.
 std::int64_t index_in_array(std::string_view array, std::string_view wanted, std::int64_t start,
                             std::int64_t stop, json::Budget& budget) {
   const auto size = static_cast<std::int64_t>(json::count_children(array));

@@ -1,4 +1,4 @@
-// Commands that put values into documents, or take them out: JSON.SET, MSET, MERGE, DEL and CLEAR.
+// The commands that put values into documents or remove them: JSON.SET, MSET, MERGE, DEL and CLEAR.
 #include <fmt/format.h>
 
 #include <list>
@@ -21,7 +21,7 @@ namespace {
 
 constexpr std::string_view kNotAtRoot = "ERR new objects must be created at the root";
 
-// A path and the value for it, which stand one behind the other.
+// A path and the value to assign to it, which are two consecutive arguments.
 struct Assignment {
   json::Path path;
   json::Canonical value;
@@ -37,7 +37,7 @@ std::optional<Assignment> assignment_at(JsonCommand& command, std::size_t at) {
 
 enum class Planned : std::uint8_t { kDone, kNoPlace, kFailed };
 
-// For a path without a match: its last name becomes a member of the object before it.
+// Handles a path without a match. The last name of the path is added as a field to the parent object.
 Planned plan_new_member(JsonCommand& command, std::string_view document, const Assignment& set,
                         json::Splices& splices) {
   if (!set.path.is_definite()) {
@@ -92,7 +92,8 @@ void set_whole(JsonCommand& command, documents::Document& document, const Assign
   command.context.reply.ok();
 }
 
-// FORMAT JSON and FPHA, with which Redis is told how to read and to pack a value, change nothing here.
+// FORMAT JSON and FPHA tell Redis how to parse and to pack a value. They are accepted, but have no effect
+// here.
 std::optional<strings::Condition> parse_json_set_options(std::span<const std::string_view> words) {
   strings::Condition condition = strings::Condition::kAlways;
   for (std::size_t i = 0; i < words.size(); ++i) {
@@ -146,11 +147,12 @@ void json_merge(CommandContext& context) {
 
 // --- JSON.MSET ---
 
-// What a document will be. Each assignment sees those before it.
+// The future text of a document. Each assignment sees the result of the earlier assignments.
 struct Draft {
   std::string_view key;
   std::size_t size_before = 0;
-  std::string_view text;  // a view into the store at first, and then `own`
+  // Points into the store until the first change, and to `own` afterwards.
+  std::string_view text;
   std::string own = {};
 };
 
@@ -171,7 +173,7 @@ bool assign_in_draft(JsonCommand& command, Draft& draft, std::size_t path_at) {
   const std::uint64_t size = splices.finish();
   if (!command.fits_size(draft.size_before, size)) return false;
   const json::Replacement change = splices.replacement();
-  // Copying is much faster than reading.
+  // Copying text is much faster than parsing it, so charge fewer steps.
   budget.step(size / 8);
   if (draft.own.empty() && budget.hold(2 * size)) draft.own = draft.text;
   if (!command.is_within_limits()) return false;
@@ -205,7 +207,8 @@ void json_mset(CommandContext& context) {
 
 // --- JSON.DEL, JSON.CLEAR ---
 
-// The one option that may follow the path. Nullopt after replying with an error.
+// Returns whether the option `name` follows the path. Returns nullopt after replying with an error if
+// anything else follows.
 std::optional<bool> has_last_option(CommandContext& context, std::string_view name) {
   if (context.args.size() <= 3) return false;
   if (context.args.size() == 4 && equals_ignore_case(context.args[3], name)) return true;
@@ -231,7 +234,7 @@ void json_del(CommandContext& context) {
     document->erase();
 }
 
-// Empty if the value stays.
+// Returns the text that JSON.CLEAR puts in place of the value, or an empty string if the value is unchanged.
 std::string_view cleared(std::string_view value, bool clears_scalars) {
   const json::Kind kind = json::kind_of(value);
   if (clears_scalars && value == "true") return "false";

@@ -1,5 +1,6 @@
-// KeyCopies: the store of a transaction across shards, which has copies of some keys of several owners.
-// Commands on keys are executed through it, so that it learns what the owners have to do.
+// KeyCopies is the interface to the temporary store of a transaction across shards, which holds copies of
+// keys from several shards. Commands on keys are executed through this interface, so that it can record the
+// writes that each shard must apply.
 #pragma once
 
 #include <string_view>
@@ -12,11 +13,11 @@ namespace ringhold {
 class KeyCopies {
  public:
   virtual ~KeyCopies() = default;
-  // Whether the key was fetched, so that the store says how it is.
+  // Returns true if the key has been fetched from its shard, so that the temporary store knows its state.
   virtual bool has(std::string_view key) const = 0;
-  // Executes a command that is no script, and writes one reply.
+  // Executes a command other than a script, and writes one reply.
   virtual void run(const CommandRow& row, CommandContext& context) = 0;
-  // The transaction is to have no effect, and this error as its reply. The first error counts.
+  // Aborts the transaction without any effect, and makes `error` its reply. Only the first error is kept.
   virtual void fail(std::string_view error) = 0;
 };
 

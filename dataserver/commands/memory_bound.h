@@ -1,4 +1,4 @@
-// --max-memory and tenants' quotas: the bounds, and which commands they refuse.
+// The memory limits that come from --max-memory and from tenants' quotas, and the commands that they refuse.
 #pragma once
 
 #include <algorithm>
@@ -15,25 +15,30 @@
 namespace ringhold {
 
 struct MemoryBound {
-  std::uint64_t bytes_max = 0;            // of used(); 0: there is no bound
-  std::optional<Evictable> evictable;     // nullopt: no key may be evicted now
-  std::optional<Database> database = {};  // nullopt: it bounds the whole store
+  // The limit for used(), or 0 if there is no limit.
+  std::uint64_t bytes_max = 0;
+  // The keys that may be evicted, or nullopt if no key may be evicted now.
+  std::optional<Evictable> evictable;
+  // The database to which the limit applies, or nullopt if it applies to the whole store.
+  std::optional<Database> database = {};
 
   std::uint64_t used(const Store& store) const { return store.live_bytes({.database = database}); }
 
-  // Above this, not even a transaction or script that has begun adds to the store; 0: there is no bound.
+  // Returns the hard limit, or 0 if there is no limit. A transaction or script that has already started may
+  // exceed `bytes_max`, but not the ceiling.
   std::uint64_t ceiling() const {
     const std::uint64_t overdraft = limits::kMemoryOverdraftBytes;
     return bytes_max == 0 ? 0
                           : bytes_max + bytes_max / limits::kOverMemoryPart +
                                 (database ? std::min(overdraft, bytes_max) : overdraft);
   }
-  // Above this, a command that needs room is refused. Precondition: there is a bound.
+  // Returns the usage above which a command that needs memory is refused. Precondition: there is a limit.
   std::uint64_t refuses_above() const { return evictable ? ceiling() : bytes_max; }
   bool is_above_ceiling(const Store& store, std::uint64_t added_bytes = 0) const {
     return bytes_max != 0 && used(store) + added_bytes > ceiling();
   }
-  // Every replica holds a script's writes several times, so they may be no more than the shard can store.
+  // Returns the limit on the size of a script's writes. Every replica holds several copies of these writes,
+  // so they may not be larger than the shard's memory limit.
   std::size_t script_writes_max() const {
     const std::uint64_t most = limits::kScriptWritesBytesMax;
     return bytes_max == 0 ? most
@@ -41,13 +46,14 @@ struct MemoryBound {
   }
 };
 
-// The quota of the database's tenant, if there is one.
+// Returns the quota of the tenant that owns the database. The bound is unlimited if there is no quota.
 MemoryBound quota_of(const Store& store, Database database);
 
-// What one command may hold for a moment, given the store's ceiling. Without one, there is no bound.
+// Returns the temporary memory that one command may use, given the store's ceiling. If `ceiling` is 0, there
+// is no limit.
 std::uint64_t scratch_bytes_max(const Store& store, std::uint64_t ceiling);
 
-// The error for a command that is refused for lack of memory.
+// Returns the error for a command that is refused for lack of memory.
 std::string_view no_room_error(const CommandRow& row);
 
 }  // namespace ringhold

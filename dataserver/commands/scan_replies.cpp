@@ -9,7 +9,7 @@
 
 namespace ringhold {
 
-// As Redis's strtoul takes it: a sign may stand in front, nothing at all is 0.
+// Redis parses cursors with strtoul, so a leading sign is allowed, and an empty string means 0.
 std::optional<std::uint64_t> cursor_argument(CommandContext& context, std::string_view text) {
   const bool blank = !text.empty() && std::isspace(static_cast<unsigned char>(text.front())) != 0;
   const std::string terminated(text);

@@ -1,4 +1,4 @@
-// The cursor and the replies that SCAN, HSCAN, SSCAN and ZSCAN share.
+// The parsing of cursors and the writing of replies that SCAN, HSCAN, SSCAN and ZSCAN share.
 #pragma once
 
 #include <cstddef>
@@ -11,7 +11,7 @@
 
 namespace ringhold {
 
-// Nullopt after replying with an error.
+// Parses a cursor. Returns nullopt after replying with an error.
 std::optional<std::uint64_t> cursor_argument(CommandContext& context, std::string_view text);
 
 // Writes the head of the reply: the next cursor, and the header for `count` elements.

@@ -1,4 +1,4 @@
-// What a stream remembers of its producers, and the commands XCFGSET and XIDMPRECORD.
+// The idempotent IDs that a stream remembers for its producers, and the commands XCFGSET and XIDMPRECORD.
 #include "dataserver/commands/stream_idempotence.h"
 
 #include <fmt/format.h>
@@ -46,7 +46,7 @@ bool can_remember(CommandContext& context, const streams::Stream& stream, std::s
 }
 
 void remember_produced(streams::Stream& stream, const ProducedEntry& entry, UnixMs now) {
-  // More go than come, and no command has much to do.
+  // Each command forgets more IDs than it adds, but few enough to stay fast.
   constexpr int kForgottenAtOnce = 8;
   stream.edit([&](CountedHeap& heap, StreamValue& value) {
     ProducerMarks marks = producer_marks_of(value);
@@ -70,7 +70,7 @@ namespace handlers {
 
 namespace {
 
-// False after replying with an error.
+// Parses the XCFGSET option at args[at]. Returns false after replying with an error.
 bool take_producer_setting(CommandContext& context, std::size_t at, std::optional<std::uint64_t>& seconds,
                            std::optional<std::uint64_t>& each_max) {
   const bool is_time = equals_ignore_case(context.args[at], "idmp-duration");
@@ -109,8 +109,8 @@ void xcfgset(CommandContext& context) {
   context.reply.ok();
 }
 
-// Unlike Redis it takes an entry that has been removed since: an import sends it behind an XADD that may
-// trim.
+// Unlike Redis, this command accepts the ID of an entry that has been removed. An import sends it after an
+// XADD, which may already have trimmed the entry.
 void xidmprecord(CommandContext& context) {
   const auto args = context.args;
   streams::Stream stream(context.store, args[1], context.now, Use::kWrite);

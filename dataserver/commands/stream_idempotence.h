@@ -1,4 +1,4 @@
-// How XADD with IDMP keeps a producer's retry from adding a second entry.
+// Helpers for XADD with IDMP, which prevents a producer's retry from adding a second entry.
 #pragma once
 
 #include <optional>
@@ -8,13 +8,14 @@
 
 namespace ringhold {
 
-// The ID of the entry that has been added under these names, unless it has been forgotten. Counts a
-// duplicate.
+// Returns the ID of the entry that `producer` has already added under the idempotent ID `name`, and counts a
+// duplicate. Returns nullopt if the stream does not remember such an entry.
 std::optional<StreamId> find_duplicate(streams::Stream& stream, std::string_view producer,
                                        std::string_view name, UnixMs now);
-// False after replying that the stream remembers too much.
+// Returns false after replying with an error if the stream cannot remember any more idempotent IDs.
 bool can_remember(CommandContext& context, const streams::Stream& stream, std::string_view producer);
-// Forgets some that are over, and the producer's oldest if it has too many.
+// Remembers the entry's idempotent ID. Also forgets a few expired IDs, and the producer's oldest ID if the
+// producer has reached its limit.
 void remember_produced(streams::Stream& stream, const ProducedEntry& entry, UnixMs now);
 
 }  // namespace ringhold

@@ -1,5 +1,5 @@
-// XNACK: a consumer gives entries back. They stay pending, for no consumer, and are claimed before all
-// others.
+// XNACK lets a consumer give entries back. The entries stay pending without a consumer, and are claimed
+// before all other entries.
 #include <fmt/format.h>
 
 #include <limits>
@@ -14,13 +14,17 @@ namespace ringhold::handlers {
 namespace {
 
 struct Release {
-  bool is_silent = false;                   // the delivery does not count
-  std::optional<std::uint64_t> deliveries;  // RETRYCOUNT, or the most for FATAL
-  bool makes = false;                       // FORCE: entries that are not pending, too
+  // True for SILENT, which takes the last delivery off the delivery count.
+  bool is_silent = false;
+  // The new delivery count: the value of RETRYCOUNT, or the maximum for FATAL.
+  std::optional<std::uint64_t> deliveries;
+  // True for FORCE, which also releases entries that are not pending.
+  bool makes = false;
   std::span<const std::string_view> ids;
 };
 
-// Takes the option at args[at], and moves `at` to its last word. False after replying with an error.
+// Parses the option at args[at], and advances `at` to the option's last word. Returns false after replying
+// with an error.
 bool take_release_option(CommandContext& context, std::size_t& at, Release& release) {
   const auto args = context.args;
   const bool has_more = at + 1 < args.size();

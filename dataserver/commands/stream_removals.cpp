@@ -21,12 +21,12 @@ namespace {
 using streams::IdSet;
 using streams::Stream;
 
-// What XDELEX and XACKDEL say about each ID.
+// The codes that XDELEX and XACKDEL return for each ID.
 constexpr std::int64_t kEntryUnknown = -1;
 constexpr std::int64_t kEntryRemoved = 1;
 constexpr std::int64_t kEntryNeeded = 2;
 
-// Empty after replying with an error.
+// Parses stream IDs. Returns nullopt after replying with an error.
 std::optional<std::vector<StreamId>> entry_ids(CommandContext& context,
                                                std::span<const std::string_view> words) {
   std::vector<StreamId> ids;
@@ -43,7 +43,8 @@ struct EntryRemoval {
   std::span<const std::string_view> ids;
 };
 
-// [KEEPREF | DELREF | ACKED] IDS numids id ..., in any order. Empty after replying with an error.
+// Parses `[KEEPREF | DELREF | ACKED] IDS numids id ...`, whose two parts may come in either order. Returns
+// nullopt after replying with an error.
 std::optional<EntryRemoval> parse_entry_removal(CommandContext& context,
                                                 std::span<const std::string_view> words) {
   EntryRemoval removal;

@@ -1,4 +1,5 @@
-// Which commands may run on trial (Store::try_without_change), and which replies a trial may give.
+// A trial runs a write to find out whether it changes anything (Store::try_without_change). This file says
+// which commands may run as a trial, and which replies a trial may return.
 #pragma once
 
 #include <cstddef>
@@ -10,24 +11,26 @@
 namespace ringhold {
 
 namespace limits {
-// The size of a command on trial, and of its reply, which may have to be kept for a retry.
+// The largest command and the largest reply of a trial. The reply may have to be kept for a retry.
 inline constexpr std::size_t kTrialBytesMax = 64 * kKiB;
 }  // namespace limits
 
-// Whether a script on trial may call it. A command on all keys does not look each of them up, so the store
-// would not notice one that is due. A costly write does all its work before its first change.
+// Returns true if a script may call this command during a trial. A command on all keys is excluded, because
+// it does not look up each key, so the store would not notice an expired key. A costly write is excluded,
+// because it does all its work before its first change.
 inline bool may_call_on_trial(const CommandRow& row) {
   return row.routing != Routing::kScatter && !row.has(kPubSub) && (row.is_read_only() || !row.has(kCostly));
 }
 
-// Whether it is a plain write, a WATCH or a script that may run on trial.
+// Returns true if the command may run as a trial, which is possible for plain writes, WATCH and scripts.
 inline bool may_run_on_trial(const CommandRow& row) {
   if (row.id == CommandId::kCallScript) return true;
   return (row.routing == Routing::kKeys || row.routing == Routing::kSplit) && !row.is_read_only() &&
          (row.flags & (kBlocking | kInternal)) == 0 && !is_script(row) && may_call_on_trial(row);
 }
 
-// An error is left to the log, where the leader first evicts keys, and where scripts may take their time.
+// Returns true if the reply of a trial may be sent to the client. After an error, the command goes to the log
+// instead, where the leader evicts keys first and a script gets more time.
 inline bool is_reply_of_trial(std::string_view reply) {
   return !reply.starts_with('-') && reply.size() <= limits::kTrialBytesMax;
 }

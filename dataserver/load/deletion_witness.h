@@ -1,5 +1,5 @@
-// DeletionWitness: is told just before a load or the drop of a tenant deletes keys, so that a replica can
-// keep them like those of a flush (dataserver/replica/README.md). A cache has none.
+// A DeletionWitness is notified just before a load or the deletion of a tenant removes keys. A replica uses
+// this to keep the keys for undo-flush (dataserver/replica/README.md). A cache has no witness.
 #pragma once
 
 #include <cstdint>
@@ -9,17 +9,20 @@
 
 namespace ringhold {
 
-// Says what has become of a kept flush. It goes through the log, so replicas that are down learn it, too.
+// Records what has happened to a kept flush. A mark goes through the log, so that replicas that are down
+// receive it later.
 struct FlushMark {
-  // The values are stored.
+  // These values are written to disk, so do not renumber them.
   enum class Kind : std::uint8_t {
-    kUndone,     // the keys of `databases` have been brought back
-    kForgotten,  // its keys are not to be kept
-    kLoaded,     // the load that it belongs to has ended with keys in `databases`
+    kUndone,     // The keys of `databases` have been restored.
+    kForgotten,  // The flushed keys are no longer to be kept.
+    kLoaded,     // The load that caused the flush has ended, and has left keys in `databases`.
   };
   Kind kind = Kind::kUndone;
-  std::uint64_t id = 0;     // FlushRecord::id
-  std::uint64_t entry = 0;  // this and `number` name a flush whose id is 0
+  // See FlushRecord::id.
+  std::uint64_t id = 0;
+  // A flush whose id is 0 is identified by its log entry and its number within that entry.
+  std::uint64_t entry = 0;
   std::uint32_t number = 0;
   DatabaseSet databases = {};
 };
@@ -27,9 +30,9 @@ struct FlushMark {
 class DeletionWitness {
  public:
   virtual ~DeletionWitness() = default;
-  // The databases are closed, and still have the keys of their clients.
+  // Called when the databases are closed for a load, but still contain their old keys.
   virtual void before_load(const LoadSpec& spec, DatabaseSet databases) = 0;
-  // `before` has the tenants that the databases have belonged to.
+  // Called before the databases of deleted tenants are emptied. `before` still lists those tenants.
   virtual void before_drop(const TenantTable& before, DatabaseSet databases) = 0;
   virtual void on_mark(const FlushMark& mark) = 0;
 };

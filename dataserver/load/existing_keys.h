@@ -1,5 +1,5 @@
-// ExistingKeys: the keys of a merge's source that the target already has. It counts all, and names the
-// largest.
+// ExistingKeys summarises the keys that a merging restore or import found to exist already. It counts all of
+// these keys, and remembers the names of the largest.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,7 @@
 namespace ringhold {
 
 namespace limits {
-// Each reply to LOAD STATUS has these names, for each job.
+// The names are limited, because every reply to LOAD STATUS includes them for each job.
 inline constexpr std::size_t kExistingKeysNamedMax = 100;
 inline constexpr std::size_t kExistingKeyNameBytesMax = 256;
 }  // namespace limits
@@ -24,7 +24,7 @@ class ExistingKeys {
   struct Key {
     Database database;
     std::string name;
-    std::uint64_t bytes = 0;  // of its items in the source
+    std::uint64_t bytes = 0;  // The size of the key's value in the source.
   };
 
   void add(Database database, std::string_view name, std::uint64_t bytes);
@@ -32,11 +32,12 @@ class ExistingKeys {
 
   std::uint64_t count(Database database) const;
   std::uint64_t count() const;
-  // The largest first. The result does not depend on the order in which they were added.
+  // Returns the largest keys by descending size. The result does not depend on the order of the calls to
+  // add().
   const std::vector<Key>& largest() const { return largest_; }
 
   void write(WireWriter& out) const;
-  // False if the bytes are malformed.
+  // Returns false if the bytes are malformed.
   bool read(WireReader& in);
 
  private:

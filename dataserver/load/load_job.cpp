@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::uint8_t kListOfJobs = 2;
 
-// Those of tenants come last: earlier releases lack them.
+// The databases of tenants come last, because earlier releases do not send them.
 template <typename Status, typename Visit>
 void for_each_figure(Status& status, const Visit& visit) {
   for (const DatabaseSet part : {DatabaseSet::shared(), DatabaseSet::for_tenants()}) {
@@ -56,7 +56,8 @@ bool LoadSpec::conflicts_with(const LoadSpec& other) const {
          (databases.meets(other.databases) || (has_functions && other.has_functions));
 }
 
-// A shard that gets its first unit takes over the functions of that moment, and would miss later ones.
+// A job with functions pins all units. A shard that receives its first unit copies the functions that exist
+// at that moment, and would miss functions that are loaded later.
 SlotSet LoadSpec::pinned() const {
   return has_functions ? ~SlotSet() : units_of(databases);
 }
@@ -132,7 +133,7 @@ std::optional<LoadJob> read_job(WireReader& in) {
   return in.ok() && job.phase <= LoadPhase::kAborted ? std::optional(std::move(job)) : std::nullopt;
 }
 
-// Up to one job has the form of earlier releases.
+// Zero jobs or one job are written in the format of earlier releases.
 void write_jobs(WireWriter& out, const LoadJobs& jobs, LeftOutUsers left_out) {
   if (jobs.size() > 1 || left_out != LeftOutUsers::kNone) {
     out.u8(kListOfJobs);

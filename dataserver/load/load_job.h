@@ -1,6 +1,6 @@
-// LoadJob: what a shard knows of a restore or import that is filling it, or has filled it. It is part
-// of the shard's state, so it is in snapshots and in a cache's backups. README.md has the rules and the
-// encoding.
+// LoadJob is a shard's record of a restore or import, in progress or finished. The record is part of the
+// shard's state, so it is included in snapshots and in a cache's backups. README.md describes the rules and
+// the encoding. The "loader" is the process that runs the job.
 #pragma once
 
 #include <array>
@@ -21,108 +21,124 @@
 
 namespace ringhold {
 
-// The values of these two are stored.
+// These two enums are written to disk, so do not renumber them.
 enum class LoadMode : std::uint8_t {
-  kClose,      // the databases are closed, cleared and filled
-  kKeep,       // clients go on; a key that exists stays
-  kOverwrite,  // clients go on; a key that exists is replaced
+  kClose,      // The databases are closed to clients, cleared and filled.
+  kKeep,       // Clients keep working, and an existing key is kept.
+  kOverwrite,  // Clients keep working, and an existing key is replaced.
 };
 enum class LoadPhase : std::uint8_t {
-  kBegun,     // nothing has been changed yet
-  kLoading,   // what the databases held is gone
-  kReadable,  // an import follows its source: clients may read
+  kBegun,     // Nothing has been changed yet.
+  kLoading,   // The previous contents of the databases are gone.
+  kReadable,  // An import is following its source, and clients may read.
   kDone,
   kAborted,
 };
 
-// What the loader says of its job. All shards get the same.
+// The loader's description of its job. All shards receive the same description.
 struct LoadSpec {
   static constexpr std::uint64_t kRunOwnBits = 0xffff'ffff;
 
-  std::uint64_t name = 0;  // the same for each repetition of one command line
-  std::uint64_t run = 0;   // random; a loader that has to begin from nothing draws another
+  // Identifies the job. It is the same each time the same command line is run.
+  std::uint64_t name = 0;
+  // A random number that identifies this run. A loader that must start from the beginning draws a new one.
+  std::uint64_t run = 0;
   DatabaseSet databases;
   LoadMode mode = LoadMode::kClose;
-  bool has_commands = false;   // so keys must not expire by themselves
-  bool has_functions = false;  // so clients must not change these, and no unit may move
-  std::string title;           // for people: "import redis://old:6379"
-  std::string note;            // for the loader that goes on
+  // True if the job replays commands from its source. Keys must then not expire by themselves.
+  bool has_commands = false;
+  // True if the job loads function libraries. Clients must then not change libraries, and no unit may move.
+  bool has_functions = false;
+  // A human-readable description, such as "import redis://old:6379".
+  std::string title;
+  // Private data of the loader, from which a later loader resumes the job.
+  std::string note;
 
-  // Whether the two cannot be open at the same time.
+  // Returns true if the two jobs cannot be open at the same time.
   bool conflicts_with(const LoadSpec& other) const;
-  // The units that must not move while it is open.
+  // Returns the units that must not move while the job is open.
   SlotSet pinned() const;
-  // The FlushRecord::id of what it deletes. A run in place of an open one has the same upper half, since each
-  // of them may clear only some of the shards.
+  // Returns the FlushRecord::id under which the keys that the job deletes are kept. A run that replaces an
+  // open run shares the upper half of `run`, and so the id, because each run may have cleared only some
+  // shards.
   std::uint64_t flush_id() const { return run | kRunOwnBits; }
-  // A short form of the name, for --job.
+  // Returns a short form of the name, which users pass to --job.
   std::string id() const;
-  // The keys of the source, for `ringhold status`; 0 if the note does not say. Unless the job has commands,
-  // that is the fourth u64 of the note.
+  // Returns the number of keys in the source, for `ringhold status`, or 0 if it is unknown. For a job without
+  // commands, the number is the fourth u64 of `note`.
   std::uint64_t total_keys() const;
 };
 
 struct LoadCounts {
-  std::uint64_t keys = 0;     // written
-  std::uint64_t kept = 0;     // left out because they existed
-  std::uint64_t expired = 0;  // left out because their time was over
+  std::uint64_t keys = 0;     // The keys that were written.
+  std::uint64_t kept = 0;     // The keys that were skipped because they existed.
+  std::uint64_t expired = 0;  // The keys that were skipped because they had expired.
   std::uint64_t commands = 0;
 };
 
-// `ringhold import --finish` talks to the importer through the job.
+// `ringhold import --finish` stores this request in the job, where the running importer finds and answers it.
 struct FinishRequest {
-  std::uint64_t number = 0;  // 0: nobody is asking
+  std::uint64_t number = 0;  // Identifies the request. It is 0 if there is no request.
   bool is_forced = false;
   bool is_answered = false;
-  std::string refusal;  // the answer; empty: the importer is finishing
+  std::string refusal;  // The importer's reason to refuse. It is empty if the importer is finishing.
 };
 
 struct LoadJob {
   LoadSpec spec;
-  std::uint64_t token = 0;  // of the process that may send steps
+  std::uint64_t token = 0;  // Identifies the process that may send steps.
   LoadPhase phase = LoadPhase::kBegun;
-  bool is_held = false;      // see Store::set_held
-  bool is_complete = false;  // this shard has had its last step
+  // True if the job's keys do not expire for now. See Store::set_held.
+  bool is_held = false;
+  // True if this shard has applied its last step.
+  bool is_complete = false;
   std::uint64_t next_step = 0;
-  std::string position;  // in the source, behind the last step
-  std::string error;     // why a step has failed; no further ones are applied
+  // The loader's position in the source after the last step.
+  std::string position;
+  // The reason why a step has failed, or empty. No step is applied after a failure.
+  std::string error;
   UnixMs changed_at = 0;
   LoadCounts counts;
   FinishRequest finish;
-  std::map<NamedKey, std::uint64_t> open_values;  // temporary keys, with their items so far
-  // These two serve only the loader's report. They are not stored, and nothing that is applied depends on
-  // them.
+  // The temporary keys of incomplete large values, each with the number of its items so far.
+  std::map<NamedKey, std::uint64_t> open_values;
+  // This field and the next serve only the loader's report. They are not stored, and the effect of a step
+  // never depends on them.
   ExistingKeys existing = {};
-  std::map<NamedKey, std::uint64_t> open_bytes = {};  // of the open values of a merge
+  // The bytes of each incomplete value so far. Only a merge counts them.
+  std::map<NamedKey, std::uint64_t> open_bytes = {};
 
   bool is_open() const { return phase != LoadPhase::kDone && phase != LoadPhase::kAborted; }
   bool closes() const { return is_open() && spec.mode == LoadMode::kClose; }
-  // Whether its databases have only a part of their keys.
+  // Returns true if the job's databases contain only a part of their keys.
   bool is_half_loaded() const { return closes() && phase == LoadPhase::kLoading; }
 };
-// The jobs of a shard, in the order in which they began. No two have the same name.
+// The jobs of a shard, in the order in which they began. Their names are unique.
 using LoadJobs = std::vector<LoadJob>;
 
-// The units that a resize has yet to move.
+// Returns the units that a resize has yet to move.
 SlotSet units_wanted_elsewhere(const Topology& topology);
-// Null if there is none of that name.
+// Returns null if there is no job with that name.
 const LoadJob* find_job(const LoadJobs& jobs, std::uint64_t name);
-// The only job that loaders before kLevelOfSeveralJobs see: the oldest open one, or else the last. Null if
-// there is none.
+// Returns the only job that loaders before kLevelOfSeveralJobs see: the oldest open job, or else the last
+// job. Returns null if there are no jobs.
 const LoadJob* foremost_job(const LoadJobs& jobs);
 
 void write_job(WireWriter& out, const LoadJob& job);
-// Nullopt if it is malformed.
+// Returns nullopt if the bytes are malformed.
 std::optional<LoadJob> read_job(WireReader& in);
-// All jobs of a shard, and the users that one has left out. False if they are malformed.
+// These functions write and read all jobs of a shard, and whether a restore has left out users. read_jobs()
+// returns false if the bytes are malformed.
 void write_jobs(WireWriter& out, const LoadJobs& jobs, LeftOutUsers left_out);
 bool read_jobs(WireReader& in, LoadJobs& jobs, LeftOutUsers& left_out);
 
 // The last argument of LOAD BEGIN.
 struct LoadBegin {
   LoadSpec spec;
-  std::uint64_t expected_token = 0;  // as LOAD STATUS has shown it: a BEGIN that comes late must fail
-  TopologyVersion version;           // by which the loader sorts keys
+  // The token that LOAD STATUS has reported. Comparing it makes a delayed BEGIN fail.
+  std::uint64_t expected_token = 0;
+  // The topology version by which the loader assigns keys to shards.
+  TopologyVersion version;
 };
 std::string encode_load_begin(const LoadBegin& begin);
 std::optional<LoadBegin> decode_load_begin(std::string_view bytes);
@@ -130,18 +146,23 @@ std::optional<LoadBegin> decode_load_begin(std::string_view bytes);
 // The reply to LOAD STATUS.
 struct LoadStatus {
   LoadJobs jobs;
-  bool takes_several_jobs = false;  // the shard's log has kLevelOfSeveralJobs
+  // True if the shard's log has reached kLevelOfSeveralJobs.
+  bool takes_several_jobs = false;
   LeftOutUsers left_out_users = LeftOutUsers::kNone;
-  std::array<std::uint64_t, kWholeDatabases + 1> keys{};  // by database
+  std::array<std::uint64_t, kWholeDatabases + 1> keys{};  // Indexed by database.
   std::array<std::uint64_t, kWholeDatabases + 1> bytes{};
 };
 std::string encode_load_status(const LoadStatus& status);
 std::optional<LoadStatus> decode_load_status(std::string_view bytes);
 
-// The first words of the errors of LOAD that a loader reacts to.
-inline constexpr std::string_view kLoadDisplaced = "DISPLACED";  // the job is not, or no longer, the sender's
-inline constexpr std::string_view kLoadOutOfOrder = "ORDER";     // an earlier step is missing
-inline constexpr std::string_view kLoadMoving = "MOVING";        // BEGIN: the topology is changing
-inline constexpr std::string_view kLoadFailed = "FAILED";        // LoadJob::error
+// The codes at the start of the LOAD errors that a loader handles.
+// The job does not belong to the sender, or no longer does.
+inline constexpr std::string_view kLoadDisplaced = "DISPLACED";
+// An earlier step is missing.
+inline constexpr std::string_view kLoadOutOfOrder = "ORDER";
+// BEGIN was refused because the topology is changing.
+inline constexpr std::string_view kLoadMoving = "MOVING";
+// A step has failed. See LoadJob::error.
+inline constexpr std::string_view kLoadFailed = "FAILED";
 
 }  // namespace ringhold

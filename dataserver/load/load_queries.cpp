@@ -17,7 +17,7 @@ namespace ringhold {
 
 namespace {
 
-// About 0.1 ms of work.
+// Scanning this many keys takes about 0.1 ms.
 constexpr std::size_t kScannedKeys = 1000;
 
 void answer_status(CommandContext& context, const LoadJobs& jobs, LeftOutUsers left_out) {

@@ -1,6 +1,6 @@
-// The subcommands of LOAD that only read: STATUS, READ for an import that follows, and SCAN and DIGEST for
-// `ringhold verify`. They also work in a database that is closed, or that no client of this address can
-// select.
+// The read-only subcommands of LOAD: STATUS, READ for an import that follows its source, and SCAN and DIGEST
+// for `ringhold verify`. They also work in a database that is closed, or that the clients of this address
+// cannot select.
 #pragma once
 
 #include "cluster/topology/slot_set.h"
@@ -10,9 +10,12 @@
 
 namespace ringhold {
 
-// LOAD SCAN answers [cursor, key ...]. LOAD DIGEST answers for each key [ValueDigest, deadline or -1], nil if
-// it is absent, or an error if this shard does not serve it. LOAD READ answers [the job's position, the item
-// or a KeyBundle]; nil stands for no item, or for a value that is too large.
+// Executes one of these subcommands. The replies are:
+// - LOAD SCAN: [cursor, key ...].
+// - LOAD DIGEST, for each key: [ValueDigest, expiry time or -1], nil if the key does not exist, or an error
+//   if this shard does not serve the key.
+// - LOAD READ: [the job's position, a list item or a KeyBundle]. The second element is nil if there is no
+//   item, or if the value is too large.
 void answer_load_query(const CommandRow& row, CommandContext& context, const LoadJobs& jobs,
                        LeftOutUsers left_out, const SlotSet& served);
 

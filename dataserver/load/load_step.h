@@ -1,4 +1,5 @@
-// The steps of a load, as LOAD STEP and LOAD CLEAR carry them: in one argument, or cut into several.
+// The format of the steps of a load. LOAD STEP and LOAD CLEAR carry a step in one argument, or split over
+// several arguments.
 //
 //   step       u64 token | v number | bytes position | operation ... to the end
 //   operation  u8 1 key      | key | items
@@ -35,8 +36,8 @@ namespace ringhold {
 
 using Items = std::span<const std::string_view>;
 
-// What one step to a durable shard may carry. A script can join a key, a field and a value that are each as
-// large as a command, and these must come back from a backup.
+// Returns the largest step that a durable shard accepts. A script can combine a key, a field and a value that
+// are each as large as a command, and a backup of them must be restorable.
 inline std::size_t durable_step_bytes_max() {
   return 4 * limits::kReplicaCommandBytesMax;
 }
@@ -47,7 +48,8 @@ struct StepHead {
   std::string_view position;
 };
 
-// A large value grows under a temporary name in its slot, and its last part renames it.
+// Describes one part of a large value. The value is built under a temporary name in its slot, and is renamed
+// after its last part.
 struct ValuePart {
   std::string_view temporary_name;
   std::uint64_t items_before = 0;
@@ -60,7 +62,7 @@ class StepWriter {
   void add_key(const BackupKey& about, std::string_view name, Items items);
   void add_part(const BackupKey& about, std::string_view name, const ValuePart& part, Items items);
   void add_command(Database database, Items words);
-  // `slots`: null for all keys of the database.
+  // Clears the given slots of the database, or the whole database if `slots` is null.
   void add_clear(Database database, const SlotSet* slots);
   void add_phase(LoadPhase phase);
   void add_complete();
@@ -69,9 +71,9 @@ class StepWriter {
   void add_mark(const FlushMark& mark);
 
   std::size_t bytes() const { return operations_.size(); }
-  // Whether it has operations that may add to the store.
+  // Returns true if the step has an operation that may add data to the store.
   bool needs_memory() const { return needs_memory_; }
-  // Returns the step, and begins the next one.
+  // Returns the encoded step, and starts a new, empty step.
   std::string take(const StepHead& head);
 
  private:
@@ -96,8 +98,10 @@ struct StepOperation {
     kMark
   };
   Kind kind = Kind::kKey;
-  BackupKey about;        // its database is also that of a command or a clear
-  std::string_view text;  // the key's name, the refusal, or why it fails
+  // Describes the key. A command or a clear uses only its database.
+  BackupKey about;
+  // The key's name, the refusal of kAnswer, or the reason of kFail.
+  std::string_view text;
   ValuePart part;
   std::vector<std::string_view> items;
   std::optional<SlotSet> slots;
@@ -107,15 +111,16 @@ struct StepOperation {
   FlushMark mark;
 };
 
-// Results are views into the step.
+// Decodes the operations of a step. The results are views into the step's bytes.
 class StepReader {
  public:
   explicit StepReader(std::string_view step);
   const StepHead& head() const { return head_; }
-  // False at the end and on malformed bytes; in that case ok() is false, too.
+  // Reads the next operation. Returns false at the end of the step, or if the bytes are malformed. In the
+  // second case ok() returns false, too.
   bool next(StepOperation& operation);
   bool ok() const { return in_.ok() && is_valid_; }
-  // The step up to the operation that was read last, and a kFail in its place.
+  // Returns a copy of the step in which a kFail replaces the last operation read and all later operations.
   std::string failing_here(std::string_view why) const;
 
  private:
@@ -124,7 +129,7 @@ class StepReader {
   void read_items(StepOperation& operation);
 
   std::string_view step_;
-  std::size_t last_at_ = 0;  // of the operation that was read last
+  std::size_t last_at_ = 0;  // The offset of the operation that was read last.
   WireReader in_;
   StepHead head_;
   bool is_valid_ = true;

@@ -37,7 +37,8 @@ std::uint64_t token_of_job(const LoadJob* job) {
 
 bool is_any_moving(const SlotSet& pinned, const ShardUnits& units) {
   if (units.topology == nullptr) return false;
-  // The units of other shards may be pinned there, and then never move.
+  // Consider only this shard's units. Another shard's units may already be pinned there, and so wait to move
+  // until the job has ended.
   return (((units_wanted_elsewhere(*units.topology) & units.served) | units.unsettled) & pinned).any();
 }
 
@@ -77,7 +78,7 @@ std::string ShardLoader::begin(const CommandContext& context, const ShardUnits& 
   LoadJob* job = predecessor_of(begin->spec);
   const bool is_same_run = job != nullptr && job->spec.run == begin->spec.run;
   if (is_same_run && job->token == *token) return job->is_open() ? std::string() : displaced();
-  // Loaders of earlier releases have seen only the foremost job.
+  // A loader of an earlier release has seen only the job that foremost_job() returns.
   const bool is_expected = begin->expected_token == token_of_job(job) ||
                            begin->expected_token == token_of_job(foremost_job(jobs_));
   if (!is_expected || (is_same_run && !job->is_open())) return displaced();
@@ -102,7 +103,7 @@ std::string ShardLoader::begin_run(const LoadBegin& begin, LoadJob* earlier, con
   // Units that an open job has pinned cannot have begun to move.
   const bool is_pinned = earlier != nullptr && earlier->is_open() && takes_several_jobs();
   SlotSet settled = is_pinned ? earlier->spec.pinned() : SlotSet();
-  // What an earlier run has loaded stays closed, and an abort removes it.
+  // The data that an earlier run has loaded stays closed to clients, and an abort removes it.
   if (earlier != nullptr && earlier->closes() && earlier->phase != LoadPhase::kBegun) {
     job.phase = LoadPhase::kLoading;
     job.spec.databases.add(earlier->spec.databases);
@@ -122,7 +123,7 @@ std::string ShardLoader::begin_run(const LoadBegin& begin, LoadJob* earlier, con
     drop_open_values(*earlier, store_);
     jobs_.erase(jobs_.begin() + (earlier - jobs_.data()));
   }
-  // The command of an ended job must load again once its databases have had another one.
+  // Forget finished jobs in the same databases, so that repeating their command line loads the data again.
   std::erase_if(jobs_, [&job](const LoadJob& other) {
     return !other.is_open() && other.spec.databases.meets(job.spec.databases);
   });
@@ -131,7 +132,7 @@ std::string ShardLoader::begin_run(const LoadBegin& begin, LoadJob* earlier, con
 }
 
 std::string ShardLoader::step(CommandContext& context, const ShardUnits& units) {
-  // A step may be larger than --value-bytes-max, which bounds each argument.
+  // A step may be split into several arguments, because --value-bytes-max limits each argument.
   const auto pieces = context.args.subspan(3);
   std::string joined;
   if (pieces.size() > 1) {

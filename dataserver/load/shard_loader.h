@@ -1,5 +1,6 @@
-// ShardLoader: executes LOAD, and keeps clients out of the databases that its jobs have closed. A part of
-// ShardState, so it depends only on the commands applied so far. README.md has the rules.
+// ShardLoader executes the LOAD commands, and keeps clients out of the databases that its jobs have closed.
+// It is part of the ShardState, so its behaviour depends only on the commands applied so far. README.md
+// describes the rules.
 #pragma once
 
 #include <string>
@@ -13,11 +14,11 @@
 
 namespace ringhold {
 
-// Where a shard's units are, by its own state.
+// Describes which units a shard has, according to its own state.
 struct ShardUnits {
-  const Topology* topology = nullptr;  // null: there is none
+  const Topology* topology = nullptr;  // Null if there is no topology.
   SlotSet served;
-  SlotSet unsettled;  // fenced, or arriving
+  SlotSet unsettled;  // The units that are fenced or arriving.
 };
 
 class ShardLoader {
@@ -27,30 +28,34 @@ class ShardLoader {
   // Precondition: the row is a subcommand of LOAD.
   void execute(const CommandRow& row, CommandContext& context, const ShardUnits& units);
 
-  // Whether refusal() may have an error for some command.
+  // Returns false if refusal() would accept every command.
   bool restricts() const { return restricts_; }
-  // The error for a client's command; empty if it may be executed. Precondition: restricts().
+  // Returns the error with which a client's command must be refused, or an empty string if the command may be
+  // executed. Precondition: restricts() is true.
   std::string_view refusal(const CommandRow& row, Database database) const;
-  // The database's tenant was dropped: a job that loads it fails, and no longer touches it.
+  // Called when the database's tenant has been deleted. A job that loads the database fails, and does not
+  // touch the database again.
   void give_up(Database database);
-  // The units that must not move.
+  // Returns the units that must not move.
   const SlotSet& pinned() const { return pinned_; }
 
-  // The open jobs, and those that have ended and were the last in their databases.
+  // Returns the open jobs, and each finished job whose databases no later job has loaded.
   const LoadJobs& jobs() const { return jobs_; }
   LeftOutUsers left_out_users() const { return left_out_users_; }
 
   void set_witness(DeletionWitness* witness) { witness_ = witness; }
-  // Null if there is none. Also below the level, since all releases must number an entry's flushes alike.
+  // Returns null if there is no witness. Also returns null below kLevelOfKeptDeletions, because all releases
+  // must number the flushes of a log entry in the same way.
   DeletionWitness* witness() const { return store_.level() >= kLevelOfKeptDeletions ? witness_ : nullptr; }
 
-  // For snapshots and backups. A state is read before its keys; false if the bytes are malformed.
+  // These functions save and restore the jobs in snapshots and backups. read() is called before the keys are
+  // read, and returns false if the bytes are malformed.
   void write(WireWriter& out) const;
   bool read(WireReader& in);
   void clear();
 
  private:
-  // These return an error, or nothing.
+  // Each of these functions returns an error message, or an empty string on success.
   std::string begin(const CommandContext& context, const ShardUnits& units);
   std::string begin_run(const LoadBegin& begin, LoadJob* earlier, const ShardUnits& units);
   std::string step(CommandContext& context, const ShardUnits& units);
@@ -58,7 +63,8 @@ class ShardLoader {
   std::string ask_to_finish(const CommandContext& context);
 
   bool takes_several_jobs() const { return store_.level() >= kLevelOfSeveralJobs; }
-  // These return null if there is none. The first is the job that a BEGIN takes over or replaces.
+  // Each of these functions returns null if there is no such job. predecessor_of() returns the job that a
+  // BEGIN would take over or replace.
   LoadJob* predecessor_of(const LoadSpec& spec);
   LoadJob* job_of_run(std::string_view number);
   LoadJob* open_job_of(std::uint64_t token);

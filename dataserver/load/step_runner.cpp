@@ -23,7 +23,7 @@ namespace {
 
 constexpr const char* kMalformed = "a step is malformed";
 
-// Looks at the key whatever its deadline says.
+// Erases the key even if it has expired, by looking it up at time 0.
 void erase_if_present(Store& store, const HashedKey& key, KeyEvent event) {
   if (const Place place = store.find(key, 0, Use::kWrite); place) store.erase(key, place, event);
 }
@@ -81,7 +81,7 @@ class StepRunner {
     }
     return {};
   }
-  // Whether the last operation had no effect for lack of memory.
+  // Returns true if the last operation was refused for lack of memory.
   bool was_refused() const { return was_refused_; }
 
  private:
@@ -108,7 +108,8 @@ class StepRunner {
     return operation.kind == StepOperation::Kind::kKey ? load_key(key, operation) : load_part(key, operation);
   }
 
-  // Counts the key. `present`: what the store has under its name. `bytes_before`: of its earlier parts.
+  // Returns true if the key should be written, and updates the job's counts. `present` is the store's
+  // existing entry with that name, if any. `bytes_before` is the size of the value's earlier parts.
   bool is_wanted(const StepOperation& operation, const Place& present, std::uint64_t bytes_before = 0) {
     const BackupKey& about = operation.about;
     if (about.deadline != kNoDeadline && store_.is_over(about.deadline, about.database, context_.now)) {
@@ -161,7 +162,8 @@ class StepRunner {
         return Error{"too many large values are open"};
       erase_if_present(store_, temporary, KeyEvent::kNone);
       job_.open_values[name] = 0;
-      // One more field keeps the hash from expiring between its parts, which would look like a loss.
+      // An extra field keeps the hash from expiring between its parts, which would look as if it had been
+      // lost.
       if (operation.about.has_field_deadlines)
         hashes::HashEditor(store_, temporary.bytes, context_.now).put(temporary.bytes, "");
     }
@@ -199,7 +201,8 @@ class StepRunner {
     return set_attributes(key, operation.about);
   }
 
-  // Leaves no half value behind. The loader has compared the sizes with this shard's limit.
+  // Adds the operation's items to the key, and erases the key on failure. The size limit for values is
+  // lifted, because the loader has already checked the sizes against this shard's limit.
   Result<void> add(const HashedKey& key, const StepOperation& operation) {
     items_.assign(operation.items.begin(), operation.items.end());
     const std::uint64_t value_bytes_max = store_.options().value_bytes_max;
@@ -263,7 +266,8 @@ class StepRunner {
     const Database database = operation.about.database;
     if (job_.spec.mode != LoadMode::kClose) return Error{"a merge clears nothing"};
     if (Result<void> selected = select(database); !selected) return selected;
-    // Not before: replicas remove due keys at different moments, and a hold would bring back the rest.
+    // Suspend expiry only now, together with the clear. Replicas erase expired keys at different moments, so
+    // an earlier hold would revive different keys on each replica.
     job_.is_held = job_.spec.has_commands;
     DatabaseSet held = store_.held();
     if (job_.is_held) held.add(job_.spec.databases);
@@ -297,9 +301,10 @@ class StepRunner {
   CommandContext& context_;
   Store& store_;
   bool was_refused_ = false;
-  std::vector<std::string> items_;        // scratch
-  std::vector<std::uint32_t> positions_;  // scratch
-  ByteBuffer reply_;                      // scratch
+  // These three buffers are reused between operations.
+  std::vector<std::string> items_;
+  std::vector<std::uint32_t> positions_;
+  ByteBuffer reply_;
 };
 
 }  // namespace
@@ -315,7 +320,7 @@ Result<void> run_step(StepReader& step, LoadJob& job, LeftOutUsers& left_out, co
                       DeletionWitness* witness, CommandContext& context) {
   StepRunner runner(job, left_out, served, witness, context);
   for (StepOperation operation; step.next(operation);) {
-    // Replicas of earlier releases cannot read it.
+    // Refuse a value that replicas of an earlier release could not read.
     if (context.store.level() < kOwnLevel &&
         !can_hold(context.store.level(), needs_of(operation.about.form(), operation.items)))
       return Error{kMalformed};
@@ -332,7 +337,7 @@ Result<void> run_step(StepReader& step, LoadJob& job, LeftOutUsers& left_out, co
 }
 
 Growth growth_of_step(std::span<const std::string_view> args) {
-  // A step in pieces is too large to be joined only for this.
+  // A step in several pieces is too large to join just for this estimate, so it counts as costly.
   Growth growth{.adds = true, .is_costly = args.size() > 4};
   StepReader step(args[3]);
   for (StepOperation operation; !growth.is_costly && step.next(operation);) {

@@ -52,7 +52,7 @@ void ValueDigest::add(std::string_view item) {
   if (has_field_deadlines_ && place % 2 == 0) {
     const FieldItem field = decode_field_item(item).value_or(FieldItem{item});
     deadline_ = field.deadline;
-    // A field without a deadline counts the same in both forms of a hash.
+    // A field without an expiry must have the same digest whether or not other fields of the hash expire.
     if (deadline_ == kNoDeadline) item = field.name;
     if (has_passed(deadline_, now_)) ++due_fields_;
   }

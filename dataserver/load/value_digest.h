@@ -1,9 +1,10 @@
-// ValueDigest: a number that is the same for equal values, wherever they are stored. It is made from a
-// value's items (backup/value_items.h). Pure.
+// ValueDigest computes a number that is the same for equal values, wherever they are stored. It is computed
+// from the value's items (backup/value_items.h).
 //
-// It leaves out what differs between a Redis and its replicas: of a HyperLogLog the encoding and the cached
-// count; of a stream the times, the counters, consumers without pending entries, and producers; of a
-// document the order of its members, which Redis changes when it deletes one.
+// The digest ignores details that can differ between a Redis server and its replicas:
+// - the encoding and the cached count of a HyperLogLog;
+// - the times, counters and producers of a stream, and its consumers without pending entries;
+// - the order of the fields in a JSON document, which Redis changes when it deletes a field.
 #pragma once
 
 #include <cstdint>
@@ -16,15 +17,15 @@ namespace ringhold {
 
 class ValueDigest {
  public:
-  // Fields that are due at `now` do not count.
+  // Hash fields that have expired at `now` are ignored.
   explicit ValueDigest(ItemForm form, UnixMs now = 0)
       : type_(form.type), has_field_deadlines_(form.has_field_deadlines), now_(now) {}
   static ValueDigest of(const Entry& entry, UnixMs now);
 
-  // Precondition: a string comes as one item.
+  // Precondition: a string is added as a single item.
   void add(std::string_view item);
   std::uint64_t value() const;
-  // Whether it is a hash whose fields are all due.
+  // Returns true if the value is a hash whose fields have all expired.
   bool has_expired() const { return has_field_deadlines_ && items_ == 2 * due_fields_; }
 
  private:
@@ -33,12 +34,14 @@ class ValueDigest {
   ValueType type_;
   bool has_field_deadlines_;
   UnixMs now_;
-  UnixMs deadline_ = kNoDeadline;  // of the field before
+  UnixMs deadline_ = kNoDeadline;  // The expiry time of the last field that was added.
   std::uint64_t due_fields_ = 0;
   std::uint64_t items_ = 0;
   std::uint64_t sum_ = 0;
-  std::uint64_t before_ = 0;                          // of the field or member before; of a stream's group
-  std::map<std::uint32_t, std::uint64_t> consumers_;  // of that group, by number
+  // The checksum of the last field, member or stream group that was added.
+  std::uint64_t before_ = 0;
+  // The checksums of the consumers of the last stream group, by consumer number.
+  std::map<std::uint32_t, std::uint64_t> consumers_;
 };
 
 }  // namespace ringhold

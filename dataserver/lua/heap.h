@@ -1,7 +1,7 @@
-// Heap: the memory of one state of Lua, within a limit.
+// Heap allocates the memory of one Lua state, and enforces a limit on it.
 //
-// Lua 5.1 does not collect garbage when an allocation fails, and plans its next collection for twice the size
-// of what is alive, which may lie beyond the limit. So the heap says when its owner has to collect.
+// Lua 5.1 does not collect garbage when an allocation fails. It also schedules its next collection for when
+// memory has doubled, which may be beyond the limit. So the heap tells its owner when to collect.
 #pragma once
 
 #include <algorithm>
@@ -12,7 +12,7 @@ namespace ringhold::lua {
 
 class Heap {
  public:
-  // Lifts the limit during its life, for work that needs little memory and must not fail.
+  // Lifts the limit while this object exists. Use it for work that needs little memory and must not fail.
   class Unlimited {
    public:
     explicit Unlimited(Heap& heap) : heap_(heap), was_limited_(std::exchange(heap.is_limited_, false)) {}
@@ -25,21 +25,23 @@ class Heap {
     bool was_limited_;
   };
 
-  // 0: limits::kScriptMemoryBytesMax.
+  // A value of 0 selects limits::kScriptMemoryBytesMax.
   void set_bytes_max(std::size_t bytes) { bytes_max_ = bytes; }
-  // The contract of lua_Alloc.
+  // Behaves as Lua requires of a lua_Alloc function.
   void* reallocate(void* block, std::size_t old_bytes, std::size_t bytes);
   std::size_t bytes() const { return bytes_; }
 
-  // True after a refused allocation, and once half of the room that the last collection left is used.
+  // Returns true if an allocation was refused, or if half of the memory that was free after the last
+  // collection has been used.
   bool is_collection_due() const;
-  // Whether there is more garbage than a state may keep between scripts. Each tenant has a state.
+  // Returns true if there is more garbage than a state should keep between scripts. The allowance is small,
+  // because each tenant has its own state.
   bool has_much_garbage() const;
   void on_collected() {
     live_bytes_ = bytes_;
     has_refused_ = false;
   }
-  // Whatever exceeds `bytes` may have become garbage since the last collection.
+  // Records that any memory above `bytes` may have become garbage since the last collection.
   void expect_garbage_above(std::size_t bytes) { live_bytes_ = std::min(live_bytes_, bytes); }
 
  private:
@@ -47,7 +49,7 @@ class Heap {
 
   std::size_t bytes_max_ = 0;
   std::size_t bytes_ = 0;
-  std::size_t live_bytes_ = 0;  // an estimate
+  std::size_t live_bytes_ = 0;  // An estimate of the memory that is not garbage.
   bool is_limited_ = true;
   bool has_refused_ = false;
 };

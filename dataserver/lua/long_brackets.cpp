@@ -7,14 +7,15 @@ namespace ringhold::lua {
 
 namespace {
 
-// The position after the string whose quote is at `start`.
+// Returns the position after the quoted string that opens at `start`.
 std::size_t after_quoted(std::string_view source, std::size_t start) {
   std::size_t at = start + 1;
   while (at < source.size() && source[at] != source[start]) at += source[at] == '\\' ? 2U : 1U;
   return at + 1;
 }
 
-// The number of `=` of the long bracket at `at`, or nullopt if there is none. `bracket` is `[` or `]`.
+// Returns the number of `=` signs in the long bracket at `at`, or nullopt if there is no long bracket.
+// `bracket` is `[` or `]`.
 std::optional<std::size_t> bracket_level(std::string_view source, std::size_t at, char bracket) {
   if (at >= source.size() || source[at] != bracket) return std::nullopt;
   const std::size_t second = source.find_first_not_of('=', at + 1);
@@ -22,7 +23,7 @@ std::optional<std::size_t> bracket_level(std::string_view source, std::size_t at
   return second - at - 1;
 }
 
-// The position of the next closing bracket of this level, or the end of the source.
+// Returns the position of the next closing bracket of this level, or the end of the source.
 std::size_t closing_bracket(std::string_view source, std::size_t from, std::size_t level) {
   std::size_t at = source.find(']', from);
   while (at != std::string_view::npos && bracket_level(source, at, ']') != level)
@@ -30,7 +31,8 @@ std::size_t closing_bracket(std::string_view source, std::size_t from, std::size
   return std::min(at, source.size());
 }
 
-// A level of which `content` has no bracket, and cannot complete one.
+// Returns a bracket level that has more `=` signs than any run in `content`, so that `content` cannot close
+// it.
 std::size_t unused_level(std::string_view content) {
   std::size_t longest = 0;
   std::size_t run = 0;

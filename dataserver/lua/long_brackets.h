@@ -1,5 +1,5 @@
-// Debian's Lua refuses `[[` inside a long string or comment that begins with `[[`, where Redis's takes it as
-// text. It has no such objection inside `[=[ … ]=]`.
+// Debian's Lua rejects `[[` inside a long string or comment that begins with `[[`, whereas the Lua in Redis
+// treats it as text. Both accept `[[` inside `[=[ … ]=]`.
 #pragma once
 
 #include <optional>
@@ -8,8 +8,8 @@
 
 namespace ringhold::lua {
 
-// The same program, on the same lines, in which those strings and comments have brackets of a higher level.
-// Nullopt if there are none.
+// Returns an equivalent program in which the affected strings and comments use brackets of a higher level.
+// Line numbers do not change. Returns nullopt if nothing has to be rewritten.
 std::optional<std::string> with_higher_brackets(std::string_view source);
 
 }  // namespace ringhold::lua

@@ -11,7 +11,7 @@
 
 static_assert(std::string_view(LUA_RELEASE) == "Lua 5.1.5");
 
-// The library's own, which its public headers do not declare.
+// These are functions of the Lua library that its public headers do not declare.
 // NOLINTBEGIN(readability-identifier-naming)
 void* luaM_realloc_(lua_State* lua, void* block, std::size_t old_bytes, std::size_t bytes);
 void luaS_resize(lua_State* lua, int buckets);
@@ -21,9 +21,9 @@ namespace ringhold::lua {
 
 namespace {
 
-// What precedes the bytes of a string.
+// The header that precedes the bytes of a string (TString in Lua).
 struct alignas(double) InternedString {
-  InternedString* next;  // in its bucket
+  InternedString* next;  // The next string in the same bucket.
   std::uint8_t type;
   std::uint8_t colour;
   std::uint8_t keyword;
@@ -33,11 +33,11 @@ struct alignas(double) InternedString {
   char* bytes() { return reinterpret_cast<char*>(this + 1); }
 };
 
-// The first fields of what all coroutines of a state share.
+// The first fields of the state that all coroutines share (global_State in Lua).
 struct SharedState {
   InternedString** buckets;
   std::uint32_t strings;
-  int bucket_count;  // a power of two
+  int bucket_count;  // Always a power of two.
   lua_Alloc allocate;
   void* allocator;
   std::uint8_t white;
@@ -54,10 +54,11 @@ struct CoroutineState {
   SharedState* shared;
 };
 
-// The collector has two whites, which take turns: one marks new objects, the other those it is about to free.
+// The garbage collector alternates between two white colours. The current white marks new objects, and the
+// other white marks objects that are about to be freed.
 constexpr std::uint8_t kBothWhites = 3;
-// Strings up to this size get the hash that they have in Redis 7.0, so `pairs` and `cjson.encode` visit such
-// keys in the same order as there. It takes a nanosecond a byte; longer strings get a faster one.
+// Strings up to this size get the same hash as in Redis 7.0, so `pairs` and `cjson.encode` visit such keys in
+// the same order as in Redis. That hash takes a nanosecond per byte, so longer strings use a faster hash.
 constexpr std::size_t kRedisHashBytesMax = 128;
 
 SharedState& shared_state(lua_State* lua) {
@@ -79,7 +80,7 @@ InternedString*& bucket_of(SharedState& state, std::uint32_t hash) {
 
 }  // namespace
 
-// Stands in for luaS_newlstr. Raises Lua's error if there is no memory.
+// Replaces luaS_newlstr. Raises a Lua error if there is no memory.
 void* intern_string(lua_State* lua, const char* bytes,
                     std::size_t size) asm("__wrap_" RINGHOLD_LUA_NEW_STRING);
 

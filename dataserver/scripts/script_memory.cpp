@@ -14,7 +14,7 @@ namespace {
 constexpr std::size_t kTextsPart = 8;
 constexpr std::size_t kIdleLuaPart = 4;
 
-// The sum of `bytes_of` over all, and the one that has most.
+// Returns the sum of `bytes_of` over all engines, and the engine with the largest value.
 template <typename BytesOf>
 std::pair<std::size_t, HeldScripts*> sum_and_largest(const std::vector<HeldScripts*>& all, BytesOf bytes_of) {
   std::size_t sum = 0;
@@ -70,11 +70,12 @@ std::size_t ScriptMemory::claim_for(const HeldScripts& held) {
     if (bytes <= bytes_max() / kIdleLuaPart) break;
     largest->lua.reset();
   }
-  // A limit of 0 would be the default one.
+  // Return at least 1, because a limit of 0 would select the default limit.
   return bytes_max() - std::min(bytes_max() - 1, used_bytes() - held.lua_bytes());
 }
 
-// Not less than half: whether a library has its functions must not depend on the garbage of the moment.
+// The result is at least half of the limit, because the success of loading a library must not depend on how
+// much garbage other states currently hold.
 std::size_t ScriptMemory::spare_bytes() const {
   return bytes_max() - std::min(bytes_max() / 2, used_bytes());
 }

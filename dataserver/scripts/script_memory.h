@@ -1,14 +1,15 @@
-// ScriptMemory: divides --script-memory among the engines of all tenants, for Lua and for the texts of
-// scripts.
+// ScriptMemory divides --script-memory among the script engines of all tenants. It covers both the memory of
+// Lua and the texts of scripts.
 //
-// One script runs at a time, and gets all that is not held otherwise. What is held is bounded, so that no
-// tenant can take the memory that another one's scripts need:
+// Only one script runs at a time, and it may use all memory that is not otherwise held. The memory that is
+// held between scripts is limited, so that no tenant can take the memory that another tenant's scripts need:
 //
-//   1/8   texts of EVAL. The engine that has most drops its oldest
-//   1/8   texts of SCRIPT LOAD, and as much again in equal shares that others cannot use up
-//   1/4   tenants' idle states of Lua. The largest is closed, and compiles its scripts again
+// - Texts from EVAL may use 1/8. Beyond that, the engine with the most text drops its oldest script.
+// - Texts from SCRIPT LOAD may use 1/8. Another 1/8 is reserved for them in equal shares for each engine.
+// - The idle Lua states of tenants may use 1/4. Beyond that, the largest state is closed, and its engine
+//   later compiles its scripts again.
 //
-// Owned by the first ScriptEngine.
+// The first ScriptEngine owns the only instance.
 #pragma once
 
 #include <cstddef>
@@ -21,9 +22,10 @@
 
 namespace ringhold {
 
-// What one engine keeps between scripts.
+// The data that one engine keeps between scripts.
 struct HeldScripts {
-  using Known = std::shared_ptr<const lua::Script>;  // shared with the one that is running
+  // The pointer is shared, because a running script must survive its removal from the cache.
+  using Known = std::shared_ptr<const lua::Script>;
 
   std::size_t lua_bytes() const { return lua == nullptr ? 0 : lua->memory_bytes(); }
   void forget_code(std::string_view name) const {
@@ -31,26 +33,27 @@ struct HeldScripts {
   }
 
   ScriptCache<Known> known;
-  std::unique_ptr<lua::Interpreter> lua;  // null until it is needed
+  std::unique_ptr<lua::Interpreter> lua;  // Null until Lua is needed.
 };
 
 class ScriptMemory {
  public:
-  // 0: limits::kScriptMemoryBytesMax for Lua, and each ScriptCache's own bounds for texts.
+  // If `bytes_max` is 0, Lua is limited by limits::kScriptMemoryBytesMax, and texts only by each ScriptCache.
   explicit ScriptMemory(std::size_t bytes_max) : bytes_max_(bytes_max) {}
 
-  // The first one is that of clients outside of tenants. Its state of Lua is never closed, because it has the
-  // variables of libraries.
+  // Registers an engine. The first engine serves the clients that belong to no tenant. Its Lua state is never
+  // closed, because it holds the variables of function libraries.
   void add(HeldScripts& held) { all_.push_back(&held); }
   void remove(HeldScripts& held) { std::erase(all_, &held); }
 
-  // Call it before a text of EVAL is added.
+  // Must be called before a text from EVAL is added.
   void drop_old_texts();
   bool can_load(const HeldScripts& held, std::string_view name, std::size_t bytes) const;
   std::size_t loaded_bytes_max() const;
-  // Makes room, and returns the limit for this engine's Lua. Precondition: no other one has a paused script.
+  // Closes idle Lua states if necessary, and returns the memory limit for this engine's Lua state.
+  // Precondition: no other engine has a paused script.
   std::size_t claim_for(const HeldScripts& held);
-  // The limit for a further state of Lua, which lives for one call.
+  // Returns the memory limit for an additional Lua state that lives for only one call.
   std::size_t spare_bytes() const;
 
  private:

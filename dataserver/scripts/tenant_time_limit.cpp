@@ -15,7 +15,8 @@ bool TenantTimeLimit::begin_script(TenantId tenant, DatabaseSet own) {
   return true;
 }
 
-// Further ends do not prolong a probation, or a tenant with ordinary scripts of 200 ms would never leave it.
+// Aborting more scripts does not extend a probation. Otherwise a tenant whose ordinary scripts take 200 ms
+// would never leave it.
 void TenantTimeLimit::end_script(bool was_ended) {
   const TenantId tenant = std::exchange(tenant_, kNoTenant);
   const MonoTime now = clock_.tick();

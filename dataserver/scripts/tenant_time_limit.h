@@ -1,11 +1,13 @@
-// TenantTimeLimit: decides when a tenant's script has held up its neighbours for too long.
+// TenantTimeLimit decides when a tenant's script has delayed its neighbours for too long. A neighbour is a
+// client outside the tenant, or the shard's own work.
 //
-// A script must end once its tenant's scripts have run for the limit within one piece of LongWork, and a
-// neighbour waits: a client outside the tenant, or the shard's own work. The tenant is then on probation for
-// as long again. Its scripts get a small part of the time, whether or not a neighbour is seen to wait, since
-// one may be behind them on the same link. After a few more have been ended, the rest are refused.
+// A script must end when its tenant's scripts have used up the time limit within one piece of LongWork, and a
+// neighbour is waiting. The tenant is then on probation for a period as long as the limit. During probation,
+// its scripts get only a fraction of the limit, even if no neighbour is known to wait, because a neighbour's
+// command may be queued behind them on the same link. After a few more scripts have been ended, the tenant's
+// scripts are refused for the rest of the probation.
 //
-// Owned by the LongWork.
+// LongWork owns the only instance.
 #pragma once
 
 #include <chrono>
@@ -21,7 +23,7 @@ class TenantTimeLimit {
  public:
   explicit TenantTimeLimit(const Clock& clock) : clock_(clock) {}
 
-  // 0: there is none.
+  // A limit of 0 means that there is no limit.
   std::chrono::milliseconds limit() const { return limit_; }
   void set_limit(std::chrono::milliseconds limit) { limit_ = limit; }
 
@@ -29,18 +31,20 @@ class TenantTimeLimit {
     waiting_ = {};
     used_.clear();
   }
-  // Commands for these databases wait for the present work. The shard's own work counts as all of them.
+  // Records that commands on these databases wait for the current work. If the shard's own work waits, the
+  // caller passes all databases.
   void record_waiting(DatabaseSet databases) { waiting_.add(databases); }
 
-  // False if the tenant's scripts are refused for now. `own`: its databases.
+  // Returns false if the tenant's scripts are currently refused. `own` is the set of the tenant's databases.
   bool begin_script(TenantId tenant, DatabaseSet own);
-  // `was_ended`: because of must_end().
+  // `was_ended` is true if the script was aborted because of must_end().
   void end_script(bool was_ended);
 
-  // Whether a tenant's script is running, and there is a limit. The others are false otherwise.
+  // Returns true if a tenant's script is running and there is a limit. Otherwise the three functions below
+  // return false.
   bool applies() const { return tenant_ != kNoTenant && limit_.count() != 0; }
   bool is_neighbour(Database database) const { return applies() && !own_.has(database); }
-  // Whether the script's time is used up, whoever waits.
+  // Returns true if the script has used up its time, whether or not a neighbour is waiting.
   bool is_overdue() const;
   bool must_end() const;
 
@@ -53,9 +57,10 @@ class TenantTimeLimit {
   const Clock& clock_;
   std::chrono::milliseconds limit_ = limits::kTenantScriptTime;
   DatabaseSet waiting_;
-  std::map<TenantId, MonoTime::duration> used_;  // by scripts that have ended, in the present work
+  // The time that each tenant's finished scripts have used in the current piece of work.
+  std::map<TenantId, MonoTime::duration> used_;
   std::map<TenantId, Probation> probations_;
-  // These describe the script that is running.
+  // These three fields describe the running script.
   TenantId tenant_ = kNoTenant;
   DatabaseSet own_;
   MonoTime began_{};
