@@ -7,7 +7,7 @@
 #include "common/reactor/world.h"
 #include "dataserver/shard/load_gauge.h"
 #include "dataserver/shard/local_shard.h"
-#include "dataserver/store/memory_reclaimer.h"
+#include "dataserver/store/memory/memory_reclaimer.h"
 
 namespace ringhold {
 

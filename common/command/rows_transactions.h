@@ -5,7 +5,7 @@
 //   TRANSACT numkeys key ... watched [key state ...] [arguments argument ...] ...
 //
 // Its keys are those by which it is routed and kept in order: at least one, and one of each slot. A state is
-// what WATCH has answered (dataserver/store/changed_keys.h). Then come the commands, each behind the number
+// what WATCH has answered (dataserver/store/keyspace/changed_keys.h). Then come the commands, each behind the number
 // of its arguments.
 //
 // A transaction, a script or any other command whose keys are in several slots goes to the owner of its first

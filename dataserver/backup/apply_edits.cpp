@@ -11,12 +11,12 @@
 #include "dataserver/backup/backup_records.h"
 #include "dataserver/backup/field_items.h"
 #include "dataserver/backup/stream_items.h"
-#include "dataserver/store/documents.h"
-#include "dataserver/store/hash_editor.h"
-#include "dataserver/store/lists.h"
-#include "dataserver/store/sets.h"
-#include "dataserver/store/streams.h"
-#include "dataserver/store/zsets.h"
+#include "dataserver/store/types/documents.h"
+#include "dataserver/store/types/hash/hash_editor.h"
+#include "dataserver/store/types/list/lists.h"
+#include "dataserver/store/types/set/sets.h"
+#include "dataserver/store/types/stream/streams.h"
+#include "dataserver/store/types/zset/zsets.h"
 
 namespace ringhold {
 

@@ -12,7 +12,7 @@
 #include "common/reactor/disk_share.h"
 #include "dataserver/backup/read_back.h"
 #include "dataserver/backup/restore.h"
-#include "dataserver/store/stream_value.h"
+#include "dataserver/store/types/stream/stream_value.h"
 
 namespace ringhold {
 

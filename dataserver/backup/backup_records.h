@@ -31,7 +31,7 @@
 #include "common/base/database.h"
 #include "common/base/ids.h"
 #include "common/base/result.h"
-#include "dataserver/store/entry.h"
+#include "dataserver/store/keyspace/entry.h"
 
 namespace ringhold {
 

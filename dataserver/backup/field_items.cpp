@@ -5,7 +5,7 @@
 
 #include "common/base/bug.h"
 #include "common/base/limits.h"
-#include "dataserver/store/hash_editor.h"
+#include "dataserver/store/types/hash/hash_editor.h"
 
 namespace ringhold {
 

@@ -4,8 +4,8 @@
 
 #include "common/base/check.h"
 #include "dataserver/backup/field_items.h"
-#include "dataserver/store/member_collection.h"
-#include "dataserver/store/sorted_set.h"
+#include "dataserver/store/types/member_collection.h"
+#include "dataserver/store/types/zset/sorted_set.h"
 
 namespace ringhold {
 

@@ -8,7 +8,7 @@
 #include "common/wire/codec.h"
 #include "dataserver/backup/restorer.h"
 #include "dataserver/backup/value_items.h"
-#include "dataserver/store/stream_value.h"
+#include "dataserver/store/types/stream/stream_value.h"
 
 namespace ringhold {
 

@@ -14,7 +14,7 @@
 #include "common/wire/codec.h"
 #include "dataserver/backup/backup_records.h"
 #include "dataserver/backup/item_reader.h"
-#include "dataserver/store/entry.h"
+#include "dataserver/store/keyspace/entry.h"
 #include "dataserver/store/store.h"
 
 namespace ringhold {

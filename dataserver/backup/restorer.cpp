@@ -2,7 +2,7 @@
 
 #include "common/base/limits.h"
 #include "dataserver/backup/value_items.h"
-#include "dataserver/store/streams.h"
+#include "dataserver/store/types/stream/streams.h"
 
 namespace ringhold {
 

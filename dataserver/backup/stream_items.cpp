@@ -6,7 +6,7 @@
 
 #include "common/base/bug.h"
 #include "common/wire/codec.h"
-#include "dataserver/store/streams.h"
+#include "dataserver/store/types/stream/streams.h"
 
 namespace ringhold {
 

@@ -20,9 +20,9 @@
 #include <vector>
 
 #include "common/base/result.h"
-#include "dataserver/store/list_reader.h"
 #include "dataserver/store/store.h"
-#include "dataserver/store/stream_value.h"
+#include "dataserver/store/types/list/list_reader.h"
+#include "dataserver/store/types/stream/stream_value.h"
 
 namespace ringhold {
 

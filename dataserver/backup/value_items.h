@@ -37,7 +37,7 @@ using VisitItem = std::function<void(std::string_view)>;
 // Visits all items of the value, but for fields that are due at `now`.
 void visit_items(const Entry& entry, const VisitItem& visit, UnixMs now = 0);
 
-// What becomes of a member that a set has twice (store/repeated_members.h).
+// What becomes of a member that a set has twice (store/types/set/repeated_members.h).
 enum class Repeats : std::uint8_t {
   kByLevel,  // it is kept once; twice in a store of an earlier level
   kRefuse,

@@ -17,8 +17,8 @@
 #include "dataserver/replica/slot_locks.h"
 #include "dataserver/replica/slot_writes.h"
 #include "dataserver/replica/transaction_limits.h"
-#include "dataserver/store/lists.h"
-#include "dataserver/store/zset_view.h"
+#include "dataserver/store/types/list/lists.h"
+#include "dataserver/store/types/zset/zset_view.h"
 
 namespace ringhold {
 

@@ -10,7 +10,7 @@
 #include "common/command/scatter_traits.h"
 #include "common/command/stream_options.h"
 #include "dataserver/shard/call.h"
-#include "dataserver/store/streams.h"
+#include "dataserver/store/types/stream/streams.h"
 
 namespace ringhold {
 

@@ -8,7 +8,7 @@
 #include "dataserver/commands/command_room.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/string_replies.h"
-#include "dataserver/store/bitmaps.h"
+#include "dataserver/store/types/string/bitmaps.h"
 
 namespace ringhold::handlers {
 

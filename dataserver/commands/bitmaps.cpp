@@ -1,5 +1,5 @@
 // Commands on the bits of strings, but for BITFIELD.
-#include "dataserver/store/bitmaps.h"
+#include "dataserver/store/types/string/bitmaps.h"
 
 #include <algorithm>
 #include <vector>
@@ -11,7 +11,7 @@
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/repeated_keys.h"
 #include "dataserver/commands/string_replies.h"
-#include "dataserver/store/keys_ahead.h"
+#include "dataserver/store/keyspace/keys_ahead.h"
 
 namespace ringhold::handlers {
 

@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "dataserver/commands/handler.h"
-#include "dataserver/store/scratch.h"
+#include "dataserver/store/memory/scratch.h"
 
 namespace ringhold {
 

@@ -3,7 +3,7 @@
 #include <map>
 #include <vector>
 
-#include "dataserver/store/streams.h"
+#include "dataserver/store/types/stream/streams.h"
 
 namespace ringhold {
 

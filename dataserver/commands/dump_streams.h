@@ -7,7 +7,7 @@
 
 #include "common/formats/dump_payload.h"
 #include "dataserver/store/store.h"
-#include "dataserver/store/stream_value.h"
+#include "dataserver/store/types/stream/stream_value.h"
 
 namespace ringhold {
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "dataserver/commands/handler.h"
-#include "dataserver/store/geo.h"
+#include "dataserver/store/types/zset/geo.h"
 
 namespace ringhold {
 

@@ -11,7 +11,7 @@
 #include "dataserver/commands/bounded_reply.h"
 #include "dataserver/commands/command_events.h"
 #include "dataserver/commands/handler_tables.h"
-#include "dataserver/store/hash_editor.h"
+#include "dataserver/store/types/hash/hash_editor.h"
 
 namespace ringhold::handlers {
 

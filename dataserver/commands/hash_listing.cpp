@@ -8,8 +8,8 @@
 #include "dataserver/commands/large_replies.h"
 #include "dataserver/commands/random_arguments.h"
 #include "dataserver/commands/scan_replies.h"
-#include "dataserver/store/hashes.h"
-#include "dataserver/store/member_scan.h"
+#include "dataserver/store/types/hash/hashes.h"
+#include "dataserver/store/types/member_scan.h"
 
 namespace ringhold {
 

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "dataserver/commands/handler.h"
-#include "dataserver/store/hashes.h"
+#include "dataserver/store/types/hash/hashes.h"
 
 namespace ringhold {
 

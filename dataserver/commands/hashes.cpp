@@ -1,5 +1,5 @@
 // The commands on hashes, but for those that go through many fields (hash_listing.cpp).
-#include "dataserver/store/hashes.h"
+#include "dataserver/store/types/hash/hashes.h"
 
 #include <cmath>
 
@@ -7,8 +7,8 @@
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/bounded_reply.h"
 #include "dataserver/commands/handler_tables.h"
-#include "dataserver/store/hash_editor.h"
-#include "dataserver/store/keys_ahead.h"
+#include "dataserver/store/keyspace/keys_ahead.h"
+#include "dataserver/store/types/hash/hash_editor.h"
 
 namespace ringhold::handlers {
 

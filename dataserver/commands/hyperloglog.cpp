@@ -1,5 +1,5 @@
 // PFADD, PFCOUNT and PFMERGE. Unlike Redis's, a count is not written down in its key: a read changes nothing.
-#include "dataserver/store/hyperloglog.h"
+#include "dataserver/store/types/string/hyperloglog.h"
 
 #include <memory>
 #include <optional>

@@ -10,7 +10,7 @@
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/command_events.h"
 #include "dataserver/commands/handler_tables.h"
-#include "dataserver/store/strings.h"
+#include "dataserver/store/types/string/strings.h"
 
 namespace ringhold::handlers {
 

@@ -13,7 +13,7 @@
 #include "common/json/text.h"
 #include "dataserver/commands/bounded_reply.h"
 #include "dataserver/commands/command_room.h"
-#include "dataserver/store/documents.h"
+#include "dataserver/store/types/documents.h"
 
 namespace ringhold {
 

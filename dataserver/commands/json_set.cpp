@@ -13,7 +13,7 @@
 #include "dataserver/commands/command_events.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/json_command.h"
-#include "dataserver/store/strings.h"
+#include "dataserver/store/types/string/strings.h"
 
 namespace ringhold::handlers {
 

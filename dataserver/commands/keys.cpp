@@ -5,7 +5,7 @@
 #include "dataserver/commands/command_events.h"
 #include "dataserver/commands/command_room.h"
 #include "dataserver/commands/handler_tables.h"
-#include "dataserver/store/keys_ahead.h"
+#include "dataserver/store/keyspace/keys_ahead.h"
 
 namespace ringhold::handlers {
 

@@ -3,9 +3,9 @@
 #include <memory>
 
 #include "common/base/limits.h"
-#include "dataserver/store/large_string.h"
-#include "dataserver/store/list_reader.h"
-#include "dataserver/store/member_reader.h"
+#include "dataserver/store/types/list/list_reader.h"
+#include "dataserver/store/types/member_reader.h"
+#include "dataserver/store/types/string/large_string.h"
 
 namespace ringhold {
 

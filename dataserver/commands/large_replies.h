@@ -9,9 +9,9 @@
 #include <cstdint>
 
 #include "dataserver/commands/handler.h"
-#include "dataserver/store/chunked_list.h"
-#include "dataserver/store/entry.h"
-#include "dataserver/store/member_table.h"
+#include "dataserver/store/keyspace/entry.h"
+#include "dataserver/store/types/list/chunked_list.h"
+#include "dataserver/store/types/member_table.h"
 
 namespace ringhold {
 

@@ -1,5 +1,5 @@
 // LCS key1 key2 [LEN] [IDX] [MINMATCHLEN len] [WITHMATCHLEN]
-#include "dataserver/store/lcs.h"
+#include "dataserver/store/types/string/lcs.h"
 
 #include <algorithm>
 #include <optional>

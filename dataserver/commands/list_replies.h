@@ -7,7 +7,7 @@
 
 #include "dataserver/commands/bounded_reply.h"
 #include "dataserver/commands/handler.h"
-#include "dataserver/store/lists.h"
+#include "dataserver/store/types/list/lists.h"
 
 namespace ringhold {
 

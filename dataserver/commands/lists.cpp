@@ -1,5 +1,5 @@
 // Commands on one list.
-#include "dataserver/store/lists.h"
+#include "dataserver/store/types/list/lists.h"
 
 #include <fmt/format.h>
 
@@ -8,7 +8,7 @@
 #include "dataserver/commands/command_events.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/list_replies.h"
-#include "dataserver/store/score_range.h"
+#include "dataserver/store/types/zset/score_range.h"
 
 namespace ringhold::handlers {
 

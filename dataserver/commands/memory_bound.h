@@ -9,7 +9,7 @@
 
 #include "common/base/limits.h"
 #include "common/command/effects.h"
-#include "dataserver/store/eviction.h"
+#include "dataserver/store/memory/eviction.h"
 #include "dataserver/store/store.h"
 
 namespace ringhold {

@@ -6,7 +6,7 @@
 #include "common/base/text.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/handler_tables.h"
-#include "dataserver/store/set_members.h"
+#include "dataserver/store/types/set/set_members.h"
 
 namespace ringhold::handlers {
 

@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "dataserver/commands/handler.h"
-#include "dataserver/store/random_pick.h"
+#include "dataserver/store/types/random_pick.h"
 
 namespace ringhold {
 

@@ -11,11 +11,11 @@
 #include "dataserver/commands/large_replies.h"
 #include "dataserver/commands/list_replies.h"
 #include "dataserver/commands/string_replies.h"
-#include "dataserver/store/hashes.h"
-#include "dataserver/store/large_string.h"
-#include "dataserver/store/lists.h"
-#include "dataserver/store/strings.h"
-#include "dataserver/store/value_tag.h"
+#include "dataserver/store/types/hash/hashes.h"
+#include "dataserver/store/types/list/lists.h"
+#include "dataserver/store/types/string/large_string.h"
+#include "dataserver/store/types/string/strings.h"
+#include "dataserver/store/types/string/value_tag.h"
 
 namespace ringhold::handlers {
 

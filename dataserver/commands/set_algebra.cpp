@@ -1,5 +1,5 @@
 // SINTER, SUNION, SDIFF and their forms that store or count the result.
-#include "dataserver/store/set_algebra.h"
+#include "dataserver/store/types/set/set_algebra.h"
 
 #include <algorithm>
 #include <limits>
@@ -10,8 +10,8 @@
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/repeated_keys.h"
 #include "dataserver/commands/set_replies.h"
-#include "dataserver/store/repeated_members.h"
-#include "dataserver/store/sets.h"
+#include "dataserver/store/types/set/repeated_members.h"
+#include "dataserver/store/types/set/sets.h"
 
 namespace ringhold::handlers {
 

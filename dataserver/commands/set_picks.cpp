@@ -11,9 +11,9 @@
 #include "dataserver/commands/random_arguments.h"
 #include "dataserver/commands/scan_replies.h"
 #include "dataserver/commands/set_replies.h"
-#include "dataserver/store/member_scan.h"
-#include "dataserver/store/repeated_members.h"
-#include "dataserver/store/sets.h"
+#include "dataserver/store/types/member_scan.h"
+#include "dataserver/store/types/set/repeated_members.h"
+#include "dataserver/store/types/set/sets.h"
 
 namespace ringhold::handlers {
 

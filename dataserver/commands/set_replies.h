@@ -8,8 +8,8 @@
 
 #include "dataserver/commands/bounded_reply.h"
 #include "dataserver/commands/handler.h"
-#include "dataserver/store/set_members.h"
 #include "dataserver/store/store.h"
+#include "dataserver/store/types/set/set_members.h"
 
 namespace ringhold {
 

@@ -1,12 +1,12 @@
 // The commands on single members of sets.
-#include "dataserver/store/sets.h"
+#include "dataserver/store/types/set/sets.h"
 
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/command_events.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/large_replies.h"
 #include "dataserver/commands/set_replies.h"
-#include "dataserver/store/keys_ahead.h"
+#include "dataserver/store/keyspace/keys_ahead.h"
 
 namespace ringhold {
 

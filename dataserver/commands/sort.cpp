@@ -1,5 +1,5 @@
 // SORT and SORT_RO.
-#include "dataserver/store/sort.h"
+#include "dataserver/store/types/sort.h"
 
 #include <fmt/format.h>
 

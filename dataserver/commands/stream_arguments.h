@@ -7,7 +7,7 @@
 
 #include "common/command/stream_options.h"
 #include "dataserver/commands/arguments.h"
-#include "dataserver/store/streams.h"
+#include "dataserver/store/types/stream/streams.h"
 
 namespace ringhold {
 

@@ -13,7 +13,7 @@
 #include "dataserver/commands/command_room.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/stream_arguments.h"
-#include "dataserver/store/items_among.h"
+#include "dataserver/store/types/stream/items_among.h"
 
 namespace ringhold::handlers {
 

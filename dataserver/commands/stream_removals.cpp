@@ -12,7 +12,7 @@
 #include "dataserver/commands/command_events.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/stream_arguments.h"
-#include "dataserver/store/stream_references.h"
+#include "dataserver/store/types/stream/stream_references.h"
 
 namespace ringhold::handlers {
 

@@ -9,7 +9,7 @@
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/stream_arguments.h"
 #include "dataserver/commands/stream_idempotence.h"
-#include "dataserver/store/stream_references.h"
+#include "dataserver/store/types/stream/stream_references.h"
 
 namespace ringhold::handlers {
 

@@ -6,7 +6,7 @@
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/large_replies.h"
 #include "dataserver/commands/string_replies.h"
-#include "dataserver/store/strings.h"
+#include "dataserver/store/types/string/strings.h"
 
 namespace ringhold::handlers {
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "dataserver/commands/handler.h"
-#include "dataserver/store/strings.h"
+#include "dataserver/store/types/string/strings.h"
 
 namespace ringhold {
 

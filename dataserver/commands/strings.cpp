@@ -1,5 +1,5 @@
 // Commands on whole string values.
-#include "dataserver/store/strings.h"
+#include "dataserver/store/types/string/strings.h"
 
 #include "common/command/command_table.h"
 #include "dataserver/commands/arguments.h"
@@ -8,8 +8,8 @@
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/large_replies.h"
 #include "dataserver/commands/string_replies.h"
-#include "dataserver/store/keys_ahead.h"
-#include "dataserver/store/value_tag.h"
+#include "dataserver/store/keyspace/keys_ahead.h"
+#include "dataserver/store/types/string/value_tag.h"
 
 namespace ringhold::handlers {
 

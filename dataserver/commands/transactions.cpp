@@ -13,7 +13,7 @@
 #include "dataserver/commands/command_cost.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/nested_command.h"
-#include "dataserver/store/changed_keys.h"
+#include "dataserver/store/keyspace/changed_keys.h"
 #include "dataserver/store/store.h"
 
 namespace ringhold::handlers {

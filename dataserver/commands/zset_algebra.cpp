@@ -1,5 +1,5 @@
 // ZUNION, ZINTER, ZDIFF, ZINTERCARD and the commands that store what they give.
-#include "dataserver/store/zset_algebra.h"
+#include "dataserver/store/types/zset/zset_algebra.h"
 
 #include <vector>
 
@@ -8,7 +8,7 @@
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/repeated_keys.h"
 #include "dataserver/commands/zset_arguments.h"
-#include "dataserver/store/keys_ahead.h"
+#include "dataserver/store/keyspace/keys_ahead.h"
 
 namespace ringhold::handlers {
 

@@ -7,8 +7,8 @@
 
 #include "dataserver/commands/command_room.h"
 #include "dataserver/commands/handler.h"
-#include "dataserver/store/zset_view.h"
-#include "dataserver/store/zsets.h"
+#include "dataserver/store/types/zset/zset_view.h"
+#include "dataserver/store/types/zset/zsets.h"
 
 namespace ringhold {
 

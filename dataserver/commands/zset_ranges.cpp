@@ -7,7 +7,7 @@
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/zset_arguments.h"
-#include "dataserver/store/zset_algebra.h"
+#include "dataserver/store/types/zset/zset_algebra.h"
 
 namespace ringhold::handlers {
 

@@ -12,7 +12,7 @@
 #include "dataserver/commands/random_arguments.h"
 #include "dataserver/commands/scan_replies.h"
 #include "dataserver/commands/zset_arguments.h"
-#include "dataserver/store/member_scan.h"
+#include "dataserver/store/types/member_scan.h"
 
 namespace ringhold::handlers {
 

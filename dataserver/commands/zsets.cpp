@@ -1,5 +1,5 @@
 // Commands on single members of sorted sets: adding, removing, asking for scores and ranks.
-#include "dataserver/store/zsets.h"
+#include "dataserver/store/types/zset/zsets.h"
 
 #include <string>
 #include <vector>
@@ -9,7 +9,7 @@
 #include "dataserver/commands/command_events.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/zset_arguments.h"
-#include "dataserver/store/keys_ahead.h"
+#include "dataserver/store/keyspace/keys_ahead.h"
 
 namespace ringhold::handlers {
 

@@ -11,7 +11,7 @@
 #include "dataserver/backup/value_items.h"
 #include "dataserver/commands/command_events.h"
 #include "dataserver/load/value_digest.h"
-#include "dataserver/store/stream_value.h"
+#include "dataserver/store/types/stream/stream_value.h"
 
 namespace ringhold {
 

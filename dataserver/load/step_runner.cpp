@@ -15,7 +15,7 @@
 #include "dataserver/commands/command_events.h"
 #include "dataserver/commands/command_writes.h"
 #include "dataserver/commands/nested_command.h"
-#include "dataserver/store/hash_editor.h"
+#include "dataserver/store/types/hash/hash_editor.h"
 
 namespace ringhold {
 

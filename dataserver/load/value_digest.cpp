@@ -7,7 +7,7 @@
 #include "dataserver/backup/field_items.h"
 #include "dataserver/backup/stream_items.h"
 #include "dataserver/backup/value_items.h"
-#include "dataserver/store/hyperloglog.h"
+#include "dataserver/store/types/string/hyperloglog.h"
 
 namespace ringhold {
 

@@ -11,7 +11,7 @@
 #include <map>
 #include <string_view>
 
-#include "dataserver/store/entry.h"
+#include "dataserver/store/keyspace/entry.h"
 
 namespace ringhold {
 

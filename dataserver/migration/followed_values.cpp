@@ -2,7 +2,7 @@
 
 #include "common/base/limits.h"
 #include "dataserver/backup/apply_edits.h"
-#include "dataserver/store/stream_value.h"
+#include "dataserver/store/types/stream/stream_value.h"
 
 namespace ringhold {
 

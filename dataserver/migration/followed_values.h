@@ -8,8 +8,8 @@
 #include <set>
 #include <string>
 
+#include "dataserver/store/keyspace/value_edits.h"
 #include "dataserver/store/store.h"
-#include "dataserver/store/value_edits.h"
 
 namespace ringhold {
 

@@ -5,7 +5,7 @@
 
 #include "common/base/limits.h"
 #include "common/base/slot.h"
-#include "dataserver/store/stream_value.h"
+#include "dataserver/store/types/stream/stream_value.h"
 
 namespace ringhold {
 

@@ -13,7 +13,7 @@
 
 #include "common/tracking/tracking_table.h"
 #include "dataserver/pubsub/channel_registry.h"
-#include "dataserver/store/key_observer.h"
+#include "dataserver/store/keyspace/key_observer.h"
 
 namespace ringhold {
 

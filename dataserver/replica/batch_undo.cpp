@@ -3,7 +3,7 @@
 #include "common/base/bug.h"
 #include "common/base/check.h"
 #include "dataserver/backup/restorer.h"
-#include "dataserver/store/stream_value.h"
+#include "dataserver/store/types/stream/stream_value.h"
 
 namespace ringhold {
 

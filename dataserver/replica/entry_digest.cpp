@@ -11,11 +11,11 @@
 #include "common/command/envelopes.h"
 #include "dataserver/backup/value_items.h"
 #include "dataserver/replica/entry_codec.h"
-#include "dataserver/store/field_deadlines.h"
-#include "dataserver/store/packed.h"
-#include "dataserver/store/set_members.h"
-#include "dataserver/store/stream_value.h"
-#include "dataserver/store/zset_view.h"
+#include "dataserver/store/types/hash/field_deadlines.h"
+#include "dataserver/store/types/packed.h"
+#include "dataserver/store/types/set/set_members.h"
+#include "dataserver/store/types/stream/stream_value.h"
+#include "dataserver/store/types/zset/zset_view.h"
 
 namespace ringhold {
 

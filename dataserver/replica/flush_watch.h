@@ -9,7 +9,7 @@
 
 #include "dataserver/replica/flush_record.h"
 #include "dataserver/replica/shard_state.h"
-#include "dataserver/store/flush_witness.h"
+#include "dataserver/store/keyspace/flush_witness.h"
 
 namespace ringhold {
 

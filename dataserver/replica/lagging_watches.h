@@ -26,7 +26,7 @@
 #include "common/command/command_table.h"
 #include "dataserver/commands/command_writes.h"
 #include "dataserver/replica/entry_codec.h"
-#include "dataserver/store/changed_keys.h"
+#include "dataserver/store/keyspace/changed_keys.h"
 
 namespace ringhold {
 

@@ -20,8 +20,8 @@
 #include "dataserver/replica/client_order.h"
 #include "dataserver/replica/entry_digest.h"
 #include "dataserver/replica/shared_stamps.h"
-#include "dataserver/store/keys_ahead.h"
-#include "dataserver/store/repeated_members.h"
+#include "dataserver/store/keyspace/keys_ahead.h"
+#include "dataserver/store/types/set/repeated_members.h"
 
 namespace ringhold {
 

@@ -20,7 +20,7 @@
 #include "dataserver/replica/reply_records.h"
 #include "dataserver/replica/slot_locks.h"
 #include "dataserver/replica/slot_moves.h"
-#include "dataserver/store/changed_keys.h"
+#include "dataserver/store/keyspace/changed_keys.h"
 #include "dataserver/store/store.h"
 
 namespace ringhold {

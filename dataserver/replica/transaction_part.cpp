@@ -7,7 +7,7 @@
 #include "dataserver/commands/command_cost.h"
 #include "dataserver/commands/command_events.h"
 #include "dataserver/commands/nested_command.h"
-#include "dataserver/store/field_deadlines.h"
+#include "dataserver/store/types/hash/field_deadlines.h"
 
 namespace ringhold {
 namespace {

@@ -9,7 +9,7 @@
 #include "cluster/upstream/pushes.h"
 #include "common/base/bug.h"
 #include "common/command/scatter_traits.h"
-#include "dataserver/store/keys_ahead.h"
+#include "dataserver/store/keyspace/keys_ahead.h"
 
 namespace ringhold {
 

@@ -2,7 +2,7 @@
 
 #include "common/base/check.h"
 #include "common/resp/reply_parser.h"
-#include "dataserver/store/scan_position.h"
+#include "dataserver/store/keyspace/scan_position.h"
 
 namespace ringhold {
 

@@ -8,7 +8,7 @@
 #include "common/base/log.h"
 #include "dataserver/blocking/blocked_clients.h"
 #include "dataserver/pubsub/channel_registry.h"
-#include "dataserver/store/keys_ahead.h"
+#include "dataserver/store/keyspace/keys_ahead.h"
 
 namespace ringhold {
 

@@ -8,7 +8,7 @@
 #include "common/base/log.h"
 #include "dataserver/backup/restore.h"
 #include "dataserver/shard/limits.h"
-#include "dataserver/store/time_step.h"
+#include "dataserver/store/keyspace/time_step.h"
 
 namespace ringhold {
 

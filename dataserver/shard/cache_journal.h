@@ -12,7 +12,7 @@
 
 #include "dataserver/backup/journal.h"
 #include "dataserver/shard/cache_identity.h"
-#include "dataserver/store/flush_witness.h"
+#include "dataserver/store/keyspace/flush_witness.h"
 
 namespace ringhold {
 

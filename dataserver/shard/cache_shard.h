@@ -5,7 +5,7 @@
 #include "dataserver/shard/cache_identity.h"
 #include "dataserver/shard/clock_steps.h"
 #include "dataserver/shard/local_shard.h"
-#include "dataserver/store/earlier_deadlines.h"
+#include "dataserver/store/keyspace/earlier_deadlines.h"
 
 namespace ringhold {
 

@@ -8,7 +8,7 @@
 
 #include "common/base/limits.h"
 #include "common/reactor/clock.h"
-#include "dataserver/store/time_step.h"
+#include "dataserver/store/keyspace/time_step.h"
 
 namespace ringhold {
 

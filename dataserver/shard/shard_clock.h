@@ -7,7 +7,7 @@
 
 #include "common/reactor/clock.h"
 #include "dataserver/replica/log_clock.h"
-#include "dataserver/store/time_step.h"
+#include "dataserver/store/keyspace/time_step.h"
 
 namespace ringhold {
 

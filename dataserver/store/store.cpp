@@ -4,8 +4,8 @@
 
 #include "common/base/bug.h"
 #include "common/base/check.h"
-#include "dataserver/store/eviction_sampler.h"
-#include "dataserver/store/large_string.h"
+#include "dataserver/store/memory/eviction_sampler.h"
+#include "dataserver/store/types/string/large_string.h"
 
 namespace ringhold {
 

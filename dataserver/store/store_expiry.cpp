@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "common/base/bug.h"
-#include "dataserver/store/field_deadlines.h"
-#include "dataserver/store/hash_editor.h"
 #include "dataserver/store/store.h"
+#include "dataserver/store/types/hash/field_deadlines.h"
+#include "dataserver/store/types/hash/hash_editor.h"
 
 namespace ringhold {
 

@@ -1,5 +1,5 @@
 // The parts of Store that list or pick keys.
-#include "dataserver/store/random_sequence.h"
+#include "dataserver/store/keyspace/random_sequence.h"
 #include "dataserver/store/store.h"
 
 namespace ringhold {

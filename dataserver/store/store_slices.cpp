@@ -4,8 +4,8 @@
 
 #include "common/base/bug.h"
 #include "common/base/check.h"
-#include "dataserver/store/field_deadlines.h"
 #include "dataserver/store/store.h"
+#include "dataserver/store/types/hash/field_deadlines.h"
 
 namespace ringhold {
 

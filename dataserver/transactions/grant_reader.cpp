@@ -9,8 +9,8 @@
 #include "dataserver/commands/command_events.h"
 #include "dataserver/replica/transaction_limits.h"
 #include "dataserver/replica/transaction_part.h"
-#include "dataserver/store/collection.h"
-#include "dataserver/store/stream_value.h"
+#include "dataserver/store/types/collection.h"
+#include "dataserver/store/types/stream/stream_value.h"
 #include "dataserver/transactions/copy_source.h"
 #include "dataserver/transactions/element_move.h"
 

@@ -8,11 +8,11 @@
 #include <utility>
 #include <vector>
 
-#include "dataserver/store/hashes.h"
-#include "dataserver/store/lists.h"
-#include "dataserver/store/set_members.h"
-#include "dataserver/store/sets.h"
-#include "dataserver/store/strings.h"
+#include "dataserver/store/types/hash/hashes.h"
+#include "dataserver/store/types/list/lists.h"
+#include "dataserver/store/types/set/set_members.h"
+#include "dataserver/store/types/set/sets.h"
+#include "dataserver/store/types/string/strings.h"
 #include "tests/bench/bench_store.h"
 
 namespace ringhold::bench {

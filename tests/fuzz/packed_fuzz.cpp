@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "common/base/check.h"
-#include "dataserver/store/packed.h"
 #include "dataserver/store/store.h"
+#include "dataserver/store/types/packed.h"
 
 namespace {
 

@@ -15,10 +15,10 @@ target_compile_options(unit_main PRIVATE -Og)
 
 add_custom_target(unit_tests)
 
-# ringhold_unit_test(NAME LINKS target...) builds tests/unit/NAME/*_test.cpp.
+# ringhold_unit_test(NAME LINKS target...) builds the files *_test.cpp in tests/unit/NAME and its subfolders.
 function(ringhold_unit_test name)
   cmake_parse_arguments(ARG "" "" "LINKS" ${ARGN})
-  file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${name}/*_test.cpp)
+  file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${name}/*_test.cpp)
   add_executable(unit-${name} ${sources})
   target_link_libraries(unit-${name} PRIVATE unit_main ${ARG_LINKS})
   ringhold_fast_build(test unit-${name})

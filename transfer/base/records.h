@@ -11,7 +11,7 @@
 #include "common/base/database.h"
 #include "common/base/result.h"
 #include "common/base/value_type.h"
-#include "dataserver/store/entry.h"
+#include "dataserver/store/keyspace/entry.h"
 
 namespace ringhold::transfer {
 

@@ -7,7 +7,7 @@
 
 #include "common/base/text.h"
 #include "dataserver/backup/value_items.h"
-#include "dataserver/store/streams.h"
+#include "dataserver/store/types/stream/streams.h"
 #include "transfer/files/store_records.h"
 
 namespace ringhold::transfer {

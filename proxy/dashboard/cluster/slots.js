@@ -39,5 +39,5 @@ export function shardOf(db, key) {
   return page.cluster.shards.find(shard => shard.databases?.some(one => String(one.database) === name))?.name ?? null;
 }
 
-// How much of a database lies before a cursor of SCAN, from 0 to 1. A cursor begins with its slot (dataserver/store/scan_position.h).
+// How much of a database lies before a cursor of SCAN, from 0 to 1. A cursor begins with its slot (dataserver/store/keyspace/scan_position.h).
 export const scannedPart = (db, cursor) => cursor === '0' ? 1 : Math.min(.99, Number(BigInt(cursor) >> 39n) / (isSpread(db) ? SLOTS : 1024));

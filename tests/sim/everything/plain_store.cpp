@@ -7,7 +7,7 @@
 #include "dataserver/backup/field_items.h"
 #include "dataserver/backup/value_items.h"
 #include "dataserver/commands/command_events.h"
-#include "dataserver/store/field_deadlines.h"
+#include "dataserver/store/types/hash/field_deadlines.h"
 #include "tests/sim/raft/state_hash.h"
 
 namespace ringhold::sim {

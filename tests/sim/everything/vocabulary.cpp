@@ -12,7 +12,7 @@
 #include "common/base/value_type.h"
 #include "common/formats/dump_payload.h"
 #include "common/formats/rdb_document.h"
-#include "dataserver/store/value_tag.h"
+#include "dataserver/store/types/string/value_tag.h"
 #include "tests/sim/everything/json_words.h"
 
 namespace ringhold::sim {

@@ -9,8 +9,8 @@
 #include "dataserver/backup/field_items.h"
 #include "dataserver/backup/restore.h"
 #include "dataserver/backup/value_items.h"
-#include "dataserver/store/field_deadlines.h"
-#include "dataserver/store/streams.h"
+#include "dataserver/store/types/hash/field_deadlines.h"
+#include "dataserver/store/types/stream/streams.h"
 #include "tests/unit/backup/memory_disk.h"
 
 namespace ringhold {

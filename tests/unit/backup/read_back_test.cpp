@@ -8,7 +8,7 @@
 
 #include "dataserver/backup/seen_keys.h"
 #include "dataserver/backup/value_items.h"
-#include "dataserver/store/streams.h"
+#include "dataserver/store/types/stream/streams.h"
 #include "tests/unit/shrunk_limit.h"
 
 namespace ringhold {

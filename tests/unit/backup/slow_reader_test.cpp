@@ -8,12 +8,12 @@
 #include <vector>
 
 #include "dataserver/backup/item_reader.h"
-#include "dataserver/store/hashes.h"
-#include "dataserver/store/lists.h"
-#include "dataserver/store/sets.h"
-#include "dataserver/store/streams.h"
-#include "dataserver/store/strings.h"
-#include "dataserver/store/zsets.h"
+#include "dataserver/store/types/hash/hashes.h"
+#include "dataserver/store/types/list/lists.h"
+#include "dataserver/store/types/set/sets.h"
+#include "dataserver/store/types/stream/streams.h"
+#include "dataserver/store/types/string/strings.h"
+#include "dataserver/store/types/zset/zsets.h"
 #include "tests/unit/store/random.h"
 
 namespace ringhold {

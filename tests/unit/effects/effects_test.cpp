@@ -4,7 +4,7 @@
 #include <set>
 
 #include "common/base/limits.h"
-#include "dataserver/store/counted_heap.h"
+#include "dataserver/store/memory/counted_heap.h"
 #include "tests/sim/everything/plain_store.h"
 #include "tests/unit/effects/table_walk.h"
 

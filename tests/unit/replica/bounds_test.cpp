@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "common/resp/reply_parser.h"
-#include "dataserver/store/strings.h"
+#include "dataserver/store/types/string/strings.h"
 #include "tests/unit/replica/two_replicas.h"
 #include "tests/unit/shrunk_limit.h"
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "dataserver/store/hashes.h"
+#include "dataserver/store/types/hash/hashes.h"
 #include "tests/unit/replica/two_replicas.h"
 
 namespace ringhold::testing {

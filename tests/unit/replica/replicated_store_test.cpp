@@ -12,8 +12,8 @@
 #include "cluster/peer/messages.h"
 #include "common/base/log.h"
 #include "dataserver/backup/restore.h"
-#include "dataserver/store/sets.h"
-#include "dataserver/store/strings.h"
+#include "dataserver/store/types/set/sets.h"
+#include "dataserver/store/types/string/strings.h"
 #include "tests/sim/world/sim_world.h"
 
 using namespace ringhold;

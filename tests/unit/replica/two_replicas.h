@@ -15,7 +15,7 @@
 #include "dataserver/replica/replicated_store.h"
 #include "dataserver/scripts/long_work.h"
 #include "dataserver/scripts/script_engine.h"
-#include "dataserver/store/strings.h"
+#include "dataserver/store/types/string/strings.h"
 #include "tests/sim/world/sim_world.h"
 
 namespace ringhold::testing {

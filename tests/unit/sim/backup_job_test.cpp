@@ -11,7 +11,7 @@
 #include "common/base/log.h"
 #include "dataserver/backup/backup_job.h"
 #include "dataserver/backup/restore.h"
-#include "dataserver/store/strings.h"
+#include "dataserver/store/types/string/strings.h"
 #include "tests/sim/world/sim_world.h"
 #include "tests/unit/sim/world_fixture.h"
 

@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "dataserver/backup/restore.h"
-#include "dataserver/store/packed.h"
-#include "dataserver/store/sets.h"
-#include "dataserver/store/strings.h"
+#include "dataserver/store/types/packed.h"
+#include "dataserver/store/types/set/sets.h"
+#include "dataserver/store/types/string/strings.h"
 #include "tests/unit/sim/cluster_fixture.h"
 
 namespace ringhold::sim {

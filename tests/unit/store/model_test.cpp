@@ -8,7 +8,7 @@
 
 #include "common/base/slot.h"
 #include "dataserver/store/store.h"
-#include "dataserver/store/strings.h"
+#include "dataserver/store/types/string/strings.h"
 #include "tests/unit/store/random.h"
 
 namespace ringhold {

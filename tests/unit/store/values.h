@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "dataserver/store/entry.h"
+#include "dataserver/store/keyspace/entry.h"
 
 namespace ringhold {
 

@@ -11,7 +11,7 @@
 #include "common/formats/dump_payload.h"
 #include "dataserver/backup/field_items.h"
 #include "dataserver/backup/value_items.h"
-#include "dataserver/store/stream_value.h"
+#include "dataserver/store/types/stream/stream_value.h"
 #include "tests/unit/formats/rdb_samples.h"
 #include "tests/unit/shrunk_limit.h"
 #include "transfer/base/limits.h"

@@ -1,0 +1,49 @@
+#include "dataserver/store/keyspace/dropped_tables.h"
+
+namespace ringhold {
+
+void DroppedTables::add(EntryTable table, const EntryTable::Bucket* unseen, std::uint64_t bytes,
+                        Database database) {
+  tables_.push_back({table, unseen, bytes, database});
+  bytes_ += bytes;
+}
+
+// Marked entries need no visit, and do not count: new ones cannot keep the backup from its end.
+std::size_t DroppedTables::visit_some(std::size_t count, FreeQueue& queue,
+                                      const std::function<bool(const Entry&, Database)>& visit) {
+  while (!tables_.empty() && count > 0) {
+    Dropped& dropped = tables_.back();
+    if (dropped.unseen == nullptr) {
+      give_last_to(queue);
+      continue;
+    }
+    const Entry& entry = *EntryTable::entry_of(*dropped.unseen);
+    dropped.unseen = dropped.table.next(dropped.unseen);
+    if (!entry.marked()) count = visit(entry, dropped.database) ? count - 1 : 0;
+  }
+  return count;
+}
+
+void DroppedTables::give_last_to(FreeQueue& queue) {
+  Dropped& dropped = tables_.back();
+  queue.add(dropped.table.detach(), dropped.bytes);
+  bytes_ -= dropped.bytes;
+  tables_.pop_back();
+}
+
+void DroppedTables::give_all_to(FreeQueue& queue) {
+  while (!tables_.empty()) give_last_to(queue);
+  tables_.shrink_to_fit();
+}
+
+std::uint64_t DroppedTables::recount_bytes() const {
+  std::uint64_t bytes = 0;
+  for (const Dropped& dropped : tables_) {
+    bytes += dropped.table.bytes();
+    for (auto* bucket = dropped.table.first(); bucket != nullptr; bucket = dropped.table.next(bucket))
+      bytes += EntryTable::entry_of(*bucket)->bytes();
+  }
+  return bytes;
+}
+
+}  // namespace ringhold

@@ -1,0 +1,155 @@
+#include "dataserver/store/memory/eviction_sampler.h"
+
+#include <algorithm>
+
+#include "common/base/bug.h"
+#include "dataserver/store/memory/eviction_rank.h"
+
+namespace ringhold {
+
+namespace {
+
+// The length of one key on the line. So a slot with n keys has a length of n for each tag.
+constexpr std::uint64_t kKeyLength = std::uint64_t{1} << TagTable::kTagBits;
+
+// With 32 samples for each victim, idle keys are found fast enough as long as they are about 3% of all keys.
+// Finding a window costs as much as reading a dozen keys, so more and shorter windows would not pay.
+constexpr std::uint64_t kWindowKeys = 16;
+constexpr int kWindowsPerVictim = 2;
+// A victim gets no further window once this many keys were looked at. That happens only where most keys have
+// no deadline and the policy needs one.
+constexpr std::int64_t kLooksPerVictim = 128;
+// A window pauses after about this many keys of one slot, to check whether the slice is over.
+constexpr std::uint64_t kLooksAtOnce = 1024;
+
+// 2^64 divided by the golden ratio. Its multiples are spread more evenly than random numbers (Knuth, The Art
+// of Computer Programming, 6.4), so each part of the line gets its windows at regular intervals.
+constexpr std::uint64_t kGoldenStep = 0x9E3779B97F4A7C15U;
+
+std::uint64_t sampled_rank(const Entry& entry, EvictionPolicy policy, UnixMs now, RandomSequence& chance) {
+  const std::uint64_t rank = eviction_rank(entry, policy, now, chance);
+  return broken(Bug::kNewestEvicted) ? kEvictionRankMax - rank : rank;
+}
+
+}  // namespace
+
+std::int64_t EvictionSampler::looks_for(std::size_t victims) {
+  constexpr std::size_t kSpareVictims = 64;
+  return static_cast<std::int64_t>(std::min<std::size_t>(victims, UINT32_MAX) + kSpareVictims) *
+         kLooksPerVictim;
+}
+
+std::optional<EvictionSampler::Victim> EvictionSampler::next_victim(Slice& slice) {
+  const std::uint64_t keys = store_.evictable(which_);
+  while (keys > 0 && take_samples(slice, keys)) {
+    while (const auto candidate = pool_.take()) {
+      if (auto victim = confirm(slice, *candidate)) return victim;
+    }
+  }
+  return std::nullopt;
+}
+
+// Takes the samples for one victim from a line of `keys` keys. False if the slice ends before.
+[[gnu::flatten]] bool EvictionSampler::take_samples(Slice& slice, std::uint64_t keys) {
+  __extension__ using Wide = unsigned __int128;
+  const std::uint64_t line = keys * kKeyLength;
+  const std::int64_t enough_at = slice.looks_left - kLooksPerVictim;
+  // A line that is no longer than the windows is sampled as a whole.
+  const bool is_short = keys <= kWindowKeys * kWindowsPerVictim;
+  for (int window = 0; window < (is_short ? 1 : kWindowsPerVictim) && slice.looks_left > enough_at;
+       ++window) {
+    if (length_left_ == 0) {
+      phase_ += kGoldenStep;
+      position_ = static_cast<std::uint64_t>((Wide{phase_} * line) >> 64U);
+      length_left_ = is_short ? line : kWindowKeys * kKeyLength;
+    }
+    while (length_left_ > 0) {
+      if (slice.looks_left <= 0) return false;
+      if (position_ >= line) position_ = 0;
+      // The default policy gets a copy of the loop that does not ask for the policy at each key.
+      if (which_.policy == EvictionPolicy::kAllKeysLru) {
+        walk_window(slice, EvictionPolicy::kAllKeysLru);
+      } else {
+        walk_window(slice, which_.policy);
+      }
+    }
+  }
+  return true;
+}
+
+// Goes on until the window, the slice or a database ends.
+void EvictionSampler::walk_window(Slice& slice, EvictionPolicy policy) {
+  const bool is_any = evicts_any_key(policy);
+  const OccupiedSlots& slots = is_any ? store_.occupied_ : store_.slots_with_deadlines();
+  const auto keys_in = [&](std::uint32_t slot) -> std::uint64_t {
+    return is_any ? store_.slots_[slot].table.count() : store_.deadlines_[slot].count;
+  };
+  std::uint64_t index = position_ / kKeyLength;
+  std::uint32_t slot = slots.locate(databases(), index, keys_in);
+  const std::uint32_t end = end_slot(database_of(Slot{static_cast<std::uint16_t>(slot)}));
+  std::uint64_t offset = index * kKeyLength + position_ % kKeyLength;  // within the slot
+  std::uint64_t left = length_left_;
+  while (slot < end && left > 0 && slice.looks_left > 0) {
+    const std::uint64_t keys = keys_in(slot);
+    const std::uint64_t slot_length = keys * kKeyLength;
+    const std::uint64_t table_keys = store_.slots_[slot].table.count();
+    std::uint64_t length = std::min(left, slot_length - offset);
+    if (table_keys > kLooksAtOnce) length = std::min(length, slot_length * kLooksAtOnce / table_keys + 1);
+    const bool is_whole = length == slot_length;  // the usual case needs no division
+    const TagRange tags =
+        is_whole ? TagRange{0, kKeyLength} : TagRange{offset / keys, (offset + length) / keys};
+    sample_tags(slice, policy, slot, tags);
+    left -= length;
+    offset += length;
+    if (offset < slot_length) continue;
+    offset = 0;
+    slot = slots.next(slot + 1, end);
+  }
+  position_ += length_left_ - left;
+  length_left_ = left;
+}
+
+void EvictionSampler::sample_tags(Slice& slice, EvictionPolicy policy, std::uint32_t slot, TagRange tags) {
+  const UnixMs now = slice.now;
+  std::int64_t looks = 1;  // the table counts, too
+  for (const EntryTable::Bucket bucket : store_.slots_[slot].table.read_ahead_tags(tags)) {
+    if (!EntryTable::occupied(bucket)) continue;
+    ++looks;
+    const Entry& entry = *EntryTable::entry_of(bucket);
+    if (!may_evict(entry, policy)) continue;
+    const std::uint64_t rank = sampled_rank(entry, policy, now, store_.chance_);
+    if (pool_.admits(rank) && !is_excluded(slice, slot, entry))
+      pool_.add({rank, slot, static_cast<std::uint32_t>(TagTable::tag_of(bucket))});
+  }
+  slice.looks_left -= looks;
+}
+
+// The candidate's key, unless it is gone, may not be evicted any more, or has a lower rank by now.
+std::optional<EvictionSampler::Victim> EvictionSampler::confirm(const Slice& slice,
+                                                                const EvictionPool::Candidate& candidate) {
+  const Slot slot{static_cast<std::uint16_t>(candidate.slot)};
+  if (!databases().has(database_of(slot))) return std::nullopt;
+  const EvictionPolicy policy = which_.policy;
+  const bool is_random =
+      policy == EvictionPolicy::kAllKeysRandom || policy == EvictionPolicy::kVolatileRandom;
+  const EntryTable& table = store_.slots_[slot.value].table;
+  for (EntryTable::Bucket& bucket : table.read_ahead_tags({candidate.tag, candidate.tag + 1})) {
+    if (!EntryTable::occupied(bucket)) continue;
+    Entry& entry = *EntryTable::entry_of(bucket);
+    if (!may_evict(entry, policy) || is_excluded(slice, slot.value, entry)) continue;
+    if (is_random || sampled_rank(entry, policy, slice.now, store_.chance_) >= candidate.rank)
+      return Victim{{entry.key(), slot, EntryTable::order_of(bucket, store_.seed(slot))}, {&entry, &bucket}};
+  }
+  return std::nullopt;
+}
+
+bool EvictionSampler::is_excluded(const Slice& slice, std::uint32_t slot, const Entry& entry) const {
+  return store_.stopped_.contains(Slot{static_cast<std::uint16_t>(slot)}) ||
+         (slice.picked != nullptr && slice.picked->contains(&entry));
+}
+
+DatabaseSet EvictionSampler::databases() const {
+  return DatabaseSet(which_.database ? std::uint64_t{1} << which_.database->number : ~store_.spared().bits());
+}
+
+}  // namespace ringhold

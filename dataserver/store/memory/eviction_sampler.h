@@ -1,0 +1,69 @@
+// EvictionSampler: finds the keys that a policy evicts next, so that it does not matter in which slot or
+// database a key is stored. The Store owns one for the shard, and one for each database with a quota.
+//
+// Think of the keys that may be evicted as lying on a line. Each slot has a part of the line that is as long
+// as its number of such keys, and a key's hash gives its position within that part. A sample is a short
+// window of the line. All windows have the same length and their starts are spread evenly, so every key is
+// sampled equally often, and no large slot or database is ever sampled for long. The keys of a window are
+// neighbours in their tables, which makes them cheap to reach.
+//
+// The sampled keys with the highest ranks wait in a pool, and the highest of them is the next victim.
+// tests/unit/store/memory/eviction_traces_test.cpp compares the result with an exact LRU list.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <set>
+
+#include "dataserver/store/keyspace/tag_table.h"
+#include "dataserver/store/memory/eviction.h"
+#include "dataserver/store/memory/eviction_pool.h"
+#include "dataserver/store/store.h"
+
+namespace ringhold {
+
+class EvictionSampler {
+ public:
+  struct Victim {
+    HashedKey key;
+    Place place;
+  };
+
+  // One slice of eviction.
+  struct Slice {
+    UnixMs now = 0;
+    // How many more keys may be looked at. This bounds the slice's time, and never shortens a sample: an
+    // unfinished window goes on in the next slice.
+    std::int64_t looks_left = 0;
+    // Victims of this slice that are still in the store, and must not be found again. Null: there are none.
+    const std::set<const Entry*>* picked = nullptr;
+  };
+  // Enough looks for a slice of that many victims, unless few of a slot's keys may be evicted.
+  static std::int64_t looks_for(std::size_t victims);
+
+  EvictionSampler(Store& store, Evictable which) : store_(store), which_(which) {}
+  EvictionPolicy policy() const { return which_.policy; }
+
+  // Nullopt if no key may be evicted, or the slice has used up its looks.
+  std::optional<Victim> next_victim(Slice& slice);
+
+ private:
+  bool take_samples(Slice& slice, std::uint64_t keys);
+  void walk_window(Slice& slice, EvictionPolicy policy);
+  void sample_tags(Slice& slice, EvictionPolicy policy, std::uint32_t slot, TagRange tags);
+  std::optional<Victim> confirm(const Slice& slice, const EvictionPool::Candidate& candidate);
+  bool is_excluded(const Slice& slice, std::uint32_t slot, const Entry& entry) const;
+  DatabaseSet databases() const;
+
+  Store& store_;
+  Evictable which_;
+  EvictionPool pool_;
+  // The start of the latest window, as a fraction of the line in units of 2^-64.
+  std::uint64_t phase_ = 0;
+  // Where that window goes on, and how much of it is left. Each key adds kKeyLength to the line.
+  std::uint64_t position_ = 0;
+  std::uint64_t length_left_ = 0;
+};
+
+}  // namespace ringhold
