@@ -22,7 +22,7 @@ std::vector<double> spare_rooms(const MemoryForecast& forecast) {
   return spares;
 }
 
-// Rounds down, because a shard whose weight is 2 instead of 1.5 is full long before the others.
+// Rounds down, because a shard with weight 2 instead of 1.5 would be full long before the others.
 std::vector<std::uint32_t> weights_for_spares(const std::vector<double>& spares) {
   constexpr double kScale = kBalancedWeightMax + 0.5;
   const double largest = std::max(std::ranges::max(spares), 1.0);
@@ -93,8 +93,8 @@ void WeightSearch::judge(const MemoryForecast& forecast) {
   }
 }
 
-// A large slot may change sides with each correction. So later corrections get smaller, and approach the
-// weights at which it does.
+// A large slot may move back and forth with each correction. So later corrections get smaller, and converge
+// on the weights at which the slot changes its shard.
 void WeightSearch::correct_weights(const MemoryForecast& forecast) {
   const std::vector<double> spares = spare_rooms(forecast);
   spares_.resize(spares.size());

@@ -1,4 +1,5 @@
-// The weights that fill the shards evenly, for `ringhold cluster balance`. Pure; README.md has the rules.
+// Pure functions that compute the shard weights which fill all shards evenly, for `ringhold cluster balance`.
+// README.md has the rules.
 #pragma once
 
 #include <cstdint>
@@ -9,40 +10,44 @@
 
 namespace ringhold {
 
-// The largest weight of a balanced list.
+// The largest weight in a balanced list of shards.
 inline constexpr std::uint32_t kBalancedWeightMax = 100;
-// Weights change only if database 0 can then be this many times as large.
+// The weights are changed only if that raises the capacity of database 0 by at least this factor.
 inline constexpr double kBalanceGainMin = 1.1;
-// How often the weights are corrected because a large slot would move.
+// How often the weights may be corrected because a large slot would move.
 inline constexpr int kBalanceCorrectionsMax = 8;
 
-// 1, which would leave the shard almost empty in a balanced list: there it is the largest weight.
+// Returns the default weight for a new shard. That is normally 1. In a balanced list it is the largest
+// weight, because a weight of 1 would leave the shard almost empty.
 std::uint32_t weight_of_added_shard(const std::vector<ShardSpec>& specs);
 
-// An error if the reports, which are in the order of `running`, are no basis for a balance.
+// Returns an error if the shards' reports are not good enough to compute a balance. `shards` is in the order
+// of `running`.
 Result<void> check_balanceable(const Topology& running, const std::vector<ShardStatus>& shards);
 
-// Whether other weights would gain enough if no large slot moved. Precondition: all shards have limits.
+// Returns true if other weights would gain enough capacity, assuming that no large slot moves. Precondition:
+// all shards have memory limits.
 bool may_gain_by_weights(const MemoryForecast& forecast);
 
 struct Balance {
   ServersFile file;
-  MemoryForecast forecast;  // for `file`
+  MemoryForecast forecast;  // The forecast for `file`.
   double capacity_before = 0;
   bool has_new_weights = false;
 };
 
-// Tries one list of weights per step, because placing the slots of many shards takes tens of milliseconds.
+// Searches for the best weights. Each step tries only one list of weights, because placing the slots of many
+// shards takes tens of milliseconds.
 class WeightSearch {
  public:
   using Forecaster = std::function<Result<MemoryForecast>(const ServersFile&)>;
-  // `file` is in the long form.
+  // `file` must be in the long form of servers.json.
   WeightSearch(ServersFile file, Forecaster forecaster);
 
-  // Errors are those of the forecaster. Precondition: !is_done().
+  // Passes on any error of the forecaster. Precondition: !is_done().
   Result<void> step();
   bool is_done() const { return is_done_; }
-  // The best list so far; the given one unless another gains enough.
+  // Returns the best list so far. That is the original list, unless another list gains enough.
   const Balance& best() const { return best_; }
 
  private:
@@ -53,7 +58,8 @@ class WeightSearch {
   Forecaster forecaster_;
   Balance best_;
   double capacity_to_beat_ = 0;
-  std::vector<double> spares_;  // from which the candidate's weights come
+  // The spare memory of each shard, from which the candidate's weights were computed.
+  std::vector<double> spares_;
   int steps_ = 0;
   bool is_done_ = false;
 };

@@ -18,10 +18,10 @@ namespace {
 
 using Warnings = std::vector<ClusterWarning>;
 
-// An archive that follows is a few seconds behind.
+// A continuous backup is normally only a few seconds behind.
 constexpr std::int64_t kArchiveStaleMs = 60'000;
 
-// "shard a", "shards a, b and 7 more"
+// Returns text such as "shard a" or "shards a, b and 7 more".
 std::string name_shards(std::vector<std::string> names) {
   constexpr std::size_t kNamed = 8;
   const std::size_t more = names.size() > kNamed + 1 ? names.size() - kNamed : 0;
@@ -30,10 +30,12 @@ std::string name_shards(std::vector<std::string> names) {
                      more > 0 ? fmt::format(" and {} more", more) : "");
 }
 
-// A data server knows nothing of other shards, nor whether the other followers are up.
+// There is no warning if the state of all replicas is unknown. That is the case when the status comes from a
+// data server, which knows nothing about other shards, nor whether other followers are up.
 void warn_of_leader(const ShardStatus& shard, Warnings& out) {
   const std::vector<const ReplicaStatus*> servers = shard.servers();
-  // A leaving leader counts only if it can hand over to a listed replica, because it gets no commands itself.
+  // A leader that is no longer listed gets no commands. So it counts only if it can hand over to a listed
+  // replica.
   const auto leads = [&shard](const ReplicaStatus* one) {
     return one->role == "leader" && !one->state.starts_with("down") &&
            (!one->is_leaving || has_live_leader(shard));
@@ -57,7 +59,7 @@ void warn_of_members(const ShardStatus& shard, Warnings& out) {
          fmt::format("{} is no longer in servers.json, but is still a member of shard {}: {}", replica->addr,
                      shard.name, is_gone ? "keep its data until it has left" : "do not stop it yet")});
   }
-  // Earlier releases report only the number.
+  // Earlier releases report only the number of unlisted members.
   if (!has_leaving && shard.unlisted_replicas > 0U)
     out.push_back({"leaving", fmt::format("shard {} still has members that are no longer in servers.json: do "
                                           "not stop them yet. MEMBER LIST at its leader shows them",
@@ -188,7 +190,7 @@ void warn_of_work(const ClusterStatus& status, Warnings& out) {
 }
 
 void warn_of_waits(const std::vector<WaitStatus>& waits, Warnings& out) {
-  // Each backup of a large shard waits for a snapshot, and no client with it.
+  // Every backup of a large shard waits for a snapshot, but that delays no client.
   constexpr std::chrono::minutes kUsualSnapshotTimeMax{15};
   for (const auto& [addr, shard, wait] : waits) {
     if (wait.name == "snapshot" && wait.waited < kUsualSnapshotTimeMax) continue;
@@ -207,7 +209,8 @@ std::string zone_of_majority(const ShardStatus& shard) {
     if (replicas.size() < 2 || one.zone.empty()) continue;
     const std::size_t there = replicas_in_zone(shard, one.zone);
     const bool is_named = one.zone != one.machine;
-    // A cluster on loopback is a trial, which nobody expects to survive its machine.
+    // A cluster on loopback addresses is a test setup, which nobody expects to survive the loss of its
+    // machine.
     if (!is_named && (one.zone.starts_with("127.") || one.zone == "::1" || one.zone == "localhost")) continue;
     if (2 * there > replicas.size() || (is_named && 2 * there == replicas.size())) return one.zone;
   }
@@ -216,7 +219,7 @@ std::string zone_of_majority(const ShardStatus& shard) {
 
 std::vector<ClusterWarning> warnings_of(const ClusterStatus& status) {
   Warnings warnings;
-  // A data server may stand alone.
+  // A standalone data server has no topology either, but that is no problem.
   if (status.shards.empty() && status.pending)
     warnings.push_back({"no-topology", "there is no topology yet"});
   for (const ShardStatus& shard : status.shards) warn_of_leader(shard, warnings);

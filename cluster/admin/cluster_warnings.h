@@ -1,5 +1,5 @@
-// What needs an operator's attention in a cluster: the one list behind `ringhold status --check` and the top
-// of the dashboard.
+// The conditions in a cluster that need an operator's attention. `ringhold status --check` and the top of the
+// dashboard both show this list.
 #pragma once
 
 #include <string>
@@ -11,15 +11,17 @@
 namespace ringhold {
 
 struct ClusterWarning {
-  std::string_view kind;  // a word for programs: docs/client.md lists them
-  std::string text;       // a sentence for people
+  std::string_view kind;  // A machine-readable name. docs/client.md lists all kinds.
+  std::string text;       // A human-readable sentence.
 };
 
-// The gravest first; at most limits::kWarningsMax, and one that counts the rest.
+// Returns the warnings, most serious first. There are at most limits::kWarningsMax, plus a last warning that
+// counts the rest.
 std::vector<ClusterWarning> warnings_of(const ClusterStatus& status);
 
-// The zone without which a shard of several replicas has no majority left; else empty. Exactly half
-// of the replicas count only in a zone that --zone names, and a loopback address is no zone.
+// Returns the zone whose loss would leave the shard without a majority. Returns an empty string if there is
+// no such zone, or if the shard has only one replica. A zone with exactly half of the replicas counts only if
+// it was named with --zone. A loopback address does not count as a zone.
 std::string zone_of_majority(const ShardStatus& shard);
 
 }  // namespace ringhold

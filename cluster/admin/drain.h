@@ -1,5 +1,5 @@
-// CLUSTER DRAIN: which servers it means, and whether they may be stopped. `host` is a machine, a zone, the
-// host of an address, or a whole address.
+// Helpers for CLUSTER DRAIN, which find the servers to drain and check whether they may be stopped. `host` is
+// a machine, a zone, the host part of an address, or a whole address.
 #pragma once
 
 #include <string>
@@ -11,13 +11,14 @@
 
 namespace ringhold {
 
-// Their addresses. An error if there are none.
+// Returns the addresses of the servers at `host`, or an error if there are none.
 Result<std::vector<std::string>> servers_at(const ClusterStatus& status, std::string_view host);
 
-// An error if some shard cannot do without them, however long one waits.
+// Returns an error if some shard would have no majority without these servers, so that waiting cannot help.
 Result<void> check_dispensable(const ClusterStatus& status, std::string_view host);
 
-// Empty if none of them leads, and each of their shards has a majority elsewhere that is fit to go on.
+// Returns why the servers cannot be stopped yet. The result is empty if none of them is a leader, and each of
+// their shards has a healthy majority elsewhere.
 std::string why_still_needed(const ClusterStatus& status, std::string_view host);
 
 }  // namespace ringhold

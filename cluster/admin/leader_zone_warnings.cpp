@@ -26,7 +26,7 @@ std::set<std::string> zones_without_servers(const std::vector<ShardStatus>& shar
   return listed;
 }
 
-// Empty if the replica could take over.
+// Returns an empty string if the replica could take over as leader.
 std::string_view why_unfit(const ReplicaStatus& replica) {
   if (replica.state != "up") return "is not up";
   if (replica.is_draining) return "is drained";
@@ -47,7 +47,8 @@ std::string why_not_led_from(const std::string& zone, const ShardStatus& shard) 
   return why;
 }
 
-// Empty if there is none. A shard without a leader has a graver warning.
+// Returns an empty string if there is nothing to warn about. A shard without a leader gets a more serious
+// warning elsewhere.
 std::string leader_zone_warning(const ShardStatus& shard) {
   const auto leader = std::ranges::max_element(
       shard.replicas, {}, [](const ReplicaStatus& one) { return std::pair(one.role == "leader", one.term); });

@@ -1,4 +1,5 @@
-// The warnings of the kind `leader-zone`: where --leader-zones does not have the effect that it asks for.
+// The warnings of the kind `leader-zone`, which report where --leader-zones does not have the requested
+// effect.
 #pragma once
 
 #include <string>
@@ -8,7 +9,7 @@
 
 namespace ringhold {
 
-// A sentence for each listed zone without a server, and at most one for each shard.
+// Returns one warning for each listed zone without a server, and at most one warning for each shard.
 std::vector<std::string> leader_zone_warnings(const std::vector<ShardStatus>& shards);
 
 }  // namespace ringhold

@@ -1,4 +1,5 @@
-// Restores and imports in CLUSTER STATUS and in the metrics: open jobs, and users that were left out.
+// How restores and imports appear in CLUSTER STATUS and in the metrics: the open jobs, and the users that a
+// restore has left out.
 #pragma once
 
 #include <span>
@@ -10,13 +11,14 @@
 
 namespace ringhold {
 
-// Whether its process has stopped sending, so that clients wait for somebody to repeat it or give it up.
+// Returns true if the job's process has stopped sending. Clients then have to wait until an operator repeats
+// or aborts the job.
 bool is_stalled(const JobStatus& job);
-// Each open job once, as the shard reports it at which it is worst off, with the keys of all shards. Failed
-// ones come first, then stalled ones.
+// Returns each open job once, with the worst state that any shard reports, and with the key counts of all
+// shards added up. Failed jobs come first, then stalled jobs.
 std::vector<JobStatus> jobs_of(const std::vector<ShardStatus>& shards);
 
-// What a restore has left out, unless the cluster has had something of that kind since.
+// Returns whether a restore has left out users or revocations, and the cluster has not defined any since.
 LeftOutUsers still_left_out(const std::vector<ShardStatus>& shards, const acl::UserSet& users);
 
 void write_job_metrics(MetricsWriter& out, std::span<const JobStatus> jobs);

@@ -11,13 +11,15 @@ namespace ringhold {
 
 namespace {
 
-// The part of the shard's room that no weight frees, if it also had `more` bytes of that kind.
+// Returns the fraction of the shard's memory limit that no change of weights can free, assuming `more`
+// additional bytes of such data.
 double unsplittable_part(const ShardForecast& shard, std::uint64_t more = 0) {
   if (shard.room == 0 || shard.leaves) return 0;
   return 1 - (shard.spare - static_cast<double>(more)) / static_cast<double>(shard.room);
 }
 
-// The shard that would be least full with the largest unit of `from`; null if none is a better place.
+// Returns the shard that would be least full after receiving the largest unit of `from`, or null if no shard
+// is a better place for that unit.
 const ShardForecast* better_shard_for(const MemoryForecast& forecast, const ShardForecast& from) {
   constexpr double kReliefMin = 0.05;
   const ShardForecast* best = nullptr;
@@ -49,7 +51,7 @@ std::string advice_on_largest(const MemoryForecast& forecast, const ShardForecas
                      target != nullptr ? "shard " + target->name : "a new shard with more room");
 }
 
-// Whether whole databases and large slots take most of its room.
+// Returns true if unsharded databases and large slots take up most of the shard's memory limit.
 bool is_filled_by_large_units(const ShardForecast& shard) {
   return unsplittable_part(shard) > 0.5 && shard.largest.bytes > shard.room / 100;
 }

@@ -1,4 +1,4 @@
-// What a forecast of memory means for the operator, in sentences.
+// Turns a memory forecast into advice for the operator.
 #pragma once
 
 #include <string>
@@ -8,14 +8,16 @@
 
 namespace ringhold {
 
-// Sets ShardMemory::advice of the shards that are nearly full. `forecast` is for `running` itself.
+// Sets ShardMemory::advice for the shards that are nearly full. `forecast` must be the forecast for `running`
+// without any edit.
 void add_memory_advice(const Topology& running, const MemoryForecast& forecast,
                        std::vector<ShardStatus>& shards);
 
-// Shards that would be nearly full or almost empty, quotas that do not fit, and what had to be assumed.
+// Returns warnings about shards that would be nearly full or almost empty, about quotas that do not fit, and
+// about the assumptions of the forecast.
 std::vector<std::string> plan_warnings(const MemoryForecast& forecast);
 
-// What the new weights gain, or why there are none.
+// Returns a sentence that says what the new weights gain, or why the weights stay unchanged.
 std::string balance_summary(const Balance& balance);
 
 }  // namespace ringhold

@@ -20,7 +20,8 @@ struct UnitEstimate {
   bool is_exact = false;
 };
 
-// Sets the units that the shard has reported one by one, and returns the average of its other slots.
+// Stores the sizes of the units that the shard has reported individually in `units`, and returns the average
+// size of its other slots.
 UnitEstimate take_report(const Topology& running, std::size_t index, const ShardStatus& shard,
                          std::vector<UnitEstimate>& units) {
   UnitEstimate rest{static_cast<double>(shard.keys.value_or(0)), static_cast<double>(shard.live_bytes())};
@@ -29,7 +30,7 @@ UnitEstimate take_report(const Topology& running, std::size_t index, const Shard
     const UnitEstimate exact{static_cast<double>(keys), static_cast<double>(bytes), true};
     rest.keys -= exact.keys;
     rest.bytes -= exact.bytes;
-    // The report may be older than a hand-over.
+    // The report may predate a hand-over of this unit.
     if (unit >= running.units() || running.owner_of_unit(unit) != index) return;
     units[unit] = exact;
     if (unit < kSlotCount) --slots;
@@ -101,7 +102,8 @@ std::vector<MoveStatus> estimate_moves(const Topology& next, const std::vector<U
   return moves;
 }
 
-// A queue that is empty now still needs its room, so tenants count by their quotas where those fit.
+// A tenant's queue that is empty now will still need its memory later. So tenants count with their quotas, if
+// the quotas fit.
 void reserve_quotas(const Topology& next, const std::vector<UnitEstimate>& units, MemoryForecast& forecast) {
   struct Reservation {
     double bytes = 0;

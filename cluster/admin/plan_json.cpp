@@ -14,7 +14,7 @@ namespace {
 
 using PlanJson = nlohmann::ordered_json;
 
-// An estimate: without load, a shard hands over about 40 MB/s; shards do so in parallel.
+// Estimates the duration. Without load, a shard hands over about 40 MB/s, and all shards do so in parallel.
 double seconds_of_moves(const std::vector<MoveStatus>& moves) {
   constexpr double kBytesPerSecond = 40e6;
   constexpr double kSlotsPerSecond = 10'000;

@@ -10,11 +10,12 @@
 
 namespace ringhold {
 
-// Also a part of CLUSTER STATUS.
+// The result is also part of CLUSTER STATUS.
 nlohmann::ordered_json moves_json(const std::vector<MoveStatus>& moves);
 
 std::string move_plan_json(const MemoryForecast& forecast);
-// The plan, with the file. A file that has a revision, and differs from `running`, gets one that is accepted.
+// Returns the plan together with the new servers.json. If the file has a revision and differs from `running`,
+// the revision is raised so that the file will be accepted.
 std::string balance_json(const Balance& balance, const Topology& running);
 
 }  // namespace ringhold

@@ -11,7 +11,7 @@ namespace ringhold {
 
 namespace {
 
-// The addresses of a shard's voters, by their states.
+// The addresses of a shard's voters, grouped by state.
 struct VoterStates {
   explicit VoterStates(const ShardStatus& shard) {
     for (const ReplicaStatus* one : shard.servers()) {
@@ -37,7 +37,7 @@ bool is_down(const ReplicaStatus& replica) {
   return replica.state.starts_with("down");
 }
 
-// "a", "a or b", "a, b or c"
+// Returns text such as "a", "a or b" or "a, b or c".
 std::string address_list(const std::vector<std::string_view>& addresses, std::string_view last_word) {
   if (addresses.size() < 2) return fmt::format("{}", fmt::join(addresses, ""));
   return fmt::format("{} {} {}", fmt::join(addresses.begin(), addresses.end() - 1, ", "), last_word,
@@ -62,7 +62,7 @@ std::optional<bool> is_safe_to_stop(const ShardStatus& shard, const ReplicaStatu
     return one != &replica && one->is_voter && one->is_fit_to_lead() && !one->has_other_data &&
            !one->has_lost_directory;
   };
-  // Proxies send commands only to the replicas in servers.json, so one of those must stay.
+  // Proxies send commands only to the replicas in servers.json, so at least one listed replica must stay up.
   const auto stays_listed = [&stays](const ReplicaStatus& one) { return stays(&one); };
   return has_live_leader(shard) && std::ranges::any_of(shard.replicas, stays_listed) &&
          static_cast<std::size_t>(std::ranges::count_if(shard.servers(), stays)) >= voters.quorum();

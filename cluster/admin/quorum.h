@@ -1,5 +1,6 @@
-// Which servers a shard depends on: whether one can be stopped, and which must be started when the shard is
-// down. The answers go by the shard's voters, which differ from the replicas in servers.json during a change.
+// Determines which servers a shard depends on: whether a server can be stopped safely, and which servers must
+// be started when the shard is down. The answers are based on the shard's Raft voters. During a membership
+// change, these differ from the replicas in servers.json.
 #pragma once
 
 #include <optional>
@@ -9,19 +10,20 @@
 
 namespace ringhold {
 
-// Whether a server that is up reports to lead the shard.
+// Returns true if a server that is up reports that it leads the shard, and at least one listed replica is not
+// down.
 bool has_live_leader(const ShardStatus& shard);
 
-// Whether the shard goes on serving if this server alone is stopped. A leaving member is never safe to stop.
-// Nullopt if the server is not up, or if the state of another voter is not known.
+// Returns whether the shard keeps serving if only this server is stopped. A member that is leaving is never
+// safe to stop. Returns nullopt if the server is not up, or if the state of another voter is unknown.
 std::optional<bool> is_safe_to_stop(const ShardStatus& shard, const ReplicaStatus& replica);
 
-// For a shard without a leader: what would bring it back, such as "start db-1:9443 or db-2:9443". Empty if
-// that is not known.
+// For a shard without a leader, returns advice on how to bring it back, such as "start db-1:9443 or
+// db-2:9443". Returns an empty string if there is no advice.
 std::string cure_for_shard(const ShardStatus& shard);
 
-// For a shard that serves although a voter is down: a sentence that names the servers which must keep
-// running. Empty if the shard can lose another one.
+// For a shard that is serving although a voter is down, returns a sentence that names the servers which must
+// keep running. Returns an empty string if the shard can lose another server.
 std::string quorum_warning(const ShardStatus& shard);
 
 }  // namespace ringhold

@@ -1,4 +1,4 @@
-// The tenants in CLUSTER STATUS and in the metrics.
+// How tenants appear in CLUSTER STATUS and in the metrics.
 #pragma once
 
 #include <optional>
@@ -16,15 +16,16 @@ struct ShardStatus;
 
 struct TenantStatus {
   struct Keys {
-    int database = 0;  // as the tenant numbers it
+    int database = 0;  // The database number as the tenant sees it.
     std::string shard;
-    std::optional<DatabaseFigures> figures;  // nullopt: the shard does not answer
+    std::optional<DatabaseFigures> figures;  // Nullopt if the shard does not answer.
   };
-  // Whether writes to that database are refused. One that can evict is meant to stay at its quota.
+  // Returns true if writes to the database are refused. A database that can evict keys is meant to stay at
+  // its quota, so it does not count as full.
   bool is_full(const Keys& keys) const;
 
   Tenant tenant;
-  TenantMeter::Stats use;  // at this process
+  TenantMeter::Stats use;  // The tenant's usage of this process.
   std::vector<Keys> databases;
 };
 
@@ -32,7 +33,8 @@ struct TenantStatus {
 std::vector<TenantStatus> tenant_statuses(const UserDirectory& users, const Topology* topology,
                                           const std::vector<ShardStatus>& shards, MonoTime now);
 
-// Clients and commands at this process; keys and memory in the cluster. Both write nothing without tenants.
+// The first function writes the tenants' clients and commands at this process. The second writes their keys
+// and memory in the whole cluster. Neither writes anything if there are no tenants.
 void write_tenant_use_metrics(MetricsWriter& out, std::span<const TenantStatus> tenants);
 void write_tenant_key_metrics(MetricsWriter& out, std::span<const TenantStatus> tenants);
 

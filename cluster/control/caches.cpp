@@ -10,7 +10,8 @@ namespace ringhold::control {
 
 namespace {
 
-// What the server, which may be null, has reported as a cache on its present connection; null if nothing.
+// Returns the cache report from the server's current connection, or null if there is none. `server` may be
+// null.
 const CacheFigures* cache_figures_of(const ServerFacts* server) {
   return server != nullptr && server->is_up && server->holds && server->holds->cache ? &*server->holds->cache
                                                                                      : nullptr;
@@ -25,7 +26,7 @@ bool is_cache_present(const ServerFacts* server, MonoTime now) {
   return server != nullptr && (server->is_up || now - server->down_since < limits::kTakeoverAfter);
 }
 
-// The cluster that the backups of the listed caches are from, preferably that of a cache with keys.
+// Returns the cluster that the backups of the listed caches come from. A cache with keys takes precedence.
 Id128 cluster_of_backups(const Servers& servers, const std::vector<ShardSpec>& specs) {
   Id128 cluster;
   for (const ShardSpec& spec : specs) {
@@ -38,8 +39,8 @@ Id128 cluster_of_backups(const Servers& servers, const std::vector<ShardSpec>& s
   return cluster;
 }
 
-// The only listed cache that serves clients without a cluster, if there is one. It may get keys at any
-// moment.
+// If exactly one listed cache serves clients outside any cluster, returns that cache. It may receive keys at
+// any moment.
 std::vector<ShardFounder> cache_that_serves_alone(const Servers& servers,
                                                   const std::vector<ShardSpec>& specs) {
   std::vector<ShardFounder> caches;
@@ -116,7 +117,8 @@ std::optional<FoundingOnCaches> founding_on_caches(const Servers& servers,
                                                    const std::vector<ShardSpec>& specs) {
   if (!know_databases(servers) || broken(Bug::kFoundingIgnoresKeys)) return std::nullopt;
   const Id128 cluster = cluster_of_backups(servers, specs);
-  // The founder must not depend on the number of keys, which changes: two proxies would create two clusters.
+  // The choice of the founder must not depend on the number of keys. That number changes, so two proxies
+  // could choose different founders and create two clusters.
   FoundingOnCaches founding{specs.front().replicas.front(), {}};
   TopologyVersion newest;
   std::set<Id128> shards;

@@ -1,5 +1,6 @@
-// Where the keys of caches are, by what their servers have reported. A cache with a backup file keeps its
-// keys while it is down, and may come back with them at any address. So edits treat it like a durable shard.
+// Determines where the keys of cache shards are, from the reports of their servers. A cache with a backup
+// file keeps its keys while it is down, and may come back with them at any address. So edits of the topology
+// treat such a cache like a durable shard.
 #pragma once
 
 #include <optional>
@@ -10,38 +11,39 @@
 
 namespace ringhold::control {
 
-// Whether the cache has a backup file. True if this process has never heard the cache.
+// Returns true if the cache has a backup file, or if this process has never heard from the cache.
 bool has_backup_file(const Servers& servers, const Shard& shard);
-// Whether the shard's keys survive its processes, so that only CLUSTER FORGET may give them up.
+// Returns true if the shard's keys survive a restart, so that only CLUSTER FORGET may give them up.
 inline bool keeps_keys_on_disk(const Servers& servers, const Shard& shard) {
   return shard.is_durable() || has_backup_file(servers, shard);
 }
 
-// Whether the server, which may be null, is up and has the keys of this cache.
+// Returns true if the server is up and holds the keys of the cache `shard`. `server` may be null.
 bool holds_cache(const ServerFacts* server, const Shard& shard);
-// Whether the cache's address has failed to answer, or leads to a server with the keys of another shard.
+// Returns true if the cache's address does not answer, or leads to a server with the keys of another shard.
 bool has_left_its_address(const Servers& servers, const Shard& shard);
 
-// The names of the caches in `running` that are up, or were until a moment ago.
+// Returns the names of the caches in `running` that are up, or were up until a moment ago.
 std::vector<std::string> caches_in(const Servers& servers, const Topology& running, MonoTime now);
-// The names of the other caches, whose slots wait for their return. A cache without a backup file is given up
-// if `next` does not list it.
+// Returns the names of the caches that are down, and whose slots wait for them to return. A cache without a
+// backup file is given up instead if `next` does not list it.
 std::vector<std::string> absent_caches_in(const Servers& servers, const Topology& running,
                                           const std::vector<ShardSpec>& next, MonoTime now);
 
-// The caches that have left their addresses, and that have their keys at the addresses in `next`.
+// Returns the caches that have left their old addresses, and whose keys are now at the addresses in `next`.
 std::vector<ShardFounder> moved_caches(const Servers& servers, const Topology& running,
                                        const std::vector<ShardSpec>& next);
-// Whether `next` only gives new addresses to caches with backup files that do not answer at their old ones.
+// Returns true if the only changes in `next` are new addresses for caches that have backup files and do not
+// answer at their old addresses.
 bool only_follows_caches(const Servers& servers, const Topology& running, std::vector<ShardSpec> next);
 
-// How a cluster is created from caches that have keys already: see found_topology_on_caches().
+// Describes how to create a cluster from caches that already have keys. See found_topology_on_caches().
 struct FoundingOnCaches {
   Address founder;
   std::vector<ShardFounder> caches;
 };
-// Nullopt if no listed cache brings anything, or if the keys of the listed servers do not belong together.
-// Precondition: all listed servers have identified themselves.
+// Returns nullopt if no listed cache has any keys or state to preserve, or if the keys of the listed servers
+// do not belong together. Precondition: all listed servers have identified themselves.
 std::optional<FoundingOnCaches> founding_on_caches(const Servers& servers,
                                                    const std::vector<ShardSpec>& specs);
 

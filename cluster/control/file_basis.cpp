@@ -17,7 +17,7 @@ bool say_the_same(const Specs& one, const Specs& other) {
   return describe_difference(one, other).empty();
 }
 
-// Null if there is none. `specs` ascend by name.
+// Returns null if there is no such shard. `specs` must be sorted by name.
 const ShardSpec* spec_named(const Specs& specs, const std::string& name) {
   const auto found =
       std::lower_bound(specs.begin(), specs.end(), name,
@@ -25,13 +25,13 @@ const ShardSpec* spec_named(const Specs& specs, const std::string& name) {
   return found != specs.end() && found->name == name ? &*found : nullptr;
 }
 
-// One shard in an earlier list, in the running one, and in a file. Each may lack it.
+// The same shard in an earlier list, in the running list, and in a file. Each pointer may be null.
 struct ThreeSpecs {
   const ShardSpec* earlier;
   const ShardSpec* running;
   const ShardSpec* file;
 
-  // Whether the file says something else than the running list where that differs from the earlier one.
+  // Returns true if the file lacks a change that was made between the earlier list and the running list.
   bool lacks_change() const {
     if (running == nullptr) return earlier != nullptr && file != nullptr;
     if (earlier == nullptr) return file == nullptr;
@@ -56,7 +56,7 @@ struct ThreeSpecs {
 }  // namespace
 
 std::string FileBasis::encode() const {
-  // An assumption must not pass for knowledge after the next start.
+  // An assumed basis is not stored, because after the next start it would look like a known basis.
   if (lists_.empty() || is_assumed_) return {};
   std::string text = cluster_.hex() + "\n";
   for (const List& list : lists_) text += "\n" + format_servers_file({list.specs, list.epoch});
@@ -97,7 +97,7 @@ void FileBasis::on_topology(const Topology& running) {
   });
   if (own == unapplied_.end()) return;
   own->is_by_command ? catch_up_with_command(own->file) : catch_up(own->file);
-  // What the file has said later may still be applied.
+  // Later contents of the file may still be applied.
   unapplied_.erase(unapplied_.begin(), own + 1);
 }
 
@@ -129,7 +129,7 @@ void FileBasis::catch_up_with_command(const ServersFile& file) {
   is_assumed_ = false;
 }
 
-// An epoch that the cluster has not reached is not a proxy's.
+// An epoch that the cluster has not reached cannot have been written by a proxy, so it is ignored.
 std::size_t FileBasis::index_of(const ServersFile& file) const {
   std::size_t index = 0;
   if (!file.epoch || *file.epoch > epoch_) return index;
@@ -151,7 +151,7 @@ std::vector<std::string> FileBasis::undone_by(const ServersFile& file) const {
       for (const ShardSpec& spec : *specs) {
         const ThreeSpecs three{spec_named(earlier, spec.name), spec_named(running, spec.name),
                                spec_named(file.servers, spec.name)};
-        // A shard that has been added since has no details that the author could have seen.
+        // If the shard was added in the meantime, the author cannot have seen any of its details.
         const bool is_new = three.earlier == nullptr && three.running != nullptr && three.file != nullptr;
         if (is_new ? !say_the_same({*three.running}, {*three.file}) : three.lacks_change())
           names.insert(spec.name);

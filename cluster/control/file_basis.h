@@ -1,11 +1,12 @@
-// FileBasis: which list of shards the author of one servers.json has seen last, and which lists the cluster
-// has had since. An edit of the file may change anything but what has changed in between.
+// FileBasis detects stale edits of one servers.json. It remembers which list of shards the file's author saw
+// last, and which lists the cluster has had since. An edit of the file may change anything, except for what
+// was changed elsewhere in the meantime.
 //
-// The author has seen a list if he has saved a file that says it. A proxy that updates the file writes the
-// topology's epoch into it; an edit that still has this epoch was made after the update, and one without it
-// may come from an editor that was opened before. A command that edits the file does the same.
+// The author counts as having seen a list after saving a file that contains that list. A proxy or a command
+// that rewrites the file puts the topology's epoch into it. A later edit that still has this epoch was made
+// after the rewrite. An edit without the epoch may come from an editor that was opened earlier.
 //
-// A value, owned by the Reconciler. All files are in the long form.
+// FileBasis is a value type, owned by the Reconciler. All files that it gets must be in the long form.
 #pragma once
 
 #include <cstdint>
@@ -20,33 +21,35 @@ namespace ringhold::control {
 
 class FileBasis {
  public:
-  // What to keep for the next start: the cluster's id, then each list as a servers.json, behind an empty
-  // line.
+  // Returns the state to store for the next start: the cluster's id, followed by each list in the format of
+  // servers.json, with an empty line before each list.
   std::string encode() const;
-  // For the first topology. `stored` is an earlier encode(), or anything else. Without that, a file that
-  // differs may be behind or edited, and is assumed to be behind.
+  // Call this with the first topology. `stored` is the result of an earlier encode(), and is ignored if it is
+  // invalid. Without stored state, a file that differs from the topology could be either outdated or edited.
+  // It is then assumed to be outdated.
   void begin(const Topology& running, std::string_view stored, const ServersFile& at_start);
   bool is_assumed() const { return is_assumed_; }
 
-  // Precondition of all that follows: begin() was called.
+  // All following functions require that begin() has been called.
   void on_topology(const Topology& running);
-  // `has_request`: the authority may still make what the file has said before. `is_by_command`: the
-  // proxy has written the file, so somebody's editor may still have the earlier content.
+  // `has_request` is true if the authority may still apply an earlier content of the file. `is_by_command` is
+  // true if the proxy wrote the file, in which case an editor may still have the earlier content open.
   void on_saved(const ServersFile& file, bool has_request, bool is_by_command);
-  // The author of this file has seen the running topology. A file that is based on an earlier list stays
-  // behind: it may be open in somebody else's editor.
+  // Records that the author of `file` has seen the running topology. A file that is based on an earlier list
+  // still counts as outdated, because it may be open in another editor.
   void catch_up(const ServersFile& file);
 
-  // Whether the cluster was edited since the list on which the file is based.
+  // Returns true if the cluster has been edited since the list on which the file is based.
   bool has_missed_edits(const ServersFile& file) const { return index_of(file) + 1 < lists_.size(); }
-  // Whether it says just that list.
+  // Returns true if the file contains exactly the list on which it is based.
   bool is_unedited(const ServersFile& file) const;
-  // What the file would do to the shards in which it lacks a missed edit, as by describe_difference.
+  // Returns the changes by which the file would undo edits that it has missed, in the format of
+  // describe_difference().
   std::vector<std::string> undone_by(const ServersFile& file) const;
 
  private:
   struct List {
-    std::uint64_t epoch = 0;  // files from this one on are based on it
+    std::uint64_t epoch = 0;  // Files with this or a later epoch are based on this list.
     std::vector<ShardSpec> specs;
   };
 
@@ -56,14 +59,14 @@ class FileBasis {
   };
 
   void restore(std::string_view stored);
-  // Like catch_up(), but files with an earlier epoch than this one stay behind.
+  // Like catch_up(), but files with an earlier epoch than `file` still count as outdated.
   void catch_up_with_command(const ServersFile& file);
   std::size_t index_of(const ServersFile& file) const;
 
   Id128 cluster_;
-  std::uint64_t epoch_ = 0;      // of the running topology
-  std::deque<List> lists_;       // oldest first; the last is the running one
-  std::deque<Saved> unapplied_;  // what the file has said since, oldest first
+  std::uint64_t epoch_ = 0;      // The epoch of the running topology.
+  std::deque<List> lists_;       // Oldest first. The last element is the running list.
+  std::deque<Saved> unapplied_;  // The saved contents of the file that have not been applied, oldest first.
   bool is_assumed_ = false;
 };
 

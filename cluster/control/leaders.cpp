@@ -21,10 +21,10 @@ class Assignment {
     }
   }
 
-  // Null if the shard has none.
+  // Returns null if the shard has no leader.
   const Candidate* leader(std::size_t shard) const { return leaders_[shard]; }
 
-  // False if no leader could be taken from a replica that is being drained.
+  // Moves leaders away from replicas that are being drained. Returns false if no leader was moved.
   bool drain() {
     bool has_moved = false;
     for (std::size_t shard = 0; shard < shards_.size(); ++shard) {
@@ -38,7 +38,7 @@ class Assignment {
     return has_moved;
   }
 
-  // Moves up to `moves_max` leaders to better zones, and returns how many.
+  // Moves up to `moves_max` leaders to more preferred zones, and returns how many were moved.
   std::size_t promote(std::size_t moves_max) {
     std::size_t moves = 0;
     for (std::size_t shard = 0; shard < shards_.size() && moves < moves_max; ++shard) {
@@ -50,7 +50,7 @@ class Assignment {
     return moves;
   }
 
-  // Takes one leader from a machine that has too many. False if there is no better assignment.
+  // Moves one leader away from a machine that has too many. Returns false if there is no better assignment.
   bool improve() {
     std::vector<const Candidate*> sources;
     for (const auto& [machine, shards] : by_machine_) {
@@ -63,20 +63,21 @@ class Assignment {
   }
 
  private:
-  using Machine = std::pair<std::string, std::string>;  // zone and name
+  using Machine = std::pair<std::string, std::string>;  // The zone, and the machine's name.
   struct Hop {
     std::size_t shard = 0;
     const Candidate* to = nullptr;
   };
 
   static Machine machine_of(const Candidate& replica) { return {replica.zone, replica.machine}; }
-  // The leaders in its zone, and on its machine.
+  // Returns the number of leaders in the replica's zone, and the number on its machine.
   std::pair<std::size_t, std::size_t> load_of(const Candidate& replica) {
     const auto found = by_machine_.find(machine_of(replica));
     return {by_zone_[replica.zone], found == by_machine_.end() ? 0 : found->second.size()};
   }
 
-  // The least loaded replica of the best rank that may lead; null if none may.
+  // Among the replicas that may lead, returns the least loaded replica of the best rank. Returns null if none
+  // may lead.
   const Candidate* best_successor(std::size_t shard) {
     const auto order = [this](const Candidate& replica) { return std::pair(replica.rank, load_of(replica)); };
     const Candidate* best = nullptr;
@@ -95,7 +96,7 @@ class Assignment {
     by_machine_[machine_of(to)].insert(shard);
   }
 
-  // Whether it is better that `to` has one leader more, and `from` one less.
+  // Returns true if moving one leader from `from` to `to` improves the balance.
   bool is_gain(const Candidate& from, const Candidate& to) {
     const auto [from_zone, from_machine] = load_of(from);
     const auto [to_zone, to_machine] = load_of(to);
@@ -103,8 +104,8 @@ class Assignment {
     return from_machine > to_machine + 1;
   }
 
-  // A machine with few leaders may have no replica of the source's shards. Then others pass one on each,
-  // along the shortest chain.
+  // A machine with few leaders may have no replica of any shard that the source leads. In that case,
+  // intermediate machines each pass on one leader, along the shortest chain.
   bool relieve(const Candidate& source) {
     std::map<Machine, Hop> reached = {{machine_of(source), {}}};
     for (std::deque<Machine> next = {machine_of(source)}; !next.empty(); next.pop_front()) {
@@ -131,12 +132,13 @@ class Assignment {
   }
 
   const std::vector<ShardCandidates>& shards_;
-  std::vector<const Candidate*> leaders_;  // by shard
+  std::vector<const Candidate*> leaders_;  // Indexed by shard.
   std::map<std::string, std::size_t> by_zone_;
   std::map<Machine, std::set<std::size_t>> by_machine_;
 };
 
-// A proxy in a zone that is cut off still sees the replicas there, though they are of no use to their shards.
+// A proxy in an isolated zone still sees the replicas in that zone, although they are of no use to their
+// shards.
 bool is_majority_up(const ShardCandidates& shard) {
   return 2 * std::ranges::count(shard.replicas, true, &Candidate::is_up) > std::ssize(shard.replicas);
 }
@@ -186,7 +188,7 @@ void LeaderPlan::pass_over(MonoTime now, ShardCandidates& shard) const {
       continue;
     }
     const Record& record = found->second;
-    // An operator waits for a drain.
+    // A drain uses a short pause, because an operator is waiting for it.
     const MonoTime::duration pause = is_drained ? MonoTime::duration(limits::kSpreadCalmTime) : record.pause;
     if (record.asked_at && now - *record.asked_at < pause) replica.may_lead = false;
     if (!shard.leader || is_drained || replica.rank >= shard.replicas[*shard.leader].rank) continue;

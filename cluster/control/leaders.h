@@ -1,10 +1,12 @@
-// LeaderPlan: which leaders to move, so that drained replicas have none, each is in the best zone that can
-// take it, and zones of equal rank have equally many, as have the machines in each zone.
+// LeaderPlan decides which shard leaders to move. Its goals are, in this order:
+// - No drained replica is a leader.
+// - Each leader is in the most preferred zone that can take it.
+// - Zones of equal rank have equally many leaders, and so do the machines within each zone.
 //
-// Every proxy makes this plan, from what the servers report. Equal reports give equal plans, and a transfer
-// names the term that it ends, so a leader that several proxies ask moves once. Except for a drain, each step
-// of a plan lowers the sum of the leaders' ranks, or keeps it and lowers the sum of the squared numbers of
-// leaders. So leaders do not go back and forth.
+// Every proxy computes this plan from the servers' reports. Equal reports give equal plans, and a transfer
+// names the term that it ends. So a leader moves only once, even if several proxies ask for it. Except for a
+// drain, each step lowers the sum of the leaders' ranks, or keeps that sum and lowers the sum of the squared
+// leader counts. So leaders never move back and forth.
 #pragma once
 
 #include <cstdint>
@@ -24,17 +26,18 @@ struct Candidate {
   std::string machine;
   std::string zone;
   bool is_up = false;
-  bool may_lead = false;  // it votes, and has nearly all of the log
+  bool may_lead = false;  // True if the replica is a voter, and has nearly all of the log.
   bool is_draining = false;
-  // The rank of its zone in its own list, so that all proxies see the same ranks even while lists differ.
+  // The rank of the replica's zone in the replica's own --leader-zones. So all proxies see the same ranks,
+  // even while the lists differ.
   std::size_t rank = LeaderZones::kLastRank;
 };
 
 struct ShardCandidates {
   std::vector<Candidate> replicas;
-  std::optional<std::size_t> leader;  // an index into `replicas`
+  std::optional<std::size_t> leader;  // An index into `replicas`.
   std::uint64_t term = 0;
-  bool is_occupied = false;  // with work that a new leader would have to begin again
+  bool is_occupied = false;  // True if the shard is busy with work that a new leader would have to restart.
 };
 
 struct LeaderTransfer {
@@ -46,28 +49,28 @@ struct LeaderTransfer {
 
 class LeaderPlan {
  public:
-  // Called every limits::kSpreadInterval, with all shards.
+  // Returns the transfers to request now. Call this every limits::kSpreadInterval, with all shards.
   std::vector<LeaderTransfer> step(MonoTime now, std::vector<ShardCandidates> shards);
-  // The link to a replica has broken. It may be back before the next step.
+  // Called when the link to a replica has broken. The link may be up again before the next step().
   void on_link_down(const Address& address);
 
  private:
-  // What has happened to one replica since it came up.
+  // The history of one replica since it came up.
   struct Record {
-    std::optional<MonoTime> up_since;  // together with a majority of its shard
+    std::optional<MonoTime> up_since;  // Since when the replica and a majority of its shard have been up.
     std::optional<MonoTime> leads_since;
-    std::optional<MonoTime> asked_at;  // to take over
-    MonoTime::duration pause{};        // before it is asked again
+    std::optional<MonoTime> asked_at;  // When the replica was last asked to take over.
+    MonoTime::duration pause{};        // How long to wait before asking it again.
   };
 
   void observe(MonoTime now, const std::vector<ShardCandidates>& shards);
-  // Clears `may_lead` of the replicas that are not to be asked now.
+  // Clears `may_lead` for the replicas that should not be asked now.
   void pass_over(MonoTime now, ShardCandidates& shard) const;
-  // Whether the shard's leader has neither changed nor been asked to change lately.
+  // Returns true if the shard's leader has not changed recently, and no transfer was requested recently.
   bool is_calm(MonoTime now, const ShardCandidates& shard) const;
 
   std::map<Address, Record> records_;
-  std::vector<std::uint64_t> terms_;  // of the leaders, by shard
+  std::vector<std::uint64_t> terms_;  // The leader's term for each shard.
   MonoTime calm_since_{};
 };
 

@@ -1,9 +1,9 @@
-// How a cluster goes on after it has lost its durable authority for good (CLUSTER FORGET).
+// How a cluster continues after it has permanently lost its durable authority (CLUSTER FORGET).
 //
-// Another shard makes the first topology of a new generation, which outranks all that the old authority has
-// decided. So it must start from the newest of these that any shard has acted on, or keys that have moved
-// would be looked for where they were. And it must be the same shard whoever asks, or two could make
-// different topologies of one version.
+// Another shard creates the first topology of a new generation, which overrides all decisions of the old
+// authority. The successor must start from the newest of those decisions that any shard has acted on.
+// Otherwise, keys that have moved would be looked up at their old shard. Every process must also choose the
+// same successor, or two shards could create different topologies with the same version.
 #pragma once
 
 #include <string>
@@ -12,10 +12,12 @@
 
 namespace ringhold::control {
 
-// The first durable shard that has slots, or else the first cache that has; null if no other shard has any.
+// Returns the first other durable shard that has slots, or else the first cache that has slots. Returns null
+// if no other shard has any slots.
 const Shard* successor_of_lost_authority(const Topology& topology);
 
-// Why the authority, which has had no leader for `leaderless`, cannot be given up now; empty if it can.
+// Returns why the authority cannot be given up now, or an empty string if it can. `leaderless` is how long
+// the authority has had no leader.
 std::string why_authority_stays(const Servers& servers, const Topology& topology,
                                 MonoTime::duration leaderless);
 

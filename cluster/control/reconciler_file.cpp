@@ -1,4 +1,5 @@
-// How servers.json stands to the running topology: up to date, edited, behind, or both.
+// The part of the Reconciler that compares servers.json with the running topology. The file may be up to
+// date, edited, outdated, or both edited and outdated.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -26,7 +27,8 @@ void Reconciler::begin_basis() {
 
 void Reconciler::tell_basis_of_wanted() {
   if (!wanted_ || wanted_->origin == Origin::kGiven || topology_ == nullptr) return;
-  // It is still applied if the file has become unreadable since, and must not count as another's edit then.
+  // The wanted content is applied even if the file has become unreadable since. It must not count as an edit
+  // from elsewhere then.
   const Result<ServersFile> file = resolve_short_form(*topology_, wanted_->file);
   if (!file || (wanted_->origin == Origin::kStart && basis_.is_unedited(*file))) return;
   if (wanted_->origin == Origin::kConfirmed && basis_.is_assumed() && !file->revision) basis_.catch_up(*file);
@@ -38,7 +40,8 @@ bool Reconciler::is_wanted_an_edit() {
   const ServersFile& file = wanted_->file;
   const bool is_at_start = wanted_->origin == Origin::kStart;
   const bool is_higher = file.revision > topology_->revision;
-  // A command raises the revision by itself: nobody has chosen to replace other edits.
+  // A command raises the revision automatically, which does not mean that anyone chose to overwrite other
+  // edits.
   const bool may_replace = file.revision && wanted_->origin != Origin::kCommand;
   const auto undone = may_replace ? std::vector<std::string>() : basis_.undone_by(file);
   if (is_higher && undone.empty() && !(is_at_start && broken(Bug::kRevisionIgnoredAtStart))) return true;
@@ -102,7 +105,8 @@ std::optional<ServersFile> Reconciler::update_of_file() const {
   if (!file || pending_ || basis_.is_assumed() || !basis_.is_unedited(*file) || behind().empty())
     return std::nullopt;
   ServersFile update = running_file();
-  // A file without a revision gets none, or its next edit would be refused for not raising it.
+  // A file without a revision does not get one, or its next edit would be refused for not raising the
+  // revision.
   if (!file->revision) update.revision.reset();
   return update;
 }
@@ -125,7 +129,7 @@ ServersFile Reconciler::file_to_edit() const {
   ServersFile next = is_waiting && wanted_->origin != Origin::kGiven ? *file
                      : is_waiting                                    ? wanted_->file
                                                                      : running_file();
-  // The epoch tells this file from an earlier copy in somebody's editor.
+  // The epoch distinguishes this file from an earlier copy that may be open in an editor.
   if (!basis_.has_missed_edits(*file)) next.epoch = topology_->version.epoch.value;
   next.revision.reset();
   if (file->revision) next.revision = std::max(*file->revision, topology_->revision) + 1;

@@ -14,7 +14,7 @@ constexpr std::string_view kEventFileMagic = "RHEVENT1";
 constexpr std::uint8_t kIsUncertain = 1;
 constexpr std::uint8_t kHasCaller = 2;
 constexpr std::uint8_t kHasCallerName = 4;
-// The end of the year 9999: sums and differences of times cannot overflow.
+// Times are clamped to the end of the year 9999, so that their sums and differences cannot overflow.
 constexpr std::uint64_t kEventTimeMax = 253'402'300'799'999;
 
 UnixMs read_event_time(WireReader& in) {

@@ -1,4 +1,4 @@
-// Events as bytes, for messages and for the file. README.md has the format.
+// Encodes and decodes events, for messages and for the events file. README.md has the format.
 #pragma once
 
 #include <optional>
@@ -11,9 +11,9 @@
 
 namespace ringhold::events {
 
-// One record. Records can be concatenated.
+// Returns one record. Records can be concatenated.
 std::string encode_event(const ClusterEvent& event);
-// Nullopt if they are malformed. Events of a later release's kinds are left out.
+// Returns nullopt if the records are malformed. Events of kinds that this release does not know are skipped.
 std::optional<std::vector<ClusterEvent>> decode_events(std::string_view records);
 
 std::string encode_event_file(std::string_view records);

@@ -1,9 +1,12 @@
-// EventExchange: keeps a process's events equal to those of its peers. It lives as long as its EventLog, on
-// that loop.
+// EventExchange synchronises a process's events with those of its peers. It has the same lifetime and event
+// loop as its EventLog.
 //
-//   proxy: digest ─▶ server: its events, unless the digests are equal ─▶ proxy: likewise ─▶ both: each change
+// 1. The proxy sends the digest of its events.
+// 2. The server sends its events, unless its digest is equal.
+// 3. The proxy sends its events, unless the digests are equal now.
+// 4. From then on, both sides send each change.
 //
-// A link that breaks is removed, and begins anew.
+// A link that breaks is removed, and starts again at the first step when it reconnects.
 #pragma once
 
 #include <cstdint>
@@ -20,24 +23,24 @@ namespace ringhold::events {
 
 class EventExchange {
  public:
-  using Key = const void*;  // tells links apart
-  // Neither may call the exchange.
+  using Key = const void*;  // Identifies a link.
+  // Neither function may call back into the exchange.
   struct Link {
     std::function<std::size_t()> unsent;
-    // The last message of a batch has the sender's digest.
+    // Only the last message of a batch carries the sender's digest.
     std::function<void(std::string_view records, std::optional<std::uint64_t> digest)> send;
   };
 
   EventExchange(const World& world, EventLog& log);
 
-  // This side begins; or it answers the first message.
+  // open() adds a link on which this side sends the first message. accept() adds a link on which it answers.
   void open(Key key, Link link);
   void accept(Key key, Link link);
   bool has(Key key) const { return peers_.contains(key); }
   void remove(Key key);
-  // False if the records are malformed. Messages of unknown links are ignored.
+  // Returns false if the records are malformed. Messages from unknown links are ignored.
   bool receive(Key key, std::string_view records, std::optional<std::uint64_t> digest);
-  // Sends the changes that wait for their time: to one peer, or to all.
+  // Immediately sends the changes that the rate limit is holding back, to one peer or to all peers.
   void send_now(Key key);
   void send_now();
 
@@ -46,7 +49,7 @@ class EventExchange {
   struct Peer {
     Link link;
     State state = State::kQueued;
-    std::uint64_t sent = 0;  // it has all changes up to this one
+    std::uint64_t sent = 0;  // The peer has all changes up to this number.
   };
 
   void schedule();

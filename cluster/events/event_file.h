@@ -1,7 +1,8 @@
-// EventFile: keeps a data server's events in a file, which is replaced as a whole after each change. It lives
-// as long as its EventLog, on that loop.
+// EventFile stores a data server's events in a file, which is rewritten after each change. It has the same
+// lifetime and event loop as its EventLog.
 //
-// A file that cannot be read or written costs a warning, and nothing else: the peers have the events, too.
+// If the file cannot be read or written, the only consequence is a warning, because the peers also have the
+// events.
 #pragma once
 
 #include <cstdint>
@@ -17,11 +18,11 @@ namespace ringhold::events {
 
 class EventFile {
  public:
-  // Reads the file into `log`. Blocks: for start-up.
+  // Reads the file into `log`. This blocks, so use it only at start-up.
   EventFile(const World& world, EventLog& log, std::string path);
 
-  // Saves what is not saved yet. `done` is called in a later callback, after limits::kEventLastSaveTimeout at
-  // the latest.
+  // Saves any unsaved events. `done` is called in a later callback, at the latest after
+  // limits::kEventLastSaveTimeout.
   void finish(std::function<void()> done);
 
  private:
@@ -37,10 +38,10 @@ class EventFile {
   FileSaver saver_;
   Pace pace_{limits::kEventSaveInterval};
   std::unique_ptr<Timer> timer_;
-  std::unique_ptr<Timer> finish_timer_;  // null until finish()
+  std::unique_ptr<Timer> finish_timer_;  // Null until finish() is called.
   std::uint64_t saved_digest_ = 0;
   bool is_saving_ = false;
-  bool has_failed_ = false;  // the last save
+  bool has_failed_ = false;  // True if the last save failed.
 };
 
 }  // namespace ringhold::events

@@ -17,7 +17,7 @@ std::uint64_t series_by_content(const ClusterEvent& event) {
   return checksum(fmt::format("{}\n{}\n{}\n{}", event.text, event.tenant_id, by.user, by.certificate));
 }
 
-// Ports differ between the connections of one application.
+// Ports are ignored, because they differ between the connections of one application.
 bool has_same_origin(const ClusterEvent& a, const ClusterEvent& b) {
   if (a.client != 0 || b.client != 0 || !a.by || !b.by) return a.client == b.client;
   const auto host = [](std::string_view address) { return address.substr(0, address.rfind(':')); };

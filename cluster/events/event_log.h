@@ -1,5 +1,5 @@
-// EventLog: the events of one process: those that it records, and those that it is given. On the data
-// server's loop, or the proxy's control loop.
+// EventLog holds the events of one process: the events that it records itself, and those that it receives
+// from peers. It lives on the data server's event loop, or on the proxy's control loop.
 #pragma once
 
 #include <cstdint>
@@ -16,20 +16,21 @@ class EventLog {
  public:
   explicit EventLog(const World& world) : world_(world) {}
 
-  // For ClusterEvent::via.
+  // Sets the name of this process, which becomes ClusterEvent::via.
   void set_name(std::string name) { name_ = std::move(name); }
-  // Fills in what the event leaves open. A frequent one without an id is counted in its predecessor.
+  // Records an event, and fills in the fields that are unset. If an event without an id repeats frequently,
+  // it only increments the count of an earlier event.
   void record(ClusterEvent event);
-  // Events of another process, or of a file.
+  // Adds events from another process or from a file.
   void merge(std::vector<ClusterEvent> events) { add(std::move(events), /*are_own=*/false); }
-  // `on_change` is called within those two, so it should only start a timer.
+  // `on_change` is called from within record() and merge(), so it should do no more than start a timer.
   void observe(std::function<void()> on_change) { observers_.push_back(std::move(on_change)); }
 
   const EventSet& set() const { return set_; }
   EventCallers& callers() { return callers_; }
 
  private:
-  // The event in which this one is to be counted, or null.
+  // Returns the earlier event in which `event` should be counted as a repeat, or null.
   const ClusterEvent* fold_target(const ClusterEvent& event) const;
   void add(std::vector<ClusterEvent> events, bool are_own);
 

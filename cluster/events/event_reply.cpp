@@ -17,13 +17,13 @@ namespace {
 
 using EventJson = nlohmann::ordered_json;
 
-// In the order of the enums.
+// These names are in the order of the enums.
 constexpr std::array<std::string_view, 9> kEventKindNames = {"flush",  "leader",  "server", "edit",  "move",
                                                              "backup", "restore", "users",  "config"};
 constexpr std::array<std::string_view, 4> kSeverityNames = {"info", "good", "warning", "error"};
 static_assert(kEventKindNames.size() == static_cast<std::size_t>(EventKind::kConfig) + 1);
 
-// As in CLIENT LIST and ACL USERS, other tenants and the names of users are for administrators.
+// As in CLIENT LIST and ACL USERS, only administrators may see other tenants and the names of users.
 bool may_see(const EventQuery& query, const ClusterEvent& event) {
   if (!query.tenant.empty()) return event.tenant_id == query.tenant_id && event.tenant == query.tenant;
   return query.is_admin || (event.tenant_id == kNoTenant && event.kind != EventKind::kUsers);
@@ -57,7 +57,7 @@ EventJson event_json(const ClusterEvent& event, bool shows_servers) {
                     {"by", caller_json(event.by)},
                     {"via", text_or_null(shows_servers ? event.via : "")}};
   if (is_backup && !event.database.empty()) json["archive"] = escape_controls(event.database);
-  // Only a single backup is ever complete, which is what its severity says.
+  // Only a one-time backup can complete, and its event then has the severity kGood.
   if (is_backup && event.amount != 0)
     json.update({{"covers_from_ms", event.amount}, {"continuous", event.severity != EventSeverity::kGood}});
   return json;

@@ -1,4 +1,4 @@
-// The command EVENTS: its arguments, who may see which event, and its JSON (docs/events.md).
+// The EVENTS command: its arguments, who may see which event, and its JSON reply (docs/events.md).
 #pragma once
 
 #include <cstdint>
@@ -18,13 +18,13 @@ struct EventQuery {
   std::uint64_t count = limits::kEventsListedByDefault;
   std::uint64_t since = 0;
   std::optional<EventKind> kind = {};
-  // The caller, whose rights decide which events are listed.
+  // The remaining fields describe the caller, whose rights decide which events are listed.
   bool is_admin = false;
   TenantId tenant_id = kNoTenant;
-  std::string tenant = {};  // empty: none
+  std::string tenant = {};  // Empty if the caller is not a tenant.
 };
 
-// The error is a reply.
+// The error is the reply for the client.
 Result<EventQuery> parse_event_query(std::span<const std::string_view> args, const ClientState& client);
 std::string events_json(const EventSet& set, const EventQuery& query, UnixMs now);
 

@@ -26,8 +26,8 @@ void shorten_texts(ClusterEvent& event) {
     shorten_text(*name, limits::kEventNameBytesMax);
 }
 
-// The higher version of an event wins: more repeats, a known caller, its name (which older releases drop),
-// the first witness.
+// The version with the higher rank wins. The criteria are, in this order: more repeats, a known caller, a
+// known caller name (older releases drop the name), and the earlier time.
 auto rank_of_version(const ClusterEvent& event, std::string_view record) {
   return std::tuple(event.count, event.by.has_value(), event.by && !event.by->name.empty(), -event.time,
                     record);
@@ -53,7 +53,8 @@ void EventSet::merge(std::vector<ClusterEvent> events, bool are_own) {
   if (entries_.size() > before) trim();
 }
 
-// Each limit applies within the next, so what one process drops, all others drop too.
+// An event that exceeds a narrower limit does not count towards a wider limit. This ensures that all
+// processes drop the same events.
 void EventSet::trim() {
   std::map<std::uint64_t, std::size_t> of_series;
   std::map<EventKind, std::size_t> of_kind;

@@ -1,5 +1,5 @@
-// EventSet: the events that a process knows. Pure. Sets that have been given the same events are equal,
-// whatever the order, and however often they got each.
+// EventSet is the bounded set of events that a process knows. It is pure. Two sets that have received the
+// same events are equal, regardless of order and duplicates.
 #pragma once
 
 #include <cstdint>
@@ -15,28 +15,29 @@ class EventSet {
  public:
   struct Entry {
     ClusterEvent event;
-    std::string record;        // encode_event
-    std::uint64_t change = 0;  // see changes()
-    bool is_own = false;       // this process has drawn its id, and so may count repeats in it
+    std::string record;        // The result of encode_event().
+    std::uint64_t change = 0;  // The value of changes() when this entry last changed.
+    bool is_own = false;  // True if this process generated the event's id, and so may count repeats in it.
   };
 
-  // Shortens long texts, keeps the better of two versions with one id, and drops what exceeds the limits.
+  // Adds events. Long texts are shortened. Of two versions with the same id, the better version is kept. The
+  // oldest events beyond the limits are dropped.
   void merge(std::vector<ClusterEvent> events, bool are_own = false);
 
   const std::map<std::uint64_t, Entry>& entries() const { return entries_; }
-  // By the time of their last repeat.
+  // Returns the events ordered by the time of their last repeat.
   std::vector<const ClusterEvent*> newest_first() const;
-  // Null if there is none.
+  // Returns null if the series has no event.
   const ClusterEvent* newest_of(std::uint64_t series) const;
-  // Rises with each entry that is added or replaced.
+  // Returns a counter that increases whenever an entry is added or replaced.
   std::uint64_t changes() const { return changes_; }
-  // Equal for equal sets.
+  // Returns a checksum that is the same for equal sets.
   std::uint64_t digest() const { return digest_; }
 
  private:
   void trim();
 
-  std::map<std::uint64_t, Entry> entries_;  // by id
+  std::map<std::uint64_t, Entry> entries_;  // Keyed by event id.
   std::uint64_t changes_ = 0;
   std::uint64_t digest_ = 0;
 };

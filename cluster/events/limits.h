@@ -8,35 +8,39 @@
 
 namespace ringhold::limits {
 
-// The newest ones are kept: of a series, so that a flapping server or a periodic flush leaves room for its
-// neighbours; of a kind, without those of tenants; of one tenant; and of all tenants.
+// How many of the newest events are kept: per series, per kind (not counting the events of tenants), per
+// tenant, and for all tenants together. The limit per series prevents a flapping server or a periodic flush
+// from crowding out other events.
 inline constexpr std::size_t kEventsOfSeriesMax = 20;
 inline constexpr std::size_t kEventsOfKindMax = 200;
 inline constexpr std::size_t kEventsOfTenantMax = 25;
-inline constexpr std::size_t kEventsOfTenantsMax = kEventsOfTenantMax * 32;  // there are at most 32
+inline constexpr std::size_t kEventsOfTenantsMax = kEventsOfTenantMax * 32;  // There are at most 32 tenants.
 
-// So many equal commands within this time are listed one by one. Further ones are only counted.
+// This many identical commands within kEventFoldTime are listed individually. Further repeats are only
+// counted.
 inline constexpr std::size_t kEventsUnfoldedMax = 5;
 inline constexpr std::chrono::milliseconds kEventFoldTime = std::chrono::minutes(1);
 
-inline constexpr std::size_t kEventTextBytesMax = 400;  // a few sentences
-inline constexpr std::size_t kEventNameBytesMax = 128;  // of each other text
-// Above all events at their largest.
+inline constexpr std::size_t kEventTextBytesMax = 400;  // Enough for a few sentences.
+inline constexpr std::size_t kEventNameBytesMax = 128;  // For each of the other text fields.
+// More than the size of a full set of the largest events.
 inline constexpr std::size_t kEventFileBytesMax = 8 * kMiB;
-// A message ends at this size, so it never waits for memory (kSmallFrameBytesMax).
+// A message is ended at this size, so that it never has to wait for memory (kSmallFrameBytesMax).
 inline constexpr std::size_t kEventMessageBytes = 64 * kKiB;
-// A link with more unsent bytes gets its events later.
+// A link with more unsent bytes than this gets its events later.
 inline constexpr std::size_t kEventUnsentBytesMax = 256 * kKiB;
-// A new proxy asks so many servers at a time. The first answer usually leaves the others nothing to send.
+// A new proxy asks this many servers at a time. After the first answer, the other servers usually have
+// nothing to send.
 inline constexpr std::size_t kEventOpeningsMax = 4;
 
-// So many changes in a row are sent and saved at once. While they go on, that happens at these intervals.
+// This many consecutive changes are sent and saved immediately. Further changes are sent and saved at these
+// intervals.
 inline constexpr int kEventBurstMax = 20;
 inline constexpr std::chrono::milliseconds kEventSendInterval{250};
 inline constexpr std::chrono::milliseconds kEventSaveInterval{5000};
-// A file that cannot be written mostly stays so.
+// The pause is long, because a file that cannot be written usually stays unwritable.
 inline constexpr std::chrono::seconds kEventSaveRetryPause{30};
-// A stopping server waits so long for the file.
+// How long a stopping server waits for the file to be saved.
 inline constexpr std::chrono::seconds kEventLastSaveTimeout{1};
 
 inline constexpr std::size_t kEventsListedByDefault = 100;

@@ -1,4 +1,5 @@
-// Pace: lets limits::kEventBurstMax actions happen at once, and further ones at an interval (a token bucket).
+// Pace is a token bucket. It allows a burst of limits::kEventBurstMax actions, and then one action per
+// interval.
 #pragma once
 
 #include <algorithm>
@@ -13,7 +14,7 @@ class Pace {
  public:
   explicit Pace(std::chrono::milliseconds interval) : interval_(interval) {}
 
-  // Books one action, and returns how long it has to wait.
+  // Takes a token for one action, and returns how long the action has to wait.
   std::chrono::microseconds book(MonoTime now) {
     paid_until_ = std::max(paid_until_, now) + interval_;
     return std::max(paid_until_ - now - limits::kEventBurstMax * interval_, std::chrono::microseconds(0));

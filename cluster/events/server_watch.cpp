@@ -22,7 +22,8 @@ bool says_lost(const ClusterEvent* event) {
 
 }  // namespace
 
-// A link that comes up for the first time is left to review(): the events may not have arrived yet.
+// A link that comes up for the first time is left to review(), because the peers' events may not have arrived
+// yet.
 void ServerWatch::on_change(const Server& server) {
   Known& known = known_[server.address];
   if (known.is_reported_down == server.is_up) record(server);
@@ -31,7 +32,8 @@ void ServerWatch::on_change(const Server& server) {
 
 void ServerWatch::review(std::span<const Server> servers) {
   const MonoTime now = clock_.turn_time();
-  std::map<std::uint64_t, std::pair<UnixMs, bool>> is_lost;  // by series: as of the newest event
+  // For each series, the time of its newest event, and whether that event says that the server is lost.
+  std::map<std::uint64_t, std::pair<UnixMs, bool>> is_lost;
   for (const auto& [id, entry] : log_.set().entries()) {
     if (entry.event.kind != EventKind::kServer) continue;
     std::pair<UnixMs, bool>& newest = is_lost[entry.event.series];
@@ -47,7 +49,7 @@ void ServerWatch::review(std::span<const Server> servers) {
     } else if (!known.doubted_since) {
       known.doubted_since = now;
     } else if (server.since > *known.doubted_since) {
-      // Only a later answer counts: another proxy may have been quicker to notice a silence.
+      // Only an answer after the event counts, because another proxy may have noticed the silence sooner.
       record(server);
     }
   }

@@ -1,7 +1,9 @@
-// ServerWatch: records that data servers were lost, and are back. On a proxy's control loop.
+// ServerWatch records an event when a data server is lost, and when it is back. It runs on a proxy's control
+// loop.
 //
-// The events of one server alternate, and the id of each follows from the one before it. So a proxy either
-// finds that another has recorded the change, or records it under the same id.
+// The events of one server alternate between lost and back, and the id of each event is derived from the
+// previous event. So a proxy either finds that another proxy has recorded the change, or records it under the
+// same id.
 #pragma once
 
 #include <map>
@@ -17,26 +19,28 @@ namespace ringhold::events {
 
 class ServerWatch {
  public:
-  // The proxy's link to a server of the topology.
+  // The state of the proxy's link to one server of the topology.
   struct Server {
     Address address;
     std::string_view shard;
     bool is_up = false;
     std::string_view why_down = {};
-    MonoTime since{};  // when it last answered; or, if it is down, since when
+    MonoTime since{};  // When the server last answered or, if it is down, when it went down.
   };
 
   ServerWatch(const Clock& clock, EventLog& log) : clock_(clock), log_(log) {}
 
-  // The link has come up, or has broken.
+  // Called when the link has come up or has broken.
   void on_change(const Server& server);
-  // Call it at intervals, with all servers: for changes that no proxy has seen happen.
+  // Records changes that no proxy witnessed. Call this at regular intervals, with all servers.
   void review(std::span<const Server> servers);
 
  private:
   struct Known {
-    bool is_reported_down = false;          // by this proxy, since the link was last up
-    std::optional<MonoTime> doubted_since;  // the link is up, and the events say that the server is lost
+    // True if this proxy has reported the server as down since the link was last up.
+    bool is_reported_down = false;
+    // Set while the link is up, but the events say that the server is lost.
+    std::optional<MonoTime> doubted_since;
   };
 
   void record(const Server& server);

@@ -1,5 +1,5 @@
-// The events that a proxy derives from topologies. Their ids follow from the versions, so each appears once,
-// however many proxies see it.
+// The events that a proxy derives from changes of the topology. Their ids are derived from the topology's
+// version, so each event appears once, no matter how many proxies see it.
 #pragma once
 
 #include <cstdint>
@@ -11,11 +11,11 @@
 
 namespace ringhold::events {
 
-// The edit, the beginning or the end of a move, and the shards that have left.
+// Returns events for an edit, for the start or end of a slot migration, and for each shard that has left.
 std::vector<ClusterEvent> events_between(const Topology& before, const Topology& now);
 // `running` may be null.
 ClusterEvent refused_edit_event(const Topology* running, const std::string& why);
-// How many slots the latest move had at its beginning; 0 if that is not known.
+// Returns the number of slots with which the latest slot migration started, or 0 if that is unknown.
 std::uint64_t slots_of_last_move(const EventSet& set);
 
 }  // namespace ringhold::events

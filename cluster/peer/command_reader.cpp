@@ -14,7 +14,7 @@ void CommandReader::forget() {
 }
 
 void CommandReader::read(std::string_view input) {
-  // A window is decoded again after each pause, so it ends behind a long command.
+  // A window is decoded again after each pause, so it ends after a command with many arguments.
   constexpr std::size_t kWindowArguments = 256;
   forget();
   args_.clear();

@@ -1,10 +1,10 @@
 // CommandReader: decodes the commands at the front of a peer's input, from Command and Run frames alike.
 //
-// A Run is a Command frame with the arguments of further commands at its end. Each of these has the head of
-// the one before, with the next number and the next sequence. So a run means the same as a frame for each
-// command, and the receiver may pause between any two.
+// A Run is a Command frame with the arguments of further commands appended. Each further command has the same
+// header as the previous command, with the request number and the sequence incremented. So a run is
+// equivalent to one frame per command, and the receiver may pause between any two commands.
 //
-// It decodes a window of several commands at a time, so that their keys can be read ahead together.
+// The reader decodes a window of several commands at a time, so that their keys can be prefetched together.
 #pragma once
 
 #include <algorithm>
@@ -21,43 +21,45 @@ namespace ringhold {
 
 struct PeerCommand {
   CommandMessage message;
-  std::span<const std::string_view> args;  // empty: they are malformed, or too many
-  bool is_in_run = false;                  // then it has a stamp even if it only reads
-  std::size_t bytes = 0;                   // that it takes in the input
-  std::size_t run_bytes_left = 0;          // behind it
+  std::span<const std::string_view> args;  // Empty if the arguments are malformed, or if there are too many.
+  bool is_in_run = false;                  // A command in a run has a stamp even if it only reads.
+  std::size_t bytes = 0;                   // The size of the command in the input.
+  std::size_t run_bytes_left = 0;          // The bytes of the run that follow this command.
 };
 
 class CommandReader {
  public:
   static constexpr std::size_t kWindowMax = 16;
 
-  // A command with more arguments has none.
+  // A command with more than `count` arguments is decoded with empty `args`.
   void limit_arguments(std::size_t count) { arguments_max_ = std::min(arguments_max_, count); }
 
-  // The commands that are decoded and not popped yet. They point into the input.
+  // Returns the decoded commands that have not been popped yet. They point into the input.
   std::span<const PeerCommand> window() const { return {window_.data() + next_, count_ - next_}; }
-  // Decodes a new window. `input` begins behind the last command that was popped, or behind a frame of
-  // another type. The window ends before such a frame, and before what is incomplete or malformed.
+  // Decodes a new window. `input` must start after the last popped command, or after a frame of another type.
+  // The window ends before the next frame of another type, and before any incomplete or malformed data.
   void read(std::string_view input);
-  // Drops the window's first command. The caller drops its bytes from the input.
+  // Removes the window's first command. The caller has to remove the command's bytes from the input.
   void pop() { ++next_; }
-  // Empties the window. Call it when the input may move.
+  // Empties the window. Call this whenever the input buffer may move.
   void forget();
-  // After read(): whether the input begins inside a run. If the window is empty then, the run is malformed.
+  // After read(), returns true if the input starts in the middle of a run. If the window is then empty, the
+  // run is malformed.
   bool is_in_run() const { return popped_.run_bytes_left > 0; }
 
  private:
   bool read_first(std::string_view input, PeerCommand& command);
   bool read_next(std::string_view input, const PeerCommand& before, PeerCommand& command);
-  // The size of the arguments at the front of `bytes`, which are added to args_; 0 if they are malformed.
+  // Adds the arguments at the front of `bytes` to `args_`. Returns their encoded size, or 0 if they are
+  // malformed.
   std::size_t add_arguments(std::string_view bytes);
 
   std::array<PeerCommand, kWindowMax> window_;
   std::size_t arguments_max_ = limits::inner_arguments_max();
   std::size_t next_ = 0;
   std::size_t count_ = 0;
-  PeerCommand popped_;                  // the last command of earlier windows, whose views are outdated
-  std::vector<std::string_view> args_;  // of the whole window
+  PeerCommand popped_;  // The last popped command of earlier windows. Its views are no longer valid.
+  std::vector<std::string_view> args_;  // The arguments of all commands in the window.
 };
 
 }  // namespace ringhold

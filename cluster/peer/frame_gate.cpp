@@ -26,7 +26,8 @@ bool is_reply_frame(std::string_view frame) {
   return type == PeerMessage::kReply || type == PeerMessage::kReplies;
 }
 
-// A reply may have elements that exist nowhere else, so it may be nearly as large as a client can hold.
+// A reply may contain popped elements that exist nowhere else, so it may be nearly as large as a client's
+// whole buffer.
 std::size_t frame_bytes_max(std::string_view frame, const BufferMemory& memory) {
   return std::max(memory.message_bytes_max(), is_reply_frame(frame) ? memory.limit() / 4 * 3 : 0);
 }
@@ -43,7 +44,7 @@ bool FrameGate::admits_large(Stream& stream, std::size_t missing) {
   if (missing > limits::kSmallFrameBytesMax && is_caused_by_client(stream.input().view())) {
     const MonoTime now = clock_.turn_time();
     const bool is_late = now - waits_since_.value_or(now) >= limits::kFrameWaitMax;
-    // What the sender has put in front of a request or reply must not count.
+    // Allow for the header that the sender puts in front of a request or reply.
     is_short_ = stream.input().size() + missing <=
                 frame_bytes_max(stream.input().view(), *memory_) + limits::kSmallFrameBytesMax;
     if (is_short_ && !make_room(stream, missing, is_late) && !is_late) {
@@ -62,10 +63,10 @@ bool FrameGate::admits_large(Stream& stream, std::size_t missing) {
 bool FrameGate::make_room(Stream& stream, std::size_t missing, bool insists) {
   const std::size_t bytes = stream.input().size() + missing;
   if (!memory_->begin_frame(bytes, insists)) return false;
-  // The last read brings the beginning of the next frame, and a large buffer has a quarter to spare.
+  // The last read also brings the start of the next frame, and a large buffer allocates an extra quarter.
   const std::size_t room = missing + 2 * limits::kReadChunkBytes;
-  // A reply is not skipped for lack of room. Nor does it wait for links: at a data server that has forwarded
-  // a command to itself, they hold this very reply.
+  // A reply is not skipped for lack of memory. Nor does it wait for other links to free memory: on a data
+  // server that has forwarded a command to itself, those links hold this very reply.
   const bool is_needed =
       is_reply_frame(stream.input().view()) && (insists || memory_->in_common() > memory_->limit() / 2);
   if (!stream.reserve(room + room / 4) && !is_needed) {
@@ -90,7 +91,8 @@ std::size_t FrameGate::drop(Stream& stream) {
   return bytes;
 }
 
-// The beginning of the next frame must not keep the memory of this one: links would wait for each other.
+// The start of the next frame must not keep this frame's large buffer alive, or links would wait for each
+// other.
 void FrameGate::pass_frame(Stream& stream) {
   end_frame();
   ByteBuffer& input = stream.input();

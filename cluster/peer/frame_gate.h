@@ -1,11 +1,13 @@
-// FrameGate: lets a link receive a large frame only when there is memory for all of it.
+// FrameGate lets a link receive a large frame only when there is memory for the whole frame.
 //
-// Links carry the commands of many clients, so they are not closed for memory. A frame that does not fit now
-// waits, with its link, for at most limits::kFrameWaitMax. One that cannot fit is skipped, and its owner
-// answers for it. So the two ends of a link may have different --buffer-memory. This concerns what clients
-// cause: commands, scripts, replies and events. Topologies and moving keys always pass.
+// A link carries the commands of many clients, so it is never closed for lack of memory. If a frame does not
+// fit now, the link waits for at most limits::kFrameWaitMax. A frame that cannot fit is skipped, and the
+// gate's owner produces an error in its place. So the two ends of a link may have different --buffer-memory.
 //
-// A part of the owner of one end of a link, on its loop.
+// The gate applies only to frames that clients cause: commands, scripts, replies and events. Topologies and
+// migrating keys always pass.
+//
+// A FrameGate is a member of the object that owns one end of a link, and runs on that object's event loop.
 #pragma once
 
 #include <cstddef>
@@ -20,33 +22,35 @@ namespace ringhold {
 
 class FrameGate {
  public:
-  // `retry` lets the owner look at its input again.
+  // `retry` is called when the owner should parse its input again.
   FrameGate(const World& world, std::function<void()> retry);
   ~FrameGate() { reset(); }
   FrameGate(const FrameGate&) = delete;
   FrameGate& operator=(const FrameGate&) = delete;
 
-  // Call it when the frame at the front of the input lacks `missing` bytes. False: it is not to be received.
-  // The owner answers for it, as soon as enough of its beginning has come, and then calls skip().
+  // Call this when the frame at the front of the input is incomplete by `missing` bytes. Returns false if the
+  // frame is refused. The owner then waits until it has enough of the frame's beginning to produce an error,
+  // and calls skip().
   bool admits(Stream& stream, std::size_t missing) {
     return (missing <= limits::kSmallFrameBytesMax && !is_refused_ && !waits_since_) ||
            admits_large(stream, missing);
   }
-  // The bound on replies to writes under which none is skipped. With its reads, a transaction may have half
-  // as much again.
+  // Returns the size up to which a reply to a write is never skipped. Including its reads, a transaction's
+  // reply may be one and a half times this size.
   std::size_t write_reply_bytes_max() const;
-  // Whether a refused frame could have fitted at another time.
+  // Returns true if the refused frame could have fitted at another time.
   bool was_short_of_memory() const { return is_short_; }
   void skip(Stream& stream, std::size_t missing);
-  // Call it before the input is parsed. It drops what belongs to a skipped frame, and returns those bytes.
+  // Drops the input that belongs to a skipped frame, and returns the number of bytes dropped. Call this
+  // before parsing the input.
   std::size_t drop_skipped(Stream& stream) { return to_skip_ == 0 ? 0 : drop(stream); }
-  // Call it after frames were taken from the input, which may move.
+  // Call this after frames were consumed from the input. It may reallocate the input buffer.
   void settle(Stream& stream) {
     if ((admitted_ > 0 || is_refused_) && stream.input().generation() != generation_) pass_frame(stream);
   }
   bool is_receiving() const { return admitted_ > 0; }
   bool holds_up_link() const { return to_skip_ > 0 || waits_since_.has_value(); }
-  // The connection has ended.
+  // Call this when the connection has ended.
   void reset();
 
  private:
@@ -57,11 +61,13 @@ class FrameGate {
   void end_frame();
 
   const Clock& clock_;
-  const std::shared_ptr<BufferMemory> memory_;  // shared: a retired link may outlive its loop's network
+  // Shared, because a retired link may outlive the network of its loop.
+  const std::shared_ptr<BufferMemory> memory_;
   const std::unique_ptr<Timer> timer_;
   std::optional<MonoTime> waits_since_;
-  std::size_t admitted_ = 0;    // the size of the frame that has its memory
-  std::size_t generation_ = 0;  // of the input, while an admitted or refused frame is at its front
+  std::size_t admitted_ = 0;  // The size of the frame for which memory is reserved, or 0.
+  // The generation of the input buffer while an admitted or refused frame is at its front.
+  std::size_t generation_ = 0;
   std::size_t to_skip_ = 0;
   bool is_refused_ = false;
   bool is_short_ = false;

@@ -1,4 +1,5 @@
-// The Pong of messages.h. Each release has added fields at its end, and older ones get only what they know.
+// Encodes and decodes the PongMessage of messages.h. Each release has appended fields, and a peer of an older
+// release is sent only the fields that it knows.
 #include <algorithm>
 
 #include "cluster/peer/messages.h"
@@ -9,7 +10,8 @@ namespace ringhold {
 
 namespace {
 
-// In the bytes that a follower lags behind. Older proxies refuse a pong that is longer than theirs.
+// This flag is stored in the top bit of a follower's lag, because older proxies refuse a pong with additional
+// bytes.
 constexpr std::uint64_t kNoVote = std::uint64_t{1} << 63U;
 constexpr std::uint8_t kRefusesKeys = 1;
 constexpr std::uint8_t kRefusesData = 2;
@@ -32,7 +34,7 @@ JobStatus read_job_texts(WireReader& in) {
   return job;
 }
 
-// Earlier releases know of one job. All jobs follow at the end of the pong.
+// Earlier releases support only one job, so this writes the first job. All jobs follow later in the pong.
 void write_transfers(WireWriter& out, const TransferFigures& transfers) {
   out.varint(static_cast<std::uint64_t>(transfers.backup_at));
   out.u8(transfers.is_followed ? 1 : 0);
@@ -210,7 +212,7 @@ bool read_long_waits(WireReader& in, std::vector<LongWait>& waits) {
 }
 
 void write_cache(WireWriter& out, const CacheFigures& cache) {
-  out.u8(1);  // a server that is no cache writes only a 0
+  out.u8(1);  // A server that is not a cache writes only a 0.
   out.u8(cache.has_backup_file ? 1 : 0);
   out.id(cache.shard);
   out.id(cache.cluster);
@@ -235,7 +237,7 @@ void write_members(WireWriter& out, const std::vector<MemberFigures>& members) {
 
 bool read_members(WireReader& in, std::vector<MemberFigures>& members) {
   const std::uint64_t count = in.varint();
-  if (count > 2 * limits::kReplicasMax) return false;  // voters and learners
+  if (count > 2 * limits::kReplicasMax) return false;  // Voters and learners.
   members.resize(count);
   for (MemberFigures& member : members) {
     member.replica = in.id();

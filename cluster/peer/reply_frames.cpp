@@ -62,7 +62,7 @@ std::size_t ReplyFrames::write(const ReplyMessage& message) {
 }
 
 bool read_message(std::string_view body, RepliesMessage& message) {
-  // Far more than fit into limits::kRunBytesMax.
+  // Far more replies than can fit into limits::kRunBytesMax.
   constexpr std::size_t kRepliesMax = 64 * limits::kKiB;
   WireReader in(body);
   message.first = in.varint();

@@ -1,6 +1,6 @@
-// ReplyFrames: writes a data server's replies to one peer. Replies of executed commands with consecutive
-// numbers share a Replies frame, if the peer has shown by a Run that it knows these. All others are Reply
-// frames.
+// ReplyFrames writes a data server's replies to one peer. Replies to executed commands with consecutive
+// request numbers share one Replies frame, provided that the peer supports that frame. A peer shows its
+// support by sending a Run. Every other reply gets its own Reply frame.
 #pragma once
 
 #include <cstdint>
@@ -14,15 +14,15 @@ namespace ringhold {
 
 class ReplyFrames {
  public:
-  // `out` is the stream's output. Others may write frames to it, but not between begin() and end().
+  // `out` is the stream's output buffer. Other code may write frames to it, except between begin() and end().
   explicit ReplyFrames(ByteBuffer& out) : out_(out) {}
 
   void allow_sharing() { is_sharing_ = true; }
-  // For a reply that is written in place: append it to the result, and call end().
+  // Starts a reply that is written in place. Append the reply to the returned buffer, and then call end().
   ByteBuffer& begin(std::uint64_t request);
   std::string_view written() const { return out_.view().substr(reply_at_); }
-  // These two return the number of bytes that the reply has added. One that fits into no frame becomes an
-  // error.
+  // These two functions return the number of bytes that the reply has added to the output. A reply that is
+  // too large for any frame is replaced by an error.
   std::size_t end();
   std::size_t write(const ReplyMessage& message);
 
@@ -34,18 +34,19 @@ class ReplyFrames {
 
   ByteBuffer& out_;
   OpenFrame frame_;
-  std::uint64_t next_request_ = 0;  // whose reply may join the frame; 0: none
+  // The request whose reply may be added to the open frame, or 0 if there is none.
+  std::uint64_t next_request_ = 0;
   std::size_t began_at_ = 0;
   std::size_t reply_at_ = 0;
   bool is_sharing_ = false;
 };
 
-// The replies to the commands with the numbers from `first` on.
+// The replies to consecutive requests, starting with the request number `first`.
 struct RepliesMessage {
   std::uint64_t first = 0;
   std::vector<std::string_view> replies;
 };
-// False if the body is malformed. Views point into it.
+// Returns false if the body is malformed. The replies are views into `body`.
 bool read_message(std::string_view body, RepliesMessage& message);
 
 }  // namespace ringhold

@@ -16,7 +16,7 @@ Error another_server(std::string_view which) {
 }  // namespace
 
 std::optional<Address> advertised_address(const WelcomeMessage& server) {
-  // A cache names itself as its leader.
+  // A cache of an older release reports no address, but it names itself as the leader.
   const bool is_older_cache = server.address.empty() && server.leadership.term == 0;
   const Result<Address> address = parse_address(is_older_cache ? server.leadership.leader : server.address);
   return address.ok() ? std::optional(*address) : std::nullopt;
@@ -29,7 +29,8 @@ Result<void> check_server(const Address& wanted, const WelcomeMessage& server, c
   }
   if (wanted.is_named() && server.level >= kLevelOfAdvertisedNames)
     return another_server("advertises an IP address");
-  // The right server with the wrong data names no shard, once it has the topology that lists it.
+  // The right server with the wrong data reports no shard, once it has the topology that lists it. So a
+  // different shard means a different server.
   if (topology == nullptr || topology->version != server.version || server.leadership.shard.is_none())
     return {};
   const Shard* listed = topology->find_shard_at(wanted);

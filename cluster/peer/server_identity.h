@@ -1,5 +1,5 @@
-// Whether a link has reached the server that it is for. A certificate does not say so: servers often share
-// one, and a name may still lead to an IP address that another server has taken over.
+// Checks whether a link has reached the intended server. The certificate does not prove that: servers often
+// share a certificate, and a host name may still resolve to an IP address that another server has taken over.
 #pragma once
 
 #include <optional>
@@ -8,15 +8,15 @@
 
 namespace ringhold {
 
-// The address that the server advertises; nullopt if its release does not tell.
+// Returns the address that the server advertises, or nullopt if its release does not report it.
 std::optional<Address> advertised_address(const WelcomeMessage& server);
 
-// An error if `server` is not the one that advertises `wanted`, as far as its release tells. `topology` may
-// be null.
+// Returns an error if `server` is not the server that advertises `wanted`. The check uses as much information
+// as the server's release reports. `topology` may be null.
 Result<void> check_server(const Address& wanted, const WelcomeMessage& server, const Topology* topology);
 
-// Whether `wanted` may be another spelling of the server's address: one of the two is an IP address, or one
-// name is the other with a domain.
+// Returns true if `wanted` may be another spelling of the server's address. That is the case if either is an
+// IP address, or if one name is the other name plus a domain.
 bool may_be_alias(const Address& wanted, const WelcomeMessage& server);
 
 }  // namespace ringhold

@@ -1,7 +1,8 @@
-// Sightings: the new IP addresses of servers that are listed by name, as other replicas of their shards have
-// reported them. Name servers go on giving the old address for as long as they cache it.
+// Sightings holds the new IP addresses of servers that are listed by host name, as reported by other replicas
+// of their shards. This is needed because DNS servers keep returning the old address until their caches
+// expire.
 //
-// One per loop, beside its topology; all links of the loop report to it and ask it.
+// There is one object per event loop, next to that loop's topology. All links of the loop share it.
 #pragma once
 
 #include <map>
@@ -16,7 +17,7 @@ namespace ringhold {
 class Sightings {
  public:
   void record(const std::vector<Sighting>& sightings, MonoTime now);
-  // Empty if none was reported within limits::kSightingTime.
+  // Returns an empty string if no IP address was reported within limits::kSightingTime.
   std::string ip_of(const Address& address, MonoTime now) const;
 
  private:

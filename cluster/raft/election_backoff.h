@@ -1,9 +1,9 @@
-// ElectionBackoff: by how much a shard lengthens its election time-out after elections that proved needless,
-// as on a machine that is short of CPU.
+// ElectionBackoff computes how much a shard lengthens its election timeout after elections that turned out to
+// be unnecessary, for example on a machine that is short of CPU. The class is pure.
 //
-// One such election changes little, since a leader that was stopped for a moment looks the same. Each further
-// one triples the time, and each quiet period takes one of these steps back. The leader keeps the value and
-// sends it with its heartbeats, so the next leader goes on from there. Pure.
+// The first unnecessary election adds little, because a leader that was only paused for a moment looks the
+// same. Each further election triples the extra time, and each quiet period undoes one of these steps. The
+// leader keeps the value and sends it with its heartbeats, so the next leader continues from that value.
 #pragma once
 
 #include <algorithm>

@@ -1,5 +1,5 @@
-// ArchiveAccess: what a replica lets an archiver read: snapshots, which stay while they are being read, and
-// committed entries. The driver implements it.
+// ArchiveAccess is the interface through which an archiver reads a replica's snapshots and committed entries.
+// A pinned snapshot is not deleted while it is being read. The Driver implements this interface.
 #pragma once
 
 #include <cstdint>
@@ -14,15 +14,16 @@ namespace ringhold::raft_io {
 
 class ArchiveAccess {
  public:
-  // Keeps the newest snapshot, and the log behind it, in place of the one that `reader` had. Nullopt if there
-  // is none.
+  // Pins the newest snapshot and the log after it for `reader`, replacing the reader's previous pin. Returns
+  // nullopt if there is no snapshot.
   virtual std::optional<raft::SnapshotMeta> pin_newest(const Id128& reader) = 0;
   virtual void unpin(const Id128& reader) = 0;
-  // `done` is called in a later turn, with null if the range cannot be read.
+  // `done` is called in a later loop turn, with null if the range cannot be read.
   virtual void read_snapshot(const raft::SnapshotMeta& snapshot, std::uint64_t offset, std::size_t bytes_max,
                              std::function<void(raft::Payload)> done) = 0;
-  // Reads applied entries that follow `after`, about `bytes_max` of them; none if there are none yet. `done`
-  // is called at once or later, with nullopt if this log does not have that entry, or no longer has the next.
+  // Reads about `bytes_max` of the applied entries that follow `after`. `done` is called immediately or
+  // later. It gets an empty vector if there are no such entries yet. It gets nullopt if this log does not
+  // contain `after`, or no longer contains the next entry.
   using Entries = std::optional<std::vector<raft::Entry>>;
   virtual void read_applied(raft::Position after, std::size_t bytes_max,
                             std::function<void(Entries)> done) = 0;

@@ -1,5 +1,5 @@
-// What a raft::CheckMessage says: the messages by which replicas compare their states (consistency_check.h),
-// and refill one that differs (refill.h). Any of them may be lost.
+// The contents of a raft::CheckMessage. Replicas use these messages to compare their states
+// (consistency_check.h), and to refill a replica whose state differs (refill.h). Any message may be lost.
 #pragma once
 
 #include <cstdint>
@@ -13,26 +13,26 @@
 
 namespace ringhold::raft_io {
 
-// The entries behind `after`, up to and including `last`.
+// The entries that follow `after`, up to and including `last`.
 struct EntryRange {
   raft::LogIndex after;
   raft::LogIndex last;
   bool operator==(const EntryRange&) const = default;
 };
 
-// It is not answered before the receiver has applied the entries.
+// The receiver answers only if it has applied all entries of the range.
 struct DigestQuestion {
   EntryRange range;
 };
 struct DigestAnswer {
   EntryRange range;
-  std::optional<std::uint64_t> digest;  // nullopt: not known
-  raft::LogIndex known_after;           // the sender knows the digests of the entries behind this one
-  raft::LogIndex loaded_at;             // its state was loaded from a snapshot that ends here
+  std::optional<std::uint64_t> digest;  // Nullopt if the sender does not know the digest.
+  raft::LogIndex known_after;           // The sender knows the digests of the entries after this index.
+  raft::LogIndex loaded_at;  // The last index of the snapshot from which the sender loaded its state.
 };
 
-// Asks for a snapshot that contains the entry `least`: for more of `snapshot` if that is still the receiver's
-// newest one, else for the beginning of the newest.
+// Asks for a snapshot that includes the entry `least`. If `snapshot` is still the receiver's newest snapshot,
+// the receiver continues at `offset`. Otherwise it sends the start of its newest snapshot.
 struct RefillRequest {
   raft::LogIndex least;
   Id128 snapshot;
@@ -48,7 +48,8 @@ using CheckBody = std::variant<DigestQuestion, DigestAnswer, RefillRequest, Refi
 using SendCheck = std::function<void(raft::ReplicaId to, const CheckBody& body)>;
 
 raft::Payload encode_check(const CheckBody& body);
-// Nullopt if the bytes are malformed, or of a later release. Views point into `bytes`.
+// Returns nullopt if the bytes are malformed, or come from a later release. The result has views into
+// `bytes`.
 std::optional<CheckBody> decode_check(std::string_view bytes);
 
 }  // namespace ringhold::raft_io

@@ -45,7 +45,8 @@ void ConsistencyCheck::on_timer() {
 
 void ConsistencyCheck::begin_round() {
   const raft::LogIndex last = history_.last();
-  // The others are further by the time they answer, and forget the oldest digests.
+  // Ask only about recent entries. The other replicas will have advanced by the time they answer, and forget
+  // their oldest digests.
   const raft::LogIndex recent{last.value -
                               std::min<std::uint64_t>(last.value, (limits::kDigestsKept + 1) / 2)};
   const EntryRange range{std::max({checked_, history_.known_after(), recent}), last};
@@ -75,7 +76,8 @@ void ConsistencyCheck::take(raft::ReplicaId from, const DigestAnswer& answer) {
     round_->answers[from] = answer;
     judge_round();
   } else if (dispute_ && dispute_->range == answer.range) {
-    // A replica that has only forgotten its digest still has the state that came of it.
+    // A replica that has merely forgotten its digest still has the resulting state, so its earlier answer
+    // stays valid.
     if (answer.digest || answer.loaded_at > answer.range.after) dispute_->answers[from] = answer;
     judge_dispute();
   }
@@ -132,7 +134,8 @@ void ConsistencyCheck::judge_round() {
   Round ended = std::move(*round_);
   round_.reset();
   if (!has_opponent(ended)) {
-    // Those that have started from a later snapshot can say something about the last entries.
+    // A replica that started from a later snapshot cannot judge the whole range, but it can judge the last
+    // entries.
     for (const auto& [id, answer] : ended.answers) {
       if (answer.known_after > ended.range.after) checked_ = std::min(checked_, answer.known_after);
     }

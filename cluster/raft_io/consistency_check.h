@@ -1,15 +1,15 @@
-// ConsistencyCheck: finds out whether this replica's state differs from those of the others.
+// ConsistencyCheck finds out whether this replica's state differs from the states of the other replicas.
 //
-// It asks the voters for their digests of the entries that it has applied since it last asked. Each replica
-// judges only itself, whatever its role:
+// It periodically asks the voters for their digests of the entries that this replica has applied since the
+// last check. Each replica judges only itself, whatever its role. There are three outcomes:
 //
-//   a majority of the voters has its digest   ─▶ it goes on to later entries
-//   a majority has one other digest           ─▶ outvoted: it is refilled, and asks no more until then
-//   a voter differs, and there is no majority ─▶ in dispute: nothing is changed, since either may be right.
-//   It
-//                                                goes on, and also repeats this question
+// - A majority of the voters has the same digest as this replica. The check continues with later entries.
+// - A majority agrees on a different digest. This replica is outvoted. It is refilled (refill.h), and stops
+//   checking until then.
+// - Some voter differs, and no digest has a majority. This replica is in dispute. Nothing is changed, because
+//   either side may be right. The check continues with later entries, and also repeats the disputed question.
 //
-// Owned by the driver, on its loop.
+// Owned by the Driver, on its event loop.
 #pragma once
 
 #include <cstdint>
@@ -28,21 +28,21 @@ namespace ringhold::raft_io {
 
 class ConsistencyCheck {
  public:
-  // `majority` agrees on a state that contains the entry `last`.
+  // Called when the replicas in `majority` agree on a different state that includes the entry `last`.
   using Outvoted = std::function<void(std::vector<raft::ReplicaId> majority, raft::LogIndex last)>;
-  // The references must outlive it.
+  // The references must outlive this object.
   ConsistencyCheck(const World& world, const raft::Core& core, const DigestHistory& history, SendCheck send,
                    Outvoted on_outvoted);
 
-  // Call it when the history has grown.
+  // Call this when the history has grown.
   void on_applied();
   void take(raft::ReplicaId from, const DigestQuestion& question);
   void take(raft::ReplicaId from, const DigestAnswer& answer);
-  // Forgets what was found, because the state is another replica's now.
+  // Forgets all findings. Call this when the state has been replaced by another replica's state.
   void start_over();
 
   bool differs() const { return is_outvoted_ || dispute_.has_value(); }
-  // How often it was outvoted or came into dispute.
+  // Returns how often this replica was outvoted or came into dispute.
   std::uint64_t differences() const { return differences_; }
 
  private:
@@ -58,11 +58,11 @@ class ConsistencyCheck {
   void ask(Round& round);
   void judge_round();
   void judge_dispute();
-  // The voters that have this digest.
+  // Returns the voters that have this digest.
   std::vector<raft::ReplicaId> holders(const Round& round, std::uint64_t digest) const;
   bool is_confirmed(const Round& round) const;
   bool has_opponent(const Round& round) const;
-  // True if a majority has another digest; all rounds have ended then.
+  // Returns true if a majority has a different digest. In that case, all rounds are ended.
   bool yield_if_outvoted(const Round& round);
 
   const raft::Core& core_;
@@ -70,9 +70,9 @@ class ConsistencyCheck {
   SendCheck send_;
   Outvoted on_outvoted_;
   std::unique_ptr<Timer> timer_;
-  raft::LogIndex checked_;  // it has asked about the entries up to here
+  raft::LogIndex checked_;  // The entries up to this index have been asked about.
   std::optional<Round> round_;
-  std::optional<Round> dispute_;  // the latest
+  std::optional<Round> dispute_;  // The latest disputed round.
   bool is_outvoted_ = false;
   std::uint64_t differences_ = 0;
 };

@@ -1,7 +1,7 @@
-// DigestHistory: the digests (StateMachine::digest) of the last limits::kDigestsKept applied entries.
+// DigestHistory holds the digests (StateMachine::digest) of the last limits::kDigestsKept applied entries.
 //
-// The digest of a range is the sum of its entries'. So it does not depend on what came before, and neither
-// the log nor a snapshot has to carry one.
+// The digest of a range is the sum of the digests of its entries. So it does not depend on earlier entries,
+// and neither the log nor a snapshot has to store a digest.
 #pragma once
 
 #include <cstdint>
@@ -15,12 +15,12 @@ namespace ringhold::raft_io {
 
 class DigestHistory {
  public:
-  // The state was loaded, and ends with this entry.
+  // Called when the state was loaded from a snapshot whose last entry is `index`.
   void restart(raft::LogIndex index) {
     sums_.assign(1, 0);
     loaded_at_ = last_ = index;
   }
-  // Of the entry behind last().
+  // Adds the digest of the entry after last(). A gap or a missing digest restarts the history.
   void add(raft::LogIndex index, std::optional<std::uint64_t> digest) {
     if (!digest || index != last_.next()) return restart(index);
     last_ = index;
@@ -39,7 +39,7 @@ class DigestHistory {
  private:
   std::uint64_t sum_up_to(raft::LogIndex index) const { return sums_[index.value - known_after().value]; }
 
-  std::deque<std::uint64_t> sums_ = {0};  // up to known_after(), and each later entry
+  std::deque<std::uint64_t> sums_ = {0};  // Prefix sums: one for known_after(), and one for each later entry.
   raft::LogIndex last_;
   raft::LogIndex loaded_at_;
 };

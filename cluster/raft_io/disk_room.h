@@ -1,4 +1,4 @@
-// The rules for a disk that fills up, as pure functions: see "A full disk" in README.md.
+// Pure functions with the rules for a disk that is filling up. See "A full disk" in README.md.
 #pragma once
 
 #include <algorithm>
@@ -12,28 +12,32 @@
 
 namespace ringhold::limits {
 
-// A disk counts as full when less than this share of it is free, or less than so many bytes of a large one.
-// Both are less than what makes a replica give up flushed keys, so those go first.
+// A disk counts as full when its free space is below the smaller of two margins: its size divided by
+// kDiskMarginShare, and kDiskMarginBytesMax. A replica discards the data for undoing flushes before either
+// margin is reached.
 inline constexpr std::uint64_t kDiskMarginShare = 16;
 inline constexpr std::uint64_t kDiskMarginBytesMax = 128 * kMiB;
-// The end of the reserve, which is kept for writes in progress, elections and starts.
+// The last part of the reserve, which is kept for writes in progress, elections and restarts.
 inline constinit Knob kLastReserveBytes = 4 * kMiB;
-// The free space is measured again after this much log. On a disk that is nearly full, this is also the limit
-// of the writes in progress, and on a full one that of a command, so that the reserve outlasts them.
+// The free space is measured again after this many bytes of log. On a nearly full disk, this also limits the
+// writes in progress. On a full disk, it limits the size of a command. So the reserve is never used up by
+// surprise.
 inline constexpr std::size_t kDiskStepBytes = kMiB;
-// Between two attempts to free a full disk by a snapshot.
+// The pause between two attempts to free a full disk by taking a snapshot.
 inline constexpr auto kFreeDiskPause = std::chrono::seconds(3);
 
 }  // namespace ringhold::limits
 
 namespace ringhold::raft_io {
 
-// What a log knows about its own files.
+// The disk space that the log's own files occupy.
 struct LogRoom {
-  std::uint64_t allocated_bytes = 0;  // and not written yet, in the current and the spare segment
-  std::uint64_t lendable_bytes = 0;   // of these: see SpareSegment::halve
-  std::uint64_t finished_bytes = 0;   // in earlier segments, which a snapshot would free
-  bool lacks_spare = false;           // there was no room for a whole spare segment
+  // Allocated but unwritten space, in the current segment and the spare segment.
+  std::uint64_t allocated_bytes = 0;
+  // The part of `allocated_bytes` that SpareSegment::halve() could give back.
+  std::uint64_t lendable_bytes = 0;
+  std::uint64_t finished_bytes = 0;  // The size of the earlier segments, which a snapshot would free.
+  bool lacks_spare = false;          // True if there was no room for a full-size spare segment.
 };
 
 struct DiskFacts {
@@ -41,7 +45,8 @@ struct DiskFacts {
   std::uint64_t size_bytes = 0;
   LogRoom log;
 
-  // A quota refuses space that the file system reports as free.
+  // If the spare segment failed although there seems to be room, a quota is refusing space that the file
+  // system reports as free.
   std::uint64_t usable_bytes() const {
     return log.lacks_spare && free_bytes >= limits::kLogSegmentBytes ? 0 : free_bytes;
   }
@@ -55,13 +60,13 @@ inline raft::DiskRoom room_on(const DiskFacts& disk) {
   return has_reserve ? raft::DiskRoom::kReserve : raft::DiskRoom::kNone;
 }
 
-// Whether the usual amount of writes in progress could reach into the reserve.
+// Returns true if the usual amount of writes in progress could reach into the reserve.
 inline bool is_nearly_full(const DiskFacts& disk) {
   return disk.size_bytes > 0 && disk.free_bytes < limits::kProposedBytesMax + limits::kLogSegmentBytes;
 }
 
-// The room of the best majority among the voters that answer; if those are too few, of all of them. Sorts
-// `rooms`.
+// Returns the disk room that a majority of the voters has. `rooms` lists the voters that answer. If they are
+// fewer than `quorum`, the worst of them counts. Sorts `rooms`.
 inline raft::DiskRoom room_of_majority(std::span<raft::DiskRoom> rooms, std::size_t quorum) {
   if (rooms.empty()) return raft::DiskRoom::kEnough;
   std::sort(rooms.begin(), rooms.end());
@@ -73,7 +78,7 @@ struct SnapshotSizes {
   std::uint64_t new_bytes = 0;
 };
 
-// Whether a new snapshot fits, and frees more than it takes.
+// Returns true if a new snapshot fits on the disk, and frees more space than it takes.
 inline bool snapshot_makes_room(const DiskFacts& disk, SnapshotSizes sizes) {
   return sizes.new_bytes <= disk.usable_bytes() + disk.log.lendable_bytes &&
          sizes.new_bytes + limits::kDiskStepBytes <= sizes.old_bytes + disk.log.finished_bytes;

@@ -1,4 +1,4 @@
-// What the driver keeps and reads for archivers.
+// The part of the Driver that retains and reads snapshots and log entries for archivers.
 #include <algorithm>
 #include <utility>
 
@@ -20,7 +20,7 @@ void Driver::read_applied(raft::Position after, std::size_t bytes_max, std::func
   const raft::Log& log = core_->log();
   if (!log.has(after)) return done(std::nullopt);
   const raft::LogIndex from = after.index.next();
-  // Behind these, the disk may still have entries that were replaced.
+  // Entries after `last` are dropped, because the disk may still hold entries there that have been replaced.
   const auto up_to = [](std::vector<raft::Entry> entries, raft::LogIndex last) {
     std::erase_if(entries, [last](const raft::Entry& entry) { return entry.position.index > last; });
     return entries;
@@ -35,7 +35,7 @@ void Driver::read_applied(raft::Position after, std::size_t bytes_max, std::func
              }));
 }
 
-// The service comes first: an archiver that misses entries takes a new snapshot.
+// Serving clients takes priority over backups. An archiver that misses entries takes a new snapshot.
 std::optional<raft::LogIndex> Driver::kept_for_archives() const {
   const std::optional<raft::LogIndex> stored = machine_.archived_up_to();
   if (!stored || log_stalled_ || is_disk_full() || (broken(Bug::kClaimLostInFailover) && !core_->is_leader()))
@@ -45,7 +45,7 @@ std::optional<raft::LogIndex> Driver::kept_for_archives() const {
   return std::nullopt;
 }
 
-// Also what was kept for followers.
+// This also drops the log that was kept for followers.
 void Driver::drop_archived_log() {
   if (core_ == nullptr || faulty_ || installing_) return;
   const raft::SnapshotMeta snapshot = core_->log().snapshot();

@@ -1,4 +1,4 @@
-// The driver's part in comparing replicas, and in refilling one that differs.
+// The part of the Driver that compares replicas, and refills a replica whose state differs.
 #include <utility>
 
 #include "cluster/raft_io/driver.h"
@@ -45,7 +45,8 @@ void Driver::on_message(raft::Message message) {
   if (chunk != nullptr && refill_ != nullptr) refill_->take(message.from, *chunk);
 }
 
-// Nothing is kept for the other replica: it asks again, and begins anew if a newer snapshot has come.
+// No state is kept for the requesting replica. It asks for each chunk, and starts over if there is a newer
+// snapshot.
 void Driver::serve_refill(raft::ReplicaId to, const RefillRequest& request) {
   if (is_outvoted() || core_->applied() < request.least) return;
   const raft::SnapshotMeta* newest = snapshots_.newest();
@@ -65,7 +66,7 @@ void Driver::begin_refill(std::vector<raft::ReplicaId> majority, raft::LogIndex 
   options.on_saved = [this] {
     if (!want_snapshot_.empty()) take_snapshot();
   };
-  // A leader's state has to answer its clients.
+  // A leader's state cannot be replaced, because it has to answer clients.
   options.may_load = [this] {
     return may_take_snapshot() && !snapshots_.saving() && !core_->is_leader() && proposals_.empty() &&
            held_.empty() && machine_.may_change(core_->term(), /*is_urgent=*/false);
@@ -82,7 +83,7 @@ void Driver::begin_refill(std::vector<raft::ReplicaId> majority, raft::LogIndex 
 void Driver::end_refill(bool is_refilled) {
   check_->start_over();
   if (refill_ == nullptr) return;
-  // It may be on the stack.
+  // The Refill may be on the call stack, so it is destroyed later.
   refill_->stop();
   world_.scheduler.destroy_later(std::move(refill_));
   if (!is_refilled)

@@ -1,4 +1,4 @@
-// What the driver does about a disk that fills up: see "A full disk" in README.md.
+// The part of the Driver that handles a disk which is filling up. See "A full disk" in README.md.
 #include <utility>
 
 #include "cluster/raft_io/driver.h"
@@ -12,7 +12,8 @@ void Driver::look_after_room() {
   if (core_ == nullptr || faulty_) return;
   measure_room();
   judge_shard_room();
-  // The room that the spare segment has given up may hide that the disk is full.
+  // Take the snapshot even if the disk does not look full, because the space that the spare segment gave back
+  // may hide that.
   if (std::exchange(room_.has_lent, false) && !is_outvoted()) take_snapshot();
   if (is_disk_full()) free_disk();
 }
@@ -33,7 +34,7 @@ void Driver::measure_room() {
             own == DiskRoom::kReserve ? "is using" : "has used up");
 }
 
-// Runs after each step, so it allocates nothing.
+// This runs after every step, so it must not allocate.
 void Driver::judge_shard_room() {
   room_.of_voters.clear();
   for (const raft::Member& member : core_->membership().members()) {
@@ -54,7 +55,7 @@ void Driver::add_room(raft::Message& message) const {
   if (auto* heartbeat = std::get_if<raft::HeartbeatReply>(&message.body)) heartbeat->room = room_.own;
 }
 
-// The log hardly grows any more, so no snapshot would become due by itself.
+// The log hardly grows on a full disk, so no snapshot would become due by itself.
 void Driver::free_disk() {
   const MonoTime now = world_.clock.turn_time();
   if (now < room_.free_again_at || snapshots_.saving() || !may_take_snapshot() || is_outvoted()) return;
@@ -68,7 +69,8 @@ void Driver::free_disk() {
   room_.has_lent = true;
 }
 
-// Entries that are still in memory stay on disk for replicas that fall behind, unless their room is needed.
+// Entries that are still in memory also stay on disk, for replicas that fall behind, unless the space is
+// needed.
 raft::LogIndex Driver::recent_log_from() const {
   const raft::LogIndex in_memory = core_->log().memory_first();
   return is_disk_tight() ? std::max(in_memory, log_->after_finished_segments()) : in_memory;

@@ -1,4 +1,4 @@
-// What waits in the driver, for the operator.
+// The part of the Driver that reports to the operator what it is waiting for.
 #include "cluster/raft_io/driver.h"
 #include "cluster/raft_io/time_left.h"
 #include "common/reactor/wait_report.h"

@@ -14,9 +14,10 @@ namespace {
 using PointState = KeptPoint::State;
 
 constexpr std::size_t kKeptListBytesMax = 16 * limits::kMiB;
-// An application may flush many times a second.
+// Rounds are rate-limited, because an application may flush many times a second.
 constexpr std::chrono::seconds kKeptRoundPause{1};
-// A pending point keeps the log from being compacted, and some file systems have no hard links.
+// Linking is given up after this many attempts. A pending point keeps the log from being compacted, and some
+// file systems do not support hard links.
 constexpr int kKeptAttempts = 3;
 
 }  // namespace
@@ -49,7 +50,8 @@ void KeptHistory::open(const Identity& identity) {
     const std::vector<std::string> names = point.files();
     const auto is_there = [this](const std::string& name) { return files_.contains(name); };
     if (point.last_segment != 0 && std::all_of(names.begin(), names.end(), is_there)) continue;
-    // Files are removed before the list says so, and linked after it has a point.
+    // A crash can leave a point without its files: they are removed before the list is updated, and linked
+    // after the point is added.
     if (point.has_files()) begin_at_newest(point);
   }
 }
@@ -82,7 +84,8 @@ bool KeptHistory::add(raft::Position entry, std::uint32_t number, std::string no
   return true;
 }
 
-// Leaves the point without files if the newest snapshot is past it.
+// Bases the point on the newest snapshot. If that snapshot is already past the point, the point gets no
+// files.
 void KeptHistory::begin_at_newest(KeptPoint& point) {
   point = {point.entry, point.number, std::move(point.note)};
   const raft::SnapshotMeta* newest = snapshots_.newest();
@@ -139,7 +142,8 @@ void KeptHistory::unpin_unneeded() {
   }
 }
 
-// Also for a point that is kept: a start moves the log's last write into a new segment.
+// This is also done for a point that is already kept, because a restart moves the log's last write into a new
+// segment.
 void KeptHistory::locate(KeptPoint& point) {
   if (!point.has_files()) return;
   if (point.entry.index > core_->durable()) {
@@ -181,7 +185,7 @@ void KeptHistory::begin_round() {
   next_round_ = world_.clock.turn_time() + kKeptRoundPause;
   callers_ = std::exchange(next_callers_, {});
   std::set<std::string> needed;
-  std::pair<std::uint32_t, std::uint32_t> listed;  // the segments of the point before
+  std::pair<std::uint32_t, std::uint32_t> listed;  // The first and last segment of the previous point.
   for (KeptPoint& point : list_.points) {
     locate(point);
     if (!point.has_files() || point.last_segment == 0) continue;
@@ -197,7 +201,7 @@ void KeptHistory::begin_round() {
   remove_next();
 }
 
-// A file that cannot be removed only takes room, and the next start tries again.
+// A failure is ignored. The file only wastes space, and the next start tries again.
 void KeptHistory::remove_next() {
   if (removals_.empty()) return link_next();
   files_.erase(removals_.front());

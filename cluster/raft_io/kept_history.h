@@ -1,13 +1,14 @@
-// KeptHistory: keeps the snapshot and the log segments that lead to chosen points of the log, whatever
-// becomes of the replica's own. They are hard links, so nothing is copied. Its owner says which points, and
-// for how long.
+// KeptHistory preserves the snapshot and the log segments that lead to chosen points in the log, even after
+// the replica has compacted its own files. The preserved files are hard links, so nothing is copied. The
+// owner decides which points to keep, and for how long.
 //
 //   add ─▶ pending: the replica keeps its own files ─▶ a round links them, and saves the list ─▶ kept
 //
-// A start applies the entries behind the newest snapshot again, and so adds their points again. The list
-// therefore has to be durable only before the next snapshot gets its name: see store().
+// After a restart, the replica applies the entries after its newest snapshot again, and thereby adds their
+// points again. So the list only has to be durable before the next snapshot is renamed into place. See
+// store().
 //
-// Owned by the driver, on its loop. No callback follows its destruction.
+// Owned by the Driver, on its event loop. No callback is called after its destruction.
 #pragma once
 
 #include <cstdint>
@@ -32,32 +33,33 @@ class KeptHistory {
   KeptHistory(const World& world, std::string directory, SnapshotFiles& snapshots,
               std::chrono::milliseconds keep);
 
-  // Reads the list, which blocks. Call it after SnapshotFiles::open, and before entries are applied. A list
-  // that is damaged counts as empty: the replica needs none of this to serve.
+  // Reads the list from disk, which blocks. Call this after SnapshotFiles::open(), and before any entry is
+  // applied. A damaged list is treated as empty, because the replica can serve without it.
   void open(const Identity& identity);
-  // Call it when the log is open. Both outlive their use.
+  // Call this when the log is open. `log` and `core` must stay valid for as long as this object uses them.
   void begin(const LogStore& log, const raft::Core& core);
 
   const KeptList& list() const { return list_; }
-  // For the entry that is being applied. False if the list has that point, or a later one.
+  // Adds a point for the entry that is being applied. Returns false if the list already has that point or a
+  // later point.
   bool add(raft::Position entry, std::uint32_t number, std::string note, bool needs_files);
   void set_note(std::size_t point, std::string note);
   void drop_files(std::size_t point);
-  // Removes the points for which `goes` is true.
+  // Removes each point whose element in `goes` is true.
   void forget(const std::vector<bool>& goes);
-  // Whether the point's files are still the replica's own, and so take no room of their own.
+  // Returns true if the replica itself still uses the point's files, so that they take no extra space.
   bool is_shared(const KeptPoint& point) const;
-  // The size of a kept file, or nullopt if it is not kept. `name` is without kKeptPrefix.
+  // Returns the size of a kept file, or nullopt if the file is not kept. `name` does not include kKeptPrefix.
   std::optional<std::uint64_t> bytes_of(const std::string& name) const;
   std::string path_of(const std::string& name) const;
 
-  // Call it every limits::kHousekeepingInterval.
+  // Call this every limits::kHousekeepingInterval.
   void tick();
-  // Whether files that were dropped may still be on the disk.
+  // Returns true if dropped files may still be on the disk.
   bool is_removing() const { return has_dropped_ || !removals_.empty(); }
-  // Calls `done`, at once if it can, when all points so far are durable, or the attempt has failed.
+  // Calls `done` when all points so far are durable, or the attempt has failed. The call may be immediate.
   void store(std::function<void()> done);
-  // The first entry that the replica must keep for a pending point.
+  // Returns the first entry that the replica must keep for a pending point.
   std::optional<raft::LogIndex> needs_log_from() const;
 
  private:
@@ -80,17 +82,17 @@ class KeptHistory {
   const LogStore* log_ = nullptr;
   const raft::Core* core_ = nullptr;
   KeptList list_;
-  std::map<std::string, std::uint64_t> files_;  // their bytes, by name
-  std::map<raft::LogIndex, Id128> pins_;        // the snapshots of pending points
-  bool is_changed_ = false;                     // since the last round began
-  bool has_dropped_ = false;                    // likewise
+  std::map<std::string, std::uint64_t> files_;  // The size of each kept file, keyed by name.
+  std::map<raft::LogIndex, Id128> pins_;        // The pinned snapshots of pending points.
+  bool is_changed_ = false;                     // True if the list has changed since the last round began.
+  bool has_dropped_ = false;                    // True if files were dropped since the last round began.
 
   bool is_in_round_ = false;
   MonoTime next_round_{};
-  int failed_rounds_ = 0;  // in a row
+  int failed_rounds_ = 0;  // The number of consecutive failed rounds.
   std::deque<std::string> removals_;
   std::deque<std::string> links_;
-  std::vector<std::function<void()>> callers_;  // of store(), which wait for this round
+  std::vector<std::function<void()>> callers_;  // The callbacks of store() that wait for the current round.
   std::vector<std::function<void()>> next_callers_;
   FileSaver saver_;
   Guard guard_;

@@ -1,5 +1,5 @@
-// The list of points whose past a replica keeps (kept_history.h), and the names of their files. The file
-// `kept` has it, and so has the reply of ARCHIVE FLUSHES. README.md has the format.
+// The list of log points whose history a replica keeps (kept_history.h), with the names of their files. The
+// list is stored in the file `kept`, and is also the reply of ARCHIVE FLUSHES. README.md has the format.
 #pragma once
 
 #include <chrono>
@@ -15,39 +15,41 @@
 namespace ringhold::raft_io {
 
 inline constexpr std::string_view kKeptListName = "kept";
-// A kept file has this in front of the name that it had in the replica's directory.
+// The name of a kept file is this prefix, followed by the file's original name in the replica's directory.
 inline constexpr std::string_view kKeptPrefix = "kept-";
 
-// A moment within an entry. Replaying the segments on top of the snapshot leads there.
+// A point in time within a log entry. Replaying the segments on top of the snapshot reproduces the state at
+// that point.
 struct KeptPoint {
   enum class State : std::uint8_t { kWithoutFiles, kPending, kKept };
 
   raft::Position entry;
-  std::uint32_t number = 0;  // among the points of that entry
-  std::string note;          // the state machine's
+  std::uint32_t number = 0;  // Distinguishes several points within one entry.
+  std::string note;          // Opaque data of the state machine.
   State state = State::kWithoutFiles;
-  std::string snapshot;  // its name without the prefix; empty: the log begins with its first entry
+  // The snapshot's file name without the prefix. Empty if the log starts at its first entry.
+  std::string snapshot;
   raft::LogIndex snapshot_index;
-  std::uint32_t first_segment = 0;  // both are 0 until the entry is on this replica's disk
+  std::uint32_t first_segment = 0;  // Both segment numbers are 0 until the entry is on this replica's disk.
   std::uint32_t last_segment = 0;
 
   bool has_files() const { return state != State::kWithoutFiles; }
-  // Without the prefix.
+  // Returns the names of the point's files, without the prefix.
   std::vector<std::string> files() const;
 };
 
 struct KeptList {
-  Id128 cluster;  // may be none
+  Id128 cluster;  // May be none.
   Id128 shard;
   Id128 replica;
   std::string shard_name;
-  std::chrono::milliseconds keep{0};      // for how long the replica keeps a point
-  std::vector<KeptPoint> points;          // in the order of the log
-  std::vector<std::string> members = {};  // the addresses of the shard's replicas; only in replies
+  std::chrono::milliseconds keep{0};      // How long the replica keeps a point.
+  std::vector<KeptPoint> points;          // In log order.
+  std::vector<std::string> members = {};  // The addresses of the shard's replicas. Set only in replies.
 };
 
 std::string encode_kept_list(const KeptList& list);
-// Nullopt if the bytes are damaged, or of a later format.
+// Returns nullopt if the bytes are damaged, or in a later format.
 std::optional<KeptList> decode_kept_list(std::string_view bytes);
 
 }  // namespace ringhold::raft_io

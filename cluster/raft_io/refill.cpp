@@ -15,7 +15,7 @@ Refill::Refill(const World& world, const raft::Core& core, SnapshotFiles& snapsh
       snapshots_(snapshots),
       options_(std::move(options)),
       timer_(world.scheduler.make_timer([this] { on_timer(); })) {
-  // Followers first: the leader has more to do.
+  // Ask followers first, because the leader has more to do.
   std::stable_partition(options_.sources.begin(), options_.sources.end(),
                         [&core](raft::ReplicaId id) { return core.leader() != id; });
   timer_->start(limits::kRefillPause);
@@ -41,7 +41,7 @@ void Refill::on_timer() {
 void Refill::save() {
   if (snapshots_.saving() || !options_.may_save()) return;
   is_working_ = true;
-  // The driver outlives the files' use of this, but the Refill may not.
+  // This lambda must not capture `this`. The Driver outlives the save, but the Refill may not.
   const auto describe = [&core = core_, &rng = world_.rng] { return core.describe_applied(draw_id(rng), 0); };
   snapshots_.save_aside(
       describe, [this, life = guard_.watch(), notify = options_.on_saved](const Result<std::string>& path) {
@@ -71,7 +71,8 @@ void Refill::fetch() {
   request();
 }
 
-// The log before the newest snapshot may be gone, so an older one is of no use.
+// A snapshot older than this replica's newest snapshot is useless, because the log before the newest snapshot
+// may be gone.
 void Refill::request() {
   const raft::SnapshotMeta* own = snapshots_.newest();
   const raft::LogIndex least =
@@ -128,7 +129,7 @@ void Refill::adopt() {
   }));
 }
 
-// From another source, in case it was this one's file.
+// The next attempt uses another source, in case this source's file caused the failure.
 void Refill::fetch_again(const std::string& why) {
   log::warn("this replica cannot be refilled from the snapshot that it was fetching: {}", why);
   is_working_ = false;

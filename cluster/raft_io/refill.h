@@ -1,15 +1,19 @@
-// Refill: replaces the state of a replica that was outvoted (consistency_check.h) by that of the majority.
+// Refill replaces the state of a replica that was outvoted (consistency_check.h) with the state of the
+// majority.
 //
-//   save the own state aside ─▶ fetch a snapshot ─▶ wait until the own log has reached it ─▶ check it, and
-//   make it the newest snapshot ─▶ load it, and apply the log behind it again
+// 1. Save this replica's state to a separate file.
+// 2. Fetch a snapshot from a replica of the majority.
+// 3. Wait until this replica's log has reached that snapshot.
+// 4. Verify the snapshot, and make it the newest snapshot.
+// 5. Load it, and apply the entries after it again.
 //
-// A majority can be wrong, so the own state is not given up before it is in a file.
+// The first step is needed because a majority can be wrong, too.
 //
-// Raft knows nothing of it: the replica keeps its log and its vote, and goes on acknowledging entries. The
-// snapshot stands for entries that are committed and applied here, like one that it has taken itself. After
-// any failure, the step is tried again or the fetch begins anew.
+// Raft is not involved: the replica keeps its log and its vote, and continues to acknowledge entries. The
+// fetched snapshot covers only entries that are committed and applied here, just like a snapshot that the
+// replica took itself. After any failure, the step is retried or the fetch starts over.
 //
-// Owned by the driver, on its loop. No callback follows its destruction.
+// Owned by the Driver, on its event loop. No callback is called after its destruction.
 #pragma once
 
 #include <cstdint>
@@ -30,19 +34,19 @@ namespace ringhold::raft_io {
 class Refill {
  public:
   struct Options {
-    std::vector<raft::ReplicaId> sources;  // the majority
-    raft::LogIndex least;                  // the last entry that was compared
+    std::vector<raft::ReplicaId> sources;  // The replicas of the majority.
+    raft::LogIndex least;                  // The last entry that was compared.
     SendCheck send;
-    std::function<bool()> may_save;         // whether the state is that of the applied entries
-    std::function<void()> on_saved;         // snapshots can be taken again
-    std::function<bool()> may_load;         // whether the state can be replaced now
-    std::function<void(bool load)> on_end;  // false: no replica is left to fetch from
+    std::function<bool()> may_save;         // Returns true if the state reflects exactly the applied entries.
+    std::function<void()> on_saved;         // Called when snapshots can be taken again.
+    std::function<bool()> may_load;         // Returns true if the state can be replaced now.
+    std::function<void(bool load)> on_end;  // `load` is false if no replica is left to fetch from.
   };
-  // The references must outlive it.
+  // The references must outlive this object.
   Refill(const World& world, const raft::Core& core, SnapshotFiles& snapshots, Options options);
 
   void take(raft::ReplicaId from, const RefillChunk& chunk);
-  // It does nothing more, and no callback follows.
+  // Stops all work. No callback is called afterwards.
   void stop() {
     timer_->stop();
     guard_.end();
@@ -66,10 +70,10 @@ class Refill {
   Options options_;
   std::unique_ptr<Timer> timer_;
   Step step_ = Step::kSave;
-  bool is_working_ = false;  // the disk is
-  int tries_ = 0;            // without an answer from sources.front()
+  bool is_working_ = false;  // True while a disk operation is in progress.
+  int tries_ = 0;            // The number of requests to sources.front() without an answer.
   std::optional<raft::SnapshotMeta> snapshot_;
-  std::uint64_t stored_ = 0;  // bytes of it
+  std::uint64_t stored_ = 0;  // The bytes of `snapshot_` that have been written.
   std::unique_ptr<WritableFile> file_;
   Guard guard_;
 };

@@ -1,9 +1,9 @@
-// ReplayBudget: decides from the time that entries took to apply when a snapshot is due, so that a start does
-// not spend long on applying them again. Pure.
+// ReplayBudget decides when a snapshot is due, based on how long the entries took to apply. This bounds the
+// time that a restart spends replaying the log. The class is pure.
 //
-// A start may replay for limits::kReplayTimeMax longer than it reads the snapshot. A snapshot is due at half
-// of that; the other half is for what is applied while it is written. Since the allowance grows with the
-// state, snapshots take a bounded share of the time, however large they are.
+// The replay may take limits::kReplayTimeMax longer than reading the snapshot. A snapshot is due when half of
+// this allowance is used. The other half is for the entries that are applied while the snapshot is written.
+// The allowance grows with the state, so snapshots take a bounded share of the time, however large they are.
 #pragma once
 
 #include <chrono>
@@ -11,10 +11,11 @@
 namespace ringhold::limits {
 
 inline constexpr auto kReplayTimeMax = std::chrono::seconds(10);
-// A snapshot may take its time until the log has grown by this share of what makes the next one due.
+// A snapshot runs at its normal pace until the log has grown by 1/kSnapshotHurryShare of the amount that
+// that makes the next snapshot due.
 inline constexpr int kSnapshotHurryShare = 8;
-// From then on it may work for this many times as long as entries take. Writing and checking a snapshot takes
-// about three times as long as reading it.
+// After that, the snapshot is late, and gets this many times as much time as applying entries takes. Writing
+// and verifying a snapshot takes about three times as long as reading it.
 inline constexpr int kLateSnapshotFactor = 4;
 
 }  // namespace ringhold::limits
@@ -29,14 +30,14 @@ class ReplayBudget {
     spent_ += time;
     unmatched_ += time;
   }
-  // A snapshot begins, or the state has been replaced by one.
+  // Called when a snapshot begins, or when the state has been replaced by a snapshot.
   void restart() { spent_ = unmatched_ = {}; }
 
-  // `restore_time`: how long a start would need to read a snapshot of the present state.
+  // `restore_time` is how long a restart would need to read a snapshot of the current state.
   bool is_due(Time restore_time) const { return spent_ >= due(restore_time); }
-  // Whether the snapshot that began at restart() should be hurried.
+  // Returns true if the snapshot that began at restart() should be sped up.
   bool is_late(Time restore_time) const { return spent_ >= due(restore_time) / limits::kSnapshotHurryShare; }
-  // The time that a late snapshot gets for what has been spent since the last call.
+  // Returns the time that a late snapshot may use, in proportion to the time spent since the last call.
   Time take_grant() {
     const Time grant = unmatched_ * limits::kLateSnapshotFactor;
     unmatched_ = {};
@@ -47,7 +48,7 @@ class ReplayBudget {
   static Time due(Time restore_time) { return (limits::kReplayTimeMax + restore_time) / 2; }
 
   Time spent_{0};
-  Time unmatched_{0};  // by a grant
+  Time unmatched_{0};  // The time spent since the last take_grant().
 };
 
 }  // namespace ringhold::raft_io

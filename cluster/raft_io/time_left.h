@@ -1,4 +1,4 @@
-// The progress of long work, as text for operators.
+// Formats the progress of long-running work for operators.
 #pragma once
 
 #include <fmt/format.h>
@@ -11,15 +11,15 @@
 
 namespace ringhold::raft_io {
 
-// In any one unit.
+// The amounts may be in any unit, as long as all use the same unit.
 struct WorkDone {
-  std::uint64_t from = 0;  // when `took` began
+  std::uint64_t from = 0;  // The value of `done` when the measurement of `took` began.
   std::uint64_t done = 0;
   std::uint64_t total = 0;
   std::chrono::microseconds took{0};
 };
 
-// "25%, about 90 s left"; without the time while there is no rate to go by.
+// Returns text such as "25%, about 90 s left". The time is omitted until a rate can be computed.
 inline std::string describe_time_left(const WorkDone& work) {
   const std::uint64_t done = std::min(work.done, work.total);
   const std::uint64_t percent = 100 * done / std::max<std::uint64_t>(work.total, 1);

@@ -1,7 +1,8 @@
-// LastUsers: the file in which a durable server keeps the users that it has last seen.
+// LastUsers manages the file in which a durable server stores the last set of users that it has seen.
 //
-// After a restart, the server has the topology of its snapshot until a leader has confirmed the rest of its
-// log. Without this file it would admit clients by the users of that time, or by none.
+// After a restart, the server has only the topology of its snapshot, until a leader confirms the rest of its
+// log. Without this file, the server would authenticate clients against outdated users, or against no users
+// at all.
 #pragma once
 
 #include <string>
@@ -13,16 +14,17 @@ namespace ringhold {
 
 class LastUsers {
  public:
-  // `path`: empty if nothing is kept.
+  // If `path` is empty, nothing is stored.
   LastUsers(Disk& disk, std::string path) : disk_(disk), path_(std::move(path)), saver_(disk) {}
 
-  // Errors: the file is there, and cannot be read.
+  // Returns an error if the file exists but cannot be read.
   Result<void> read();
-  // The newest users of `topology`, which may be null, and of the file. Writes the file if they have changed.
+  // Returns the encoded users of `topology` or of the file, whichever are newer. Rewrites the file if they
+  // have changed. `topology` may be null.
   const std::string& newest(const TopologyPtr& topology);
-  // The topology that brought them, or null.
+  // Returns the topology that contained the newest users, or null.
   const TopologyPtr& topology() const { return known_; }
-  // The encoded users of a server that stands alone. The file has them until a cluster has users.
+  // Returns the encoded users of a standalone server. The file holds them until a cluster has users.
   const std::string& own() const { return own_; }
   void keep_own(std::string users);
 
@@ -32,10 +34,10 @@ class LastUsers {
   Disk& disk_;
   std::string path_;
   FileSaver saver_;
-  TopologyPtr known_;  // has the newest users; null: there were none
+  TopologyPtr known_;  // The topology with the newest users, or null if there have been none.
   std::string own_;
   bool is_saving_ = false;
-  bool has_news_ = false;  // since that save began
+  bool has_news_ = false;  // True if the users have changed since the current save began.
 };
 
 }  // namespace ringhold

@@ -16,7 +16,7 @@ namespace ringhold {
 
 namespace {
 
-// Longer than an election at the authority.
+// This is longer than an election at the authority.
 constexpr std::chrono::seconds kChangePatience{5};
 constexpr const char* kOkReply = "+OK\r\n";
 
@@ -24,7 +24,7 @@ std::string error_reply(std::string_view text) {
   return fmt::format("-{}\r\n", escape_controls(text));
 }
 
-// `words` follow the subcommand.
+// `words` are the arguments after the subcommand.
 Result<std::string> apply_command(CommandId id, acl::Words words, acl::UserSet& users) {
   if (id == CommandId::kAclSetuser) {
     if (const Result<void> set = users.set_user(words.front(), words.subspan(1)); !set) return set.error();
@@ -66,7 +66,8 @@ Result<void> UserKeeper::start() {
   if (!options_.file.empty()) {
     file_ = std::make_unique<UsersFileKeeper>(world_, options_.file, [this] { want_file(); });
     if (Result<void> started = file_->start(); !started) return started;
-    // A cluster's users are not replaced at a start: the file is judged when the topology is known.
+    // A restart does not replace a cluster's users. The file is checked against them once the topology is
+    // known.
     if (last_users_.topology() == nullptr) file_->warn_at_start(own);
     auto revoked = std::move(own.revoked);
     own = file_->content();
@@ -95,7 +96,7 @@ std::string UserKeeper::first_users() const {
   return first.empty() ? "" : first.encode();
 }
 
-// The file may be left over from another use of the directory.
+// The shard is checked because the file may be left over from another use of the directory.
 void UserKeeper::offer_last_topology(const Id128& shard) {
   const TopologyPtr& last = last_users_.topology();
   if (last != nullptr && last->find_shard(shard) != nullptr) topology_.offer(last);
@@ -131,7 +132,7 @@ void UserKeeper::enqueue(Change change) {
   timer_->start({});
 }
 
-// Only the timer calls it, so no callback of a link is on the stack.
+// Only the timer calls this function, so no link callback is on the stack.
 void UserKeeper::proceed() {
   if (is_saving_) return;
   if (changes_.empty()) return publisher_.reset();
@@ -148,7 +149,7 @@ void UserKeeper::proceed() {
 }
 
 void UserKeeper::begin(Change& change) {
-  // The answer to an earlier attempt was lost.
+  // An earlier attempt succeeded, but its answer was lost.
   if (std::count(users_->requests.begin(), users_->requests.end(), change.request) > 0)
     return succeed(change);
   if (change.sent != 0 && users_->change >= change.sent + limits::kUserRequestsMax) return give_up();
@@ -192,7 +193,8 @@ void UserKeeper::begin(Change& change) {
   });
 }
 
-// A worker may have newer users than this loop. Then the authority refuses the change, and it begins again.
+// A worker may have newer users than this loop. In that case the authority refuses the change, and it is
+// retried.
 std::string UserKeeper::why_refused(const UsersCommand& command) const {
   if (users_->change < command.directory.users().change) return {};
   const ClientState client = command.directory.as_with(users_, command.client, world_.clock);
@@ -205,7 +207,7 @@ Result<std::string> UserKeeper::edit(const Change& change, acl::UserSet& next) {
     const std::vector<std::string_view> words(change.command->args.begin() + 2, change.command->args.end());
     return apply_command(*change.id, words, next);
   }
-  // The file, which may have changed meanwhile, follows in a change of its own.
+  // The file may have changed in the meantime, so it is applied afterwards, as a separate change.
   if (!change.id && has_unpublished()) {
     want_file();
     return std::string(kOkReply);
@@ -221,8 +223,8 @@ Result<std::string> UserKeeper::edit(const Change& change, acl::UserSet& next) {
   return std::string(is_news || is_chosen ? kOkReply : "");
 }
 
-// Then the file counts as saved by a person: it has the changes of commands now, and later edits may undo
-// them.
+// The written file is then applied as if a person had saved it. It now contains the changes made by commands,
+// so later edits of the file may undo them.
 void UserKeeper::save() {
   is_saving_ = true;
   file_->save(*users_, [this](const Result<void>& saved) {
@@ -267,7 +269,7 @@ void UserKeeper::finish(const std::string& reply) {
   if (Done done = std::move(changes_.front().done))
     world_.scheduler.defer(guard_.wrap([done = std::move(done), reply] { done(reply); }));
   changes_.pop_front();
-  // The links stay for a while, since scripts make many changes in a row.
+  // Keep the links open for a while, because scripts often make many changes in a row.
   timer_->start(changes_.empty() ? kChangePatience : std::chrono::seconds(0));
 }
 

@@ -1,8 +1,9 @@
-// UserKeeper: knows the users that are in force in a process, and carries out changes of them: commands, and
-// edits of --acl-file. In a cluster the authority decides each change; a standalone server makes it itself.
+// UserKeeper holds the users that are in force in a process. It carries out changes to them, from commands
+// and from edits of --acl-file. In a cluster, the authority decides each change. A standalone server decides
+// for itself.
 //
-// One per process: on the proxy's control loop, or on the data server's loop. The rules are in
-// common/acl/README.md.
+// There is one object per process, on the proxy's control loop or on the data server's event loop. The rules
+// are in common/acl/README.md.
 #pragma once
 
 #include <deque>
@@ -21,8 +22,8 @@
 
 namespace ringhold {
 
-// A command of which changes_users() holds, with copies of its client and of the users that have allowed it.
-// Shared between a worker's loop and the control loop.
+// A command for which changes_users() is true, with copies of its client's state and of the users that
+// authorised it. It is shared between a worker's loop and the control loop.
 struct UsersCommand {
   CommandId id;
   std::vector<std::string> args;
@@ -39,46 +40,50 @@ struct UsersCommand {
 class UserKeeper {
  public:
   struct Options {
-    std::string file;        // --acl-file; empty: none
-    std::string last_users;  // see LastUsers
-    // Asked while there is no topology: whether none is expected either.
+    std::string file;        // The value of --acl-file, or empty.
+    std::string last_users;  // The path for LastUsers.
+    // Called while there is no topology. Returns true if none is expected either.
     std::function<bool()> is_standalone;
-    // Gets the users that are in force from now on. `are_first`: they come with the first topology.
+    // Called with the users that are in force from now on. `are_first` is true if they come with the first
+    // topology.
     std::function<void(const acl::UserSetPtr& users, bool are_first)> on_users;
-    EventSink* events = nullptr;  // gets the edits of the file that this process has applied; may be null
-    // Whether the owner puts warning() into its status. Otherwise a refused file is reported as a wait.
+    // Receives an event for each edit of the file that this process applies. May be null.
+    EventSink* events = nullptr;
+    // True if the owner includes warning() in its status. Otherwise a refused file is reported as a wait.
     bool shows_warning = false;
   };
   UserKeeper(const World& world, TopologyHolder& topology, Options options);
 
-  // Errors: a file cannot be read.
+  // Returns an error if a file cannot be read.
   Result<void> start();
   void on_topology_changed();
-  // For a replica that has opened its log: the proxies that ask it must not get older users than it has seen.
+  // Publishes the topology from LastUsers. Call this when a replica has opened its log, so that proxies never
+  // get older users from it than it has already seen.
   void offer_last_topology(const Id128& shard);
 
-  // Executes the command, unless its client has lost the right to it by the users that it would change.
-  // `done` gets the reply, after on_users and never at once.
+  // Executes the command, unless the current users no longer allow its client to run it. `done` gets the
+  // reply in a later callback, after `on_users`.
   using Done = std::function<void(const std::string& reply)>;
   void change(std::shared_ptr<const UsersCommand> command, Done done);
 
-  // The users for a cluster that this process founds.
+  // Returns the encoded users for a cluster that this process creates.
   std::string first_users() const;
-  // For `ringhold status`; empty if all is well.
+  // Returns a warning for `ringhold status`, or an empty string.
   std::string warning() const { return file_ != nullptr ? file_->warning() : ""; }
   void report_waits(WaitReport& waits) const;
 
  private:
   struct Change {
-    std::optional<CommandId> id;  // none: apply the file, or publish the users of a standalone server
+    // Nullopt if the change applies the file, or publishes the users of a standalone server.
+    std::optional<CommandId> id;
     std::shared_ptr<const UsersCommand> command;
     Done done;
     MonoTime deadline{};
-    std::uint64_t request = 0;  // see UserSet::requests
-    std::uint64_t sent = 0;     // the number of the change that the authority was last asked for
-    std::string reply = {};     // if it makes them
+    std::uint64_t request = 0;  // See UserSet::requests.
+    std::uint64_t sent = 0;     // The change number that was last sent to the authority.
+    std::string reply = {};     // The reply to send if the change succeeds.
     bool may_be_made = false;
-    std::string by_file = {};  // in what the file differs, if it is applied
+    std::string by_file = {};  // If the change applies the file, a description of what differs.
   };
 
   void adopt(acl::UserSet users, bool are_first = false);
@@ -87,13 +92,13 @@ class UserKeeper {
   bool has_unpublished() const { return has_topology_ && cluster_users_.empty() && !users_->empty(); }
   void proceed();
   void begin(Change& change);
-  // The error for a command whose client has lost rights meanwhile; empty if it may go on.
+  // Returns the error for a command whose client has lost its rights in the meantime, or an empty string.
   std::string why_refused(const UsersCommand& command) const;
-  // Changes `next`, and returns the reply; an empty one if there is nothing to change.
+  // Applies the change to `next`, and returns the reply. The reply is empty if there is nothing to change.
   Result<std::string> edit(const Change& change, acl::UserSet& next);
   void save();
   void give_up();
-  // The change has been made.
+  // Called when the change has taken effect.
   void succeed(const Change& change);
   void finish(const std::string& reply);
 
@@ -102,13 +107,13 @@ class UserKeeper {
   Options options_;
   LastUsers last_users_{world_.disk, options_.last_users};
   std::unique_ptr<UsersFileKeeper> file_;
-  std::unique_ptr<UsersPublisher> publisher_;  // null while idle
+  std::unique_ptr<UsersPublisher> publisher_;  // Null while idle.
   std::unique_ptr<Timer> timer_;
-  // While the cluster has none, the process keeps those of its file, or those that it had when it stood
-  // alone.
+  // While the cluster has no users, the process keeps the users from its file, or from its time as a
+  // standalone server.
   acl::UserSetPtr users_ = std::make_shared<const acl::UserSet>();
-  std::string cluster_users_;   // encoded
-  std::deque<Change> changes_;  // the first one is under way
+  std::string cluster_users_;   // The cluster's users, encoded.
+  std::deque<Change> changes_;  // The first change is in progress.
   bool has_topology_ = false;
   bool is_asking_ = false;
   bool is_saving_ = false;

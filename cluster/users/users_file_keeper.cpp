@@ -55,7 +55,7 @@ void UsersFileKeeper::on_quiet() {
   if (mistake_ != earlier_mistake) log::error("{}", warning());
 }
 
-// A restart is how an operator who is locked out gets the file applied, so nothing is refused here.
+// Nothing is refused at start-up, because a restart is how a locked-out operator gets the file applied.
 void UsersFileKeeper::warn_at_start(const acl::UserSet& before) const {
   if (!content_.users.contains(acl::kDefaultUser)) {
     log::warn(
@@ -106,13 +106,13 @@ std::string UsersFileKeeper::warning() const {
   return fmt::format("{} differs from the running users in {}; ACL SAVE writes it", path_, difference_);
 }
 
-// A revision names one content.
+// The revision is raised if the users have changed, because each revision must identify exactly one content.
 void UsersFileKeeper::save(const acl::UserSet& running, const DiskDone& done) {
   const std::uint64_t revision =
       content_.revision == 0 ? 0 : running.revision + (running.has_edits() ? 1 : 0);
   const std::string head = is_always_newest_ ? fmt::format("{}\n", acl::kAlwaysNewestLine) : "";
   std::string bytes = write_text(head + acl::format_users_file(running, revision), form_);
-  // The process would not start again with a file that it cannot read.
+  // The process would fail to restart with a file that it cannot parse.
   if (const Result<acl::UserSet> again = acl::parse_users_file(bytes); !again) {
     return done(Error{
         fmt::format("{} is unchanged, since it could not be read again: {}", path_, again.error().message)});

@@ -1,5 +1,5 @@
-// UsersFileKeeper: watches the file of --acl-file, knows how it stands to the running users, and writes it.
-// Part of a UserKeeper.
+// UsersFileKeeper watches the file of --acl-file, compares it with the running users, and writes it. It is
+// part of a UserKeeper.
 #pragma once
 
 #include <functional>
@@ -16,29 +16,31 @@ namespace ringhold {
 
 class UsersFileKeeper {
  public:
-  // `on_saved` is called when somebody has saved a file without mistakes.
+  // `on_saved` is called when the file has been saved and has no errors.
   UsersFileKeeper(const World& world, std::string path, std::function<void()> on_saved);
 
-  // Errors of both name the file: it is missing, or has a mistake.
+  // Both functions return an error that names the file if it is missing or invalid.
   Result<void> start();
   Result<void> read();
-  // The last one without mistakes.
+  // Returns the last valid content of the file.
   const acl::UserSet& content() const { return content_; }
 
-  // Whether content() may replace the running users. `is_chosen`: by ACL LOAD.
+  // Returns an error if content() may not replace the running users. `is_chosen` is true for an explicit ACL
+  // LOAD.
   Result<void> judge(const acl::UserSet& running, bool is_chosen);
-  // For a start at which content() takes effect without being judged: logs what a running process would have
-  // refused. `before`: the users that this process had when it stopped, as far as it has kept them.
+  // At start-up, content() takes effect without being checked. This function logs the problems for which a
+  // running process would have refused the file. `before` has the users that the process had when it stopped,
+  // as far as it stored them.
   void warn_at_start(const acl::UserSet& before) const;
-  // Call it whenever the running users have changed.
+  // Call this whenever the running users have changed.
   void compare_with(const acl::UserSet& running);
-  // Logs why the file is not in force, and keeps that for warning().
+  // Logs why the file is not in force, and keeps the reason for warning().
   void report(const std::string& why);
-  // Why the file is not in force; empty if it has not been refused.
+  // Returns why the file is not in force, or an empty string if it has not been refused.
   std::string refusal() const;
-  // Empty if the file has the running users.
+  // Returns an empty string if the file matches the running users.
   std::string warning() const;
-  // Writes the running users into it. One save at a time. `done` may be called at once.
+  // Writes the running users to the file. Only one save may run at a time. `done` may be called immediately.
   void save(const acl::UserSet& running, const DiskDone& done);
 
  private:
@@ -49,14 +51,15 @@ class UsersFileKeeper {
   std::function<void()> on_saved_;
   WatchedFiles file_;
   FileSaver saver_{world_.disk};
-  std::optional<std::string> stamp_;  // Disk::file_stamp before the last read; nullopt if that read failed
+  // The Disk::file_stamp() before the last read, or nullopt if that read failed.
+  std::optional<std::string> stamp_;
   TextForm form_;
   acl::UserSet content_;
-  acl::UserSet basis_;             // see why_file_refused
-  bool is_always_newest_ = false;  // see kAlwaysNewestLine
-  std::string mistake_;            // of the last read
-  std::string refusal_;            // of content_
-  std::string difference_;         // between content_ and the running users
+  acl::UserSet basis_;             // See why_file_refused().
+  bool is_always_newest_ = false;  // See kAlwaysNewestLine.
+  std::string mistake_;            // The error of the last read.
+  std::string refusal_;            // Why `content_` was refused.
+  std::string difference_;         // How `content_` differs from the running users.
 };
 
 }  // namespace ringhold

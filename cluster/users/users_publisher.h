@@ -1,8 +1,10 @@
-// UsersPublisher: asks the authority to replace the topology's users, by compare-and-set.
+// UsersPublisher asks the authority to replace the topology's users, by compare-and-set.
 //
-// Before the first users, and before they outgrow what older releases take, it asks every shard whether its
-// replicas and callers could read such a topology.
-// Requests have no timeout. The owner may destroy it at any time, but not in a callback of a link.
+// Older releases cannot read a topology with users, or with users above a certain size. Before crossing
+// either threshold, the publisher asks every shard whether its replicas and connected processes can read the
+// new topology.
+//
+// Requests have no timeout. The owner may destroy the publisher at any time, except within a link's callback.
 #pragma once
 
 #include <functional>
@@ -18,12 +20,12 @@ class UsersPublisher {
  public:
   UsersPublisher(const World& world, TopologyHolder& topology) : world_(world), topology_(topology) {}
 
-  // `done` is called when the authority has answered, and has shown its topology.
-  // Precondition: there is a topology, and the previous request was answered.
+  // `done` is called when the authority has answered and has sent its topology. Precondition: there is a
+  // topology, and the previous request was answered.
   void publish(const std::string& expected, const std::string& users, std::function<void(bool is_made)> done);
-  // Whether a shard that it asks has changed, so that no answer may come.
+  // Returns true if a shard that is being asked has changed, so that the answer may never come.
   bool is_outdated() const;
-  // Whether the authority may have got the request.
+  // Returns true if the authority may have received the request.
   bool has_asked() const { return probes_.empty(); }
   std::string why_unanswered() const;
 
@@ -34,9 +36,11 @@ class UsersPublisher {
   TopologyHolder& topology_;
   std::string payload_;
   std::function<void(bool)> done_;
-  std::map<Id128, std::unique_ptr<LeaderClient>> probes_;  // of the shards that have not answered
+  // The clients for the shards that have not answered yet.
+  std::map<Id128, std::unique_ptr<LeaderClient>> probes_;
   std::unique_ptr<LeaderClient> authority_;
-  std::string old_shard_;  // one whose processes could not read the users; it stays among probes_
+  // The name of a shard whose processes could not read the users. That shard stays in `probes_`.
+  std::string old_shard_;
 };
 
 }  // namespace ringhold
