@@ -135,7 +135,7 @@ function(ringhold_merge library)
   endif()
 endfunction()
 
-ringhold_merge(rh_merged_core rh_base rh_reactor rh_resp rh_command rh_ring)
+ringhold_merge(rh_merged_core rh_base rh_types rh_tenants rh_status rh_reactor rh_resp rh_command rh_ring)
 ringhold_merge(rh_merged_io rh_loop rh_disk rh_tls rh_net)
 ringhold_merge(rh_merged_acl rh_acl rh_tracking)
 ringhold_merge(rh_merged_formats rh_json rh_formats)

@@ -1,4 +1,8 @@
 add_subdirectory(base)
+add_subdirectory(types)
+add_subdirectory(tenants)
+add_subdirectory(status)
+add_subdirectory(fiber)
 add_subdirectory(reactor)
 add_subdirectory(loop)
 add_subdirectory(disk)

@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "cluster/admin/plan_json.h"
-#include "common/base/database_name.h"
 #include "common/base/log.h"
-#include "common/base/tenants.h"
+#include "common/tenants/database_name.h"
+#include "common/tenants/tenants.h"
 #include "proxy/control.h"
 
 namespace ringhold {

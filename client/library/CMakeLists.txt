@@ -25,7 +25,7 @@ set(layer_sources
   common/command/bit_options common/command/command_arguments common/command/effects common/command/envelopes
   common/command/pop_options common/command/scan_options common/command/stream_options common/command/string_options
   common/command/json_options common/command/field_options common/command/geo_options common/command/zset_options
-  common/command/wait_time common/base/bit_fields common/base/glob common/base/long_double common/base/slot
+  common/command/wait_time common/types/bit_fields common/base/glob common/base/long_double common/base/slot
   common/tls/alpn common/tls/certificate common/tls/certificate_ends common/disk/files common/tls/own_chain
   common/tls/pem_text common/tls/tls_context common/tls/tls_error common/tls/tls_session common/tls/trust_check
   common/reactor/address common/reactor/stream

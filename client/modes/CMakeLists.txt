@@ -7,5 +7,5 @@ ringhold_library(rh_client_modes
           session.cpp settings.cpp
           sidecar.cpp stat_mode.cpp status_mode.cpp transfer_mode.cpp tunnel.cpp tunnel_listener.cpp tunnel_mode.cpp tunnel_relay.cpp
           tenant_mode.cpp whole_input.cpp
-  LINKS rh_password rh_client_connection rh_client_editor rh_client_gates rh_cli
+  LINKS rh_password rh_tenants rh_client_connection rh_client_editor rh_client_gates rh_cli
   CODE cold)

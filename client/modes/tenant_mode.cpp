@@ -10,8 +10,8 @@
 
 #include "client/modes/transfer_mode.h"
 #include "client/text/subcommand_help.h"
-#include "common/base/tenants.h"
 #include "common/base/text.h"
+#include "common/tenants/tenants.h"
 
 namespace ringhold::client {
 

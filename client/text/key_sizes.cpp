@@ -7,7 +7,7 @@
 #include "client/text/text_table.h"
 #include "common/base/json_text.h"
 #include "common/base/text.h"
-#include "common/base/value_type.h"
+#include "common/types/value_type.h"
 
 namespace ringhold::client {
 

@@ -9,8 +9,8 @@
 #include "cluster/admin/load_status.h"
 #include "cluster/admin/plan_json.h"
 #include "cluster/admin/quorum.h"
-#include "common/base/database_name.h"
 #include "common/base/ids.h"
+#include "common/tenants/database_name.h"
 
 namespace ringhold {
 namespace {

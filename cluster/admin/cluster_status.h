@@ -11,15 +11,15 @@
 #include "cluster/admin/tenant_status.h"
 #include "cluster/topology/topology.h"
 #include "common/base/database.h"
-#include "common/base/flush_figures.h"
 #include "common/base/ids.h"
-#include "common/base/job_status.h"
-#include "common/base/leader_zones.h"
 #include "common/base/limits.h"
-#include "common/base/long_wait.h"
 #include "common/base/release_level.h"
-#include "common/base/server_usage.h"
-#include "common/base/slot_size.h"
+#include "common/reactor/long_wait.h"
+#include "common/status/flush_figures.h"
+#include "common/status/job_status.h"
+#include "common/status/leader_zones.h"
+#include "common/status/server_usage.h"
+#include "common/status/slot_size.h"
 
 namespace ringhold {
 

@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "common/base/database_name.h"
 #include "common/base/text.h"
+#include "common/tenants/database_name.h"
 
 namespace ringhold {
 

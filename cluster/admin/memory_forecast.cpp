@@ -8,7 +8,7 @@
 
 #include "common/base/bug.h"
 #include "common/base/check.h"
-#include "common/base/database_name.h"
+#include "common/tenants/database_name.h"
 
 namespace ringhold {
 

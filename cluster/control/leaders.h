@@ -15,9 +15,9 @@
 #include <string>
 #include <vector>
 
-#include "common/base/leader_zones.h"
 #include "common/reactor/address.h"
 #include "common/reactor/clock.h"
+#include "common/status/leader_zones.h"
 
 namespace ringhold::control {
 

@@ -8,10 +8,10 @@
 
 #include "cluster/topology/located_json.h"
 #include "cluster/topology/server_address.h"
-#include "common/base/database_name.h"
 #include "common/base/limits.h"
-#include "common/base/tenants.h"
 #include "common/base/text.h"
+#include "common/tenants/database_name.h"
+#include "common/tenants/tenants.h"
 
 namespace ringhold {
 

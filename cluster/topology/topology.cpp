@@ -7,8 +7,8 @@
 
 #include "cluster/topology/server_address.h"
 #include "common/base/limits.h"
-#include "common/base/tenants.h"
 #include "common/base/text.h"
+#include "common/tenants/tenants.h"
 
 namespace ringhold {
 

@@ -10,9 +10,9 @@
 #include <utility>
 
 #include "cluster/topology/topology.h"
-#include "common/base/database_name.h"
-#include "common/base/tenants.h"
 #include "common/reactor/draw_id.h"
+#include "common/tenants/database_name.h"
+#include "common/tenants/tenants.h"
 
 namespace ringhold {
 

@@ -12,9 +12,9 @@
 #include "common/base/check.h"
 #include "common/base/limits.h"
 #include "common/base/slot.h"
-#include "common/base/tenants.h"
 #include "common/base/text.h"
 #include "common/resp/memory_errors.h"
+#include "common/tenants/tenants.h"
 
 namespace ringhold {
 

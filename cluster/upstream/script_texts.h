@@ -20,8 +20,8 @@
 #include "common/base/limits.h"
 #include "common/base/recently_used.h"
 #include "common/base/script_cache.h"
-#include "common/base/tenants.h"
 #include "common/reactor/buffer_memory.h"
+#include "common/tenants/tenants.h"
 
 namespace ringhold {
 

@@ -12,10 +12,10 @@
 #include "common/base/bug.h"
 #include "common/base/check.h"
 #include "common/base/text.h"
-#include "common/base/tracking_flags.h"
 #include "common/command/script_names.h"
 #include "common/reactor/wait_report.h"
 #include "common/resp/memory_errors.h"
+#include "common/tracking/tracking_flags.h"
 
 namespace ringhold {
 

@@ -9,9 +9,9 @@
 
 #include "common/acl/limits.h"
 #include "common/base/sha256.h"
-#include "common/base/tenants.h"
 #include "common/base/text.h"
-#include "common/base/value_type.h"
+#include "common/tenants/tenants.h"
+#include "common/types/value_type.h"
 
 namespace ringhold::acl {
 

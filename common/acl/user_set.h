@@ -13,9 +13,9 @@
 
 #include "common/acl/user.h"
 #include "common/base/ids.h"
-#include "common/base/job_status.h"
 #include "common/base/release_level.h"
-#include "common/base/tenants.h"
+#include "common/status/job_status.h"
+#include "common/tenants/tenants.h"
 
 namespace ringhold::acl {
 

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include "common/base/bit_fields.h"
 #include "common/command/effects.h"
+#include "common/types/bit_fields.h"
 
 namespace ringhold {
 

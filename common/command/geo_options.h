@@ -4,9 +4,9 @@
 #include <functional>
 #include <optional>
 
-#include "common/base/geo_area.h"
 #include "common/command/effects.h"
 #include "common/command/option_reader.h"
+#include "common/types/geo_area.h"
 
 namespace ringhold {
 

@@ -9,8 +9,8 @@
 #include <string>
 #include <string_view>
 
-#include "common/base/stream_id.h"
 #include "common/command/effects.h"
+#include "common/types/stream_id.h"
 
 namespace ringhold {
 

@@ -7,9 +7,9 @@
 #include <cstdlib>
 #include <vector>
 
-#include "common/base/aggregate.h"
 #include "common/command/effects.h"
 #include "common/command/option_reader.h"
+#include "common/types/aggregate.h"
 
 namespace ringhold {
 

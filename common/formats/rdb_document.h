@@ -7,10 +7,10 @@
 
 #include <string_view>
 
-#include "common/base/value_type.h"
 #include "common/formats/rdb_extensions.h"
 #include "common/formats/rdb_value.h"
 #include "common/formats/rdb_writer.h"
+#include "common/types/value_type.h"
 
 namespace ringhold::rdb {
 

@@ -8,10 +8,10 @@
 #include "common/base/json_text.h"
 #include "common/base/limits.h"
 #include "common/base/text.h"
-#include "common/base/value_type.h"
 #include "common/http/response.h"
 #include "common/resp/error_kinds.h"
 #include "common/resp/reply_element.h"
+#include "common/types/value_type.h"
 
 namespace ringhold {
 

@@ -9,11 +9,11 @@
 #include "common/base/database.h"
 #include "common/base/ids.h"
 #include "common/base/stamp.h"
-#include "common/base/tenants.h"
 #include "common/command/command_table.h"
 #include "common/reactor/address.h"
 #include "common/reactor/clock.h"
 #include "common/resp/reply_writer.h"
+#include "common/tenants/tenants.h"
 
 namespace ringhold {
 

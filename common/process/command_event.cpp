@@ -4,10 +4,10 @@
 #include <string>
 #include <vector>
 
-#include "common/base/database_name.h"
 #include "common/command/scatter_traits.h"
 #include "common/command/script_names.h"
 #include "common/process/audit_log.h"
+#include "common/tenants/database_name.h"
 
 namespace ringhold {
 

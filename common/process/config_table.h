@@ -14,8 +14,8 @@
 #include <utility>
 #include <vector>
 
-#include "common/base/leader_zones.h"
 #include "common/base/result.h"
+#include "common/status/leader_zones.h"
 
 namespace ringhold {
 

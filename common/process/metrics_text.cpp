@@ -3,8 +3,8 @@
 #include <map>
 #include <optional>
 
-#include "common/base/database_name.h"
 #include "common/command/command_traits.h"
+#include "common/tenants/database_name.h"
 
 namespace ringhold {
 

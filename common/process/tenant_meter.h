@@ -8,8 +8,8 @@
 #include <mutex>
 
 #include "common/base/ids.h"
-#include "common/base/tenants.h"
 #include "common/reactor/clock.h"
+#include "common/tenants/tenants.h"
 
 namespace ringhold {
 

@@ -14,9 +14,9 @@
 #include <utility>
 #include <vector>
 
-#include "common/base/long_wait.h"
 #include "common/base/metrics_writer.h"
 #include "common/reactor/clock.h"
+#include "common/reactor/long_wait.h"
 
 namespace ringhold {
 

@@ -18,8 +18,8 @@
 #include <utility>
 #include <vector>
 
-#include "common/base/long_wait.h"
 #include "common/reactor/clock.h"
+#include "common/reactor/long_wait.h"
 
 namespace ringhold {
 

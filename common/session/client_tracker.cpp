@@ -4,11 +4,11 @@
 
 #include "common/base/bug.h"
 #include "common/base/text.h"
-#include "common/base/tracking_flags.h"
 #include "common/resp/memory_errors.h"
 #include "common/session/resp_session.h"
 #include "common/tracking/invalidations.h"
 #include "common/tracking/read_keys.h"
+#include "common/tracking/tracking_flags.h"
 
 namespace ringhold {
 

@@ -11,7 +11,7 @@
 #include <string_view>
 
 #include "common/base/guard.h"
-#include "common/base/job_status.h"
+#include "common/status/job_status.h"
 #include "dataserver/archive/served_snapshot.h"
 #include "dataserver/shard/durable_shard.h"
 

@@ -31,8 +31,8 @@
 #include <vector>
 
 #include "common/base/guard.h"
-#include "common/base/stream_id.h"
 #include "common/command/offers.h"
+#include "common/types/stream_id.h"
 #include "dataserver/blocking/recent_takes.h"
 #include "dataserver/blocking/stream_waits.h"
 #include "dataserver/blocking/wait_queues.h"

@@ -10,8 +10,8 @@
 #include <string_view>
 
 #include "common/base/database.h"
-#include "common/base/stream_id.h"
 #include "common/command/command_table.h"
+#include "common/types/stream_id.h"
 #include "dataserver/blocking/wait_queues.h"
 #include "dataserver/store/store.h"
 

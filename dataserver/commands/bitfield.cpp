@@ -1,8 +1,8 @@
 // BITFIELD and BITFIELD_RO: several reads and changes of integers within one string.
 #include <vector>
 
-#include "common/base/bit_fields.h"
 #include "common/command/bit_options.h"
+#include "common/types/bit_fields.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/command_events.h"
 #include "dataserver/commands/command_room.h"

@@ -1,6 +1,6 @@
 // Commands on keys of any type.
 #include "common/base/text.h"
-#include "common/base/value_type.h"
+#include "common/types/value_type.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/command_events.h"
 #include "dataserver/commands/command_room.h"

@@ -6,9 +6,9 @@
 
 #include "common/base/bug.h"
 #include "common/base/text.h"
-#include "common/base/value_type.h"
 #include "common/command/lookup_error.h"
 #include "common/command/script_names.h"
+#include "common/types/value_type.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/bounded_reply.h"
 #include "dataserver/commands/handler_tables.h"

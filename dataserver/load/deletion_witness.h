@@ -4,7 +4,7 @@
 
 #include <cstdint>
 
-#include "common/base/tenants.h"
+#include "common/tenants/tenants.h"
 #include "dataserver/load/load_job.h"
 
 namespace ringhold {

@@ -14,7 +14,7 @@
 #include "cluster/topology/slot_set.h"
 #include "cluster/topology/topology.h"
 #include "common/base/database.h"
-#include "common/base/job_status.h"
+#include "common/status/job_status.h"
 #include "common/wire/codec.h"
 #include "dataserver/load/existing_keys.h"
 #include "dataserver/store/store.h"

@@ -10,9 +10,9 @@ target_compile_definitions(ringhold_lua INTERFACE RINGHOLD_LUA_NEW_STRING="${new
 target_link_options(ringhold_lua INTERFACE LINKER:--wrap=${new_string} LINKER:--undefined=__wrap_${new_string})
 
 ringhold_library(rh_lua
-  SOURCES bit_library.cpp character_class.cpp fiber.cpp interpreter.cpp json_decoder.cpp json_encoder.cpp json_library.cpp
+  SOURCES bit_library.cpp character_class.cpp interpreter.cpp json_decoder.cpp json_encoder.cpp json_library.cpp
           heap.cpp libraries.cpp long_brackets.cpp string_table.cpp
           json_tokenizer.cpp lua_to_resp.cpp msgpack_library.cpp msgpack_packer.cpp msgpack_unpacker.cpp pattern_match.cpp
           random_numbers.cpp redis_library.cpp resp_to_lua.cpp safe_functions.cpp safe_load.cpp safe_tables.cpp sandbox.cpp script.cpp
           string_patterns.cpp struct_library.cpp text_buffer.cpp
-  LINKS rh_base rh_resp rh_command ringhold_lua ringhold_context PkgConfig::xxhash)
+  LINKS rh_base rh_resp rh_command ringhold_lua PkgConfig::xxhash)

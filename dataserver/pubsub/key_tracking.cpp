@@ -4,10 +4,10 @@
 #include <utility>
 
 #include "common/base/bug.h"
-#include "common/base/tracking_flags.h"
 #include "common/tracking/invalidations.h"
 #include "common/tracking/limits.h"
 #include "common/tracking/read_keys.h"
+#include "common/tracking/tracking_flags.h"
 
 namespace ringhold {
 

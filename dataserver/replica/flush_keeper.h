@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "cluster/raft_io/driver.h"
-#include "common/base/flush_figures.h"
+#include "common/status/flush_figures.h"
 #include "dataserver/load/deletion_witness.h"
 #include "dataserver/replica/flush_ranks.h"
 

@@ -13,7 +13,7 @@ LongWork::~LongWork() = default;
 
 bool LongWork::run(std::function<void()> work, std::function<void()> done) {
   INVARIANT(!is_busy());
-  if (fiber_ == nullptr) fiber_ = std::make_unique<lua::Fiber>(limits::kScriptStackBytes);
+  if (fiber_ == nullptr) fiber_ = std::make_unique<Fiber>(limits::kScriptStackBytes);
   begin_slice();
   time_limit_.begin_work();
   if (fiber_->run(std::move(work))) return true;

@@ -10,9 +10,9 @@
 
 #include "common/base/guard.h"
 #include "common/base/limits.h"
+#include "common/fiber/fiber.h"
 #include "common/reactor/wait_report.h"
 #include "common/reactor/world.h"
-#include "dataserver/lua/fiber.h"
 #include "dataserver/scripts/tenant_time_limit.h"
 
 namespace ringhold {
@@ -56,7 +56,7 @@ class LongWork {
   void go_on_later();
 
   World world_;
-  std::unique_ptr<lua::Fiber> fiber_;  // null: nothing has been run yet
+  std::unique_ptr<Fiber> fiber_;  // null: nothing has been run yet
   std::chrono::milliseconds patience_ = limits::kScriptPatience;
   TenantTimeLimit time_limit_{world_.clock};
   std::function<void()> done_;

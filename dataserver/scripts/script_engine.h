@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "common/base/script_cache.h"
-#include "common/base/tenants.h"
+#include "common/tenants/tenants.h"
 #include "dataserver/commands/function_index.h"
 #include "dataserver/commands/script_runner.h"
 #include "dataserver/lua/interpreter.h"

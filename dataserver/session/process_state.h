@@ -2,7 +2,6 @@
 #pragma once
 
 #include "cluster/admin/cluster_reply_cache.h"
-#include "common/base/leader_zones.h"
 #include "common/process/audit_log.h"
 #include "common/process/config_table.h"
 #include "common/process/key_sample.h"
@@ -12,6 +11,7 @@
 #include "common/process/wait_watch.h"
 #include "common/session/client_pause.h"
 #include "common/session/turn_share.h"
+#include "common/status/leader_zones.h"
 #include "dataserver/session/link_memory.h"
 #include "dataserver/session/server_events.h"
 #include "dataserver/session/usage_gauge.h"

@@ -6,9 +6,9 @@
 #include <optional>
 #include <utility>
 
-#include "common/base/server_usage.h"
 #include "common/process/process_probe.h"
 #include "common/reactor/clock.h"
+#include "common/status/server_usage.h"
 
 namespace ringhold {
 

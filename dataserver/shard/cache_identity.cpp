@@ -7,8 +7,8 @@
 
 #include "cluster/control/part.h"
 #include "common/base/bug.h"
-#include "common/base/tenants.h"
 #include "common/base/text.h"
+#include "common/tenants/tenants.h"
 
 namespace ringhold {
 

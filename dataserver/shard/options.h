@@ -10,11 +10,11 @@
 
 #include "cluster/topology/topology.h"
 #include "common/base/eviction_policy.h"
-#include "common/base/leader_zones.h"
 #include "common/base/limits.h"
 #include "common/base/release_level.h"
 #include "common/process/authenticator.h"
 #include "common/process/process_probe.h"
+#include "common/status/leader_zones.h"
 
 namespace ringhold {
 

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "cluster/topology/topology.h"
-#include "common/base/tenants.h"
+#include "common/tenants/tenants.h"
 
 namespace ringhold {
 

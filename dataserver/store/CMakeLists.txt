@@ -19,7 +19,7 @@ ringhold_library(rh_store
           types/zset/zset_view.cpp types/zset/zsets.cpp types/zset/geo_libm.cpp types/zset/portable_math.cpp memory/compactor.cpp
           memory/jemalloc_slabs.cpp memory/memory_reclaimer.cpp memory/relocator.cpp memory/stream_compaction.cpp
           memory/value_compaction.cpp types/string/vector_loops.cpp
-  LINKS rh_base rh_wire PkgConfig::xxhash
+  LINKS rh_base rh_types rh_tenants rh_wire PkgConfig::xxhash
   CODE hot)
 
 # For old log entries: each compiler's default, in an object of its own.

@@ -35,7 +35,7 @@
 #include "common/base/limits.h"
 #include "common/base/release_level.h"
 #include "common/base/slot.h"
-#include "common/base/tenants.h"
+#include "common/tenants/tenants.h"
 #include "dataserver/store/keyspace/deadline_ranges.h"
 #include "dataserver/store/keyspace/dropped_tables.h"
 #include "dataserver/store/keyspace/entry.h"

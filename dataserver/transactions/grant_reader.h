@@ -5,7 +5,7 @@
 // Owned by the Participant.
 #pragma once
 
-#include "common/base/server_usage.h"
+#include "common/status/server_usage.h"
 #include "dataserver/replica/transaction_steps.h"
 #include "dataserver/shard/local_shard.h"
 

@@ -4,7 +4,7 @@
 #include <map>
 #include <string>
 
-#include "common/base/tenants.h"
+#include "common/tenants/tenants.h"
 #include "transfer/archive/catalog.h"
 
 namespace ringhold::transfer {

@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "cluster/peer/messages.h"
-#include "common/base/tenants.h"
 #include "common/base/text.h"
 #include "common/command/envelopes.h"
 #include "common/command/scatter_traits.h"
 #include "common/command/script_names.h"
+#include "common/tenants/tenants.h"
 
 namespace ringhold::transfer {
 

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "cluster/topology/topology.h"
-#include "common/base/tenants.h"
+#include "common/tenants/tenants.h"
 
 namespace ringhold::transfer {
 

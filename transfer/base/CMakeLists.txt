@@ -1,3 +1,3 @@
 ringhold_library(rh_transfer_base
   SOURCES records.cpp report.cpp tasks.cpp times.cpp
-  LINKS rh_lua rh_reactor rh_store)
+  LINKS rh_fiber rh_reactor rh_store)

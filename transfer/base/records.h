@@ -10,7 +10,7 @@
 
 #include "common/base/database.h"
 #include "common/base/result.h"
-#include "common/base/value_type.h"
+#include "common/types/value_type.h"
 #include "dataserver/store/keyspace/entry.h"
 
 namespace ringhold::transfer {

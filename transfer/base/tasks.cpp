@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "common/base/check.h"
-#include "dataserver/lua/fiber.h"
+#include "common/fiber/fiber.h"
 #include "transfer/base/limits.h"
 
 namespace ringhold::transfer {
@@ -23,7 +23,7 @@ struct Task::State {
   }
 
   std::function<void()> body;
-  lua::Fiber fiber{limits::kTaskStackBytes};
+  Fiber fiber{limits::kTaskStackBytes};
   const Tasks::Condition* condition = nullptr;
   std::optional<MonoTime> until;
   bool has_begun = false;

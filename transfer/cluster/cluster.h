@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "cluster/topology/topology.h"
-#include "common/base/tenants.h"
+#include "common/tenants/tenants.h"
 #include "dataserver/archive/archive_replies.h"
 #include "transfer/base/limits.h"
 #include "transfer/cluster/resp_connection.h"

@@ -6,9 +6,9 @@
 #include <set>
 #include <utility>
 
-#include "common/base/database_name.h"
 #include "common/base/text.h"
 #include "common/reactor/file_replacement.h"
+#include "common/tenants/database_name.h"
 #include "transfer/archive/archiver.h"
 #include "transfer/base/times.h"
 #include "transfer/commands/commands.h"

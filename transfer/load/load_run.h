@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "common/base/tenants.h"
+#include "common/tenants/tenants.h"
 #include "transfer/base/progress.h"
 #include "transfer/load/load_request.h"
 #include "transfer/load/shard_feed.h"

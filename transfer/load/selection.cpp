@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
-#include "common/base/database_name.h"
 #include "common/base/text.h"
+#include "common/tenants/database_name.h"
 
 namespace ringhold::transfer {
 

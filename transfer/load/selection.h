@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "common/base/glob.h"
-#include "common/base/tenants.h"
+#include "common/tenants/tenants.h"
 #include "transfer/base/records.h"
 
 namespace ringhold::transfer {

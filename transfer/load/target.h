@@ -4,7 +4,7 @@
 #include <optional>
 #include <vector>
 
-#include "common/base/value_type.h"
+#include "common/types/value_type.h"
 #include "dataserver/load/load_job.h"
 #include "transfer/cluster/cluster.h"
 

@@ -26,7 +26,7 @@
 #include <string_view>
 
 #include "common/base/ids.h"
-#include "common/base/value_type.h"
+#include "common/types/value_type.h"
 #include "dataserver/store/keyspace/tag_table.h"
 #include "dataserver/store/memory/counted_heap.h"
 

@@ -9,9 +9,9 @@
 #include <utility>
 #include <vector>
 
-#include "common/base/value_type.h"
 #include "common/formats/dump_payload.h"
 #include "common/formats/rdb_document.h"
+#include "common/types/value_type.h"
 #include "dataserver/store/types/string/value_tag.h"
 #include "tests/sim/everything/json_words.h"
 

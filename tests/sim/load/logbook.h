@@ -14,9 +14,9 @@
 #include <string>
 #include <vector>
 
-#include "common/base/stream_id.h"
 #include "common/reactor/address.h"
 #include "common/resp/reply_parser.h"
+#include "common/types/stream_id.h"
 #include "tests/sim/world/random.h"
 #include "tests/sim/world/sim_world.h"
 

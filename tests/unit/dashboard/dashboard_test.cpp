@@ -9,7 +9,7 @@
 #include <map>
 #include <string>
 
-#include "common/base/value_type.h"
+#include "common/types/value_type.h"
 
 namespace ringhold {
 namespace {

@@ -12,7 +12,7 @@
 #include <string_view>
 
 #include "common/base/limits.h"
-#include "common/base/stream_id.h"
+#include "common/types/stream_id.h"
 #include "dataserver/store/types/list/chunked_list.h"
 
 namespace ringhold {

@@ -14,7 +14,7 @@
 #include <utility>
 
 #include "common/base/ids.h"
-#include "common/base/stream_id.h"
+#include "common/types/stream_id.h"
 #include "dataserver/store/memory/counted_heap.h"
 
 namespace ringhold {

@@ -10,8 +10,8 @@
 #include <span>
 #include <string_view>
 
-#include "common/base/bit_fields.h"
 #include "common/base/ids.h"
+#include "common/types/bit_fields.h"
 #include "dataserver/store/store.h"
 #include "dataserver/store/types/string/strings.h"
 

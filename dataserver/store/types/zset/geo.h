@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "common/base/geo_area.h"
 #include "common/base/release_level.h"
+#include "common/types/geo_area.h"
 #include "dataserver/store/types/zset/score_range.h"
 
 namespace ringhold::geo {

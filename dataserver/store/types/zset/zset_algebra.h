@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "common/base/aggregate.h"
+#include "common/types/aggregate.h"
 #include "dataserver/store/keyspace/entry.h"
 #include "dataserver/store/memory/scratch.h"
 #include "dataserver/store/types/set/set_members.h"

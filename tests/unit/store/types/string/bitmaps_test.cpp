@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "common/base/bit_fields.h"
+#include "common/types/bit_fields.h"
 #include "dataserver/store/types/string/bitmaps.h"
 #include "tests/unit/store/random.h"
 #include "tests/unit/store/values.h"

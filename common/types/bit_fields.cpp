@@ -1,4 +1,4 @@
-#include "common/base/bit_fields.h"
+#include "common/types/bit_fields.h"
 
 #include <algorithm>
 

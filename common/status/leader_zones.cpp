@@ -1,4 +1,4 @@
-#include "common/base/leader_zones.h"
+#include "common/status/leader_zones.h"
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>

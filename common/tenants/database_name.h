@@ -4,7 +4,7 @@
 #include <string>
 
 #include "common/base/database.h"
-#include "common/base/tenants.h"
+#include "common/tenants/tenants.h"
 
 namespace ringhold {
 

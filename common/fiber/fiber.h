@@ -11,7 +11,7 @@
 #include <cstddef>
 #include <functional>
 
-namespace ringhold::lua {
+namespace ringhold {
 
 class Fiber {
  public:
@@ -51,4 +51,4 @@ class Fiber {
   Context inside_;
 };
 
-}  // namespace ringhold::lua
+}  // namespace ringhold

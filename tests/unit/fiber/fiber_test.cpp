@@ -1,4 +1,4 @@
-#include "dataserver/lua/fiber.h"
+#include "common/fiber/fiber.h"
 
 #include <doctest/doctest.h>
 
@@ -6,7 +6,7 @@
 #include <stdexcept>
 #include <string>
 
-namespace ringhold::lua {
+namespace ringhold {
 namespace {
 
 constexpr std::size_t kFiberStackBytes = std::size_t{256} * 1024;
@@ -93,4 +93,4 @@ TEST_CASE("fiber: an abandoned function does not go on, even if it catches every
 }
 
 }  // namespace
-}  // namespace ringhold::lua
+}  // namespace ringhold

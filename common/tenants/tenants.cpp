@@ -1,4 +1,4 @@
-#include "common/base/tenants.h"
+#include "common/tenants/tenants.h"
 
 #include <fmt/format.h>
 

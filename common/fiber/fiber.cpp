@@ -1,4 +1,4 @@
-#include "dataserver/lua/fiber.h"
+#include "common/fiber/fiber.h"
 
 #include <sys/mman.h>
 
@@ -27,7 +27,7 @@
 #include <sanitizer/tsan_interface.h>
 #endif
 
-namespace ringhold::lua {
+namespace ringhold {
 
 namespace fcontext = boost::context::detail;
 
@@ -111,4 +111,4 @@ void Fiber::switch_context([[maybe_unused]] Context& from, Context& to) {
 #endif
 }
 
-}  // namespace ringhold::lua
+}  // namespace ringhold

@@ -1,0 +1,1 @@
+ringhold_unit_test(fiber LINKS rh_fiber)
