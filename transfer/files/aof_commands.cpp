@@ -37,7 +37,7 @@ Result<void> AofCommands::translate(CommandWords words) {
     case WriteKind::kFieldDeadlines:
       break;
     case WriteKind::kIgnored:
-      // A later EVALSHA needs it.
+      // Keep SCRIPT LOAD, because a later EVALSHA needs the script.
       if (words.size() == 3 && equals_ignore_case(words[0], "script") && equals_ignore_case(words[1], "load"))
         break;
       return {};
@@ -50,7 +50,8 @@ Result<void> AofCommands::translate(CommandWords words) {
       return take_unknown(words);
   }
   const std::vector<std::vector<std::string>> further = further_writes(words);
-  // A file that another program has written may have an MSETNX that fails.
+  // MSETNX is not rewritten to MSET here, because a file from another program may contain an MSETNX that
+  // fails.
   if (!rewritten_.empty() && !equals_ignore_case(words[0], "msetnx")) {
     views_.assign(rewritten_.begin(), rewritten_.end());
     words = views_;
@@ -64,7 +65,7 @@ Result<void> AofCommands::translate(CommandWords words) {
   return taken;
 }
 
-// So that its keys need not be in one partition.
+// Splits MSETEX into one SET for each key, so that the keys need not be in the same partition.
 Result<void> AofCommands::split_msetex(CommandWords words) {
   const std::size_t end = 2 + 2 * parse_uint64(words[1]).value_or(0);
   std::vector<std::string_view> set = {"SET", {}, {}};

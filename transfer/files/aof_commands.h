@@ -1,4 +1,4 @@
-// AofCommands: takes the commands of one append-only file as they stand there, and gives them to an AofSink.
+// AofCommands: translates the raw commands of one append-only file, and passes them to an AofSink.
 #pragma once
 
 #include <cstdint>
@@ -18,9 +18,10 @@ class AofCommands {
   AofCommands(AofSink& sink, UnixMs now, std::set<std::string>& warnings)
       : sink_(sink), now_(now), warnings_(warnings) {}
 
-  // The commands of a transaction are passed on at once, as there may be any number of them.
+  // Handles the command at the file position `offset`. The commands of a transaction are passed on
+  // immediately instead of being buffered until EXEC, because a transaction may be arbitrarily long.
   Result<void> take(CommandWords words, std::uint64_t offset);
-  // The offset of a MULTI whose EXEC has not come yet.
+  // Returns the offset of a MULTI whose EXEC has not been read yet.
   std::optional<std::uint64_t> open_transaction() const { return open_transaction_; }
 
  private:
@@ -38,7 +39,7 @@ class AofCommands {
   std::vector<std::string_view> views_;
 };
 
-// A number of a database, as SELECT, MOVE and SWAPDB have it.
+// Parses a database number in the arguments of SELECT, MOVE or SWAPDB.
 std::optional<SourceDatabase> parse_source_database(std::string_view text);
 
 }  // namespace ringhold::transfer

@@ -11,7 +11,8 @@ namespace ringhold::transfer {
 
 namespace {
 
-// Keeps the warnings about an RDB, which may be read more or less often than its records are yielded.
+// Collects the warnings about an RDB instead of forwarding them, because the RDB may be read more or less
+// often than its records are yielded.
 class WarningsKept final : public RecordSink {
  public:
   WarningsKept(RecordSink& sink, std::set<std::string>& warnings) : sink_(sink), warnings_(warnings) {}

@@ -1,7 +1,8 @@
-// AofFiles: the files of a Redis, read one after the other as an AofLog.
+// AofFiles: an AofLog that reads the files of a Redis one after the other.
 //
-// A transaction is known to be unfinished only at the end of the last file, when its commands have been
-// passed on. Then that reading fails, has_new_end() says so, and later ones stop before its MULTI.
+// An unfinished transaction is detected only at the end of the last file, after its commands have been passed
+// on. That reading then fails, and has_new_end() returns true. Later readings stop before the transaction's
+// MULTI.
 #pragma once
 
 #include <cstdint>
@@ -24,22 +25,25 @@ namespace ringhold::transfer {
 class AofFiles final : public AofLog {
  public:
   struct Options {
-    UnixMs now = 0;  // relative deadlines count from it
+    UnixMs now = 0;  // The base for relative expiry times.
     bool allows_cut_end = false;
   };
   AofFiles(Disk& disk, FoundFiles found, Options options);
 
-  // Errors name the file and the offset. It is one if a file is not as it was at an earlier reading.
+  // Errors name the file and the offset. It is an error if a file has changed since an earlier reading.
   Result<void> read(AofSink& sink, Part part, const OnProgress& on_progress) override;
   std::uint64_t bytes() const override { return bytes_; }
 
-  // Opens the first file for the next `readings`, so that these succeed though a server replaces it.
+  // Opens the first file in advance for this number of readings, so that they succeed even if a server
+  // replaces the file.
   Result<void> hold_open(std::size_t readings);
-  // True once, after the reading that has found an unfinished transaction.
+  // Returns true once after a reading has failed because of an unfinished transaction. The caller should then
+  // read again.
   bool has_new_end() { return std::exchange(has_new_end_, false); }
-  // As the RDB at the beginning says, if there is one. It is set before a sink gets the first command.
+  // Returns the JSON flavour of the server that the leading RDB names, if any. It is set before a sink
+  // receives the first command.
   const std::optional<JsonFlavour>& flavour() const { return flavour_; }
-  // These two are complete after a reading has succeeded.
+  // warnings() and fingerprint() are complete once a reading has succeeded.
   const std::set<std::string>& warnings() const { return warnings_; }
   std::uint64_t fingerprint() const;
 
@@ -57,9 +61,9 @@ class AofFiles final : public AofLog {
   std::vector<RedisFile> files_;
   Options options_;
   std::uint64_t bytes_ = 0;
-  std::vector<std::optional<std::uint64_t>> checksums_;  // by file, once it has been read
+  std::vector<std::optional<std::uint64_t>> checksums_;  // The checksum of each file, once it has been read.
   std::vector<std::unique_ptr<InputFile>> held_;
-  std::optional<std::uint64_t> end_;  // in the last file: the MULTI that has no EXEC
+  std::optional<std::uint64_t> end_;  // The offset in the last file of a MULTI that has no EXEC.
   bool has_new_end_ = false;
   std::set<std::string> warnings_;
   std::optional<JsonFlavour> flavour_;

@@ -1,4 +1,5 @@
-// AofLog: what an append-only file holds, or one partition of it: records, and then commands.
+// AofLog: the content of an append-only file, or of one partition of it. It consists of records, followed by
+// commands.
 #pragma once
 
 #include <cstdint>
@@ -13,24 +14,25 @@ namespace ringhold::transfer {
 
 using CommandWords = std::span<const std::string_view>;
 
-// A misfit may also come between commands: it replaces its key.
+// Receives the content of an AofLog. A misfit may also arrive between commands, in which case it replaces its
+// key.
 class AofSink : public RecordSink {
  public:
-  // A command of Ringhold, MOVE, SWAPDB, or a JSON write to one key as the source has logged it. It is never
+  // Receives a Ringhold command, MOVE, SWAPDB, or an untranslated JSON write to one key. It never receives
   // SELECT, MULTI or EXEC.
   virtual Result<void> take_command(SourceDatabase database, CommandWords words) = 0;
 };
 
-// Gets how much has been done, from 0 to 1, at least once for each megabyte. It lets other tasks run.
+// Called with the progress from 0 to 1, at least once per megabyte. It may yield to other tasks.
 using OnProgress = std::function<void(double done)>;
 
 class AofLog {
  public:
-  enum class Part : std::uint8_t { kAll, kCommands };  // kCommands: records may be left out
+  enum class Part : std::uint8_t { kAll, kCommands };  // With kCommands, the reader may skip the records.
 
   virtual ~AofLog() = default;
   virtual Result<void> read(AofSink& sink, Part part, const OnProgress& on_progress) = 0;
-  // On the disk.
+  // Returns the size on disk.
   virtual std::uint64_t bytes() const = 0;
 };
 

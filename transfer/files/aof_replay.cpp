@@ -16,11 +16,12 @@ namespace ringhold::transfer {
 
 namespace {
 
-// About a minute. The script has ended in Redis, or it would not be in the file.
+// A script may run for about a minute. It must terminate, because it would not be in the file if it had not
+// ended in Redis.
 constexpr std::uint64_t kScriptSlicesMax = 6000;
-// A server has a few; the first ones are enough to stop an import.
+// A real server has only a few libraries, and the first misfits are enough to stop an import.
 constexpr std::size_t kUnfitLibrariesMax = 1000;
-// Parts of the errors with which a script fails here, but has not failed in Redis.
+// Substrings of the errors with which a script fails in the replay although it succeeded in Redis.
 constexpr std::string_view kScriptRefusals[] = {
     "NOSCRIPT",         "its own database only", "DB index is out of range", "Unknown Redis command",
     "not allowed from", "LOADING a restore",     "Function not found",       "not enough memory"};
@@ -33,7 +34,7 @@ constexpr std::string_view kServerIsUnknown =
     "the file does not name its server, and Valkey or Redis 8 may have another result than Redis Stack, "
     "which is assumed. For those, let the source load the file and SAVE, and import that RDB";
 
-// Redis 8 would have deleted its key.
+// True if the command has left an empty document, in which case Redis 8 would have deleted the key.
 bool has_emptied_document(const Store& store, CommandWords words) {
   if (!equals_ignore_case(words[0], "json.del") && !equals_ignore_case(words[0], "json.forget")) return false;
   const Entry* entry = store.peek(store.hash(words[1]));
@@ -100,7 +101,7 @@ Result<void> AofReplay::take_command(SourceDatabase database, CommandWords words
   return check_size();
 }
 
-// The largest value is looked for only after some growth, since that takes a pass over all keys.
+// The largest value is searched for only after some growth, because the search visits all keys.
 Result<void> AofReplay::check_size() {
   if (!bytes_max_ || keys_.bytes() <= next_check_bytes_) return {};
   const std::uint64_t bytes = keys_.bytes();
@@ -119,7 +120,7 @@ Result<void> AofReplay::dispatch(const Call& call) {
   const CommandRow* const row = find_command_row(call.words);
   if (row == nullptr && equals_ignore_case(call.words[0], "swapdb")) return swap_databases(call);
   if (row == nullptr && equals_ignore_case(call.words[0], "move")) return move_key(call);
-  // A stand-in is a stream, so these would not fail.
+  // The placeholder for a misfit is a stream, so stream commands would not fail on it with WRONGTYPE.
   if ((row == nullptr || row->group == CommandGroup::kStream) && spreads_misfit(call)) return {};
   if (row == nullptr)
     return Error{fmt::format("{} has a wrong number of arguments", to_upper(printable(call.words[0])))};
@@ -139,14 +140,14 @@ Result<void> AofReplay::execute(const Call& call, const CommandRow& row) {
   if (error.empty()) return {};
   if (row.id != CommandId::kFunctionLoad && row.id != CommandId::kFunctionRestore)
     return count_failure(call, error);
-  // Redis refuses these, too.
+  // Redis rejects these cases too, so they are failed commands and not misfits.
   if (mentions(error, "already exists") || mentions(error, "Unknown option"))
     return count_failure(call, error);
   const std::string_view code = row.id == CommandId::kFunctionLoad ? call.words.back() : "FUNCTION RESTORE";
   return take_misfit(0, code.substr(0, code.find('\n')), {Misfit::kFunction, std::string(error)});
 }
 
-// Up to Redis 4, and on request up to Redis 6, the file has scripts instead of what they have written.
+// Up to Redis 4, and optionally up to Redis 6, the file contains scripts instead of their effects.
 Result<void> AofReplay::execute_script(const Call& call, const CommandRow& row) {
   if (row.id == CommandId::kEval || row.id == CommandId::kScriptLoad) {
     const std::string_view text = call.words[row.id == CommandId::kEval ? 1 : 2];
@@ -197,7 +198,8 @@ void AofReplay::execute_json(const Call& call) {
   }
 }
 
-// A new document ends the doubt about the old one, but not about a deadline: the key may have been deleted.
+// Replacing the whole document makes an inexact key exact again, unless the key has an expiry time. That time
+// is still uncertain, because the source may have deleted the key in between.
 bool AofReplay::execute_translated(const Call& call) {
   const std::string_view key = call.words[1];
   const MisfitCause* cause = keys_.misfit(call.store, key);
@@ -211,7 +213,8 @@ bool AofReplay::execute_translated(const Call& call) {
 std::string_view AofReplay::run_handler_of(const Call& call, const CommandRow& row) {
   reply_.clear();
   ReplyWriter reply(reply_, RespVersion::k2);
-  // Libraries are compiled by whoever takes them, so that one that fails is a misfit.
+  // Libraries are not compiled here. The sink that receives them compiles them, and reports a failure as a
+  // misfit.
   const bool needs_lua = is_script(row) || row.id == CommandId::kScriptLoad;
   CommandContext context{.args = call.words,
                          .reply = reply,
@@ -268,7 +271,7 @@ Result<void> AofReplay::copy_key(const Call& call) {
   return copied ? Result<void>() : copied.error();
 }
 
-// Not by its handler, since the value may be one that does not fit.
+// The normal RESTORE handler is not used, because the value may be a misfit.
 Result<void> AofReplay::restore_key(const Call& call) {
   const CommandWords options = call.words.subspan(4);
   const auto has = [options](std::string_view name) {
@@ -291,7 +294,8 @@ Result<void> AofReplay::restore_key(const Call& call) {
   return {};
 }
 
-// What a command makes of a key that does not fit is not known, so none of its keys fits afterwards.
+// If one of the command's keys is a misfit, marks all its keys as misfits and returns true. The command's
+// effect on them is unknown.
 bool AofReplay::spreads_misfit(const Call& call) {
   if (!keys_.may_have_misfits()) return false;
   find_command_keys(call.words, positions_);

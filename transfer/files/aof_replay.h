@@ -1,4 +1,5 @@
-// AofReplay: executes an AofLog with Ringhold's own handlers, and has what a Redis has after loading it.
+// AofReplay: executes an AofLog with Ringhold's own command handlers. The result is the data that Redis would
+// have after loading the file.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +19,7 @@
 
 namespace ringhold::transfer {
 
-// Commands that got an error reply. Redis goes on after them.
+// Counts the commands that got an error reply. Like Redis, the replay continues after them.
 struct FailedCommands {
   std::uint64_t count = 0;
   std::string example;
@@ -26,7 +27,8 @@ struct FailedCommands {
 
 class AofReplay final : public AofSink {
  public:
-  // It fails as soon as its keys, without the largest, take more than `bytes_max`. `flavour` must outlive it.
+  // The replay fails as soon as its keys, excluding the largest key, take more than `bytes_max`. `flavour`
+  // must outlive the AofReplay.
   AofReplay(UnixMs now, std::optional<std::uint64_t> bytes_max, const std::optional<JsonFlavour>& flavour);
 
   Result<void> take(const Record& record) override;
@@ -35,27 +37,27 @@ class AofReplay final : public AofSink {
   Result<void> take_command(SourceDatabase database, CommandWords words) override;
   void warn(std::string_view text) override { warnings_.add(text); }
 
-  // Whether that was why it has failed.
+  // True if the replay has failed because it exceeded `bytes_max`.
   bool is_too_large() const { return is_too_large_; }
   const FailedCommands& failed() const { return failed_; }
   const std::set<std::string>& warnings() const { return warnings_.all(); }
-  // Libraries, then keys. It can be repeated.
+  // Passes the function libraries and then the keys to `sink`. This may be called repeatedly.
   Result<void> yield(RecordSink& sink, const OnProgress& on_progress) const;
 
  private:
   struct Call {
     SourceDatabase database;
     CommandWords words;
-    Store& store;  // with that database selected
+    Store& store;  // The store in which `database` is selected.
   };
 
   Result<void> dispatch(const Call& call);
   Result<void> execute(const Call& call, const CommandRow& row);
   Result<void> execute_script(const Call& call, const CommandRow& row);
   void execute_json(const Call& call);
-  // False if the key is not as at the source afterwards.
+  // Returns false if the key may differ from the source's key afterwards.
   bool execute_translated(const Call& call);
-  // The error reply, or nothing.
+  // Runs the command, and returns its error reply, or an empty string on success.
   std::string_view run_handler_of(const Call& call, const CommandRow& row);
   Result<void> create_claiming_consumer(const Call& call);
   Result<void> swap_databases(const Call& call);
@@ -73,7 +75,8 @@ class AofReplay final : public AofSink {
   bool is_too_large_ = false;
   ScratchKeys keys_;
   FunctionLibraries functions_;
-  std::vector<std::pair<std::string, std::string>> unfit_libraries_;  // names and causes
+  // The name and the cause of each library that does not fit.
+  std::vector<std::pair<std::string, std::string>> unfit_libraries_;
   ScriptEngine scripts_;
   std::uint64_t script_slices_ = 0;
   bool has_script_with_select_ = false;
@@ -83,7 +86,7 @@ class AofReplay final : public AofSink {
   KeyWarnings warnings_;
 };
 
-// The positions of the keys that a command of an AofSink names; none if it is malformed.
+// Finds the positions of the keys in a command that an AofSink has received. A malformed command has no keys.
 void find_command_keys(CommandWords words, std::vector<std::uint32_t>& positions);
 
 }  // namespace ringhold::transfer

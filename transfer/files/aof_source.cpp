@@ -13,7 +13,7 @@ namespace ringhold::transfer {
 
 namespace {
 
-// A range of a reading's progress, which goes from 0 to 1.
+// A subrange of a reading's progress, which runs from 0 to 1.
 struct Stretch {
   double begin = 0;
   double end = 1;
@@ -44,7 +44,7 @@ class AofSource final : public Source {
     return {};
   }
 
-  // The order of the records depends on the partitions.
+  // The fingerprint includes the partitioning, because the order of the records depends on it.
   std::uint64_t fingerprint() const override {
     std::string shape;
     for (const Piece& piece : pieces_) shape += std::to_string(piece.splits);
@@ -53,9 +53,9 @@ class AofSource final : public Source {
 
  private:
   struct Piece {
-    std::unique_ptr<PartitionFile> file;  // null: all of files_
+    std::unique_ptr<PartitionFile> file;  // Null if the piece is the whole of `files_`.
     std::size_t splits = 0;
-    double share = 1;  // of all pieces
+    double share = 1;  // This piece's fraction of the whole input.
     bool is_bounded = true;
   };
   using Pieces = std::list<Piece>;
@@ -107,13 +107,14 @@ class AofSource final : public Source {
     return replay.yield(*sink_, progress_in(stretch));
   }
 
-  // Replaces a piece, which has outgrown the bound after `part_read` of it, by its partitions; or lifts its
-  // bound. `piece` is then the next to be replayed.
+  // Replaces `piece` with its partitions, or removes its memory limit if it cannot be split. `part_read` is
+  // the fraction of the piece that was read when it exceeded the limit. Afterwards, `piece` points to the
+  // next piece to replay.
   Result<void> split(Pieces::iterator& piece, double part_read, const OnProgress& on_progress) {
     Result<Split> made = Split{.obstacle = std::string(kTiedKeysObstacle)};
     if (piece->file == nullptr) remove_leftovers();
     if (piece->splits < limits::kAofSplitsMax) {
-      // Each is expected to reach half of the bound.
+      // Choose the number of partitions so that each is expected to use half of the memory limit.
       const double wanted = 2 / std::max(part_read, 2.0 / limits::kAofPartitionsMax);
       const SplitOptions how{
           .partitions =
@@ -138,7 +139,8 @@ class AofSource final : public Source {
     return {};
   }
 
-  // Of a run that was killed. A file that cannot be removed does no harm.
+  // Removes the partitions of an earlier run that was killed. Errors are ignored, because leftover files do
+  // no harm.
   void remove_leftovers() {
     Disk& disk = tasks_.world().disk;
     const auto names = disk.list_directory(options_.work_dir);
@@ -153,10 +155,10 @@ class AofSource final : public Source {
   std::unique_ptr<AofFiles> files_;
   AofSourceOptions options_;
   Pieces pieces_;
-  std::unique_ptr<AofReplay> whole_;  // if the file was not split
+  std::unique_ptr<AofReplay> whole_;  // The finished replay, if the file was not split.
   std::size_t next_split_ = 0;
   KeyWarnings warnings_;
-  // Of the present reading:
+  // The remaining members belong to the current reading.
   RecordSink* sink_ = nullptr;
   double progress_ = 0;
   FailedCommands failed_;

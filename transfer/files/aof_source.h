@@ -1,11 +1,12 @@
-// The result of replaying an append-only file, as a Source with bounded memory.
+// A Source that replays an append-only file with bounded memory, and yields the resulting keys.
 //
-// The file is replayed as a whole until its keys outgrow kReplayBytes. Then it is split (aof_split.h), and
-// each partition is replayed and yielded in turn; one that outgrows the bound is split again. A second
-// reading uses the keys that are still in memory, or the partitions.
+// The file is replayed as a whole unless its keys exceed kReplayBytes. In that case it is split into
+// partitions (see aof_split.h), which are replayed and yielded one at a time. A partition that still exceeds
+// the limit is split again. A second reading reuses the keys that are still in memory, or the partitions.
 //
-// Memory is not bounded where a file cannot be split: if it has scripts, or SORT with patterns, or if RENAME
-// and its kin tie more keys together than fit. A warning says so.
+// Memory is not bounded if a file cannot be split, and a warning then says so. This happens if the file
+// contains scripts or SORT with patterns, or if multi-key commands such as RENAME connect more keys than fit
+// in memory.
 #pragma once
 
 #include <memory>
@@ -18,12 +19,14 @@
 
 namespace ringhold::limits {
 
-// For the keys of one replay, without the largest. With the 64 MB for ties between keys and the queues of a
-// load, an import stays within 256 MB.
+// The memory for the keys of one replay, excluding the largest key. Together with the 64 MB for grouping
+// connected keys and the queues of a load, an import stays within 256 MB.
 inline constinit Knob kReplayBytes = 96 * kMiB;
-// While a file is split, each partition has a descriptor and about 2 MB of buffers.
+// The maximum number of partitions in one split. Each needs a file descriptor and about 2 MB of buffers while
+// it is written.
 inline constexpr std::size_t kAofPartitionsMax = 32;
-// How often keys are split at most. That is enough for terabytes, unless keys are tied together.
+// The maximum depth of repeated splits. It is enough for terabytes, unless multi-key commands connect the
+// keys.
 inline constexpr std::size_t kAofSplitsMax = 4;
 
 }  // namespace ringhold::limits
@@ -32,8 +35,8 @@ namespace ringhold::transfer {
 
 struct AofSourceOptions {
   UnixMs now = 0;
-  // Partitions are files in the first, whose names begin with the second. Such files of an earlier run are
-  // removed.
+  // Partitions are files in `work_dir` whose names begin with `name_prefix`. Matching files from an earlier
+  // run are removed.
   std::string work_dir;
   std::string name_prefix;
 };

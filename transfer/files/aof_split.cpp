@@ -13,12 +13,12 @@ namespace ringhold::transfer {
 
 namespace {
 
-// Keys are tied by their buckets, which take 4 bytes each. With half as many ties as buckets, most buckets
-// end up in one group.
+// Keys are grouped by hash bucket, and each bucket takes 4 bytes. Once there are half as many ties as
+// buckets, most buckets end up in one group.
 constexpr std::uint64_t kTieBucketsMin = 1U << 16U;
 constexpr std::uint64_t kTieBucketsMax = 1U << 24U;
 
-// A union-find structure over hashes of names.
+// A union-find structure over the hashes of key names.
 class KeyGroups {
  public:
   KeyGroups(std::uint64_t log_bytes, std::uint64_t seed)
@@ -46,10 +46,10 @@ class KeyGroups {
  private:
   std::uint64_t buckets_;
   std::uint64_t seed_;
-  std::vector<std::uint32_t> parents_;  // empty: nothing is tied
+  std::vector<std::uint32_t> parents_;  // Empty until the first tie.
 };
 
-// How many words belong to each key of a command that can be split; 0 for other commands.
+// Returns the number of arguments per key for a command that can be split by key, and 0 for other commands.
 std::size_t words_per_key(const CommandRow* row) {
   if (row == nullptr) return 0;
   return row->id == CommandId::kMset                                   ? 2

@@ -1,8 +1,10 @@
-// Splits an AofLog into partitions that can be replayed one at a time, with the same keys as a result.
+// Splits an AofLog into partitions that can be replayed one at a time, and that together produce the same
+// keys.
 //
-// A key's name decides its partition, so MOVE and SWAPDB need nothing of another one. MSET and DEL are split;
-// flushes and SWAPDB go to all partitions, libraries to the first. Any other command with several keys ties
-// them together: a first pass finds these groups, and each goes to one partition.
+// A key's partition depends only on its name, so MOVE and SWAPDB stay within a partition. MSET and DEL are
+// split by key. Flushes and SWAPDB go to all partitions, and function libraries go to the first partition.
+// Any other multi-key command ties its keys together. A first pass finds these groups of tied keys, and each
+// group goes to one partition.
 #pragma once
 
 #include <cstddef>
@@ -21,13 +23,13 @@ inline constexpr std::string_view kTiedKeysObstacle = "commands on several keys 
 
 struct SplitOptions {
   std::size_t partitions = 2;
-  std::uint64_t seed = 0;  // a partition is split again with another one
+  std::uint64_t seed = 0;  // The hash seed. Splitting a partition again needs a different seed.
   std::string path_prefix;
 };
 
 struct Split {
   std::vector<std::unique_ptr<PartitionFile>> partitions;
-  // If there are none: what keeps the keys together.
+  // If `partitions` is empty, the reason why the log cannot be split.
   std::string obstacle;
 };
 

@@ -15,13 +15,14 @@ namespace ringhold::transfer {
 
 namespace {
 
-// Each file of a directory is opened. Redis's has a handful.
+// The number of files is limited, because each file in the directory is opened. A Redis directory has only a
+// handful.
 constexpr std::size_t kDirectoryFilesMax = 1000;
 constexpr std::string_view kAofDirectory = "appendonlydir";
 
 struct Sample {
   std::string path;
-  std::string beginning;  // unpacked
+  std::string beginning;  // Decompressed, if the file is gzipped.
   std::uint64_t size = 0;
   bool is_gzipped = false;
   FileKind kind = FileKind::kOther;
@@ -40,7 +41,8 @@ bool is_named_as_part(std::string_view path) {
   return name.find(".incr.aof") != std::string_view::npos || name.find(".base.") != std::string_view::npos;
 }
 
-// So that a damaged file is refused, rather than passed over for an older one.
+// The name takes precedence over the content, so that a damaged file is rejected instead of being skipped in
+// favour of an older file.
 std::optional<FileKind> kind_by_name(std::string_view name) {
   if (name.ends_with(".gz")) name.remove_suffix(3);
   if (name.ends_with(".manifest")) return FileKind::kManifest;
@@ -48,7 +50,8 @@ std::optional<FileKind> kind_by_name(std::string_view name) {
   return name.ends_with(".rdb") ? std::optional(FileKind::kRdb) : std::nullopt;
 }
 
-// The N of "appendonly.aof.N.incr.aof" and of "appendonly.aof.N.base.rdb", behind what stands before it.
+// Splits a name such as "appendonly.aof.N.incr.aof" or "appendonly.aof.N.base.rdb" into its prefix and the
+// number N.
 std::optional<std::pair<std::string_view, std::uint64_t>> number_of_part(std::string_view name) {
   const std::size_t end = std::min(name.rfind(".incr.aof"), name.rfind(".base."));
   const std::size_t point = end == std::string_view::npos || end == 0 ? end : name.rfind('.', end - 1);
@@ -143,7 +146,7 @@ class FileFinder {
                         path, manifest.path)};
       const Result<Sample> sample = take_sample(path);
       if (!sample) return sample.error();
-      // Redis passes over it, but never writes an RDB of no bytes.
+      // Redis skips an empty base file, but never writes one, so the file must be damaged.
       if (sample->kind == FileKind::kEmpty && name.ends_with(".rdb"))
         return Error{
             fmt::format("{} is empty, though {} names it as an RDB: get another copy", path, manifest.path)};
@@ -154,7 +157,8 @@ class FileFinder {
     return check_no_later_part(manifest, directory, *names);
   }
 
-  // A manifest that was cut at the end of a line, or copied before a rewrite began, looks whole.
+  // Checks for parts that the manifest does not list. A manifest looks valid even if it was truncated at the
+  // end of a line, or copied before a rewrite began.
   Result<void> check_no_later_part(const Sample& manifest, const std::string& directory,
                                    const std::vector<std::string>& listed) {
     const auto last = number_of_part(listed.back());
@@ -174,7 +178,7 @@ class FileFinder {
     return {};
   }
 
-  // Without the files that Redis has not finished writing, and those in which macOS keeps attributes.
+  // Skips the temporary files that Redis is still writing, and the files in which macOS stores attributes.
   Result<Samples> sample_directory(const std::string& directory) {
     const auto names = disk_.list_directory(directory);
     if (!names) return names.error();
@@ -185,7 +189,7 @@ class FileFinder {
     for (const std::string& name : *names) {
       if (name.starts_with("temp-") || name.starts_with("._")) continue;
       Result<Sample> sample = take_sample(path_in(directory, name));
-      // Passing over it could mean taking older data.
+      // An unreadable data file is an error, because skipping it could import older data.
       const bool is_named_as_data =
           name.find(".aof") != std::string::npos || name.find(".rdb") != std::string::npos;
       if (!sample && is_named_as_data) return sample.error();
@@ -196,7 +200,7 @@ class FileFinder {
     return samples;
   }
 
-  // In Redis's order: a manifest, a single append-only file, an RDB.
+  // Follows Redis's order of preference: a manifest, then a single append-only file, then an RDB.
   Result<void> add_directory(const std::string& directory) {
     if (disk_.file_exists(path_in(directory, "raft/identity")))
       return is_ringholds(directory, "a data directory");
@@ -224,7 +228,7 @@ class FileFinder {
                     directory, kAofDirectory)};
   }
 
-  // Empty if no directory in this one has a manifest.
+  // Returns a subdirectory that contains a manifest, or an empty string if there is none.
   std::string other_aof_directory(const std::string& directory) {
     const auto inner = disk_.list_subdirectories(directory);
     for (std::size_t i = 0; inner && i < std::min(inner->size(), kDirectoryFilesMax); ++i) {

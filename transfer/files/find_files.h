@@ -1,4 +1,4 @@
-// Finds out by their content which files of a Redis a path stands for.
+// Determines which Redis files a path refers to, based on their content.
 #pragma once
 
 #include <cstdint>
@@ -13,19 +13,20 @@ namespace ringhold::transfer {
 
 struct RedisFile {
   std::string path;
-  std::uint64_t size = 0;  // when it was found; what a server appends later is not read
+  std::uint64_t size = 0;  // The size when the file was found. Data that a server appends later is not read.
   bool begins_with_rdb = false;
-  bool is_only_rdb = false;  // as far as its two ends tell
-  // Redis would load it as an append-only file, and so refuse other bytes behind its RDB.
+  bool is_only_rdb = false;  // True if the file's beginning and end suggest that no commands follow the RDB.
+  // True if Redis would load the file as an append-only file, and would therefore reject anything but
+  // commands after its RDB.
   bool is_append_only = false;
 };
 
 struct FoundFiles {
-  std::vector<RedisFile> files;  // in the order of loading; not empty
+  std::vector<RedisFile> files;  // The files in loading order. There is at least one.
   std::vector<std::string> warnings;
 };
 
-// Within a task. Errors say what `path` is instead, and what to do.
+// An error says what `path` is instead, and what to do. This must be called from a task.
 Result<FoundFiles> find_redis_files(Tasks& tasks, const std::string& path);
 
 }  // namespace ringhold::transfer

@@ -24,7 +24,7 @@ struct InputFile::Gzip {
 
   z_stream stream{};
   std::string input;
-  bool is_between_members = false;  // a file may have several, one behind the other
+  bool is_between_members = false;  // A gzip file may consist of several concatenated members.
 };
 
 Result<std::unique_ptr<InputFile>> InputFile::open(Disk& disk, const std::string& path,
@@ -61,7 +61,7 @@ Result<std::string> InputFile::read_stored() {
   return bytes;
 }
 
-// False at the file's end.
+// Makes more compressed input available. Returns false at the end of the file.
 Result<bool> InputFile::refill() {
   z_stream& stream = gzip_->stream;
   while (true) {

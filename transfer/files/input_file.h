@@ -1,4 +1,4 @@
-// InputFile: reads a file from its beginning, and unpacks it if it is gzipped. It blocks.
+// InputFile: reads a file sequentially, and decompresses it if it is gzipped. Its reads block the thread.
 #pragma once
 
 #include <cstddef>
@@ -13,27 +13,29 @@
 
 namespace ringhold::transfer {
 
-// Large enough that a system call costs nothing, small enough for the processor's cache.
+// The size of one read. It is large enough to amortise the system call, and small enough for the CPU cache.
 inline constexpr std::size_t kInputPieceBytes = 256 * limits::kKiB;
 
 class InputFile {
  public:
-  // What is beyond `bytes_max` is left out: a server may be appending to the file.
+  // Bytes beyond `bytes_max` are ignored, because a server may be appending to the file.
   static Result<std::unique_ptr<InputFile>> open(
       Disk& disk, const std::string& path,
       std::uint64_t bytes_max = std::numeric_limits<std::uint64_t>::max());
   InputFile(std::string path, std::unique_ptr<ReadableFile> file, std::uint64_t bytes_max);
   ~InputFile();
 
-  // The next kInputPieceBytes, or fewer at the end; none after it. Errors name the file.
+  // Returns the next kInputPieceBytes, or fewer at the end of the file, and then an empty string. Errors name
+  // the file.
   Result<std::string> read();
 
   // Precondition: read() has been called.
   bool is_gzipped() const { return gzip_ != nullptr; }
-  // These three are about the bytes as they are on the disk.
+  // size(), bytes_read() and checksum_so_far() refer to the bytes on disk, before decompression.
   std::uint64_t size() const { return size_; }
   std::uint64_t bytes_read() const { return bytes_read_; }
-  // checksum() of each piece of kInputPieceBytes so far, seeded with the one before.
+  // Returns the chained checksum() of the pieces read so far. Each piece has kInputPieceBytes, and is seeded
+  // with the previous result.
   std::uint64_t checksum_so_far() const { return checksum_; }
 
  private:

@@ -17,7 +17,8 @@ namespace {
 
 constexpr std::string_view kIsNotExact = " is not exact: ";
 
-// Takes a string, a number or one other byte off the text. Empty at its end.
+// Removes and returns the next token: a string, a number or a single other byte. Returns an empty string at
+// the end of the text.
 std::string_view take_json_token(std::string_view& text) {
   text.remove_prefix(std::min(text.find_first_not_of(" \t\r\n"), text.size()));
   const std::string_view token = text.substr(
@@ -30,7 +31,7 @@ bool is_number_token(std::string_view token) {
   return json::number_end(token, 0).has_value();
 }
 
-// The value 0.digits * 10^exponent, without zeros at either end of the digits.
+// The value 0.digits * 10^exponent. `digits` has no leading or trailing zeros.
 struct ExactDecimal {
   explicit ExactDecimal(std::string_view number) {
     const std::size_t e = std::min(number.find_first_of("eE"), number.size());
@@ -60,7 +61,7 @@ double double_of_token(std::string_view number) {
   return value;
 }
 
-// Valkey prints the result of arithmetic with 17 digits: its 0.10000000000000001 is our 0.1.
+// Valkey prints the result of arithmetic with 17 digits, so its 0.10000000000000001 equals Ringhold's 0.1.
 bool is_same_number(std::string_view given, std::string_view stored) {
   const ExactDecimal value(given);
   return value == ExactDecimal(stored) ||
@@ -68,7 +69,7 @@ bool is_same_number(std::string_view given, std::string_view stored) {
           value == ExactDecimal(fmt::format("{:.16e}", double_of_token(stored))));
 }
 
-// Whether `stored` is a float of 16 or 32 bits, to which `printed` rounds.
+// True if `stored` is a 16-bit or 32-bit float to which `printed` rounds.
 bool is_short_form_of_packed(double printed, double stored) {
   struct Format {
     int fraction_bits;

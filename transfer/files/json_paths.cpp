@@ -14,7 +14,7 @@ namespace {
 
 using SelectorKind = json::Selector::Kind;
 
-// Outside of quotes, the parsers disagree on which other bytes end a name.
+// Rejects special characters, because the JSON modules disagree on which characters end an unquoted name.
 bool has_plain_spelling(std::string_view path) {
   char quote = 0;
   for (const char byte : path.substr(path.starts_with('$') ? 1 : 0)) {
@@ -26,7 +26,7 @@ bool has_plain_spelling(std::string_view path) {
   return true;
 }
 
-// One comparison of a filter, as Path::parse has taken it apart.
+// A filter that consists of one comparison with a literal, in the form that Path::parse produces.
 class LiteralComparison {
  public:
   static std::optional<LiteralComparison> parse(std::string_view filter) {
@@ -53,7 +53,7 @@ class LiteralComparison {
 
   bool tests_member() const { return !subject_.is_root(); }
 
-  // Nullopt for long numbers, which the modules round or wrap before they compare them.
+  // Returns nullopt for long numbers, which the modules round or wrap before they compare them.
   std::optional<bool> holds_for(std::string_view candidate, JsonFlavour flavour) const {
     constexpr std::size_t kExactDigitsMax = 15;
     const std::optional<json::Matches> found = matches_in(candidate, subject_);
@@ -77,7 +77,8 @@ class LiteralComparison {
   bool is_negated_ = false;
 };
 
-// What stands for the filter in the paths of the chosen values: an index, or nothing for `value` itself.
+// Returns the path segment that replaces the filter for each match: an index, or an empty string if `value`
+// itself matches.
 std::optional<std::vector<std::string>> chosen_places(std::string_view value,
                                                       const LiteralComparison& comparison,
                                                       JsonFlavour flavour) {
@@ -148,7 +149,7 @@ std::optional<std::vector<std::string>> resolve_filter(std::string_view text, st
   if (!paths) return std::nullopt;
   for (std::string& path : *paths) {
     path = fmt::format("{}{}{}", front, path, back);
-    // `$` means more than a match of the root: it replaces or deletes the key.
+    // A write to `$` differs from a filter that matches the root, because it replaces or deletes the key.
     if (path == "$") return std::nullopt;
   }
   return paths;

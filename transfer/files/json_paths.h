@@ -1,4 +1,5 @@
-// The paths whose matches at a source are known. README.md says why the others are not. Pure.
+// Pure functions for the JSON paths that are known to match the same values in Ringhold as at a source.
+// README.md explains why other paths are not supported.
 #pragma once
 
 #include <cstddef>
@@ -13,16 +14,19 @@
 
 namespace ringhold::transfer {
 
-// A path of plain names, indexes and wildcards, which may end with `..name`. Nullopt for any other.
+// Parses a path of plain names, indexes and wildcards, which may end with `..name`. Returns nullopt for any
+// other path.
 std::optional<json::Path> parse_plain_path(std::string_view text);
 bool has_negative_index(const json::Path& path);
-// Nullopt if the path takes too many steps.
+// Returns nullopt if evaluating the path takes too many steps.
 std::optional<json::Matches> matches_in(std::string_view document, const json::Path& path);
 
-// Each becomes a command, which passes the whole document.
+// The maximum number of matches of a filter. Each match becomes a command, and each command scans the whole
+// document.
 inline constexpr std::size_t kFilterMatchesMax = 1000;
-// For a path of single names and indexes with one filter, which compares `@` or `@.name` with a literal: the
-// path with each chosen place instead of the filter, the last one first. Nullopt for any other.
+// Expands a path with a filter into one concrete path for each match, with the last match first. The path
+// must consist of single names and indexes, and one filter that compares `@` or `@.name` with a literal.
+// Returns nullopt for any other path.
 std::optional<std::vector<std::string>> resolve_filter(std::string_view text, std::string_view document,
                                                        JsonFlavour flavour);
 

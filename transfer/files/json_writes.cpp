@@ -17,10 +17,10 @@ namespace ringhold::transfer {
 
 namespace {
 
-// Its functions return false if the effect is not known.
+// The member functions that translate a command return false if its effect is unknown.
 class JsonTranslator {
  public:
-  using Write = std::vector<std::string_view>;  // with its path in the third word
+  using Write = std::vector<std::string_view>;  // A command whose third word is the path.
 
   explicit JsonTranslator(const JsonOrigin& origin) : origin_(origin) {}
 
@@ -36,7 +36,8 @@ class JsonTranslator {
 
  private:
   bool is_valkey() const { return origin_.flavour == JsonFlavour::kValkey; }
-  // Before Redis 8.4, a match is passed over if its path begins like another's, as [10] does like [1].
+  // Before Redis 8.4, a match is skipped if its path begins like that of another match, as [10] begins like
+  // [1].
   bool replaces_all_matches() const { return is_valkey() || origin_.flavour == JsonFlavour::kRedis84; }
 
   bool add(const Write& write) {
@@ -44,7 +45,8 @@ class JsonTranslator {
     return true;
   }
 
-  // Redis rounds long numbers too, while Valkey keeps their text.
+  // Validates the values. Rounding is reported only for Valkey, which keeps the text of long numbers. Redis
+  // rounds them too.
   bool check_values(std::span<const std::string_view> texts) {
     return std::ranges::all_of(texts, [this](std::string_view text) {
       const Result<json::Canonical> value = json::Canonical::of(text);
@@ -55,7 +57,7 @@ class JsonTranslator {
     });
   }
 
-  // False without a document.
+  // True if `test` holds for every match. Returns false if the document is unknown.
   template <typename Test>
   bool all_matches(const json::Path& path, Test&& test) const {
     if (!origin_.document) return false;
@@ -69,7 +71,7 @@ class JsonTranslator {
     if (!origin_.document || id == CommandId::kJsonMerge || origin_.flavour == JsonFlavour::kLaterRedis)
       return false;
     const auto paths = resolve_filter(write[2], *origin_.document, origin_.flavour);
-    // Redis passes on only what has had a match.
+    // Redis replicates a write only if it had a match, so an empty result means that its filter differs.
     if (!paths || (paths->empty() && !is_valkey())) return false;
     const bool replaces =
         id == CommandId::kJsonSet || id == CommandId::kJsonDel || id == CommandId::kJsonClear;
@@ -88,7 +90,8 @@ class JsonTranslator {
                                id == CommandId::kJsonToggle || id == CommandId::kJsonStrappend;
     if (path.selectors.back().descends && !edits_scalars) return false;
     if (!has_negative_index(path)) return true;
-    // For an index before the first element, Valkey fails in these cases, and matches nothing in the others.
+    // For an index before the first element, Valkey fails in the cases that are excluded here, and otherwise
+    // matches nothing.
     return is_valkey() ? path.is_definite() && id != CommandId::kJsonToggle
                        : origin_.level >= kLevelOfJsonFilters;
   }
@@ -131,19 +134,21 @@ class JsonTranslator {
     const bool only_updates = write.size() == 5 && equals_ignore_case(write[4], "xx");
     const bool only_adds = write.size() == 5 && equals_ignore_case(write[4], "nx");
     if ((write.size() > 4 && !only_updates && !only_adds) || !check_values({&write[3], 1})) return false;
-    // Valkey makes a new key, which has no deadline. XX was met, or it would not pass the command on.
+    // Valkey creates a new key without an expiry time. An XX condition was met, or Valkey would not have
+    // replicated the command.
     if (path.is_root() && is_valkey() && !only_adds)
       return add({"DEL", write[1]}) && add({write[0], write[1], write[2], write[3]});
     if (path.is_definite()) return add(write);
     const bool may_add =
         is_valkey() && !only_updates && path.selectors.back().kind == json::Selector::Kind::kName;
     if (only_adds || may_add || !replaces_all_matches()) return false;
-    // With XX, it is no error here that nothing matches.
+    // XX prevents an error in Ringhold when nothing matches.
     if (!only_updates) write.emplace_back("XX");
     return add(write);
   }
 
-  // Valkey assigns one after the other. Redis first decides for each path whether it replaces or adds.
+  // Valkey applies the assignments one after the other. Redis first decides for each path whether it replaces
+  // or adds a value.
   bool mset(const Write& write) {
     if (write.size() % 3 != 1) return false;
     for (std::size_t at = 2; at < write.size(); at += 3) {
@@ -175,9 +180,10 @@ class JsonTranslator {
            path.selectors.back().kind != json::Selector::Kind::kName;
   }
 
-  // Integers leave 64 bits in three different ways, Valkey multiplies them as doubles, and Redis computes
-  // within the width of a packed array. Without the document: an integer below 2^62 would need 2^38 small
-  // steps to leave them.
+  // True if Ringhold is certain to compute the same result as the source. The three implementations handle
+  // 64-bit overflow differently. Valkey also multiplies integers as doubles, and Redis computes within the
+  // width of a packed array. If the document is unknown, only small increments are accepted: an integer below
+  // 2^62 would need 2^38 of them to overflow.
   bool has_same_arithmetic(CommandId id, const json::Path& path, std::string_view text) const {
     const auto magnitude = [](std::string_view number) {
       if (json::number_end(number, 0) != number.size()) return HUGE_VAL;
@@ -194,7 +200,7 @@ class JsonTranslator {
     });
   }
 
-  // Valkey cuts both strings at their first zero byte.
+  // Valkey truncates both strings at their first zero byte.
   bool appends_whole(const json::Path& path, std::string_view text) const {
     const auto has_no_zero = [](std::string_view value) {
       return value.find("\\u0000") == std::string_view::npos;
@@ -202,7 +208,7 @@ class JsonTranslator {
     return !is_valkey() || (has_no_zero(text) && all_matches(path, has_no_zero));
   }
 
-  // In an empty array, Valkey takes any negative index for 0.
+  // In an empty array, Valkey treats any negative index as 0.
   bool insert(const json::Path& path, Write write) {
     const std::optional<std::int64_t> index = parse_int64(write[3]);
     if (!index) return false;
@@ -261,7 +267,8 @@ bool is_same_at_all_servers(std::span<const std::string_view> words, std::string
         translate_json_write(words, {.flavour = flavour, .document = document});
     if (!known || !known->rounding.empty()) return std::nullopt;
     auto& commands = known->commands;
-    // Valkey's DEL before a new root only removes the deadline.
+    // Valkey's DEL before a new root value only removes the expiry time, so it makes no difference for a key
+    // without one.
     if (commands.size() > 1 && commands.front().front() == "DEL" && !has_deadline)
       commands.erase(commands.begin());
     for (std::vector<std::string>& command : commands) {

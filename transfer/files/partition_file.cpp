@@ -12,7 +12,8 @@
 namespace ringhold::transfer {
 
 struct PartitionFile::Head {
-  // The words behind it: the key and the items; the code; the key and the cause; the command.
+  // The words after the head depend on the kind: the key and its items, the library's code, the key and the
+  // cause, or the command.
   enum class Kind : std::uint8_t { kRecord, kLibrary, kMisfit, kCommand };
 
   UnixMs deadline = 0;
@@ -23,7 +24,7 @@ struct PartitionFile::Head {
   std::uint8_t is_first = 0;
   std::uint8_t is_last = 0;
 
-  static constexpr std::size_t kBytes = 20;  // without padding
+  static constexpr std::size_t kBytes = 20;  // The size without trailing padding.
 };
 
 Result<std::unique_ptr<PartitionFile>> PartitionFile::create(Tasks& tasks, const std::string& path) {
@@ -78,7 +79,7 @@ Result<void> PartitionFile::write(const Head& head, CommandWords first, CommandW
   while (unwritten_.size() >= kInputPieceBytes) {
     if (Result<void> written = write_piece(); !written) return written;
   }
-  // Each partition would otherwise keep the memory for its largest command.
+  // Shrink the buffers. Otherwise each partition would keep the memory for its largest command.
   words_ = std::vector<std::string_view>();
   if (unwritten_.capacity() > 4 * kInputPieceBytes) {
     ByteBuffer smaller;
@@ -88,7 +89,7 @@ Result<void> PartitionFile::write(const Head& head, CommandWords first, CommandW
   return {};
 }
 
-// In the pieces in which it is read, so that the checksums agree.
+// Writes pieces of the same size as InputFile reads, so that the checksums agree.
 Result<void> PartitionFile::write_piece() {
   std::string piece(unwritten_.view().substr(0, kInputPieceBytes));
   unwritten_.consume(piece.size());

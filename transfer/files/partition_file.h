@@ -1,7 +1,9 @@
-// PartitionFile: an AofLog in a file of the work directory. It is written once, as an AofSink, and then read.
+// PartitionFile: an AofLog in a file in the work directory. It is written once as an AofSink, and can then be
+// read repeatedly.
 //
-// The file has the format of an append-only file. Each of its commands is one call of the sink, which its
-// first word describes. It is read only by the object that wrote it, which keeps its checksum and removes it.
+// The file has the format of an append-only file. Each command encodes one call of the sink, and its first
+// word says which call. Only the object that wrote the file reads it. That object keeps the file's checksum,
+// and removes the file.
 #pragma once
 
 #include <cstdint>
@@ -19,7 +21,7 @@ class PartitionFile final : public AofLog, public AofSink {
  public:
   static Result<std::unique_ptr<PartitionFile>> create(Tasks& tasks, const std::string& path);
   PartitionFile(Tasks& tasks, std::string path, std::unique_ptr<WritableFile> file);
-  // Begins to remove the file.
+  // Starts to remove the file, without waiting.
   ~PartitionFile() override;
 
   Result<void> take(const Record& record) override;

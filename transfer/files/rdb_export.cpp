@@ -40,7 +40,8 @@ rdb::Type exported_type(ValueType type) {
   return rdb::Type::kString;
 }
 
-// What stands in front of a value: the bytes of a string, or the elements of a collection.
+// Returns the length that precedes a value in the file: the bytes of a string, or the number of elements of a
+// collection.
 std::uint64_t exported_count(const Record& record) {
   if (record.type != ValueType::kString)
     return record.items.size() / (type_row(record.type).has_pairs ? 2 : 1);
@@ -49,11 +50,12 @@ std::uint64_t exported_count(const Record& record) {
   return bytes;
 }
 
-// False if they are malformed. Precondition: it is no stream.
+// Returns false if the items are malformed. Precondition: the record is not a stream.
 bool export_items(const Record& record, rdb::Writer& out) {
   for (std::size_t i = 0; i < record.items.size(); ++i) {
     const std::string_view item = record.items[i];
-    const bool is_score = record.type == ValueType::kZset && i % 2 == 1;  // the same 8 bytes in both formats
+    // A score has the same 8 bytes in both formats.
+    const bool is_score = record.type == ValueType::kZset && i % 2 == 1;
     if (is_score && item.size() != sizeof(double)) return false;
     if (is_score || record.type == ValueType::kString) {
       out.raw(item);
@@ -68,7 +70,7 @@ bool export_items(const Record& record, rdb::Writer& out) {
 
 class ExportedStream {
  public:
-  // False if the item is malformed, or out of place.
+  // Returns false if the item is malformed or out of order.
   bool add(std::string_view bytes) {
     const std::optional<StreamItem> item = decode_stream_item(bytes);
     if (!item) return false;
@@ -108,7 +110,8 @@ class ExportedStream {
     return true;
   }
 
-  // In the form of Redis 7.0, which has neither producers nor released entries.
+  // Writes the stream in the format of Redis 7.0, which has neither idempotent producers nor released
+  // entries.
   void finish(rdb::Writer& out) {
     for (rdb::Group& group : state_.groups) has_losses_ = group.give_released_to_nameless() || has_losses_;
     writer_.finish(state_, out);
@@ -130,18 +133,21 @@ class ExportedStream {
   rdb::StreamWriter writer_;
   rdb::StreamState state_;
   rdb::EntryId top_;
-  std::map<std::uint32_t, std::size_t> consumers_;  // of the last group: their indexes, by number
+  // Maps the consumer numbers of the current group to their indexes.
+  std::map<std::uint32_t, std::size_t> consumers_;
   std::vector<std::string_view> fields_;
   bool has_losses_ = false;
 };
 
-// A value whose last part has not come yet.
+// A value whose last part has not arrived yet.
 struct ExportedValue {
   std::uint64_t count = 0;
   rdb::Writer body;
   ExportedStream stream;
-  std::vector<std::string> timed_items;  // of a hash: its form depends on all deadlines
-  UnixMs earliest = kNoDeadline;         // of these
+  // The items of a hash with expiring fields. They are buffered, because the encoding depends on all expiry
+  // times.
+  std::vector<std::string> timed_items;
+  UnixMs earliest = kNoDeadline;  // The earliest expiry time in `timed_items`.
 
   bool add(const Record& record) {
     count += exported_count(record);
@@ -294,7 +300,7 @@ class RdbFileExport final : public RdbExport {
     return {};
   }
 
-  // Writes all that precedes the items. False for an empty collection, which is no key.
+  // Writes everything that precedes the items. Returns false for an empty collection, which is not written.
   bool begin_key(const Record& record, std::uint64_t count, UnixMs earliest_field = kNoDeadline) {
     if (count == 0 && record.type != ValueType::kString) return false;
     if (std::exchange(database_, record.database) != record.database) {
@@ -338,8 +344,8 @@ class RdbFileExport final : public RdbExport {
   bool is_for_valkey_;
   bool drops_field_deadlines_;
   rdb::Writer out_;
-  std::uint64_t checksum_ = 0;                 // of what was flushed
-  SourceDatabase database_ = kOneRedisSource;  // none is selected at first
+  std::uint64_t checksum_ = 0;                 // The checksum of the bytes flushed so far.
+  SourceDatabase database_ = kOneRedisSource;  // Initially, no database is selected.
   std::map<std::pair<SourceDatabase, std::string>, ExportedValue> open_;
   std::uint64_t unportable_streams_ = 0;
   std::string first_unportable_;

@@ -21,7 +21,7 @@ namespace ringhold::transfer {
 
 namespace {
 
-// The different warnings of one file, which may name any number of modules.
+// The maximum number of distinct warnings for one file, which may name any number of modules.
 constexpr std::size_t kRdbWarningsMax = 64;
 
 ValueType record_type_of(rdb::Type type) {
@@ -37,7 +37,7 @@ ValueType record_type_of(rdb::Type type) {
     case rdb::Type::kStream:
       return ValueType::kStream;
     case rdb::Type::kString:
-    case rdb::Type::kOther:  // a document sets its type itself
+    case rdb::Type::kOther:  // For JSON, document() sets the type.
       break;
   }
   return ValueType::kString;
@@ -47,7 +47,7 @@ StreamId stream_id_of(const rdb::EntryId& id) {
   return {id.ms, id.number};
 }
 
-// Collects the items of each value, and gives them to the sink in parts.
+// Collects the items of each value, and passes them to the sink in parts.
 class RdbRecordMaker final : public rdb::FileVisitor {
  public:
   explicit RdbRecordMaker(RecordSink& sink) : sink_(sink) {}
@@ -190,7 +190,8 @@ class RdbRecordMaker final : public rdb::FileVisitor {
     return is_taken;
   }
 
-  // A part is given only when another item follows, so the last one is never empty. Empty items count, too.
+  // Sends a full part before the next item is added, so that the last part is never empty. Each item counts 4
+  // extra bytes, so that empty items also fill a part.
   bool make_room() {
     return ends_.empty() || bytes_.size() + ends_.size() * sizeof(std::uint32_t) < limits::kRecordBytes ||
            give_collected(false);
@@ -243,8 +244,8 @@ class RdbRecordMaker final : public rdb::FileVisitor {
 
   RecordSink& sink_;
   Record record_;
-  std::string bytes_;              // of the collected items
-  std::vector<std::size_t> ends_;  // of each of them
+  std::string bytes_;              // The collected items, concatenated.
+  std::vector<std::size_t> ends_;  // The end offset of each item in `bytes_`.
   std::vector<std::string_view> views_;
   std::set<std::string, std::less<>> warnings_;
   KeyWarnings rounded_;
@@ -257,12 +258,12 @@ class RdbRecordMaker final : public rdb::FileVisitor {
 }  // namespace
 
 Result<RdbSummary> read_rdb(const ReadBytes& read, RecordSink& sink, const std::string& prefix) {
-  // The function may have a state that the caller goes on with, so it is not copied.
+  // `read` is not copied, because it may have state that the caller continues to use.
   rdb::Input in([&read] { return read(); }, {.piece_bytes = limits::kRecordBytes});
   RdbRecordMaker maker(sink);
   const Result<std::uint64_t> checksum = rdb::read_file(in, maker);
   if (!checksum) {
-    const std::string& stopped = checksum.error().message;  // "at byte N: ..."
+    const std::string& stopped = checksum.error().message;  // It has the form "at byte N: ...".
     const std::optional<Error>& refusal = maker.sink_error();
     if (!refusal) return Error{prefix + stopped};
     if (!refusal->message.starts_with(kDamagedRecord)) return *refusal;

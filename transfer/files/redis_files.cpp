@@ -11,10 +11,10 @@ namespace ringhold::transfer {
 
 namespace {
 
-// A check and a load.
+// An RDB is read once to check it, and once to load it.
 constexpr std::size_t kRdbReadings = 2;
 
-// Passes on the records of a file that has no commands.
+// Forwards the records of a file that must not contain commands.
 class RecordsOnly final : public AofSink {
  public:
   explicit RecordsOnly(RecordSink& sink) : sink_(sink) {}

@@ -1,5 +1,5 @@
-// What a Redis leaves on its disk, as a source: an RDB file, an append-only file with or without an RDB in
-// front, a manifest or its folder, a data directory with any of these. Files may be gzipped.
+// A Source that reads the files of a Redis: an RDB file, an append-only file with or without an RDB preamble,
+// a manifest or its folder, or a data directory with any of these. The files may be gzipped.
 #pragma once
 
 #include <memory>
@@ -11,12 +11,14 @@
 namespace ringhold::transfer {
 
 struct RedisFilesOptions {
-  std::string work_dir;  // exists; for what a large append-only file needs while it is replayed
-  // An append-only file may end in the middle of a command, as after a crash; otherwise that is an error.
+  std::string work_dir;  // An existing directory for the partitions of a large append-only file.
+  // If true, an append-only file may end in the middle of a command, as it may after a crash. Otherwise that
+  // is an error.
   bool allows_cut_end = false;
 };
 
-// Within a task. Errors say what `path` is, if it is none of these, and what to do.
+// If `path` is not a supported kind of file, the error says what it is and what to do. This must be called
+// from a task.
 Result<std::unique_ptr<Source>> open_redis_files(Tasks& tasks, const std::string& path,
                                                  const RedisFilesOptions& options);
 

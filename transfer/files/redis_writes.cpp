@@ -26,7 +26,7 @@ struct Rewriting {
   std::vector<std::string>& out;
 
   void add(Words more) const { out.insert(out.end(), more.begin(), more.end()); }
-  // Makes it `name`, the key, and `rest`.
+  // Rewrites the command as `name`, followed by the original key and by `rest`.
   WriteKind become(std::string_view name, Words rest) const {
     out.emplace_back(name);
     out.emplace_back(words[1]);
@@ -40,7 +40,8 @@ bool is_any_of(std::string_view word, std::initializer_list<std::string_view> na
                      [word](std::string_view name) { return equals_ignore_case(word, name); });
 }
 
-// Nullopt if it is no number, or out of range.
+// Converts a relative time to an absolute time in milliseconds. Returns nullopt if `time` is not a number, or
+// is out of range.
 std::optional<std::string> absolute_ms(std::string_view time, bool is_seconds, UnixMs now) {
   const auto number = parse_int64(time);
   UnixMs deadline = 0;
@@ -52,7 +53,8 @@ std::optional<std::string> absolute_ms(std::string_view time, bool is_seconds, U
 
 // --- strings and keys ---
 
-// The options of SET, GETEX and MSETEX, from words[first] on. Those that need no change keep their places.
+// Rewrites the options of SET, GETEX and MSETEX, which begin at words[first]. Unchanged options keep their
+// order.
 WriteKind rewrite_string_options(const Rewriting& command, std::size_t first, CommandId id) {
   const Words words = command.words.subspan(first);
   const auto options =
@@ -127,7 +129,7 @@ WriteKind check_bitop(const Rewriting& command) {
   return parse_bitop(command.words, kOwnLevel) ? WriteKind::kWrite : WriteKind::kUnknown;
 }
 
-// ZUNIONSTORE and ZINTERSTORE.
+// Validates ZUNIONSTORE and ZINTERSTORE.
 WriteKind check_aggregate(const Rewriting& command) {
   const auto parsed =
       parse_zset_combination(command.words, ZsetOperation::kUnion, ZsetTarget::kKey, kOwnLevel);
@@ -136,7 +138,8 @@ WriteKind check_aggregate(const Rewriting& command) {
 
 // --- hashes ---
 
-// What follows `word` and a count at words[at]; empty unless that is `count` groups of `width` words.
+// Parses a clause such as "FIELDS count ..." at words[at], and returns the words after the count. Returns an
+// empty span unless words[at] is `word` and exactly `count` groups of `width` words follow.
 Words counted_words(Words words, std::size_t at, std::string_view word, std::size_t width) {
   if (at + 2 >= words.size() || !equals_ignore_case(words[at], word)) return {};
   const Words rest = words.subspan(at + 2);
@@ -148,7 +151,7 @@ WriteKind rewrite_hgetdel(const Rewriting& command) {
   return fields.empty() ? WriteKind::kUnknown : command.become("HDEL", fields);
 }
 
-// Valkey allows later deadlines than Redis and Ringhold do.
+// The time is capped, because Valkey allows later expiry times than Redis and Ringhold do.
 template <bool IsSeconds, bool IsDate>
 WriteKind rewrite_hexpire(const Rewriting& command) {
   auto deadline = absolute_ms(command.words[2], IsSeconds, IsDate ? 0 : command.now);
@@ -176,13 +179,13 @@ WriteKind rewrite_hsetex(const Rewriting& command) {
 
 // --- streams ---
 
-// XADD and XTRIM. A `~` is passed on as `=` with the threshold that was reached; its LIMIT stays in the
-// command, and no longer counts.
+// Rewrites XADD and XTRIM. The source propagates `~` as `=` with the threshold that was actually reached. It
+// leaves the LIMIT in the command, but the LIMIT no longer applies.
 template <bool IsAdd>
 WriteKind rewrite_stream_options(const Rewriting& command) {
   const Result<StreamAdd> add = parse_stream_add(command.words, IsAdd, kOwnLevel, /*is_replicated=*/true);
   if (!add || (IsAdd && add->fields.empty())) return WriteKind::kUnknown;
-  // Redis also passes on the duplicates that it has turned down. Only they still have `*` for an ID.
+  // Redis also propagates the duplicates that it has rejected. Only those still have `*` as their ID.
   if (add->idempotence && !add->id.ms) return WriteKind::kIgnored;
   const StreamTrim& trim = add->trim;
   if (!add->idempotence && trim.references != GroupReferences::kKeep && (!trim.limit || trim.is_about))
@@ -197,7 +200,8 @@ WriteKind rewrite_stream_options(const Rewriting& command) {
   return WriteKind::kWrite;
 }
 
-// XDEL also suits shards of earlier releases. With ACKED, only a single entry is known to have been deleted.
+// Prefer XDEL, which shards of earlier releases also understand. With ACKED, this is correct only for a
+// single ID, because with several IDs it is unknown which entries were deleted.
 WriteKind rewrite_xdelex(const Rewriting& command) {
   const bool is_acked = equals_ignore_case(command.words[2], "acked");
   const bool has_mode = is_acked || equals_ignore_case(command.words[2], "keepref");
@@ -205,7 +209,7 @@ WriteKind rewrite_xdelex(const Rewriting& command) {
   return ids.empty() || (is_acked && ids.size() > 1) ? WriteKind::kWrite : command.become("XDEL", ids);
 }
 
-// --- by name ---
+// --- dispatch by command name ---
 
 template <WriteKind Kind>
 WriteKind always(const Rewriting& /*command*/) {
@@ -253,7 +257,7 @@ constexpr RewriteRule kRewriteRules[] = {
     {"xadd", 5, rewrite_stream_options<true>},
     {"xtrim", 4, rewrite_stream_options<false>},
     {"xdelex", 5, rewrite_xdelex},
-    // It changes only the value's form.
+    // PFDEBUG changes only the value's encoding.
     {"pfdebug", 3, always<WriteKind::kIgnored>},
     {"publish", 3, always<WriteKind::kIgnored>},
     {"spublish", 3, always<WriteKind::kIgnored>},

@@ -1,8 +1,9 @@
-// Translates what Redis 2.8 to 8 and Valkey 7 to 9 write to an append-only file, or send to a replica, into
-// commands that Ringhold executes with the same effect. Pure.
+// Pure functions that translate the writes of Redis 2.8 to 8 and Valkey 7 to 9, from an append-only file or a
+// replication stream, into Ringhold commands with the same effect.
 //
-// These servers pass a command on only if it has changed something, except XADD with IDMP. So its conditions
-// were met, and those that Ringhold lacks (IFNE, FNX), or that would tie keys together (MSETNX), are dropped.
+// These servers propagate a command only if it has changed something, except for XADD with IDMP. A propagated
+// command has therefore met its conditions. The translation drops the conditions that Ringhold lacks (IFNE,
+// FNX), and those that would tie several keys together (MSETNX).
 #pragma once
 
 #include <cstdint>
@@ -18,32 +19,33 @@
 namespace ringhold::transfer {
 
 enum class WriteKind : std::uint8_t {
-  // It is to be executed. The caller deals with SELECT, MULTI, EXEC, FLUSHALL, FLUSHDB, SWAPDB, MOVE, COPY,
-  // RESTORE and scripts; for all others, find_command has a row that is no short form.
+  // A write to execute. The caller must handle SELECT, MULTI, EXEC, FLUSHALL, FLUSHDB, SWAPDB, MOVE, COPY,
+  // RESTORE and scripts itself. For every other command, find_command returns a row that is not a short form.
   kWrite,
-  kIgnored,         // it changes nothing that Ringhold keeps
-  kFieldDeadlines,  // it is a write, to the hash words[1], that needs kLevelOfFieldDeadlines
-  kJson,            // json_writes.h translates it
-  // No single command of Ringhold has its effect: commands of modules, and whatever is malformed.
+  kIgnored,         // The command changes nothing that Ringhold stores.
+  kFieldDeadlines,  // A write to the hash words[1] that needs kLevelOfFieldDeadlines.
+  kJson,            // A JSON write, which json_writes.h translates.
+  // No single Ringhold command has the same effect. This applies to module commands and malformed commands.
   kUnknown,
 };
 
-// `rewritten` is cleared, and stays empty if the words can be used as they are. Relative deadlines count from
-// `now`, except that of RESTORE. Precondition: `words` is not empty.
+// Classifies a command, and stores its translation in `rewritten`. `rewritten` is left empty if `words` can
+// be used unchanged. Relative expiry times are converted using `now`, except in RESTORE. Precondition:
+// `words` is not empty.
 WriteKind rewrite_redis_write(std::span<const std::string_view> words, UnixMs now,
                               std::vector<std::string>& rewritten);
 
-// The commands that a write needs beside that one, which must be executed behind it: XIDMPRECORD for an XADD
-// with IDMP. Precondition: its kind is kWrite.
+// Returns the additional commands that must be executed after the write. Currently this is only the
+// XIDMPRECORD for an XADD with IDMP. Precondition: the command's kind is kWrite.
 std::vector<std::vector<std::string>> further_writes(std::span<const std::string_view> words);
 
 struct ModuleWrite {
-  std::vector<std::string_view> keys;  // none if it is about a search index, whose name is no key
+  std::vector<std::string_view> keys;  // Empty for a command on a search index, whose name is not a key.
   MisfitCause misfit;
 };
 inline constexpr std::string_view kSearchIndexesLeftOut = "search indexes (FT.CREATE) are left out";
 
-// Nullopt unless it is a command of a type that Ringhold does not have.
+// Returns nullopt unless the command belongs to a data type that Ringhold does not have.
 std::optional<ModuleWrite> find_module_write(std::span<const std::string_view> words);
 
 }  // namespace ringhold::transfer

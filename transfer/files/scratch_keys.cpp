@@ -14,17 +14,18 @@ namespace ringhold::transfer {
 
 namespace {
 
-// A stand-in claims this many entries, which is more than XSETID takes. Its last ID has the index of its
-// cause.
+// A placeholder stream has this count of added entries, which is more than XSETID accepts. Its last ID holds
+// the index of its cause.
 constexpr std::uint64_t kStandInMark = std::numeric_limits<std::uint64_t>::max();
-// Causes differ by the names of types and commands. From here on, they are told apart only by their reason.
+// Causes differ in the names of types and commands. Beyond this number, new causes are distinguished only by
+// their reason.
 constexpr std::size_t kMisfitCausesMax = 256;
-// An even number, so that pairs stay together.
+// This must be even, so that pairs stay together.
 constexpr std::size_t kCopiedItemsMax = 1024;
 
 }  // namespace
 
-// Gives the records of one store the numbers that their databases have in the source.
+// Translates the database numbers of one store's records back to the source's numbers.
 class ScratchKeys::Renumbering final : public RecordSink {
  public:
   Renumbering(const ScratchKeys& keys, std::size_t index, RecordSink& sink, const OnProgress& on_progress)
@@ -120,7 +121,7 @@ Result<void> ScratchKeys::add(const Record& record) {
   return {};
 }
 
-// Item by item, as the two keys may be in different stores.
+// Copies item by item, because the two keys may be in different stores.
 Result<bool> ScratchKeys::copy(Key from, Key to, bool replaces) {
   const Result<Store*> source = select(from.database);
   if (!source) return source.error();

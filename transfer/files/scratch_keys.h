@@ -1,10 +1,10 @@
-// ScratchKeys: the keys of a Redis while its append-only file is replayed. Nothing expires here.
+// ScratchKeys: holds the keys of a Redis while its append-only file is replayed. Keys never expire here.
 //
-// A Store has 16 databases, and a Redis any number. So each database of the source is mapped to one of a
-// store, and SWAPDB changes only that map.
+// A Store has 16 selectable databases, but a Redis may have any number. Each source database is therefore
+// mapped to a database in one of several stores, and SWAPDB changes only that mapping.
 //
-// A key that does not fit is there as a stand-in: a stream with marks that no other has. So it is renamed,
-// moved, overwritten and deleted like any key.
+// A key that does not fit is represented by a placeholder, which is a stream with marks that no real stream
+// has. The placeholder can be renamed, moved, overwritten and deleted like any key.
 #pragma once
 
 #include <cstddef>
@@ -20,7 +20,7 @@
 
 namespace ringhold::transfer {
 
-// Each 16 databases take a store, which has about 2 MB of tables.
+// Every 16 databases need another Store, whose tables take about 2 MB.
 inline constexpr std::size_t kScratchDatabasesMax = 1024;
 
 class ScratchKeys {
@@ -32,27 +32,28 @@ class ScratchKeys {
 
   explicit ScratchKeys(UnixMs now) : now_(now) {}
 
-  // Its store, with it selected. Errors: there are more than kScratchDatabasesMax.
+  // Returns the store that holds `database`, with that database selected. Fails if more than
+  // kScratchDatabasesMax databases are in use.
   Result<Store*> select(SourceDatabase database);
   Result<void> swap(SourceDatabase one, SourceDatabase other);
   void flush_all();
 
-  // A first part replaces the key.
+  // Adds a record. The first part of a key replaces any existing value.
   Result<void> add(const Record& record);
-  // False: there is no `from`, or `to` is taken.
+  // Returns false if `from` does not exist, or if `to` exists and `replaces` is false.
   Result<bool> copy(Key from, Key to, bool replaces);
   static void erase(Store& store, std::string_view key, UnixMs now);
 
-  // These two are about the selected database of `store`.
+  // set_misfit() and misfit() use the selected database of `store`.
   void set_misfit(Store& store, std::string_view key, const MisfitCause& cause,
                   UnixMs deadline = kNoDeadline);
   const MisfitCause* misfit(const Store& store, std::string_view key) const;
   bool may_have_misfits() const { return !causes_.empty(); }
 
   std::uint64_t bytes() const;
-  // Looks at every key.
+  // This visits every key.
   std::uint64_t largest_value_bytes() const;
-  // Records and misfits, in an order that depends on nothing but what was done here.
+  // Passes all records and misfits to `sink`. The order depends only on the operations that were performed.
   Result<void> yield(RecordSink& sink, const OnProgress& on_progress) const;
 
  private:
@@ -61,10 +62,10 @@ class ScratchKeys {
 
   UnixMs now_;
   std::vector<std::unique_ptr<Store>> stores_;
-  // For each database in use: 16 times its store's index, and its number there.
+  // For each source database in use: 16 times the index of its store, plus its number in that store.
   std::map<SourceDatabase, std::size_t> places_;
   std::size_t next_place_ = kSelectableDatabases;
-  std::vector<MisfitCause> causes_;  // each once
+  std::vector<MisfitCause> causes_;  // Contains no duplicates.
   std::vector<std::string> items_;
 };
 

@@ -43,13 +43,13 @@ class KeyYielder {
   void count_key() { ++done_; }
 
  private:
-  // Progress is reported after this many bytes; a key and an item count as some more.
+  // Progress is reported after this many bytes of work. Each key and each item counts as some extra bytes.
   static constexpr std::size_t kWorkPerReport = 256 * limits::kKiB;
   static constexpr std::size_t kKeyWork = 256;
   static constexpr std::size_t kItemBytes = 4;
 
   void add(std::string_view item) {
-    // A string's pieces may be cut anywhere.
+    // A string may be split at any byte.
     while (record_.type == ValueType::kString && item.size() > limits::kRecordBytes) {
       add(item.substr(0, limits::kRecordBytes));
       item.remove_prefix(limits::kRecordBytes);
@@ -91,8 +91,8 @@ class KeyYielder {
   std::uint64_t done_ = 0;
   std::size_t work_ = 0;
   Record record_;
-  std::string bytes_;              // of the items of the next record
-  std::vector<std::size_t> ends_;  // of each item in bytes_
+  std::string bytes_;              // The items of the next record, concatenated.
+  std::vector<std::size_t> ends_;  // The end offset of each item in `bytes_`.
   std::vector<std::string_view> items_;
 };
 

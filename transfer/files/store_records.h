@@ -8,8 +8,9 @@
 
 namespace ringhold::transfer {
 
-// Yields the keys of these units that are not due at `now`, by slot and hash order. The parts of a value
-// follow each other. Progress is counted in keys. The store must not change while the sink waits.
+// Yields the keys of the slots and databases in `units` that have not expired at `now`, ordered by slot and
+// hash. The parts of a value are consecutive. Progress is counted in keys. The store must not change while
+// the sink waits.
 Result<void> yield_keys(const Store& store, const SlotSet& units, UnixMs now, RecordSink& sink);
 
 }  // namespace ringhold::transfer
