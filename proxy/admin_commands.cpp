@@ -26,11 +26,12 @@ std::vector<std::string_view> views(const std::vector<std::string>& strings) {
   return {strings.begin(), strings.end()};
 }
 
-// Merges the reports of all workers by going from each to the next, which wakes every thread once.
+// The state of collecting the reports of all workers. It is passed from each worker to the next, which wakes
+// every thread only once.
 struct Gathering {
   ServerNeeds needs;
-  std::vector<Worker*> remaining;                 // the next one is at the end
-  std::function<void(const WorkerReport&)> done;  // called on the loop of the last one
+  std::vector<Worker*> remaining;                 // The next worker is at the end.
+  std::function<void(const WorkerReport&)> done;  // Called on the last worker's loop.
   std::optional<WorkerReport> merged;
 };
 
@@ -51,18 +52,19 @@ void gather(const std::shared_ptr<Gathering>& gathering) {
   });
 }
 
-// METRICS has no row among the commands that both kinds of process answer alike.
+// METRICS is a special case, because it is not among the commands that proxies and data servers share.
 ServerNeeds needs_of(const CommandRow& row) {
   return row.id == CommandId::kMetrics ? ServerNeeds{.stats = true} : server_command_needs(row);
 }
 
-// Whether the reply has statistics of the cluster's keys, which must include every write acknowledged so far.
+// Returns true if the reply contains statistics of the cluster's keys. These must include every write
+// acknowledged so far.
 bool shows_keys(const CommandRow& row, std::span<const std::string_view> args) {
   if (row.id == CommandId::kInfo) return info_shows_keys(args.subspan(1));
   return row.id == CommandId::kClusterStatus || row.id == CommandId::kMemoryStats;
 }
 
-// The section of INFO that has the age of the newest backup, if it is asked for by name.
+// Returns true if INFO explicitly asks for the section that shows the age of the newest backup.
 bool shows_backup(const CommandRow& row, std::span<const std::string_view> args) {
   const auto is_ours = [](std::string_view section) { return equals_ignore_case(section, "ringhold"); };
   return row.id == CommandId::kInfo && std::any_of(args.begin(), args.end(), is_ours);
@@ -131,7 +133,7 @@ void ProxyAdminCommands::execute(const CommandRow& row, Args args) {
 void ProxyAdminCommands::answer_events(const CommandRow& row, Args args) {
   const Result<events::EventQuery> query = events::parse_event_query(args, client_);
   if (!query) return replies_.error(query.error().message);
-  replies_.hold();  // one at a time: a reply may be long
+  replies_.hold();  // Allow one request at a time, because the reply may be long.
   const auto answer_with = [this, asked = question(row, args)](const std::string& json) {
     ByteBuffer out;
     ReplyWriter(out, client_.version).bulk(json);
@@ -155,7 +157,8 @@ ClusterCommandContext ProxyAdminCommands::cluster_context(const CommandRow& row,
   return {row, args, writer, worker_.topology().get(), true, worker_.host().facts().advertise};
 }
 
-// The shard of MEMBER ... [SHARD] ADDRESS. Null if an error has been written as the reply.
+// Returns the shard that MEMBER ... [SHARD] ADDRESS refers to. On an error, writes the error reply and
+// returns null.
 const Shard* ProxyAdminCommands::shard_meant(Args args) {
   const TopologyPtr& topology = worker_.topology();
   const Shard* shard = nullptr;
@@ -208,7 +211,7 @@ void ProxyAdminCommands::answer(const Question& asked, std::string_view reply) {
 }
 
 void ProxyAdminCommands::ask_for_status(const Question& asked) {
-  replies_.hold();  // unauthenticated clients may ask READY: one such request of a client at a time
+  replies_.hold();  // Allow one request at a time, because unauthenticated clients may send READY.
   const auto answer_with = [this, asked](const ClusterStatus& status) {
     auto whole = std::make_shared<ClusterStatus>(status);
     whole->tenants = tenant_statuses(worker_.users(), worker_.topology().get(), status.shards,
@@ -261,7 +264,7 @@ ClusterStatus ProxyAdminCommands::with_failovers(ClusterStatus status) const {
 void ProxyAdminCommands::gather_and_answer(const Question& asked) {
   const ServerNeeds needs = needs_of(asked.row);
   if (needs.none()) return answer_about_process(asked, worker_.report(needs));
-  replies_.hold();  // what the command changes is in force before this client's next command
+  replies_.hold();  // The command's changes must take effect before this client's next command.
   std::vector<Worker*> workers = {&worker_};
   for (const auto& worker : worker_.host().workers()) {
     if (worker.get() != &worker_) workers.push_back(worker.get());
@@ -301,7 +304,7 @@ void ProxyAdminCommands::answer_about_process(const Question& asked, const Worke
     add_archive_info(extra, archive_of(shards), std::any_of(shards.begin(), shards.end(), has_job));
   }
   worker_.host().wait_watch().add_info(extra);
-  StoreFigures store = worker_.host().cluster_figures();  // the proxy has no keys of its own
+  StoreFigures store = worker_.host().cluster_figures();  // The proxy has no keys of its own.
   const ScriptTexts::Figures scripts = worker_.host().scripts().figures(client_.tenant_id);
   store.scripts = scripts.count;
   store.script_bytes = scripts.bytes;
@@ -334,7 +337,7 @@ void ProxyAdminCommands::answer_about_process(const Question& asked, const Worke
                                process,   worker_.config(), worker_.users()};
   execute_server_command(context);
   if (context.effects.reset_stats) worker_.host().reset_cluster_figures();
-  const auto effects = std::make_shared<const ServerEffects>(context.effects);  // read by every worker
+  const auto effects = std::make_shared<const ServerEffects>(context.effects);  // Every worker reads this.
   for (const auto& worker : worker_.host().workers()) {
     if (worker.get() == &worker_) {
       worker->apply(*effects);
@@ -346,8 +349,8 @@ void ProxyAdminCommands::answer_about_process(const Question& asked, const Worke
   if (!configure_shards(asked, context.effects.config_changes)) answer(asked, out.view());
 }
 
-// Sends leader-zones to all replicas, and then the other changes to the leaders. False if it is not among
-// them.
+// Sends leader-zones to all replicas, and then sends the other changes to the leaders. Returns false, and
+// does nothing, if leader-zones is not among the changes.
 bool ProxyAdminCommands::configure_leader_zones(const Question& asked,
                                                 const std::vector<ConfigPair>& changes) {
   const auto zones = std::ranges::find_if(changes, [](const ConfigPair& change) {
@@ -368,7 +371,8 @@ bool ProxyAdminCommands::configure_leader_zones(const Question& asked,
   return true;
 }
 
-// Sends the changes of CONFIG SET that concern data servers, which then answer. False if there are none.
+// Sends the changes of CONFIG SET that concern data servers, whose answer becomes the reply. Returns false if
+// there are no such changes.
 bool ProxyAdminCommands::configure_shards(const Question& asked, const std::vector<ConfigPair>& changes) {
   const CommandRow& row = command_row(CommandId::kSetParameters);
   const std::size_t shards = worker_.topology() == nullptr ? 1 : worker_.topology()->shards.size();

@@ -1,6 +1,6 @@
-// ProxyAdminCommands: one client's commands about the proxy and the cluster (INFO, CONFIG, CLUSTER, MEMBER,
-// …). Most need the control loop or the other workers, and are answered when those have replied. Owned by the
-// client's session.
+// ProxyAdminCommands: executes one client's commands about the proxy and the cluster, such as INFO, CONFIG,
+// CLUSTER and MEMBER. Most of them need data from the control loop or the other workers, and are answered
+// when those have replied. The client's session owns the object.
 #pragma once
 
 #include "cluster/admin/cluster_commands.h"
@@ -27,7 +27,7 @@ class ProxyAdminCommands {
     const CommandRow& row;
     std::vector<std::string> args;
     Ticket ticket;
-    std::shared_ptr<const ClusterStatus> status;  // the control loop's answer; shared by all workers
+    std::shared_ptr<const ClusterStatus> status;  // The control loop's answer, which all workers share.
   };
   Question question(const CommandRow& row, Args args) {
     return {row, {args.begin(), args.end()}, replies_.defer(), nullptr};
@@ -39,7 +39,7 @@ class ProxyAdminCommands {
   void ask_shard_leader(const CommandRow& row, Args args);
   void change(const Question& asked, const ClusterChange& change);
   void answer_events(const CommandRow& row, Args args);
-  // Gets the cluster's status from the control loop, then answers.
+  // Answers READY. For the scope of the whole cluster, it first gets the status from the control loop.
   void answer_ready(const CommandRow& row, Args args);
   void ask_for_status(const Question& asked);
   void answer_status(const Question& asked);

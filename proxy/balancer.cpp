@@ -26,7 +26,7 @@ void Balancer::start(const std::string& text, std::vector<ShardStatus> shards, F
 
 Result<ServersFile> Balancer::file_to_balance(const std::string& text) const {
   if (text.empty()) {
-    // Applying the result would overwrite that edit.
+    // Applying the result would overwrite the pending edit.
     if (reconciler_.pending())
       return Error{
           "servers.json has an edit that is not applied: finish it, or take it back; see `ringhold status`"};
@@ -38,7 +38,7 @@ Result<ServersFile> Balancer::file_to_balance(const std::string& text) const {
   if (file) file = resolve_short_form(*basis_, *file);
   if (!file) return file;
   if (std::string why = why_revision_refused(*basis_, *file); !why.empty()) return Error{std::move(why)};
-  // A file that equals the running list lacks no edit, whatever its epoch.
+  // A file that equals the running configuration is up to date, whatever its epoch says.
   if (file->epoch && describe_difference(basis_->specs(), file->servers).empty())
     file->epoch = basis_->version.epoch.value;
   return file;

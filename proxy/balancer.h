@@ -1,6 +1,7 @@
-// Balancer: answers CLUSTER BALANCE. It runs a WeightSearch, one step per loop turn, and changes nothing.
+// Balancer: answers CLUSTER BALANCE. It runs a WeightSearch, one step in each loop turn, and does not change
+// the cluster.
 //
-// Owned by Control, on its loop.
+// Control owns it, and it runs on the control loop.
 #pragma once
 
 #include <optional>
@@ -15,11 +16,12 @@ namespace ringhold {
 
 class Balancer {
  public:
-  // The references outlive it.
+  // The arguments must outlive this object.
   Balancer(Scheduler& scheduler, const control::Reconciler& reconciler, const TopologyHolder& topology);
 
-  // `text` is a servers.json, or empty for the running list. `shards` are the reports for the current
-  // topology. `done` is called once, perhaps at once. While a search runs, others get TRYAGAIN.
+  // Starts a search. `text` is the content of a servers.json, or empty to use the running configuration.
+  // `shards` holds the shards' reports for the current topology. `done` is called exactly once, possibly
+  // before this function returns. While a search runs, further requests get TRYAGAIN.
   void start(const std::string& text, std::vector<ShardStatus> shards, FileEdits::Done done);
 
  private:
@@ -30,7 +32,7 @@ class Balancer {
   Scheduler& scheduler_;
   const control::Reconciler& reconciler_;
   const TopologyHolder& topology_;
-  // Of the search that runs.
+  // The following fields are the state of the running search.
   TopologyPtr basis_;
   std::vector<ShardStatus> shards_;
   std::optional<WeightSearch> search_;

@@ -1,4 +1,5 @@
-// Moves leaders: to their zones and to spread them (cluster/control/leaders.h), and for CLUSTER DRAIN.
+// The part of Control that transfers leadership: to preferred zones, to spread leaders evenly
+// (cluster/control/leaders.h), and for CLUSTER DRAIN.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -13,7 +14,9 @@ namespace ringhold {
 
 namespace {
 
-// A drain must end even if all disks are full, since that is how they get replaced.
+// Returns true if the leader is being drained and no healthy replica can take over. A replica with a full
+// disk may then lead, because a drain must finish even if all disks are full: draining is how they get
+// replaced.
 bool is_drain_without_successor(const std::vector<ReplicaStatus>& replicas) {
   const auto is_drained_leader = [](const ReplicaStatus& one) {
     return one.role == "leader" && one.is_draining;
@@ -34,7 +37,7 @@ control::ShardCandidates Control::candidates_of(const Shard& shard) const {
   for (std::size_t k = 0; k < replicas.size(); ++k) {
     const ReplicaStatus& replica = replicas[k];
     const Server& server = servers_.at(shard.replicas[k]);
-    // A server that hangs keeps its link for a while.
+    // The link to a hung server stays up for a while, so also check when the server was last heard from.
     const bool is_up = replica.state == "up" && server.pong &&
                        world_.clock.turn_time() - server.link->heard_at() < limits::kDeadAfter;
     candidates.replicas.push_back({shard.replicas[k], replica.machine, replica.zone, is_up,
@@ -91,8 +94,8 @@ void Control::record_away_leaders(const std::vector<control::ShardCandidates>& s
   }
 }
 
-// A server that is down keeps its list, so that the zones can be changed while one of them is lost. The
-// status warns of the difference when it is back.
+// Servers that are down are skipped and keep their old list, so that the zones can be changed while a zone is
+// lost. When such a server is back, the status warns of the difference.
 void Control::set_leader_zones(const std::string& text, ChangeDone done) {
   const Result<LeaderZones> zones = LeaderZones::parse(text);
   if (!zones) return done(zones.error());
@@ -113,8 +116,8 @@ void Control::set_leader_zones(const std::string& text, ChangeDone done) {
   refresh_figures([done = std::move(done)] { done(std::string("OK")); });
 }
 
-// The verdict goes by reports that are newer than the marks. So of two drains that together would take a
-// majority, at least one sees the other.
+// The answer is based on reports that were made after the servers were marked as draining. So if two
+// concurrent drains would together remove a majority, at least one of them sees the other.
 void Control::drain(const ClusterChange& change, ChangeDone done) {
   const bool drains = change.command == CommandId::kClusterDrain;
   const ClusterStatus before = status();

@@ -1,5 +1,5 @@
-// What the proxy knows of the shards' members, which differ from the topology's replicas during a change. It
-// is only shown to operators: no decision of the reconciler depends on it.
+// The part of Control that tracks each shard's Raft members, which differ from the topology's replicas during
+// a change. This information is only shown to operators. No decision of the reconciler depends on it.
 #include <algorithm>
 #include <utility>
 
@@ -26,7 +26,8 @@ std::vector<Address> Control::leaving_members(const Shard& shard) const {
   const auto known = members_.find(shard.id);
   if (known == members_.end()) return leaving;
   for (const MemberFigures& member : known->second.members) {
-    // A replica that has moved is listed under its new address before its shard knows that.
+    // A replica that has moved is listed under its new address before its shard knows of the move, so also
+    // compare the replica's id.
     const auto is_it = [&](const Address& address) {
       const control::ServerFacts* server = find(reconciler_.servers(), address);
       return address.text() == member.address ||

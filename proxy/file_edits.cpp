@@ -13,10 +13,11 @@ namespace ringhold {
 
 namespace {
 
-// How often the first edit looks at the reconciler.
+// The interval at which the current edit polls the reconciler.
 constexpr std::chrono::milliseconds kEditLookPause{10};
 
-// A copy of what CLUSTER SHOW printed may lack edits that were made at this very proxy, unlike its own file.
+// Returns an error if the file is an outdated copy of CLUSTER SHOW's output. Unlike the proxy's own file,
+// such a copy may lack edits that were made at this same proxy.
 std::string why_outdated(const Topology& running, const ServersFile& copy) {
   if (copy.revision || !copy.epoch || *copy.epoch >= running.edited_at().epoch.value) return {};
   const std::vector<std::string> difference = describe_difference(running.specs(), copy.servers);
@@ -65,7 +66,7 @@ void FileEdits::begin_command(Edit& edit) {
     return refuse(harmless.error());
   const std::string text = format_servers_file(edit.wanted);
   if (const Result<ServersFile> parsed = parse_servers_file(text); !parsed) return refuse(parsed.error());
-  // If it adds to an edit that waits, beginning again or putting the file back would drop that one.
+  // If this edit builds on a pending edit, retrying or restoring the file would drop the pending edit.
   const bool is_alone = !reconciler_.has_unsettled_edit();
   file_.save(text, control::Origin::kCommand, [this, &edit, is_alone](const Result<void>& saved) {
     if (!saved) return finish(saved.error());
@@ -89,7 +90,8 @@ void FileEdits::begin_apply(Edit& edit) {
   }
   edit.wanted = std::move(*file);
   file_.save(edit.change.text, control::Origin::kConfirmed, [this, &edit](const Result<void>& saved) {
-    // The revision keeps the older file, and any that are on their way here, from undoing it.
+    // A file with a revision is applied even if it cannot be saved. The revision keeps the older file, and
+    // any older copy that arrives later, from undoing the edit.
     if (!saved && !edit.wanted.revision) return finish(saved.error());
     if (!saved) give_(edit.wanted);
     edit.has_written = saved.ok();
@@ -110,7 +112,7 @@ void FileEdits::judge(Edit& edit) {
     if (is_late) finish(fmt::format("{} {}", kEditPending, pending ? pending->note : "being applied"));
     return;
   }
-  // Then the reconciler's verdict is about another content.
+  // The file has changed again, so the reconciler's verdict is about different content.
   if (file_.reports() != edit.reports) {
     if (is_in_effect(edit)) return finish(std::string("OK"));
     return finish(Error{"servers.json was changed again meanwhile; see `ringhold cluster show`"});
@@ -131,7 +133,7 @@ bool FileEdits::is_in_effect(const Edit& edit) const {
   return resolved && describe_difference(running().specs(), resolved->servers).empty();
 }
 
-// A command that fails leaves no refused edit in the file.
+// Fails the current edit, and restores the file so that it does not keep the refused edit.
 void FileEdits::refuse(const Error& why) {
   const Edit& edit = edits_.front();
   if (!edit.has_written || file_.reports() != edit.reports) return finish(why);

@@ -1,12 +1,12 @@
-// FileEdits: carries out the commands that edit servers.json (CLUSTER ADD, REMOVE and APPLY, MEMBER ADD and
-// REMOVE), one after the other, and answers each when the cluster has decided.
+// FileEdits: executes the commands that edit servers.json (CLUSTER ADD, REMOVE and APPLY, and MEMBER ADD and
+// REMOVE) one at a time. Each command is answered when the cluster has applied or refused the edit.
 //
 //   queued ─▶ saved ─┬─ applied ──────────────────────────▶ OK
 //      ▲             ├─ undecided for some seconds ───────▶ PENDING; the edit stays in the file
 //      │             ├─ refused ─▶ the file is put back ──▶ an error
 //      └─────────────┴─ overtaken by another proxy's edit: an ADD or REMOVE begins again from that one
 //
-// Owned by Control, on its loop.
+// Control owns the object, and it runs on the control loop.
 #pragma once
 
 #include <cstdint>
@@ -27,11 +27,13 @@ namespace ringhold {
 class FileEdits {
  public:
   using Done = std::function<void(const Result<std::string>&)>;
-  // The references outlive it. `give` hands the reconciler a content that could not be saved.
+  // The referenced objects must outlive this object. `give` passes content directly to the reconciler if it
+  // could not be saved to the file.
   FileEdits(const World& world, ServersFileKeeper& file, const control::Reconciler& reconciler,
             const TopologyHolder& topology, std::function<void(const ServersFile&)> give);
 
-  // Precondition: a topology is known. `done` is called once, perhaps at once.
+  // Queues an edit. `done` is called exactly once, possibly before this function returns. Precondition: a
+  // topology is known.
   void add(ClusterChange change, Done done);
 
  private:
@@ -39,9 +41,9 @@ class FileEdits {
     ClusterChange change;
     Done done;
     MonoTime deadline{};
-    bool is_handed_over = false;  // the reconciler has it
-    bool has_written = false;     // the file has a content that only this command has asked for
-    std::uint64_t reports = 0;    // of the file, when it was handed over
+    bool is_handed_over = false;  // True once the reconciler has the edit.
+    bool has_written = false;     // True if the file's content was written for this command alone.
+    std::uint64_t reports = 0;    // ServersFileKeeper::reports() when the edit was handed over.
     std::vector<ShardSpec> running_before = {};
     ServersFile wanted = {};
   };
@@ -61,7 +63,7 @@ class FileEdits {
   const control::Reconciler& reconciler_;
   const TopologyHolder& topology_;
   std::function<void(const ServersFile&)> give_;
-  std::deque<Edit> edits_;  // the first is being carried out
+  std::deque<Edit> edits_;  // The first edit is the one in progress.
   std::unique_ptr<Timer> timer_;
 };
 

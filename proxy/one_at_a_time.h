@@ -1,4 +1,5 @@
-// OneAtATime: runs tasks that go from loop to loop one after the other. Thread-safe.
+// OneAtATime: runs asynchronous tasks one after another, even if they move between event loops. It is
+// thread-safe.
 #pragma once
 
 #include <deque>
@@ -10,7 +11,8 @@ namespace ringhold {
 
 class OneAtATime {
  public:
-  // Calls `begin` now, or on the thread that ends the task before it. Each task must call end() once.
+  // Calls `begin` now, or later on the thread that ends the previous task. Each task must call end() exactly
+  // once.
   void add(std::function<void()> begin) {
     {
       const std::scoped_lock lock(mutex_);

@@ -1,7 +1,8 @@
-// ProxyEvents: a proxy's part in the cluster's events (cluster/events/README.md). It records what its clients
-// do and what it sees of servers and topologies, and passes events from each data server to all others.
+// ProxyEvents: the proxy's part in the cluster's event log (cluster/events/README.md). It records what the
+// proxy's clients do, and the changes of servers and topologies that the proxy observes. It also forwards
+// events from each data server to all others.
 //
-// Owned by Control, on the control loop. The functions of EventSink are for the workers' threads.
+// Control owns it, and it runs on the control loop. The workers' threads may call the EventSink functions.
 #pragma once
 
 #include <span>
@@ -23,18 +24,18 @@ class ProxyEvents final : public EventSink {
 
   void on_link_up(PeerLink& link);
   void on_link_down(const PeerLink& link);
-  // The link's server is no longer wanted.
+  // Called when the proxy no longer needs the link's server.
   void forget(const PeerLink& link) { exchange_.remove(&link); }
   void on_message(const PeerLink& link, const EventsMessage& message);
-  // Call it at intervals, with the links to all servers.
+  // Call this periodically with the links to all servers.
   void review(std::span<const PeerLink* const> links);
   void on_topology_changed(const Topology& before);
-  // Why the edit of servers.json is refused at present; empty if none is.
+  // `why` is the reason why the edit of servers.json is currently refused, or empty if no edit is refused.
   void on_refusal(const std::string& why);
   void send_now() { exchange_.send_now(); }
 
  private:
-  // Tells the watch, if the topology lists the server.
+  // Notifies watch_ if the topology lists the link's server.
   void on_link_changed(const PeerLink& link);
 
   World world_;

@@ -1,5 +1,5 @@
-// The flags of a proxy beyond those of every server. ringhold-proxy has them, and so does
-// ringhold-dataserver for its --proxy.
+// The command-line flags that a proxy has in addition to those of every server. They are used by
+// ringhold-proxy, and by ringhold-dataserver with --proxy.
 #pragma once
 
 #include <chrono>
@@ -16,14 +16,15 @@ namespace ringhold {
 struct ProxyFlags {
   std::optional<Address> one_redis;
   SentinelOptions sentinel;
-  std::string sentinel_peers;  // read into `sentinel`
+  std::string sentinel_peers;  // complete() parses this into `sentinel`.
   std::string servers = "cluster/servers.json";
   std::uint32_t conns = 10;
   std::string stop_delay = "0s";
 };
 
 void declare(CommandLine& line, ProxyFlags& flags);
-// The options that declare() adds, for rows of OptionUse: those that need --sentinel, and the others.
+// The names of the options that declare() adds, for OptionUse rows. The first list holds the options that
+// need --sentinel, and the second holds the rest.
 inline constexpr std::string_view kSentinelFlagNames =
     "sentinel-name sentinel-master sentinel-replica sentinel-peers";
 inline constexpr std::string_view kProxyFlagNames = "one-redis sentinel servers conns stop-delay";
@@ -31,7 +32,8 @@ inline constexpr std::string_view kProxyFlagNames = "one-redis sentinel servers 
 // Checks combinations of flags, and reads --sentinel-peers. Errors are usage errors.
 Result<void> complete(ProxyFlags& flags);
 
-// All options that follow from the flags alone, and the pages. Precondition: complete() has succeeded.
+// Returns the options that follow from the flags alone, including the built-in pages. Precondition:
+// complete() has succeeded.
 ProxyOptions proxy_options_from(const ServerFlags& server, const ProxyFlags& flags);
 
 // A proxy's links to data servers need a certificate with the role node.

@@ -11,11 +11,13 @@ ProxySession::ProxySession(std::uint64_t id, const Address& local, std::unique_p
       worker_(worker),
       cluster_(worker.world().scheduler, worker.router(), client(), replies(), &worker.host().scripts()) {}
 
-// All keys of a whole database are on one shard. While that refuses commands, the proxy answers as it would.
+// All keys of an unsharded database are on one shard. While that shard refuses commands, the proxy gives the
+// same errors as the shard would.
 Refusals ProxySession::refusals() const {
   if (!client().database.is_whole()) return {};
   Refusals refused = worker_.router().refusals(client().database);
-  // A tenant's script ends when the shard sees that a neighbour waits, so the shard has to be asked.
+  // With tenants, the command must reach the shard, because the shard ends a tenant's long script only when
+  // it sees another tenant waiting.
   refused.keys = refused.keys && worker_.users().users().tenants.all().empty();
   return refused;
 }

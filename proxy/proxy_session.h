@@ -1,5 +1,5 @@
-// ProxySession: a client of the proxy. Commands on keys go to their shards through its ClusterClient, and
-// commands about the proxy or the cluster to its ProxyAdminCommands.
+// ProxySession: one client connection of the proxy. Commands on keys go to their shards through its
+// ClusterClient. Commands about the proxy or the cluster go to its ProxyAdminCommands.
 #pragma once
 
 #include "cluster/upstream/cluster_client.h"
@@ -18,7 +18,7 @@ class ProxySession final : public RespSession {
 
  private:
   void execute(const CommandRow& row, Args args) override;
-  // INFO has to show what this client has written before.
+  // INFO waits for the client's earlier commands, because it must reflect their writes.
   bool must_wait(const CommandRow& row) override {
     return row.id == CommandId::kInfo ? !cluster_.idle() : cluster_.must_wait(row);
   }
@@ -36,7 +36,7 @@ class ProxySession final : public RespSession {
 
   Worker& worker_;
   ClusterClient cluster_;
-  std::unique_ptr<ProxyAdminCommands> admin_;  // created on first use
+  std::unique_ptr<ProxyAdminCommands> admin_;  // Created on first use.
 };
 
 }  // namespace ringhold

@@ -17,7 +17,7 @@ namespace {
 
 using SentinelFields = std::vector<std::pair<std::string_view, std::string>>;
 
-// `more` follows the fields that masters, replicas and sentinels all have.
+// Writes the fields that masters, replicas and sentinels have in common, followed by `more`.
 void describe_instance(ReplyWriter& reply, const std::string& name, const Address& address,
                        const std::string& flags, const SentinelFields& more) {
   SentinelFields fields = {{"name", name},
@@ -38,7 +38,7 @@ void describe_instance(ReplyWriter& reply, const std::string& name, const Addres
 void SentinelCommands::execute(const CommandRow* row, Words args, ReplyWriter& reply) {
   if (equals_ignore_case(args[0], "sentinel")) return sentinel(args, reply);
   switch (row != nullptr ? row->id : CommandId::kCount) {
-    case CommandId::kClientTracking:  // some clients ask every server for it; there is no key to track
+    case CommandId::kClientTracking:  // Some clients send this to every server. There are no keys to track.
       return reply.ok();
     case CommandId::kInfo:
       return info(reply);

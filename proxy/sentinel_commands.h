@@ -1,5 +1,5 @@
-// The commands that only a Sentinel answers in this way: SENTINEL, ROLE, INFO, and subscriptions to channels
-// on which nothing is ever published. One object serves one client. It has no way to any key.
+// SentinelCommands: answers commands as a Redis Sentinel would: SENTINEL, ROLE, INFO, and subscriptions, on
+// which nothing is ever published. Each client has its own object, which has no access to keys.
 #pragma once
 
 #include <cstddef>
@@ -16,7 +16,7 @@
 
 namespace ringhold {
 
-// What one Sentinel address tells its clients.
+// The master, replica and other sentinels that one Sentinel address reports to its clients.
 struct SentinelMaster {
   std::string name;
   Address address;
@@ -27,10 +27,11 @@ struct SentinelMaster {
 class SentinelCommands {
  public:
   using Words = std::span<const std::string_view>;
-  // `master` outlives it.
+  // `master` must outlive this object.
   explicit SentinelCommands(const SentinelMaster& master) : master_(master) {}
 
-  // Any other command gets an error. `row` is null if the command table has none for it.
+  // A command that a Sentinel does not support gets an error. `row` is null if the command is not in the
+  // command table.
   void execute(const CommandRow* row, Words args, ReplyWriter& reply);
   std::size_t subscriptions() const { return channels_.size() + patterns_.size(); }
 

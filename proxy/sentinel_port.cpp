@@ -13,7 +13,7 @@ namespace ringhold {
 
 namespace {
 
-// These are answered as at every other address.
+// Returns true for the connection commands that are answered as at every other address.
 bool is_sentinel_handshake(const CommandRow& row) {
   constexpr CommandId kIds[] = {CommandId::kAuth,          CommandId::kClientGetname, CommandId::kClientId,
                                 CommandId::kClientSetinfo, CommandId::kClientSetname, CommandId::kEcho,
@@ -23,7 +23,8 @@ bool is_sentinel_handshake(const CommandRow& row) {
 
 }  // namespace
 
-// Requests wait until the proxy knows which certificates are revoked, and while the client does not read.
+// One client of the Sentinel address. Its requests wait until the proxy knows which certificates are revoked,
+// and also while the client is not reading its replies.
 class SentinelPort::Session final : public StreamHandler {
  public:
   Session(SentinelPort& port, std::uint64_t id, std::unique_ptr<Stream> stream)
@@ -68,7 +69,7 @@ class SentinelPort::Session final : public StreamHandler {
     return port_.users_.patience().has_value() || stream_->unsent() > limits::kOutputHighBytes;
   }
 
-  // False if no further request can be executed now.
+  // Executes one request. Returns false if no further request can be executed now.
   bool execute_next() {
     if (stream_->input().empty()) return false;
     const RequestParser::Status status = parser_.next(stream_->input().view());
@@ -121,7 +122,7 @@ class SentinelPort::Session final : public StreamHandler {
   RequestParser parser_{RequestLimits{.bulk_bytes_max = limits::kUnauthenticatedBulkBytesMax,
                                       .arguments_max = limits::kSentinelSubscriptionsMax + 1,
                                       .request_bytes_max = limits::kInlineBytesMax}};
-  std::unique_ptr<Timer> users_timer_;  // null once the users are known
+  std::unique_ptr<Timer> users_timer_;  // Null once the users are known.
   bool is_closed_ = false;
 };
 

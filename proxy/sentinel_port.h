@@ -1,7 +1,8 @@
-// SentinelPort: an address of --sentinel, and its clients. The first worker owns it, on whose loop it lives.
+// SentinelPort: the listener for a --sentinel address, and its clients. The first worker owns it, and it
+// lives on that worker's loop.
 //
-// Its clients learn only a name and some addresses. So any certificate that is not revoked is enough, as
-// libraries send no password to a Sentinel unless they are told to. Without a certificate, AUTH is needed.
+// Its clients learn only a name and some addresses, and libraries send no password to a Sentinel by default.
+// So any certificate that is not revoked is accepted. A client without a certificate must use AUTH.
 #pragma once
 
 #include <cstdint>
@@ -19,12 +20,12 @@ namespace ringhold {
 
 class SentinelPort final : private AcceptHandler {
  public:
-  // `world` and `users` outlive it.
+  // `world` and `users` must outlive this object.
   SentinelPort(World& world, const UserDirectory& users);
   ~SentinelPort() override;
 
   Result<Address> listen(const Address& address, const ListenOptions& options);
-  // Call it before the loop runs.
+  // Sets the information that clients receive. Call it before the loop runs.
   void announce(SentinelMaster master) { master_ = std::move(master); }
   // Closes the connections of revoked certificates and deleted users.
   void on_users_changed(bool are_first);

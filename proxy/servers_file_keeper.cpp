@@ -43,7 +43,7 @@ void ServersFileKeeper::save(const std::string& text, control::Origin origin, Di
       [this, reports = watch_.reports()] { return watch_.is_as_reported(reports); },
       [this, origin, done = std::move(done)](const Result<void>& saved) {
         world_.scheduler.defer([saver = std::shared_ptr<FileSaver>(std::move(saver_))] {});
-        if (saved.ok()) read(origin);  // the next change starts from this one
+        if (saved.ok()) read(origin);  // The next edit starts from this content.
         done(saved);
       });
 }

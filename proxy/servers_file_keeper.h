@@ -1,7 +1,8 @@
-// ServersFileKeeper: a proxy's servers.json on the disk. It reports each content with where that came from,
-// saves new ones, and keeps the file's basis (cluster/control/file_basis.h) in ".NAME.seen" beside it.
+// ServersFileKeeper: manages a proxy's servers.json on disk. It reports each version of the file together
+// with its origin, and saves new versions. It also stores the file's basis (cluster/control/file_basis.h)
+// next to the file, in ".NAME.seen".
 //
-// Owned by Control, on its loop.
+// Control owns it, and it runs on the control loop.
 #pragma once
 
 #include <cstdint>
@@ -20,23 +21,23 @@ class ServersFileKeeper {
   using OnFile = std::function<void(const Result<ServersFile>& file, control::Origin origin)>;
   ServersFileKeeper(World world, std::string path, OnFile on_file);
 
-  // See ServersWatch.
+  // The next three functions are described in ServersWatch.
   Result<ServersFile> start() { return watch_.start(); }
   void read_if_new() { watch_.read_if_new(); }
   std::uint64_t reports() const { return watch_.reports(); }
   // Reports the file, even if it has not changed.
   void read(control::Origin origin);
-  // Called when the file was saved with the content that it had.
+  // Sets a callback for when the file is saved without a change to its content.
   void on_saved_unchanged(std::function<void()> callback) { watch_.on_saved_unchanged = std::move(callback); }
 
   bool is_saving() const { return saver_ != nullptr; }
-  // Replaces the file, unless somebody else does meanwhile, and reports it before `done` is called.
-  // Precondition: !is_saving().
+  // Replaces the file, unless somebody else changes it in the meantime. The new content is reported before
+  // `done` is called. Precondition: !is_saving().
   void save(const std::string& text, control::Origin origin, DiskDone done);
 
-  // What the last store_basis() of any earlier life has left; empty if there is nothing.
+  // Returns the last value passed to store_basis(), even before a restart, or an empty string.
   const std::string& basis() const { return basis_; }
-  // A folder that cannot be written is no error.
+  // Saves the basis in the background. It is not an error if the directory is read-only.
   void store_basis(std::string basis);
 
  private:
@@ -45,7 +46,7 @@ class ServersFileKeeper {
   World world_;
   std::string path_;
   std::string basis_path_;
-  control::Origin origin_ = control::Origin::kSaved;  // of what the watch reports
+  control::Origin origin_ = control::Origin::kSaved;  // The origin of the next version that watch_ reports.
   ServersWatch watch_;
   std::unique_ptr<FileSaver> saver_;
   std::string basis_;

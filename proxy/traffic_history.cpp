@@ -15,14 +15,14 @@ namespace ringhold {
 
 namespace {
 
-// Null if the counter was reset.
+// Returns the rate as JSON, or "null" if the counter was reset.
 std::string rate_json(std::uint64_t before, std::uint64_t after, std::chrono::duration<double> time) {
   if (after < before || time.count() <= 0) return "null";
   return fmt::format("{:.5g}", static_cast<double>(after - before) / time.count());
 }
 
-// Linear within a bucket, as in dashboard/cluster/prometheus.js, so that the page's own samples continue the
-// line.
+// Interpolates linearly within a bucket, as dashboard/cluster/prometheus.js does, so that the page's own
+// samples continue the same line.
 std::string quantile_json(const LatencyBuckets& before, const LatencyBuckets& after, double quantile) {
   std::uint64_t total = 0;
   for (std::size_t i = 0; i < after.size(); ++i) {

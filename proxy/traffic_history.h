@@ -1,6 +1,7 @@
-// TrafficHistory: the rates and latencies of the last hour, with which the dashboard's charts begin.
+// TrafficHistory: the rates and latencies of the last hour, which fill the dashboard's charts when the page
+// opens.
 //
-// Owned by Proxy. The control loop adds to it, and the workers read it; thread-safe.
+// Proxy owns it. The control loop adds samples and the workers read them, so it is thread-safe.
 #pragma once
 
 #include <cstdint>
@@ -17,11 +18,11 @@ namespace ringhold {
 
 struct ShardCounters {
   Address leader;
-  MonoTime reported_at{};  // when the leader reported `commands`
+  MonoTime reported_at{};  // The time at which the leader reported `commands`.
   std::uint64_t commands = 0;
   std::uint64_t hits = 0;
   std::uint64_t misses = 0;
-  LatencyBuckets latency{};  // as this proxy has seen it
+  LatencyBuckets latency{};  // The latency that this proxy has measured.
 };
 
 class TrafficHistory {
@@ -30,12 +31,13 @@ class TrafficHistory {
 
   // Adds a sample of what has happened since the last call. `stats` is the sum over all workers.
   void add(MonoTime now, const ServerStats& stats, Shards shards);
-  // The oldest sample first. Latencies are in seconds, rates per second, and unknown figures null:
+  // Returns the samples, oldest first. Latencies are in seconds, rates are per second, and unknown values are
+  // null:
   // [{"age_ms", "p50", "p99", "received", "sent", "shards": [[name, ops, hits, misses, p50, p99], ...]}, ...]
   std::string json(MonoTime now) const;
 
  private:
-  // Without monitoring commands.
+  // The totals at one time. They exclude monitoring commands.
   struct Counters {
     MonoTime at;
     std::uint64_t received = 0;
@@ -45,7 +47,7 @@ class TrafficHistory {
   };
   struct Sample {
     MonoTime at;
-    std::string fields;  // JSON already, so that a reply only copies it
+    std::string fields;  // Already formatted as JSON, so that a reply only copies it.
   };
   static std::string fields_between(const Counters& before, const Counters& after);
 

@@ -17,14 +17,15 @@ std::string why_no_longer_allowed(const ClientState& client, const CommandRow& r
       (client.role < row.role && !has_tenant))
     return "NOPERM this connection has lost its rights; the command was not executed";
   if (client.rules == nullptr) return {};
-  // Scripts, transactions and REST carry what the earlier rules allowed.
+  // Scripts, transactions and REST commands embed decisions that were made under the old rules, so the client
+  // must send them again.
   if (row.has(kInternal) || row.group == CommandGroup::kHttp)
     return "TRYAGAIN the rules of this user have changed; the command was not executed";
   const acl::Denial denial = client.rules->check({row, args, client.number_of(database)});
   return denial ? denial.error(printable(client.user)) : std::string();
 }
 
-// Commands about the process do not wait: they tell why there is no topology.
+// Commands about the process do not wait, because operators use them to find out why there is no topology.
 bool ClientAccess::lacks_users_for(const CommandRow& row, Args args) const {
   if (!awaits_users_ || broken(Bug::kAdmittedBeforeTopology)) return false;
   if (client_.tenant != nullptr) return true;
@@ -83,7 +84,8 @@ std::string ClientAccess::why_refused(const CommandRow& row, Args args, Database
     client_.close_after_reply = true;
     return "NOPERM this certificate has been revoked";
   }
-  // The shard executes its part of a transaction first, in the database of the present tenant.
+  // AUTH could change the tenant, but the shard executes its part of the transaction first, in the current
+  // tenant's database.
   if (row.id == CommandId::kAuth && is_in_transaction && !environment_.users.users().tenants.all().empty())
     return "ERR Command not allowed inside a transaction";
   if (row.has(kNoAuth)) return {};

@@ -1,5 +1,5 @@
-// ClientAccess: whether one client may use a command, by its role and its user's rules. It records refusals.
-// Owned by the client's RequestRunner.
+// ClientAccess: decides whether one client may use a command, based on its role and its user's rules, and
+// records refusals. The client's RequestRunner owns it.
 #pragma once
 
 #include <string>
@@ -9,8 +9,9 @@
 
 namespace ringhold {
 
-// For a command that was allowed when its client sent it, and has not been executed: the error if the rights
-// that the client has now do not cover it; else empty. `row` may be an internal one.
+// Rechecks a command that was allowed when the client sent it, but has not been executed yet. Returns an
+// error if the client's current rights do not cover the command, and otherwise an empty string. `row` may be
+// an internal command.
 std::string why_no_longer_allowed(const ClientState& client, const CommandRow& row, Args args,
                                   Database database);
 
@@ -22,27 +23,30 @@ class ClientAccess {
         replies_(replies),
         awaits_users_(environment.users.patience().has_value()) {}
 
-  // For a command on keys in its full form. If this is false, why_refused() decides.
+  // A fast check for a command on keys that is not a short form. If it returns false, the caller must ask
+  // why_refused().
   bool is_plainly_allowed(const CommandRow& row, Args args) const {
     if (client_.role == Role::kNone || client_.role < row.role || awaits_users_ || client_.tenant != nullptr)
       return false;
     return client_.rules == nullptr || do_rules_allow(row, args);
   }
-  // The same for any command, without a record.
+  // Returns true if the client may use the command. Unlike why_refused(), it does not record a refusal.
   bool is_allowed(const CommandRow& row, Args args) const {
     return client_.role != Role::kNone && has_role_for(row) && !check(row, args, client_.database);
   }
-  // The error for a command in its full form; empty if it is allowed.
+  // Returns the error for a command and records the refusal, or returns an empty string if the command is
+  // allowed. Short forms must already be expanded.
   std::string why_refused(const CommandRow& row, Args args, Database database, bool is_in_transaction);
 
-  // Whether the command waits for the process's first users. The session is resumed when it has waited too
-  // long; then why_refused() has an error for it, and for the commands that have come behind it.
+  // Returns true if the command must wait until the process has received its first set of users. If the wait
+  // times out, the session is resumed, and why_refused() returns an error for this command and for those
+  // queued behind it.
   bool must_wait(const CommandRow& row, Args args);
   void on_users_changed();
 
  private:
   bool do_rules_allow(const CommandRow& row, Args args) const;
-  // What a tenant may use is confined to it, and needs no role.
+  // A tenant's client needs no role, because all commands that it may use are confined to the tenant.
   bool has_role_for(const CommandRow& row) const {
     return client_.role >= row.role || client_.tenant != nullptr;
   }
@@ -54,7 +58,7 @@ class ClientAccess {
   ReplyStream& replies_;
   bool awaits_users_;
   bool is_overdue_ = false;
-  std::unique_ptr<Timer> timer_;  // null until a command has waited
+  std::unique_ptr<Timer> timer_;  // Null until a command has had to wait.
 };
 
 }  // namespace ringhold

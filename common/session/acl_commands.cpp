@@ -1,4 +1,5 @@
-// The subcommands of ACL that change no user. The others are executed by cluster/users/user_keeper.h.
+// The ACL subcommands that do not change users. The other subcommands are executed by
+// cluster/users/user_keeper.h.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -17,7 +18,8 @@ void reply_texts(ReplyWriter& reply, const Texts& texts) {
   for (const auto& text : texts) reply.bulk(text);
 }
 
-// The line of each user, by name. Those of the password file have salted hashes, which no rule can express.
+// Returns each user's line for ACL LIST, by name. Users from the password file have salted hashes, which no
+// rule can express.
 std::map<std::string, std::string> user_lines(const UserDirectory& directory) {
   std::map<std::string, std::string> lines;
   for (const auto& [name, role] : directory.local_users().users()) {
@@ -45,7 +47,7 @@ void list_tenants(ConnectionContext& context) {
   reply_texts(context.reply, lines);
 }
 
-// Names and values in turn.
+// Returns alternating field names and values.
 std::vector<std::string> selector_fields(const acl::Selector& selector) {
   std::vector<std::string> fields = {"commands", selector.commands_text(), "keys", selector.keys_text(),
                                      "channels", selector.channels_text()};

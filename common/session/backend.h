@@ -20,61 +20,68 @@ using Args = std::span<const std::string_view>;
 class SubscriptionHandler {
  public:
   virtual ~SubscriptionHandler() = default;
-  // Called once after subscribing: the client receives all later messages, or `error` is a complete reply.
-  // Called once more after unsubscribing, without an error: the reachable shards have dropped the client.
+  // Called once after subscribing. If `error` is empty, the client receives all later messages. Otherwise
+  // `error` is a complete error reply. It is called again after unsubscribing, without an error, when all
+  // reachable shards have dropped the subscription.
   virtual void on_subscription_changed(std::uint64_t id, std::string_view error) = 0;
   virtual void on_subscription_message(std::uint64_t id, std::string_view channel, std::string_view text) = 0;
-  // Messages may be missed from now on, or have been until now.
+  // Called at the start and at the end of a period in which messages may be missed.
   virtual void on_subscription_gap(std::uint64_t /*id*/) {}
-  // Some process has had no memory for the subscription, or for one of its messages.
+  // Called when a process has no memory for the subscription or for one of its messages.
   virtual void on_subscription_lost() = 0;
 };
 
-// One client's blocked command and subscriptions at the shards. Callbacks may run before a call returns.
+// Manages one client's blocked command and subscriptions at the shards. Callbacks may run before a call
+// returns.
 class Upstream {
  public:
   virtual ~Upstream() = default;
-  // Has the blocked command answered now, with what it has got or with nil.
+  // Ends the blocked command now. It is answered with the data that it has received, or with nil.
   virtual void end_wait(Ticket ticket) = 0;
-  // The same for a client that may have gone: it takes nothing more, where that can still be prevented.
+  // Like end_wait(), for a client that may have disconnected. The command pops nothing more, if that can
+  // still be prevented.
   virtual void leave_wait(Ticket ticket) { end_wait(ticket); }
-  // Puts back what a blocking command has popped, by its reply, and calls `done`. False, without a call, if
-  // it has popped nothing.
+  // Puts back the elements that a blocking command has popped according to its `reply`, and then calls
+  // `done`. If the command popped nothing, returns false and does not call `done`.
   virtual bool put_back(Args command, std::string_view reply, const std::function<void()>& done) = 0;
-  // `handler` is the same in all calls.
+  // All calls must pass the same `handler`.
   virtual void subscribe(std::uint64_t id, ChannelKind kind, std::string_view name,
                          SubscriptionHandler& handler) = 0;
   virtual void unsubscribe(std::uint64_t id, SubscriptionHandler& handler) = 0;
-  // The same for a feed. Each kind has a handler, and ids, of its own.
+  // Like subscribe() and unsubscribe(), for the feeds of MONITOR and BCAST tracking. Each kind of feed has
+  // its own handler and its own ids.
   virtual void open_feed(std::uint64_t id, ChannelKind kind, std::string_view name,
                          SubscriptionHandler& handler) = 0;
   virtual void close_feed(std::uint64_t id, ChannelKind kind) = 0;
   virtual TrackedKeys& tracked_keys() = 0;
-  // An upper bound of the memory that subscribing to these names, or opening such feeds, takes.
+  // Returns an upper bound on the memory needed to subscribe to these names, or to open feeds for them.
   virtual std::size_t bytes_to_subscribe(ChannelKind /*kind*/, Args /*names*/) const { return 0; }
-  // The same of all that it has subscribed to.
+  // Returns an upper bound on the memory of all current subscriptions and feeds.
   virtual std::size_t subscribed_bytes() const { return 0; }
 };
 
 class SessionBackend {
  public:
   virtual ~SessionBackend() = default;
-  // Executes a command of any routing except kConnection, and writes or defers exactly one reply
-  // (ReplyStream). `args` are valid only during the call.
+  // Executes a command with any routing except kConnection. It must write or defer exactly one reply (see
+  // ReplyStream). `args` is valid only during the call.
   virtual void execute(const CommandRow& row, Args args) = 0;
-  // Whether the command must stay in the input, with all later ones, until RespSession::resume().
+  // Returns true if this command and all later ones must stay in the input until RespSession::resume().
   virtual bool must_wait(const CommandRow& /*row*/) { return false; }
-  // The error that keeps a command from being queued, and aborts its transaction; empty if there is none.
+  // Returns an error if the command cannot be queued in a transaction, which aborts the transaction.
+  // Otherwise returns an empty string.
   virtual std::string_view why_not_queued(const CommandRow& /*row*/, Args /*args*/) { return {}; }
-  // Whether keys of this database may be on different shards.
+  // Returns true if keys of this database may be on different shards.
   virtual bool is_sharded(Database /*database*/) const { return false; }
-  // Whether keys of several slots must be refused together, as a client that knows Redis Cluster expects.
+  // Returns true if a command with keys in several slots must be refused, as a Redis Cluster client expects.
   virtual bool refuses_several_slots() const { return false; }
-  // Whether a script keeps the selected database busy for too long. If so, PING comes to execute().
+  // Returns true if a long-running script is blocking the selected database. In that case, PING is passed to
+  // execute().
   virtual bool awaits_script() const { return false; }
-  // How often a command for a shard is copied: for retries, and into its link.
+  // Returns how many copies are made of a command for a shard. By default there is one for retries and one in
+  // the link's output.
   virtual std::size_t request_copies() const { return 2; }
-  // The time for TIME, for expiring keys, and for the deadlines of stamps.
+  // Returns the time that is used for TIME, for expiring keys, and for the deadlines of stamps.
   virtual UnixMs key_time() = 0;
   virtual Upstream& upstream() = 0;
 };

@@ -13,7 +13,7 @@ namespace ringhold {
 
 namespace {
 
-// How long WAIT may take after the end of its client's input: time for a few commits.
+// How long WAIT may continue after its client's input has ended. This is enough for a few commits.
 constexpr std::chrono::milliseconds kLastAnswerTime{1000};
 constexpr std::chrono::milliseconds kWatchInterval{100};
 
@@ -29,7 +29,7 @@ void BlockedCommand::execute(const CommandRow& row, Args args, bool is_finishing
   if (!is_active_) return;
   args_.assign(args.begin(), args.end());
   const auto timeout = wait_time(row, args);
-  timeout_ = timeout ? *timeout : std::chrono::milliseconds(0);  // the shard reports an invalid one
+  timeout_ = timeout ? *timeout : std::chrono::milliseconds(0);  // The shard reports an invalid timeout.
   client_.has_timeout = timeout_.count() != 0;
   if (client_.has_timeout) end_after(timeout_);
 }
@@ -48,7 +48,7 @@ std::vector<std::uint32_t> BlockedCommand::awaited_keys() const {
   const std::vector<std::string_view> args(args_.begin(), args_.end());
   std::vector<std::uint32_t> positions;
   if (args.empty() || !key_positions(*row_, args, positions)) return {};
-  // The destination of BLMOVE is not waited for.
+  // A command that moves an element does not wait for its destination.
   if (row_->id == CommandId::kBlmove || row_->id == CommandId::kBrpoplpush) positions.resize(1);
   return positions;
 }
@@ -64,7 +64,7 @@ void BlockedCommand::add_names(ClientNames& names) const {
 }
 
 std::string BlockedCommand::keys_text() const {
-  constexpr std::size_t kTextBytesMax = 512;  // about twice the rest of the client's line
+  constexpr std::size_t kTextBytesMax = 512;  // About twice the length of the rest of the client's line.
   const std::vector<std::uint32_t> positions = awaited_keys();
   std::string text;
   for (const std::uint32_t at : positions) {
@@ -82,7 +82,8 @@ std::string BlockedCommand::keys_text() const {
 void BlockedCommand::on_deferred(Ticket ticket) {
   ticket_ = ticket;
   is_active_ = true;
-  // Other clients may act on this flag, so it is set only once the shard knows of the wait. WAIT is local.
+  // Other clients may act on this flag, so it is set only once the shard has registered the wait. WAIT needs
+  // no shard, so for WAIT it is set now.
   client_.is_waiting = waits_for_copies(*client_.last_command);
   replies_.hold();
 }
@@ -101,7 +102,7 @@ void BlockedCommand::leave(bool may_call_upstream) {
   if (has_left_) return;
   has_left_ = is_finishing_ = true;
   if (waits_for_copies(*row_)) {
-    // WAIT takes nothing, and would count too few replicas if it ended now.
+    // WAIT pops nothing, and would report too few replicas if it ended now.
     if (timeout_.count() == 0 || timeout_ > kLastAnswerTime) end_after(kLastAnswerTime);
     return;
   }
@@ -153,9 +154,10 @@ void BlockedCommand::end() {
   has_left_ ? backend_.upstream().leave_wait(ticket_) : backend_.upstream().end_wait(ticket_);
 }
 
-// The connection closes when the element is back, so a client that waits for the end then finds it.
+// The connection is closed only after the element is back. So a client that waits for the close then finds
+// the element.
 bool BlockedCommand::put_back(std::string_view reply) {
-  if (args_.empty()) return false;  // it was refused at once
+  if (args_.empty()) return false;  // The command was refused immediately.
   const auto close = guard_.wrap([this] {
     client_.close_after_reply = true;
     replies_.release();
@@ -168,7 +170,8 @@ bool BlockedCommand::put_back(std::string_view reply) {
 std::string_view BlockedCommand::on_reply(Ticket /*ticket*/, std::string_view reply) {
   scheduler_.destroy_later(std::move(timer_));
   scheduler_.destroy_later(std::move(watch_timer_));
-  // The loop may not have come to the client's socket yet, or may have stopped reading it.
+  // The client may have left unnoticed: the loop may not have polled its socket yet, or may have stopped
+  // reading it.
   if (takes_elements() && !has_left_ && !broken(Bug::kCloseUnseen) && replies_.stream().has_peer_left())
     has_left_ = is_finishing_ = true;
   const bool is_put_back = has_left_ && put_back(reply);
@@ -178,7 +181,7 @@ std::string_view BlockedCommand::on_reply(Ticket /*ticket*/, std::string_view re
   replies_.release(/*resume=*/false);
   if (!is_nothing(reply)) return reply;
   if (is_finishing_) {
-    client_.close_after_reply = true;  // earlier commands are still answered
+    client_.close_after_reply = true;  // Earlier commands are still answered.
     return {};
   }
   return with_error_ ? "-UNBLOCKED client unblocked via CLIENT UNBLOCK\r\n" : reply;

@@ -1,8 +1,9 @@
-// BlockedCommand: a client's blocking command (BLPOP, WAIT, …), its timeout, and the other reasons for it to
-// end. The client's later commands wait for it. Created for the client's first such command.
+// BlockedCommand: manages a client's blocking command, such as BLPOP or WAIT, including its timeout and the
+// other ways in which it can end. The client's later commands wait for it. The object is created for the
+// client's first blocking command.
 //
-// A reply with popped elements stays here until it can be written to a connection that is still open. In all
-// other cases the elements are put back.
+// A reply with popped elements is held here until it can be written to a connection that is still open. If
+// that is not possible, the elements are put back.
 #pragma once
 
 #include "common/base/guard.h"
@@ -17,30 +18,35 @@ class BlockedCommand final : private ReplyFilter {
       : scheduler_(scheduler), client_(client), replies_(replies), backend_(backend) {}
 
   bool is_active() const { return is_active_; }
-  // Executes a command with kBlocking. `is_finishing`: the session is ending, see finish().
+  // Executes a command with the flag kBlocking. `is_finishing` is true if the session is ending (see
+  // finish()).
   void execute(const CommandRow& row, Args args, bool is_finishing);
 
-  // The rest requires is_active().
+  // The following functions require is_active().
   bool is_allowed_by(const acl::User& user) const;
-  // The keys that it waits for, for CLIENT LIST: percent-encoded, with commas between them. Of many keys and
-  // long names, "+" stands for the rest.
+  // Returns the awaited keys for CLIENT LIST, percent-encoded and separated by commas. A list that is too
+  // long is truncated, and ends with "+".
   std::string keys_text() const;
   void add_names(ClientNames& names) const;
-  // Answers now, with nil or an error unless an element has come (CLIENT UNBLOCK).
+  // Implements CLIENT UNBLOCK. Unless an element has arrived, the command is answered now with nil or an
+  // error.
   void unblock(bool with_error);
-  // Answers now if an element has come, and otherwise closes the connection: nil would look like a timeout.
+  // Answers now if an element has arrived. Otherwise it closes the connection, because nil would look like a
+  // timeout.
   void finish();
-  // The client sends no more. Like finish(), but an element is put back: TCP does not tell whether the client
-  // still reads. `may_call_upstream` is false where a callback of the upstream may be on the stack.
+  // Called when the client's input has ended. It is like finish(), but a popped element is put back, because
+  // TCP does not reveal whether the client is still reading. Pass false for `may_call_upstream` if a callback
+  // from the Upstream may be on the stack.
   void leave(bool may_call_upstream);
-  // The connection is not being read, so its end has to be looked for.
+  // Starts polling for a disconnect. Call it when the connection is not being read, because the disconnect
+  // would then go unnoticed.
   void watch_connection();
-  // Earlier commands have been answered.
+  // Called when earlier commands have been answered.
   void on_replies();
   void on_closed();
 
  private:
-  // The positions in args_ of the keys that it waits for.
+  // Returns the positions in args_ of the keys that the command waits for.
   std::vector<std::uint32_t> awaited_keys() const;
   void on_deferred(Ticket ticket) override;
   void on_waiting() override { client_.is_waiting = true; }
@@ -56,14 +62,14 @@ class BlockedCommand final : private ReplyFilter {
   ClientState& client_;
   ReplyStream& replies_;
   SessionBackend& backend_;
-  const CommandRow* row_ = nullptr;  // as the client has sent it
+  const CommandRow* row_ = nullptr;  // The command as the client sent it.
   std::vector<std::string> args_;
   Ticket ticket_{};
-  std::string held_reply_;                // has elements, and waits for earlier replies
-  std::unique_ptr<Timer> watch_timer_;    // see watch_connection()
-  std::unique_ptr<Timer> timer_;          // null: no timeout
-  std::chrono::milliseconds timeout_{0};  // 0: none
-  bool has_left_ = false;                 // leave() was called
+  std::string held_reply_;                // A reply with elements that waits for earlier replies.
+  std::unique_ptr<Timer> watch_timer_;    // See watch_connection().
+  std::unique_ptr<Timer> timer_;          // Null if there is no timeout.
+  std::chrono::milliseconds timeout_{0};  // 0 means no timeout.
+  bool has_left_ = false;                 // True once the client is known to have left.
   bool is_active_ = false;
   bool is_finishing_ = false;
   bool with_error_ = false;

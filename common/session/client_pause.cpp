@@ -14,7 +14,8 @@ bool may_write(const CommandRow& row) {
   return row.is_write() || is_message(row) || (is_script(row) && !row.is_read_only());
 }
 
-// A first line that has the word in another place than among its flags is refused by the shard.
+// A substring search is enough, because the shard refuses a first line that has "no-writes" outside its
+// flags.
 bool declares_no_writes(std::string_view script) {
   return script.starts_with("#!") &&
          script.substr(0, script.find('\n')).find("no-writes") != std::string_view::npos;
@@ -22,7 +23,7 @@ bool declares_no_writes(std::string_view script) {
 
 }  // namespace
 
-// Redis holds PFCOUNT, too.
+// PFCOUNT is included because Redis pauses it too.
 bool is_paused_as_write(const CommandRow& row, Args args) {
   if (row.id == CommandId::kEval) return !declares_no_writes(args[1]);
   return may_write(row) || row.id == CommandId::kPfcount;
@@ -65,7 +66,8 @@ ClientPause::ClientPause(const SessionEnvironment& environment, const ClientStat
       end_timer_(environment.world.scheduler.make_timer([this] { replies_.resume(); })),
       settle_timer_(environment.world.scheduler.make_timer([this] { answer_if_settled(); })) {}
 
-// An administrator can always log in and end it, and probes do not take the process for dead.
+// Some commands are exempt, so that an administrator can always log in and end the pause, and health probes
+// do not conclude that the process is dead.
 bool ClientPause::holds(const CommandRow& row, bool is_write) {
   if (row.has(kNoAuth) || row.id == CommandId::kClientUnpause || row.id == CommandId::kClientSetinfo ||
       is_monitoring(row.id))
@@ -106,7 +108,7 @@ void ClientPause::execute(const CommandRow& row, Args args) {
 
 void ClientPause::answer_if_settled() {
   constexpr std::chrono::milliseconds kLookInterval{5};
-  // The EXEC that this command may be a part of has made its writes.
+  // If this command is part of an EXEC, that EXEC has already made its writes and is not waited for.
   const auto is_writing = [](RespSession& session) {
     const bool is_pausing = session.client().last_command == &command_row(CommandId::kClientPause);
     return session.replies().queue().awaits([is_pausing](const CommandRow& row) {

@@ -1,4 +1,5 @@
-// CLIENT PAUSE and UNPAUSE, which hold the clients of one process. Links, elections and expiry go on.
+// CLIENT PAUSE and CLIENT UNPAUSE, which suspend the clients of one process. Links between servers, elections
+// and key expiry continue.
 #pragma once
 
 #include <atomic>
@@ -14,17 +15,17 @@ namespace ringhold {
 
 struct SessionEnvironment;
 
-// Whether CLIENT PAUSE WRITE holds the command.
+// Returns true if CLIENT PAUSE WRITE suspends the command.
 bool is_paused_as_write(const CommandRow& row, Args args);
 
-// The pause of a process. Shared by its loops; thread-safe.
+// The pause state of a process. It is thread-safe, and all event loops share it.
 class Pause {
  public:
-  // False if there certainly is none.
+  // A lock-free check. If it returns false, there is certainly no pause.
   bool is_possible() const { return is_possible_.load(std::memory_order_relaxed); }
-  // For how long a command must wait; zero or less if it need not.
+  // Returns how long a command must wait. The result is zero or negative if it need not wait.
   std::chrono::microseconds left(bool is_write, MonoTime now);
-  // An earlier pause is never shortened by it.
+  // Starts or extends a pause. An existing pause is never shortened.
   void extend(bool is_for_all, MonoTime until);
   void end();
   void report_waits(WaitReport& waits, MonoTime now);
@@ -36,16 +37,17 @@ class Pause {
   MonoTime all_until_{};
 };
 
-// One client's part in it. Created when the client first meets a pause, or asks for one.
+// One client's side of a pause. It is created when the client first encounters a pause or requests one.
 class ClientPause {
  public:
   ClientPause(const SessionEnvironment& environment, const ClientState& client, ReplyStream& replies);
 
-  // If so, the session is resumed when the pause has ended.
+  // Returns true if the command must wait. The session is then resumed when the pause ends.
   bool holds(const CommandRow& row, bool is_write);
-  // Whether the client's next command is held.
+  // Returns true if the client's next command is waiting for the pause to end.
   bool is_holding() const { return held_after_ == client_.commands; }
-  // CLIENT PAUSE replies when no write of the process's clients is under way any more.
+  // Executes CLIENT PAUSE or CLIENT UNPAUSE. CLIENT PAUSE replies once no client of the process has a write
+  // in progress.
   void execute(const CommandRow& row, Args args);
 
  private:
@@ -54,7 +56,7 @@ class ClientPause {
   const SessionEnvironment& environment_;
   const ClientState& client_;
   ReplyStream& replies_;
-  std::optional<std::uint64_t> held_after_;  // so many commands of the client
+  std::optional<std::uint64_t> held_after_;  // The client's command count when a command was last held.
   std::unique_ptr<Timer> end_timer_;
   std::unique_ptr<Timer> settle_timer_;
   Ticket ticket_ = 0;

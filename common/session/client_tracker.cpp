@@ -43,7 +43,8 @@ void ClientTracker::change(Args args) {
   const auto go_on = guard_.wrap([this, options = *next](bool has_target) {
     if (replies_.is_closed()) return;
     if (!has_target) return confirm(fmt::format("-{}\r\n", kNoRedirectTarget));
-    // The extra one keeps subscriptions that are confirmed at once from answering early.
+    // Start the count at 1, so that subscriptions which are confirmed synchronously do not trigger the reply
+    // early.
     missing_ = 1;
     adopt(options);
     on_subscription_changed(end_id_, {});
@@ -147,7 +148,8 @@ void ClientTracker::on_executed(const CommandRow& row, Args args) {
   });
 }
 
-// A flush is reported by each shard, on each link. It may be this client's, whose reply comes first.
+// Every shard reports a flush on every link, so only the first report after a read is passed on. The flush
+// may be this client's own command, whose reply must come first.
 void ClientTracker::invalidate_all() {
   if (std::exchange(has_read_, false)) queue_.add({}, last_command_);
 }

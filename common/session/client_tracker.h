@@ -1,5 +1,6 @@
-// ClientTracker: carries out a client's CLIENT TRACKING, CACHING, GETREDIR and TRACKINGINFO, and records its
-// reads. Created for the client's first such command. The rules are in common/tracking/README.md.
+// ClientTracker: executes a client's CLIENT TRACKING, CACHING, GETREDIR and TRACKINGINFO, and records the
+// keys that the client reads. It is created for the first of these commands. The rules are in
+// common/tracking/README.md.
 #pragma once
 
 #include "common/process/config_table.h"
@@ -14,7 +15,7 @@ inline bool is_about_tracking(const CommandRow& row) {
          row.id == CommandId::kClientGetredir || row.id == CommandId::kClientTrackinginfo;
 }
 
-// tracking-table-max-keys. The table must outlive it.
+// Returns the CONFIG parameter tracking-table-max-keys. `keys` must outlive the parameter.
 ConfigParameter tracked_keys_parameter(TrackedKeys& keys);
 
 class ClientTracker final : private TrackedKeys::Cache, private SubscriptionHandler {
@@ -27,9 +28,10 @@ class ClientTracker final : private TrackedKeys::Cache, private SubscriptionHand
   // Precondition: is_about_tracking(row).
   void execute(const CommandRow& row, Args args);
   void turn_off() { adopt({}); }
-  // CLIENT CACHING was queued. YES counts for the whole transaction, whose reads are executed first.
+  // Called when CLIENT CACHING is queued in a transaction. YES applies to the whole transaction, because its
+  // reads are executed before its connection commands.
   void on_caching_queued(Args args);
-  // Call it when the backend has taken a command that does not block.
+  // Call this when the backend has accepted a command that does not block.
   void on_executed(const CommandRow& row, Args args);
   // Ends the effect of CLIENT CACHING.
   void end_command() {
@@ -60,12 +62,13 @@ class ClientTracker final : private TrackedKeys::Cache, private SubscriptionHand
   TrackedKeys& keys_ = upstream_.tracked_keys();
   InvalidationQueue queue_{environment_, client_, replies_};
   TrackingOptions options_;
-  bool is_exception_ = false;       // by CLIENT CACHING
-  bool has_read_ = false;           // since everything was last invalidated
-  std::uint64_t last_read_ = 0;     // its mark
-  std::uint64_t last_command_ = 0;  // the mark of the last command that does not block
-  Ticket ticket_ = 0;               // of CLIENT TRACKING, which is answered when the shards know its prefixes
-  // The subscriptions of the prefixes have these ids; `missing_` of them are not confirmed.
+  bool is_exception_ = false;       // True if CLIENT CACHING has overridden the default for the next command.
+  bool has_read_ = false;           // True if the client has read a key since all keys were last invalidated.
+  std::uint64_t last_read_ = 0;     // The ReplyQueue::mark() after the last read.
+  std::uint64_t last_command_ = 0;  // The ReplyQueue::mark() after the last command that does not block.
+  Ticket ticket_ = 0;  // The ticket of CLIENT TRACKING, which is answered once the shards know its prefixes.
+  // The subscriptions for the prefixes have the ids from first_id_ up to end_id_. missing_ counts those that
+  // are not confirmed yet.
   std::uint64_t first_id_ = 0;
   std::uint64_t end_id_ = 0;
   std::size_t missing_ = 0;

@@ -12,12 +12,12 @@ namespace ringhold {
 
 namespace {
 
-// Stands for a reply that nobody has waited for.
+// Stands in for the reply to a command whose client left before the reply arrived.
 constexpr std::string_view kUncertainReply = "-UNCERTAIN";
 // See EventCallers.
 constexpr std::chrono::seconds kIntroductionInterval{1};
 
-// ACL DELUSER and the like count what they have changed.
+// Commands such as ACL DELUSER reply with the number of changes, so 0 means no effect.
 bool shows_no_effect(std::string_view reply) {
   return reply.empty() || reply == ":0\r\n" || classify_reply(reply).outcome == CommandOutcome::kNotExecuted;
 }
@@ -48,7 +48,8 @@ void EventRecorder::introduce_client() {
   sink_.callers().add(client_.id, event_caller(client_));
 }
 
-// A transaction can flush only one database, and has few commands that are not for the shard.
+// Duplicate flushes are dropped, because a transaction can flush only one database. Other commands that cause
+// events are rare in a transaction.
 void EventRecorder::queue(ClusterEvent event) {
   event.text += ", in a transaction";
   const auto is_same = [&event](const Draft& draft) { return draft.event.text == event.text; };
@@ -63,7 +64,7 @@ void EventRecorder::watch_reply() {
   replies_.set_filter(this);
 }
 
-// A transaction has set its own filter by now.
+// Watches the reply again, because a transaction may have replaced the filter since on_command().
 void EventRecorder::execute(SessionBackend& backend, const CommandRow& row, Args args) {
   watch_reply();
   backend.execute(row, args);

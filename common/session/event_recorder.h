@@ -1,5 +1,6 @@
-// EventRecorder: reports one client's commands as events when their replies show that they have taken effect,
-// or may have. Owned by the client's RequestRunner, which creates it for the first command that it concerns.
+// EventRecorder: reports one client's commands as cluster events, once their replies show that they took
+// effect or may have. The client's RequestRunner creates it for the first command for which concerns() is
+// true.
 //
 //   on_command ─▶ execute ─▶ reply ─▶ report        in a transaction, the reply to EXEC decides
 //
@@ -27,20 +28,20 @@ class EventRecorder final : private ReplyFilter {
   static bool concerns(const CommandRow& row) {
     return row.is_audited() || row.group == CommandGroup::kScripting || row.routing == Routing::kShard;
   }
-  // Call it before each command is executed in `database`, or queued; and end_command() afterwards.
+  // Call on_command() before each command is executed in `database` or queued, and end_command() afterwards.
   void on_command(const CommandRow& row, Args args, Database database, bool is_queued);
   void end_command();
-  // Gives a command to the backend, and watches its reply if that decides about events.
+  // Passes a command to the backend. If the command may cause events, also watches its reply.
   void execute(SessionBackend& backend, const CommandRow& row, Args args);
 
  private:
   struct Draft {
     ClusterEvent event;
-    std::optional<std::size_t> place;  // among the commands of a transaction
+    std::optional<std::size_t> place;  // The command's index in its transaction, if it is in one.
   };
   struct Awaited {
     std::vector<Draft> drafts;
-    ReplyFilter* next = nullptr;  // that also wants the reply
+    ReplyFilter* next = nullptr;  // The next filter that needs to see the reply.
   };
 
   void introduce_client();
@@ -53,8 +54,8 @@ class EventRecorder final : private ReplyFilter {
   EventSink& sink_;
   const ClientState& client_;
   ReplyStream& replies_;
-  std::vector<Draft> queued_;  // since MULTI
-  Awaited current_;            // of the command that is being executed
+  std::vector<Draft> queued_;  // The events of the commands since MULTI.
+  Awaited current_;            // The events of the command that is being executed.
   std::map<Ticket, Awaited> awaited_;
   std::optional<MonoTime> introduced_at_;
   std::string introduced_user_;

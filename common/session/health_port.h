@@ -1,5 +1,5 @@
-// HealthPort: the listener of --health-addr. Anybody may connect, without a certificate, and gets a session
-// that speaks HTTP and has no other pages than health and metrics. Lives on the loop of these sessions.
+// HealthPort: the listener of --health-addr. Anybody may connect without a certificate, and gets an HTTP
+// session that serves only health checks and metrics. The object lives on the same loop as those sessions.
 #pragma once
 
 #include <functional>
@@ -15,7 +15,7 @@ namespace ringhold {
 
 class HealthPort final : private AcceptHandler {
  public:
-  // Starts a session with these pages.
+  // A callback that starts a session which serves these pages.
   using Accept = std::function<void(std::unique_ptr<Stream> stream, const HttpPages& pages)>;
   explicit HealthPort(Accept accept) : accept_(std::move(accept)) {}
 

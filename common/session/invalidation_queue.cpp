@@ -9,7 +9,8 @@ namespace ringhold {
 
 namespace {
 
-// In RESP2, only a connection that listens to channels can tell a message from a reply.
+// A RESP2 client gets the messages only if it has subscriptions, because otherwise it could not tell a
+// message from a reply.
 void push_invalidations(const ClientState& client, ReplyStream& replies,
                         const std::vector<SharedText>& messages) {
   const bool is_resp2 = client.version == RespVersion::k2;
@@ -36,7 +37,7 @@ void InvalidationQueue::add(Keys keys, std::uint64_t mark) {
     for (const std::string_view key : keys) writer.bulk(key);
     text = environment_.world.network.memory().share(array.view(), BufferMemory::Use::kClient);
   }
-  // One message can stand for all.
+  // If there is no room, replace the queued invalidations with a single one for all keys.
   if (!has_room && !waiting_.empty()) {
     mark = std::max(mark, waiting_.rbegin()->first);
     clear();
@@ -55,7 +56,7 @@ bool InvalidationQueue::has_ready() const {
   return !waiting_.empty() && replies_.queue().has_passed(waiting_.begin()->first);
 }
 
-// Deferred, because a reply may be half written.
+// Sending is deferred, because a reply may be half written.
 void InvalidationQueue::on_replies() {
   if (!has_ready() || std::exchange(sends_soon_, true)) return;
   environment_.world.scheduler.defer(guard_.wrap([this] { send_ready(); }));

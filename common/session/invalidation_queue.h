@@ -1,5 +1,6 @@
-// InvalidationQueue: one client's invalidations, each of which waits for the reply of the read that it
-// concerns, and is then pushed to the client or to the target of its REDIRECT. Part of a ClientTracker.
+// InvalidationQueue: holds one client's invalidations. Each invalidation waits until the reply to the read
+// that it concerns has been sent. It is then pushed to the client, or to the target of the client's REDIRECT.
+// The queue is a part of a ClientTracker.
 #pragma once
 
 #include <map>
@@ -15,17 +16,17 @@ namespace ringhold {
 
 class InvalidationQueue {
  public:
-  using Keys = std::span<const std::string_view>;  // one message; empty: every key
+  using Keys = std::span<const std::string_view>;  // The keys of one message. Empty means all keys.
 
   InvalidationQueue(const SessionEnvironment& environment, ClientState& client, ReplyStream& replies)
       : environment_(environment), client_(client), replies_(replies) {}
 
-  // `mark`: see ReplyQueue::mark.
+  // Queues a message until the replies before `mark` have been sent. See ReplyQueue::mark().
   void add(Keys keys, std::uint64_t mark);
-  // Call it when replies have left the ReplyQueue.
+  // Call this when replies have left the ReplyQueue.
   void on_replies();
   void clear();
-  // The keys are shared with other clients, and count by themselves.
+  // The keys themselves are not included, because they are shared texts that are counted separately.
   std::size_t held_bytes() const { return waiting_.size() * kNodeBytes; }
 
  private:
@@ -39,7 +40,7 @@ class InvalidationQueue {
   const SessionEnvironment& environment_;
   ClientState& client_;
   ReplyStream& replies_;
-  // By mark: the keys of a message as a RESP array, or null for every key.
+  // Maps each mark to the keys of a message as a RESP array, or to null for all keys.
   std::multimap<std::uint64_t, SharedText> waiting_;
   std::size_t bytes_ = 0;
   bool sends_soon_ = false;

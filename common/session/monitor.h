@@ -1,4 +1,5 @@
-// Monitor: a client's MONITOR, which is a subscription at every leader. Created for its first such command.
+// Monitor: implements a client's MONITOR as a subscription at every leader. It is created for the client's
+// first MONITOR.
 #pragma once
 
 #include "common/session/reply_stream.h"
@@ -10,7 +11,7 @@ class Monitor final : private SubscriptionHandler {
   Monitor(ClientState& client, ReplyStream& replies, Upstream& upstream)
       : client_(client), replies_(replies), upstream_(upstream) {}
 
-  // Replies when the reachable shards report their commands.
+  // Replies once all reachable shards have started to report their commands.
   void start();
   void stop();
 
@@ -23,7 +24,7 @@ class Monitor final : private SubscriptionHandler {
   ReplyStream& replies_;
   Upstream& upstream_;
   Ticket ticket_ = 0;
-  std::uint64_t id_ = 0;  // of the present or next subscription
+  std::uint64_t id_ = 0;  // The id of the current or next subscription.
 };
 
 }  // namespace ringhold

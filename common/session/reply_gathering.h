@@ -1,8 +1,8 @@
-// ReplyGathering: lets the replies to one read leave in one write, as they do at Redis.
+// ReplyGathering: sends the replies to all commands from one socket read in a single write, as Redis does.
 //
-// A client that has sent several commands at once, and nothing since, waits for all their replies. So the
-// first ones stay in the output while others are outstanding, within the two limits below. Owned by a
-// RespSession.
+// A client that has sent several commands at once, and nothing since, is waiting for all their replies. So
+// the first replies stay in the output buffer while others are outstanding, within the two limits below. A
+// RespSession owns the object.
 #pragma once
 
 #include <chrono>
@@ -19,7 +19,7 @@ namespace ringhold {
 namespace limits {
 // More than this needs several TLS records anyway.
 inline constexpr std::size_t kGatheredRepliesBytesMax = 16 * kKiB;
-// Long enough for a commit on a fast disk, and too short to matter beside a slow one.
+// This is long enough for a commit on a fast disk, and negligible compared with a commit on a slow disk.
 inline constexpr std::chrono::milliseconds kGatheredRepliesTimeMax{2};
 }  // namespace limits
 
@@ -29,14 +29,16 @@ class ReplyGathering {
   ReplyGathering(Scheduler& scheduler, std::function<void()> on_timeout)
       : scheduler_(scheduler), on_timeout_(std::move(on_timeout)) {}
 
-  // Input has found the client waiting for nothing. `received` counts all bytes that it has sent.
+  // Called when input arrives from a client that has no outstanding replies. `received` is the total number
+  // of bytes that the client has sent.
   void begin(std::uint64_t received) { received_ = received; }
-  // From now until the next begin(), each reply leaves as soon as it is there.
+  // From now until the next begin(), each reply is sent as soon as it is ready.
   void end() {
     received_ = 0;
     if (timer_ != nullptr) timer_->stop();
   }
-  // Whether `output_bytes` of replies stay in the output, given that further ones are outstanding.
+  // Called while further replies are outstanding. Returns true if the `output_bytes` of finished replies
+  // should stay in the output buffer.
   bool holds(std::uint64_t received, std::size_t output_bytes) {
     if (received != received_ || output_bytes >= limits::kGatheredRepliesBytesMax) end();
     if (received_ == 0) return false;
@@ -54,8 +56,8 @@ class ReplyGathering {
  private:
   Scheduler& scheduler_;
   std::function<void()> on_timeout_;
-  std::unique_ptr<Timer> timer_;  // null until replies have first been held
-  std::uint64_t received_ = 0;    // at begin(); 0 after end()
+  std::unique_ptr<Timer> timer_;  // Null until replies are first held.
+  std::uint64_t received_ = 0;    // The value passed to begin(), or 0 after end().
 };
 
 }  // namespace ringhold

@@ -12,7 +12,7 @@ namespace ringhold {
 
 namespace {
 
-// By the row that the client has sent. A script or transaction may have written.
+// `row` is the command as the client sent it. A script or a transaction is assumed to have written.
 bool changes_nothing(const CommandRow& row) {
   return row.has(kReadOnly) || (!row.is_for_shards() && row.id != CommandId::kExec && !is_script(row));
 }
@@ -51,7 +51,8 @@ void ReplyStream::complete(Ticket ticket, std::string_view reply) {
 
 bool ReplyStream::send_large(Ticket ticket, std::string_view& reply) {
   const ReplyQueue::Waiting& waiting = queue_.waiting(ticket);
-  // What a write has removed exists only in its reply. The clients that hold most then make room.
+  // The reply to a write is never replaced, because data that the write removed exists only in that reply.
+  // Instead, the clients that hold the most memory are closed.
   if (!waiting.muted && !stream_->reserve(reply.size()) && changes_nothing(*waiting.row))
     reply = reply_too_large(true);
   if (!queue_.is_next(ticket)) return false;
@@ -130,7 +131,7 @@ void ReplyStream::end_compound() {
   send_messages(messages);
 }
 
-// Where messages wait for the end of a reply; null if they can leave.
+// Returns the buffer in which messages wait for the end of a reply, or null if they can be sent now.
 ByteBuffer* ReplyStream::message_buffer() {
   if (compound_ != nullptr) return &compound_->messages;
   return slow_ != nullptr && !broken(Bug::kPushInsideReply) ? &after_slow_ : nullptr;
@@ -147,7 +148,8 @@ void ReplyStream::send_messages(std::span<const std::string_view> pieces) {
 
 void ReplyStream::push(std::span<const std::string_view> pieces) {
   if (closed_) return;
-  // A large reply that is on its way says nothing about how the client reads.
+  // Only pushed bytes are counted, because a large reply in transit does not show that the client reads
+  // slowly.
   pushed_bytes_ = std::min(pushed_bytes_, unsent_with_messages()) + size_of_pieces(pieces);
   stats_.record_output(size_of_pieces(pieces));
   if (pushed_bytes_ <= limits::kMessagesWaitingMax) return send_messages(pieces);

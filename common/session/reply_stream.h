@@ -1,5 +1,6 @@
-// ReplyStream: everything that one client receives, in the right order. Each command either writes its reply
-// at once or defers it. Pub/sub messages go between replies, never into one. Owned by the client's session.
+// ReplyStream: orders everything that one client receives. Each command either writes its reply immediately
+// or defers it. Pub/Sub messages are sent between replies, never inside a reply. The client's session owns
+// the object.
 #pragma once
 
 #include <algorithm>
@@ -18,16 +19,17 @@
 
 namespace ringhold {
 
-// Sees a deferred reply before the client does.
+// An interface for code that sees a deferred reply before the client does.
 class ReplyFilter {
  public:
   virtual ~ReplyFilter() = default;
   virtual void on_deferred(Ticket ticket) = 0;
-  // The shard has nothing for the command yet, and lets it wait.
+  // Called when the shard has no data for the command yet, and has blocked it.
   virtual void on_waiting() {}
-  // True: the filter has kept the reply, and completes the ticket later. Also asked after close().
+  // Returns true if the filter keeps the reply and will complete the ticket later. It is also called after
+  // ReplyStream::close().
   virtual bool holds_back(std::string_view /*reply*/) { return false; }
-  // Returns the reply for the client, or an empty text if the connection closes without one.
+  // Returns the reply for the client, or an empty string if the connection is to close without a reply.
   virtual std::string_view on_reply(Ticket ticket, std::string_view reply) = 0;
 };
 
@@ -35,17 +37,17 @@ class ReplyStream {
  public:
   class Owner {
    public:
-    // A deferred reply has come: flush the output, and execute further requests.
+    // Called when a deferred reply has arrived. The owner flushes the output and executes further requests.
     virtual void on_completed() = 0;
     virtual void resume() = 0;
     virtual void kill() = 0;
-    // Tells the stream what is held for the client now.
+    // Reports to the Stream how much memory is currently held for the client.
     virtual void report_held() = 0;
 
    protected:
     ~Owner() = default;
   };
-  // The ticket of a part of a compound reply, which has no place of its own in the queue.
+  // The ticket for a part of a compound reply. A part has no entry of its own in the queue.
   static constexpr Ticket kPartTicket = std::numeric_limits<Ticket>::max();
 
   ReplyStream(Stream& stream, const ClientState& client, const Clock& clock, ServerStats& stats,
@@ -58,7 +60,7 @@ class ReplyStream {
         memory_(memory),
         owner_(owner) {}
 
-  // --- within a command: call either write() or defer(), once ---
+  // --- within a command: call either write() or defer(), exactly once ---
   ReplyWriter write() {
     INVARIANT(buffer_ == nullptr);
     buffer_ = compound_ != nullptr ? &compound_->reply
@@ -69,14 +71,15 @@ class ReplyStream {
   }
   void error(std::string_view text) { write().error(text); }
   Ticket defer();
-  // A large reply may be written in pieces: call write_slowly() after write(), which must have written
-  // nothing. The client's next command waits until everything has been sent.
+  // A large reply may be written in pieces. To do so, call write() without writing anything, and then
+  // write_slowly(). The client's next command waits until the whole reply has been sent.
   bool may_write_slowly() const { return queue_.empty() && client_.reply_mode == ReplyMode::kOn; }
   void write_slowly(std::unique_ptr<ReplySource> source);
 
   // --- deferred replies ---
   void complete(Ticket ticket, std::string_view reply);
-  // Completes `ticket_of(i)` with `replies[i]`, and lets the session go on once. None of them has_filter().
+  // Completes `ticket_of(i)` with `replies[i]` for each i, and then notifies the session once. Precondition:
+  // has_filter() is false for all these tickets.
   template <typename TicketOf>
   [[gnu::flatten]] void complete_all(std::span<const std::string_view> replies, const TicketOf& ticket_of) {
     if (closed_) return;
@@ -85,7 +88,7 @@ class ReplyStream {
     owner_.on_completed();
   }
   bool has_filter(Ticket ticket) const { return !closed_ && waiting(ticket).filter != nullptr; }
-  // Completes with what `write` writes to the ReplyWriter that it gets.
+  // Completes the ticket with the reply that `write` writes to its ReplyWriter argument.
   template <typename Write>
   void complete_with(Ticket ticket, const Write& write) {
     ByteBuffer text;
@@ -93,29 +96,30 @@ class ReplyStream {
     write(writer);
     complete(ticket, text.view());
   }
-  // Before complete(): whether the command belongs in the slow log. Without `args` the log shows its name.
+  // Call these two before complete(). was_slow() returns true if the command belongs in the slow log, and
+  // record_slow() adds it. If `args` is empty, the log shows only the command's name.
   bool was_slow(Ticket ticket) const;
   void record_slow(Ticket ticket, Args args);
   void on_waiting(Ticket ticket);
   const ReplyQueue& queue() const { return queue_; }
-  // No later command is executed until release(). Holds nest. A caller that completes a reply next need not
-  // `resume` the session.
+  // After hold(), no later command is executed until release(). Holds can be nested. A caller that is about
+  // to complete a reply may pass false for `resume`, because completing resumes the session.
   void hold() { ++holds_; }
   void release(bool resume = true);
 
-  // --- for the code around a command ---
+  // --- before and after a command ---
   void begin_command() {
     buffer_ = nullptr;
     ignores_reply_mode_ = false;
   }
   // Sends the current command's reply in spite of CLIENT REPLY OFF.
   void ignore_reply_mode() { ignores_reply_mode_ = true; }
-  // The filter for the next defer(); null for none.
+  // Sets the filter for the next defer(). Null means no filter.
   void set_filter(ReplyFilter* filter) { filter_ = filter; }
   ReplyFilter* filter() const { return filter_; }
   bool has_written() const { return buffer_ != nullptr; }
   std::string_view written() const { return buffer_->view().substr(start_); }
-  // Erases the written reply, and returns its buffer for another one.
+  // Erases the written reply, and returns its buffer so that a replacement can be written.
   ByteBuffer& erase_written();
   // Ends the written reply, and drops it if the client has turned replies off.
   void settle() {
@@ -124,37 +128,39 @@ class ReplyStream {
     stats_.record_output(buffer_->size() - start_);
     if (buffer_ != &stream_->output()) queue_.settle();
   }
-  // Outside a command: writes the error with which the connection ends, whatever CLIENT REPLY says.
+  // Writes the error with which the connection ends, regardless of CLIENT REPLY. Call it outside any command.
   void write_fatal(std::string_view text);
 
-  // --- a compound reply (EXEC): until its end, write() appends to the returned buffer ---
+  // --- a compound reply (EXEC): until end_compound(), write() appends to the returned buffer ---
   ByteBuffer& begin_compound();
-  // If the next command defers its reply, only `filter` gets that, with kPartTicket.
+  // Begins the next part. If its command defers the reply, only `filter` receives that reply, with
+  // kPartTicket.
   void begin_part(const CommandRow& row, ReplyFilter& filter);
   void end_compound();
 
   // --- pub/sub messages ---
-  // Sends messages, given in pieces. A client for which they have no room is disconnected.
+  // Sends messages that are given in pieces. If there is no memory for them, the client is disconnected.
   void send_messages(std::span<const std::string_view> pieces);
-  // The same; but so is a client that has left too much unread.
+  // Like send_messages(), but also disconnects a client that has left too many messages unread.
   void push(std::span<const std::string_view> pieces);
   std::size_t unsent_with_messages() const;
   // From now on, the client gets only replies.
   void drop_messages() { drops_messages_ = true; }
 
   // --- memory ---
-  // Stream::reserve, for memory that counts as held until the owner next reports that.
+  // Like Stream::reserve(), but the memory stays counted as held until the owner's next report_held().
   [[nodiscard]] bool reserve_held(std::size_t bytes);
-  // Whether a client whose subscriptions have `present` bytes may add so many.
+  // Reserves `added` bytes for a client whose subscriptions already take `present` bytes. Returns false if
+  // they do not fit.
   [[nodiscard]] bool reserve_subscriptions(std::size_t present, std::size_t added);
-  // For memory that no error reply can stand for.
+  // Closes the connection for lack of memory. Use it where no error reply is possible.
   void close_for_memory();
   void report_held() { owner_.report_held(); }
 
   // --- the connection ---
   Stream& stream() const { return *stream_; }
   void set_stream(Stream& stream) { stream_ = &stream; }
-  // Whether no further command may be executed until replies have come or left.
+  // Returns true if no further command may be executed until replies have arrived or been sent.
   [[gnu::always_inline]] bool is_full() const {
     if (holds_ > 0 || slow_ != nullptr) return true;
     if (queue_.empty()) return false;
@@ -178,9 +184,9 @@ class ReplyStream {
  private:
   struct Compound {
     Ticket ticket{};
-    ReplyQueue::Waiting part;  // the command that is being executed
+    ReplyQueue::Waiting part;  // The command that is being executed.
     ByteBuffer reply;
-    ByteBuffer messages;  // that have come meanwhile
+    ByteBuffer messages;  // The messages that have arrived meanwhile.
   };
 
   ByteBuffer* message_buffer();
@@ -188,7 +194,8 @@ class ReplyStream {
   static std::int64_t work_usec(const ReplyQueue::Waiting& command, MonoTime now) {
     return command.row->has(kBlocking) ? 0 : (now - command.since).count();
   }
-  // Sends a reply without a copy if it is the next one. Replaces it by an error if it has no room.
+  // Sends a large reply without copying it, and returns true, if it is next in order. If there is no memory
+  // for the reply to a read, replaces `reply` with an error.
   bool send_large(Ticket ticket, std::string_view& reply);
   void deliver(Ticket ticket, std::string_view reply, MonoTime now) {
     const bool is_sent = reply.size() >= limits::kSendAtOnceBytesMin && send_large(ticket, reply);
@@ -211,15 +218,17 @@ class ReplyStream {
   const BufferMemory& memory_;
   Owner& owner_;
   ReplyQueue queue_;
-  // The expected size of this client's deferred replies: rises at once to the largest, and falls slowly.
+  // The expected size of this client's deferred replies. It jumps to the size of a larger reply, and decays
+  // slowly.
   std::size_t bytes_expected_ = limits::kReplyBytesExpected;
-  ByteBuffer* buffer_ = nullptr;  // has the current command's reply; null: not written, or deferred
-  std::size_t start_ = 0;         // the reply's offset there
+  // The buffer with the current command's reply. Null if the reply is deferred or not written yet.
+  ByteBuffer* buffer_ = nullptr;
+  std::size_t start_ = 0;  // The reply's offset in buffer_.
   ReplyFilter* filter_ = nullptr;
   std::unique_ptr<Compound> compound_;
   std::unique_ptr<ReplySource> slow_;
-  ByteBuffer after_slow_;         // messages that wait until the slow reply is sent
-  std::size_t pushed_bytes_ = 0;  // at most so much of push() is unsent
+  ByteBuffer after_slow_;         // Messages that wait until the slow reply has been sent.
+  std::size_t pushed_bytes_ = 0;  // An upper bound on the unsent bytes from push().
   int holds_ = 0;
   bool ignores_reply_mode_ = false;
   bool drops_messages_ = false;

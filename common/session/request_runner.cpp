@@ -34,12 +34,13 @@ bool may_log_in(const CommandRow& row) {
   return row.id == CommandId::kAuth || row.id == CommandId::kHello || row.id == CommandId::kReset;
 }
 
-// Whether it is an XREAD with BLOCK, a SORT without STORE, or the like.
+// Returns true if the arguments make the command run as its twin row, as for XREAD with BLOCK or SORT without
+// STORE.
 bool runs_as_twin(const CommandRow& row, Args args) {
   return row.has(kMayBlock) ? asks_to_wait(args) : stores_nothing(row, args);
 }
 
-// Whether the process may keep the words of the command, each by itself, until it is answered.
+// Returns true if the process may keep a separate copy of each argument until the command is answered.
 bool is_kept_as_strings(const CommandRow& row) {
   if (row.has(kBlocking) || row.has(kMayBlock) || row.id == CommandId::kWatch) return true;
   return !row.is_for_shards() && !is_script(row) && !is_message(row) && row.id != CommandId::kEcho &&
@@ -50,7 +51,8 @@ constexpr std::size_t kRewrittenWordsKept = 256;
 
 }  // namespace
 
-// Whether the command is executed as it was sent: no transaction is open, and a script could call it, too.
+// Returns true if the command is executed exactly as it was sent: no transaction is open, and the command
+// needs no special handling.
 inline bool RequestRunner::is_plain(const CommandRow& row) const {
   return !is_in_transaction() && (row.flags & (kNoScript | kPubSub | kBlocking | kMayBlock | kMayStore)) == 0;
 }
@@ -77,7 +79,7 @@ inline void RequestRunner::begin_command(const CommandRow& shown, CommandId id) 
   if (monitors != monitors_) set_monitoring(monitors);
 }
 
-// Records the time and the reply, unless that is deferred.
+// Records the command's duration and reply, unless the reply is deferred.
 [[gnu::always_inline]] inline void RequestRunner::end_command(const CommandRow& row, Args args,
                                                               const CommandRow& shown) {
   const bool is_deferred = !replies_.has_written();
@@ -95,7 +97,8 @@ inline void RequestRunner::begin_command(const CommandRow& shown, CommandId id) 
   replies_.settle();
 }
 
-// The path of nearly all requests: a plain command on keys, in its full form, from an authorised client.
+// This is the fast path for nearly all requests: a plain command on keys from an authorised client.
+// Everything else goes to run_other().
 bool RequestRunner::run(Args args) {
   const CommandRow* row = find_command_row(args);
   if (row == nullptr || !is_plain(*row) ||
@@ -147,7 +150,7 @@ bool RequestRunner::run_other(Args args) {
     args = with_hidden_types(*row, args, types);
     events_ != nullptr || EventRecorder::concerns(*row) ? accept_recorded(*row, args) : accept(*row, args);
   }
-  if (replies_.queue().mark() < command_mark_) command_mark_ = 0;  // it was answered at once
+  if (replies_.queue().mark() < command_mark_) command_mark_ = 0;  // The command was answered immediately.
   const bool is_about_client = row != nullptr && row->name.starts_with("client|");
   if (tracker_ != nullptr && !is_about_client && !is_in_transaction()) tracker_->end_command();
   end_request();
@@ -166,7 +169,7 @@ bool RequestRunner::reserve(const CommandRow& row, Args args) {
   if (bytes < limits::kCountedStepBytes) return true;
   if (!replies_.stream().reserve(bytes)) return false;
   if (!is_kept) return true;
-  // There is one at a time: the client's next command waits, unless this one is answered at once.
+  // One record is enough, because the client's next command waits unless this one is answered immediately.
   command_bytes_ = bytes;
   command_mark_ = replies_.queue().mark() + 1;
   return true;
@@ -196,7 +199,8 @@ std::string RequestRunner::why_refused(const CommandRow& row, Args args) {
   });
 }
 
-// The option comes first, where no word of the client can make it the value of another.
+// The option is inserted first, so that no argument from the client can turn it into the value of another
+// option.
 Args RequestRunner::with_hidden_types(const CommandRow& row, Args args, std::string& types) {
   if (client_.rules != nullptr)
     types = client_.rules->hidden_types({row, args, client_.number_of(next_database())});
@@ -228,11 +232,11 @@ bool RequestRunner::on_users_changed() {
          (blocked() == nullptr || blocked_->is_allowed_by(*client_.rules));
 }
 
-// The backend is asked about the row that it will execute.
+// The backend is asked about the row that it will actually execute, which may differ from `row`.
 bool RequestRunner::must_wait(const CommandRow& row, Args args) {
   if (access_.must_wait(row, args)) return true;
   if (is_in_transaction() && transactions_->queues(row)) return false;
-  // Commands that are under way need the user that has sent them, and the rights that it had.
+  // A command that may change the user or its rights waits, because commands in progress still need both.
   if (!replies_.queue().empty() &&
       (may_log_in(row) ? !environment_.users.users().empty() : changes_users(row)))
     return true;
@@ -248,7 +252,8 @@ bool RequestRunner::must_wait(const CommandRow& row, Args args) {
   if (is_message(row)) return backend_.must_wait(command_row(CommandId::kSendMessage));
   if (runs_as_twin(row, args)) return backend_.must_wait(command_row(row.twin));
   if (backend_.must_wait(row)) return true;
-  // Confirmations of subscriptions go between replies, and WAIT counts all earlier writes.
+  // Subscription changes wait because their confirmations go between replies. WAIT waits because it must
+  // count all earlier writes.
   return !replies_.queue().empty() && (changes_subscriptions(row) || waits_for_copies(row) ||
                                        (row.id == CommandId::kReset && subscriber_ != nullptr));
 }
@@ -303,7 +308,7 @@ void RequestRunner::call_script(const CommandRow& row, Args args) {
   const std::string_view caller = client_.caller_text();
   if (!caller.empty()) rewritten_.insert(rewritten_.end(), {kAsUser, caller});
   rewritten_.insert(rewritten_.end(), args.begin(), args.end());
-  // The command has its key twice now, and must still fit into a frame.
+  // The rewritten command contains its key twice, and must still fit into a frame.
   if (key.size() + caller.size() + parser_.consumed() > limits::kRequestBytesMax)
     return refuse(&row, "ERR the script's arguments are too large");
   dispatch(executed, rewritten_, row);
@@ -322,12 +327,12 @@ void RequestRunner::publish(const CommandRow& row, Args args) {
   rewritten_.assign({sent.name, args[1], kind, args[2]});
   if (subscriber_ != nullptr) subscriber_->on_publish(args[1], args[2]);
   dispatch(sent, rewritten_, row);
-  if (subscriber_ != nullptr) subscriber_->on_replies();  // it may have been answered at once
+  if (subscriber_ != nullptr) subscriber_->on_replies();  // The command may have been answered immediately.
 }
 
 void RequestRunner::dispatch(const CommandRow& row, Args args, const CommandRow& shown) {
   begin_command(shown, row.id);
-  if (row.is_for_process()) timer_.settle();  // the reply may include the statistics of earlier commands
+  if (row.is_for_process()) timer_.settle();  // The reply may include the statistics of earlier commands.
   const bool is_busy_ping =
       row.id == CommandId::kPing && !only_listens() && replies_.queue().empty() && backend_.awaits_script();
   if (row.routing == Routing::kConnection && !is_busy_ping) {
@@ -417,7 +422,7 @@ void RequestRunner::reset() {
   if (monitor_ != nullptr) monitor_->stop();
   if (transactions_ != nullptr) transactions_->end();
   if (subscriber_ == nullptr || !subscriber_->has_subscriptions()) return;
-  // The reply waits for the shards, like that of UNSUBSCRIBE.
+  // The reply to RESET waits for the shards, like the reply to UNSUBSCRIBE.
   replies_.erase_written();
   replies_.begin_command();
   subscriber_->reset();
@@ -441,7 +446,7 @@ TransactionRunner& RequestRunner::transactions() {
 
 void RequestRunner::refuse(const CommandRow* row, std::string_view error) {
   timer_.settle();
-  // The stamp was meant for this command. On the next one it could pass for a repetition.
+  // The stamp was meant for this command. If it stayed, the next command could be mistaken for a retry.
   client_.stamp = {};
   std::string aborted;
   if (row != nullptr && row->id == CommandId::kExec && code_of_error(error) != "NOAUTH") {

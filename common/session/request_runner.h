@@ -1,6 +1,7 @@
-// RequestRunner: takes one client's parsed requests. It finds each command's row, checks arity and access,
-// and answers commands about the connection. Transactions, blocking commands and subscriptions go to the
-// class for each, and all other commands to the SessionBackend. Owned by the client's session.
+// RequestRunner: executes one client's parsed requests. It looks up each command, checks its arity and the
+// client's access, and answers commands about the connection. It passes transactions, blocking commands and
+// subscriptions to their own classes, and all other commands to the SessionBackend. The client's session owns
+// it.
 #pragma once
 
 #include "common/resp/request_parser.h"
@@ -30,78 +31,85 @@ class RequestRunner {
   RequestRunner(const RequestRunner&) = delete;
   RequestRunner& operator=(const RequestRunner&) = delete;
 
-  // Executes the parser's current request. False if it must wait.
+  // Executes the parser's current request. Returns false if the request must wait.
   bool run(Args args);
   // Replies with an error, and aborts the open transaction. `row` is null if the command is unknown.
   void refuse(const CommandRow* row, std::string_view error);
 
-  // The command that the client is blocked in, or null.
+  // Returns the command that the client is blocked in, or null.
   BlockedCommand* blocked() const {
     return blocked_ != nullptr && blocked_->is_active() ? blocked_.get() : nullptr;
   }
-  // Whether CLIENT PAUSE holds the next command.
+  // Returns true if CLIENT PAUSE is holding the next command.
   bool is_paused() const { return pause_ != nullptr && pause_->is_holding(); }
-  // The client has got other rules. False if they do not allow what it listens to, or waits for.
+  // Called when the client's rules have changed. Returns false if the new rules forbid one of its
+  // subscriptions or its blocked command.
   bool on_users_changed();
-  // The client has logged in. False if that has changed its tenant while it listens, watches or queues.
+  // Call this after a login. Returns false if the login changed the client's tenant while the client has
+  // subscriptions, tracking, watched keys or queued commands.
   bool follow_tenant();
-  // Replies have left the queue.
+  // Called when replies have left the queue.
   void on_replies() {
     if (blocked_ != nullptr) blocked_->on_replies();
     if (tracker_ != nullptr) tracker_->on_replies();
     if (subscriber_ != nullptr) subscriber_->on_replies();
   }
-  // The session is ending: see BlockedCommand::finish.
+  // Called when the session is ending. See BlockedCommand::finish().
   void finish();
-  // All that is kept for the client beside its replies and its commands at the shards.
+  // Returns the memory that is held for the client, other than its replies and its commands at the shards.
   std::size_t held_bytes() const { return keeps_memory_ ? kept_bytes() : 0; }
   // Sets the parser's limit for clients that have authenticated.
   void set_bulk_bytes_max(std::size_t bytes_max);
   std::size_t bulk_bytes_max() const { return bulk_bytes_max_; }
-  // Whether the client counts as one that only monitors (is_monitoring).
+  // Sets whether the client counts as a monitoring client in statistics (see is_monitoring()).
   void set_monitoring(bool monitors);
   // Updates the buffer sizes in the client's state.
   void measure_buffers();
-  // For ClientState::names.
+  // Returns the value for ClientState::names.
   std::shared_ptr<const ClientNames> names() const;
 
  private:
   bool is_plain(const CommandRow& row) const;
   bool run_other(Args args);
   bool must_wait(const CommandRow& row, Args args);
-  // Reserves what executing the command takes, beside a reply from a shard. False if there is no room.
+  // Reserves the memory that executing the command needs, not counting a reply from a shard. Returns false if
+  // there is not enough.
   bool reserve(const CommandRow& row, Args args);
   std::size_t kept_bytes() const;
   void begin_request();
   void end_request();
-  // The error for a command that the client may not use; for EXEC, also for one in its queue. Else empty.
+  // Returns the error if the client may not use the command, and otherwise an empty string. For EXEC, it also
+  // checks the queued commands.
   std::string why_refused(const CommandRow& row, Args args);
-  // For REST GET and HEAD: adds the types that the client may not read.
+  // For REST GET and HEAD, returns the arguments with an added option that lists the types which the client
+  // may not read.
   Args with_hidden_types(const CommandRow& row, Args args, std::string& types);
-  // The selected database, or the one that the open transaction has selected.
+  // Returns the selected database, or the database that the open transaction has selected.
   Database next_database() const {
     return is_in_transaction() ? transactions_->next_database() : client_.database;
   }
-  // Executes or queues a command that is in its full form.
+  // Executes or queues a command. Short forms must already be expanded.
   void accept(const CommandRow& row, Args args);
-  // The same for a client that has an EventRecorder, or needs one now.
+  // Like accept(), for a client that has an EventRecorder or needs one now.
   void accept_recorded(const CommandRow& row, Args args);
   void run_twin(const CommandRow& row, Args args);
   void call_script(const CommandRow& row, Args args);
   // Replies with an error that Redis finds only when it executes the command.
   void fail(const CommandRow& row, Args args, std::string_view error);
   void publish(const CommandRow& row, Args args);
-  // `shown`: the command as the client sent it, for statistics and logs.
+  // `shown` is the command as the client sent it, which statistics and logs use.
   void dispatch(const CommandRow& row, Args args, const CommandRow& shown);
   void execute(const CommandRow& row, Args args);
   void begin_command(const CommandRow& shown, CommandId id);
   void end_command(const CommandRow& row, Args args, const CommandRow& shown);
   void sample_keys(const CommandRow& row, Args args);
-  // Gives a command about the connection to the part that is for it. False if there is none.
+  // Passes a command about the connection to the helper object that handles it. Returns false if no helper
+  // does.
   bool delegate(const CommandRow& row, Args args);
   void answer_about_connection(const CommandRow& row, Args args);
   bool is_in_transaction() const { return transactions_ != nullptr && transactions_->is_open(); }
-  // A RESP2 client with subscriptions cannot tell other replies from messages.
+  // Returns true for a RESP2 client with subscriptions. It is restricted to a few commands, because it cannot
+  // tell other replies from messages.
   bool only_listens() const {
     return subscriber_ != nullptr && client_.version == RespVersion::k2 && subscriber_->has_subscriptions();
   }
@@ -124,17 +132,18 @@ class RequestRunner {
   std::unique_ptr<Monitor> monitor_;
   std::unique_ptr<ClientPause> pause_;
   std::unique_ptr<EventRecorder> events_;
-  std::unique_ptr<TenantLimits> limits_;     // null without a tenant
-  TenantId tenant_ = kNoTenant;              // as of follow_tenant()
-  std::vector<std::string_view> rewritten_;  // the full form of a short form, or an internal command
+  std::unique_ptr<TenantLimits> limits_;     // Null if the client has no tenant.
+  TenantId tenant_ = kNoTenant;              // The tenant at the last follow_tenant().
+  std::vector<std::string_view> rewritten_;  // Storage for an expanded short form or an internal command.
   std::size_t bulk_bytes_max_ = limits::kBulkBytesMax;
-  // The memory of the last command that the process keeps or answers itself, until the reply before this
-  // mark.
+  // The memory of the last command that the process keeps or answers itself. It counts as held until the
+  // replies before command_mark_ have been sent.
   std::size_t command_bytes_ = 0;
   Ticket command_mark_ = 0;
-  bool keeps_memory_ = false;   // a command has been more than plain
-  bool monitors_ = false;       // the last command was a monitoring one; or HTTP, and none yet
-  bool has_new_rules_ = false;  // since MULTI
+  bool keeps_memory_ = false;  // True once any command may have left memory behind.
+  // True if the last command was a monitoring command, or if an HTTP client has sent none yet.
+  bool monitors_ = false;
+  bool has_new_rules_ = false;  // True if the client's rules have changed since MULTI.
   bool is_finishing_ = false;
 };
 

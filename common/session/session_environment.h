@@ -20,13 +20,14 @@ class SessionOwner {
  public:
   virtual ~SessionOwner() = default;
   virtual void on_session_closed(RespSession& session) = 0;
-  // In a later turn, calls `visitor` for the process's client with that id, or for all, each on its own loop.
-  // Then `done` hears on this loop whether it has returned true for any.
+  // In a later loop turn, calls `visitor` for the process's client with the given id, or for all clients if
+  // there is no id. Each call runs on that client's loop. Then calls `done` on this loop, with true if
+  // `visitor` returned true for any client.
   using Visitor = std::function<bool(RespSession&)>;
   virtual void visit(std::optional<std::uint64_t> id, Visitor visitor, std::function<void(bool)> done) = 0;
 
  protected:
-  // The part of that for one loop's map of sessions.
+  // Implements visit() for the sessions of one loop.
   template <typename Sessions>
   static bool visit_here(const Sessions& sessions, std::optional<std::uint64_t> id, const Visitor& visitor) {
     bool any = false;
@@ -47,9 +48,9 @@ struct SessionEnvironment {
   KeySample& keys;
   Pause& pause;
   SessionOwner& owner;
-  HttpPages pages;               // for HTTP
-  Database first_database = {};  // initially selected
-  EventSink* events = nullptr;   // null: the process keeps none
+  HttpPages pages;               // The pages that HTTP clients can get.
+  Database first_database = {};  // The database that a new client has selected.
+  EventSink* events = nullptr;   // Null if the process records no events.
 };
 
 }  // namespace ringhold

@@ -20,7 +20,7 @@ bool subscribes(const CommandRow& row) {
          row.id == CommandId::kSsubscribe;
 }
 
-// "subscribe", "psubscribe" or "ssubscribe", and so on.
+// Adds the prefix of the channel kind, which turns "subscribe" into "psubscribe" or "ssubscribe".
 std::string with_prefix(ChannelKind kind, std::string_view word) {
   return std::string(kind == ChannelKind::kChannel   ? ""
                      : kind == ChannelKind::kPattern ? "p"
@@ -28,7 +28,7 @@ std::string with_prefix(ChannelKind kind, std::string_view word) {
       .append(word);
 }
 
-// Whether the channel has the key events of a database that the user may not use.
+// Returns true if the channel carries the keyspace notifications of a database that the user may not use.
 bool is_hidden_from(const acl::User& user, std::string_view channel) {
   if (!is_about_keys(channel)) return false;
   channel.remove_prefix(channel.find('@') + 1);
@@ -92,7 +92,8 @@ void Subscriber::subscribe(ChannelKind kind, Args names) {
     confirm(writer, kind, "subscribe", name);
   }
   if (added.empty()) return end_change();
-  // List all before the first is sent: each may be answered at once, and the last answer ends the change.
+  // Record all ids before sending the first, because each may be answered synchronously, and the last answer
+  // ends the change.
   for (const auto& [id, name] : added) change_->missing.insert(id);
   for (const auto& [id, name] : added) upstream_.subscribe(id, kind, name, *this);
 }
@@ -137,7 +138,7 @@ void Subscriber::confirm(ReplyWriter& reply, ChannelKind kind, std::string_view 
   reply.push(3);
   reply.bulk(with_prefix(kind, verb));
   name ? reply.bulk(*name) : reply.null();
-  // Shard channels are counted apart.
+  // Shard channels are counted separately.
   const std::size_t total =
       kind == ChannelKind::kShard ? client_.shard_channels : client_.channels + client_.patterns;
   reply.integer(static_cast<std::int64_t>(total));
@@ -176,7 +177,7 @@ void Subscriber::end_change() {
 }
 
 void Subscriber::on_publish(std::string_view channel, std::string_view text) {
-  // Within EXEC, all messages wait.
+  // During EXEC, all messages wait anyway.
   if (has_subscriptions() && !replies_.is_in_reply())
     published_.push_back({replies_.queue().mark() + 1, checksum(text, checksum(channel)), {}});
 }
@@ -195,7 +196,8 @@ void Subscriber::on_replies() {
 ByteBuffer* Subscriber::place_to_wait(std::string_view channel, std::string_view text, std::size_t bytes) {
   if (change_ != nullptr && !broken(Bug::kMessageBeforeConfirmation)) return &change_->messages;
   if (published_.empty()) return nullptr;
-  // Messages keep their order: it goes behind the last one that waits, or to its own PUBLISH after that.
+  // Messages keep their order. This message goes behind the last waiting message, unless it comes from one of
+  // the client's own later PUBLISH commands; then it waits for that command.
   const auto last = std::find_if(published_.rbegin(), published_.rend(),
                                  [](const Published& one) { return !one.messages.empty(); });
   const auto own = std::find_if(
@@ -236,7 +238,7 @@ void Subscriber::on_subscription_message(std::uint64_t id, std::string_view chan
   replies_.kill();
 }
 
-// The same rule as Redis's client-output-buffer-limit for pubsub.
+// This is the same rule as Redis's client-output-buffer-limit for pubsub.
 bool Subscriber::is_too_slow_for(std::size_t waiting) {
   if (waiting <= limits::kMessagesWaitingHigh) {
     slow_since_.reset();

@@ -1,9 +1,10 @@
-// Subscriber: carries out a client's SUBSCRIBE and UNSUBSCRIBE, and delivers its messages. Created for the
-// client's first such command.
+// Subscriber: executes a client's SUBSCRIBE and UNSUBSCRIBE commands, and delivers its messages. It is
+// created for the client's first such command.
 //
-// A change is confirmed once all responsible shards know it: after SUBSCRIBE the client receives every later
-// message, and after UNSUBSCRIBE no PUBLISH counts it. The client's commands and messages wait until then.
-// A message that the client has published itself, and those behind it, wait for the reply to that PUBLISH.
+// A change is confirmed once all responsible shards know it. So after SUBSCRIBE the client receives every
+// later message, and after UNSUBSCRIBE no PUBLISH counts the client. Until then, the client's commands and
+// messages wait. A message that the client has published itself, and all messages behind it, wait for the
+// reply to that PUBLISH.
 #pragma once
 
 #include <list>
@@ -15,9 +16,9 @@
 
 namespace ringhold {
 
-// The kind of channel that a command of the group pubsub names.
+// Returns the kind of channel that a Pub/Sub command refers to.
 ChannelKind channel_kind(const CommandRow& row);
-// SUBSCRIBE, UNSUBSCRIBE, and their forms for patterns and shard channels.
+// Returns true for SUBSCRIBE, UNSUBSCRIBE, and their variants for patterns and shard channels.
 bool changes_subscriptions(const CommandRow& row);
 
 class Subscriber final : private SubscriptionHandler {
@@ -29,7 +30,7 @@ class Subscriber final : private SubscriptionHandler {
   bool has_subscriptions() const { return !ids_.empty(); }
   bool is_allowed_by(const acl::User& user) const;
   void add_names(ClientNames& names) const;
-  // Its names count in Upstream::subscribed_bytes.
+  // The channel names are not included, because Upstream::subscribed_bytes() counts them.
   std::size_t held_bytes() const {
     return delayed_bytes_ +
            (change_ == nullptr ? 0 : change_->reply.capacity() + change_->messages.capacity());
@@ -38,40 +39,40 @@ class Subscriber final : private SubscriptionHandler {
   void execute(const CommandRow& row, Args args);
   // Ends all subscriptions, and then answers RESET.
   void reset();
-  // Call it before the client's PUBLISH is executed.
+  // Call this before the client's PUBLISH is executed.
   void on_publish(std::string_view channel, std::string_view text);
-  // Call it when replies have left the ReplyQueue.
+  // Call this when replies have left the ReplyQueue.
   void on_replies();
 
  private:
   // A change that is not confirmed yet.
   struct Change {
     Ticket ticket{};
-    std::set<std::uint64_t> missing;  // subscriptions whose shards have not answered
+    std::set<std::uint64_t> missing;  // The subscriptions whose shards have not answered yet.
     std::vector<std::uint64_t> failed;
-    std::string error;    // the first one
-    ByteBuffer reply;     // if there is no error
-    ByteBuffer messages;  // that have arrived meanwhile
+    std::string error;    // The first error.
+    ByteBuffer reply;     // The reply to send if there is no error.
+    ByteBuffer messages;  // The messages that have arrived meanwhile.
   };
 
-  // A PUBLISH of this client that is under way.
+  // A PUBLISH of this client that has not been answered yet.
   struct Published {
-    Ticket mark = 0;             // ReplyQueue::mark, behind its reply
-    std::uint64_t checksum = 0;  // of channel and text
-    ByteBuffer messages;         // from its own on
+    Ticket mark = 0;             // The ReplyQueue::mark() just after its reply.
+    std::uint64_t checksum = 0;  // The checksum of its channel and text.
+    ByteBuffer messages;         // Its own message and all later messages.
   };
 
-  // Where a message has to wait; null if it can be sent.
+  // Returns the buffer in which a message has to wait, or null if it can be sent now.
   ByteBuffer* place_to_wait(std::string_view channel, std::string_view text, std::size_t bytes);
   void subscribe(ChannelKind kind, Args names);
   void unsubscribe(ChannelKind kind, Args given);
-  // Forgets a subscription here, if it exists.
+  // Removes a subscription locally, if it exists.
   void drop(std::uint64_t id);
   void remove_upstream(const std::vector<std::uint64_t>& ids);
-  // Defers the command's reply, which goes to the returned writer, until end_change().
+  // Defers the command's reply until end_change(), and returns a writer for that reply.
   ReplyWriter begin_change();
   void end_change();
-  // The number of subscriptions of a kind, which is kept in the client's state.
+  // Returns the counter in the client's state for subscriptions of this kind.
   std::size_t& count(ChannelKind kind) const {
     if (kind == ChannelKind::kShard) return client_.shard_channels;
     return kind == ChannelKind::kPattern ? client_.patterns : client_.channels;
@@ -89,12 +90,13 @@ class Subscriber final : private SubscriptionHandler {
   ReplyStream& replies_;
   Upstream& upstream_;
   std::map<ChannelName, std::uint64_t> ids_;
-  std::map<std::uint64_t, const ChannelName*> names_;  // the keys of ids_
+  std::map<std::uint64_t, const ChannelName*> names_;  // Points to the keys of ids_.
   std::uint64_t next_id_ = 1;
   std::unique_ptr<Change> change_;
-  std::list<Published> published_;      // at most limits::kInFlightCommandsMax
-  std::size_t delayed_bytes_ = 0;       // of their messages
-  std::optional<MonoTime> slow_since_;  // since when the client has been reading messages too slowly
+  std::list<Published> published_;  // At most limits::kInFlightCommandsMax entries.
+  std::size_t delayed_bytes_ = 0;   // The size of all messages in published_.
+  // The time since which the client has been reading messages too slowly.
+  std::optional<MonoTime> slow_since_;
 };
 
 }  // namespace ringhold

@@ -29,7 +29,7 @@ bool TenantLimits::begin_command(std::size_t bytes) {
   const MonoTime now = clock_.turn_time();
   const std::uint64_t rate = client_.tenant->settings.rate;
   if (booked_ == 0 || booked_rate_ != rate) {
-    // No more than have arrived, or than the rate allows in a millisecond.
+    // Book at most the commands that have arrived, and at most those that the rate allows in a millisecond.
     const std::uint64_t step = std::min<std::uint64_t>(replies_.stream().input().size() / bytes, rate / 1000);
     booked_ = was_delayed_ ? std::clamp<std::uint64_t>(step, 1, limits::kTenantStepCommandsMax) : 1;
     booked_rate_ = rate;

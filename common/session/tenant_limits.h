@@ -1,5 +1,6 @@
-// TenantLimits: counts one client and its commands for its tenant, and makes it wait while the tenant is
-// above its rate. The client's RequestRunner has one for as long as the client belongs to that tenant.
+// TenantLimits: charges one client and its commands to its tenant, and makes the client wait while the tenant
+// exceeds its rate limit. The client's RequestRunner owns it for as long as the client belongs to that
+// tenant.
 #pragma once
 
 #include <cstdint>
@@ -18,10 +19,10 @@ class TenantLimits {
   TenantLimits(const TenantLimits&) = delete;
   TenantLimits& operator=(const TenantLimits&) = delete;
 
-  // False while the tenant has too many other clients.
+  // Returns false while the tenant has too many other clients.
   bool admits_client();
-  // Counts a command that begins now; or returns false, and resumes the session when it may begin. `bytes` is
-  // the command's size in the input.
+  // If the command may begin now, counts it and returns true. Otherwise returns false, and resumes the
+  // session when the command may begin. `bytes` is the command's size in the input.
   bool begin_command(std::size_t bytes);
 
  private:
@@ -32,7 +33,7 @@ class TenantLimits {
   std::unique_ptr<Timer> timer_;
   bool is_admitted_ = false;
   bool was_delayed_ = false;
-  std::uint64_t booked_ = 0;  // commands that may begin from booked_for_ on
+  std::uint64_t booked_ = 0;  // The number of commands that may begin from booked_for_ on.
   std::uint64_t booked_rate_ = 0;
   MonoTime booked_for_{};
 };

@@ -10,7 +10,8 @@
 namespace ringhold {
 
 struct TrackingOptions {
-  // The options after a command, which may add to the present ones. Errors are Redis's.
+  // Returns the options that result from applying a CLIENT TRACKING command to the current options. Errors
+  // use the same wording as Redis.
   Result<TrackingOptions> after(Args command) const;
 
   bool is_on = false;
@@ -18,7 +19,7 @@ struct TrackingOptions {
   bool opts_in = false;
   bool opts_out = false;
   bool no_loop = false;
-  std::uint64_t redirect = 0;  // a client's id; 0: none
+  std::uint64_t redirect = 0;  // The id of the target client, or 0 for no redirect.
   std::set<std::string, std::less<>> prefixes;
 };
 

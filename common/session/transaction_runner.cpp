@@ -102,7 +102,8 @@ void TransactionRunner::answer(const CommandRow& row) {
   }
 }
 
-// Later commands wait until the shard has reported the state of the keys: the next one may be EXEC.
+// Later commands wait until the shard has reported the state of the keys, because the next command may be
+// EXEC.
 void TransactionRunner::watch(const CommandRow& row, Args args) {
   if (is_open()) return replies_.error("ERR WATCH inside MULTI is not allowed");
   const auto refuse = [this](std::string_view error) {
@@ -115,7 +116,7 @@ void TransactionRunner::watch(const CommandRow& row, Args args) {
     return refuse("ERR too many keys are watched: watch fewer for one transaction");
   to_watch_.assign(args.begin() + 1, args.end());
   replies_.hold();
-  // A stamp is for the transaction: on WATCH, it would make EXEC look like a repetition.
+  // The stamp belongs to the transaction. If WATCH used it, EXEC would look like a retry.
   const Stamp stamp = broken(Bug::kStampUsedByWatch) ? client_.stamp : std::exchange(client_.stamp, {});
   replies_.set_filter(this);
   backend_.execute(row, args);
@@ -224,7 +225,7 @@ bool TransactionRunner::reserve_reply(std::size_t bytes) {
 
 void TransactionRunner::complete_step(std::string_view reply) {
   Steps& steps = *steps_;
-  // The shard's reply is set aside, and its elements are copied from there.
+  // The shard's reply needs twice its size, because it is set aside and its elements are then copied.
   if (!reserve_reply(steps.reply.size() + (steps.row == nullptr ? 2 : 1) * reply.size())) return;
   steps.reply.append(reply);
   if (steps.row != nullptr) stats_.record_reply(steps.row->id, reply);
@@ -239,7 +240,7 @@ void TransactionRunner::end_shard_step() {
   auto elements = split_aggregate(steps.shard_reply);
   if (!elements || elements->size() != steps.transaction.commands_for_shard() ||
       is_nothing(steps.shard_reply))
-    return end_steps();  // the shard has executed nothing
+    return end_steps();  // The shard has executed nothing.
   record_executed(steps.transaction.ids_for_shard(), steps.shard_reply);
   steps.reply.clear();
   steps.shard_replies = std::move(*elements);
@@ -259,7 +260,7 @@ void TransactionRunner::continue_steps() {
     }
     const Args args = steps.transaction.command(index);
     steps.row = find_command(args).row;
-    // No more than one reply of the process is written before it is reserved.
+    // Reserve after each step, so that at most one reply is written before its memory is reserved.
     if (!execute_step(*steps.row, args) || !reserve_reply(steps.reply.size())) return;
   }
   end_steps();

@@ -1,4 +1,5 @@
-// What a replica reports of the flushes that it can undo. Each time is 0 if there is no such flush.
+// The statistics that a replica reports about flushes that can be undone. Each time is 0 if there is no such
+// flush.
 #pragma once
 
 #include <algorithm>
@@ -8,11 +9,11 @@
 namespace ringhold {
 
 struct FlushFigures {
-  UnixMs newest = 0;  // that has deleted keys, and can be undone
+  UnixMs newest = 0;  // The time of the newest flush that deleted keys and can be undone.
   UnixMs kept_until = 0;
-  UnixMs given_up = 0;  // the newest that was no routine, and whose keys are gone before their time
+  UnixMs given_up = 0;  // The time of the newest non-routine flush whose kept data was deleted early.
 
-  // For several replicas together.
+  // Merges in the statistics of another replica.
   void add(const FlushFigures& other) {
     newest = std::max(newest, other.newest);
     kept_until = std::max(kept_until, other.kept_until);
