@@ -60,7 +60,8 @@ void Applier::begin_stream(std::size_t index, const MasterPosition& at, std::set
   Master& master = masters_[index];
   master.at = at;
   master.at.has_skipped_keys = !skipped.empty();
-  // The source has accepted these commands, whatever a client of Ringhold may send.
+  // Use the largest limits, because the source has accepted these commands even if Ringhold would reject them
+  // from a client.
   master.parser =
       RequestParser({.bulk_bytes_max = limits::kRequestBytesMax, .arguments_max = limits::kRequestBytesMax});
   master.fetcher.emplace(tasks_, following_.source, index);
@@ -72,7 +73,7 @@ void Applier::begin_stream(std::size_t index, const MasterPosition& at, std::set
       at.database, std::move(skipped));
 }
 
-// --- the course of work ---
+// --- the main loop ---
 
 bool Applier::has_unread(const Master& master) const {
   return master.has_paused || (master.replication != nullptr &&
@@ -248,7 +249,8 @@ Result<void> Applier::apply_writes(std::size_t index) {
     if (master.translator->is_in_transaction()) continue;
     const bool waits_for_shards = !master.spanning.empty();
     if (taken = commit(index); !taken) return taken;
-    // One piece of the spool may have thousands of these, and --finish or SIGTERM must not wait for all.
+    // Pause from time to time. One piece of the spool may contain thousands of cross-slot commands, and
+    // --finish or SIGTERM must not wait for all of them.
     master.has_paused = waits_for_shards && tasks_.now() >= until;
   }
   master.input.consume(master.input.size() - rest.size());
@@ -338,7 +340,7 @@ Result<void> Applier::follow_spanning(std::size_t index, const Spanning& place) 
   const auto write_source = [&] {
     if (!write.on_source.empty() && lacks(from, index)) run_.writer(from).add_command({}, write.on_source);
   };
-  // No other shard gets this position, or anything behind it, before the destination has its write.
+  // No other shard may reach this position before the destination's shard has acknowledged its write.
   const std::size_t first = broken(Bug::kImportSourceFirst) ? from : to;
   if (from == first) write_source();
   if (lacks(first, index)) {
@@ -350,7 +352,8 @@ Result<void> Applier::follow_spanning(std::size_t index, const Spanning& place) 
 }
 
 Result<void> Applier::write_destination(std::size_t index, const SpanningWrite& write, std::uint64_t end) {
-  // Only a cache that has restarted can lack it while another shard is beyond it.
+  // Another shard can be past this command only if the destination's shard is a cache that has restarted. The
+  // inputs may have changed by now, so a new copy is needed.
   const auto is_beyond = [&](std::size_t shard) { return stored_[shard][index].mark.offset >= end; };
   if (std::ranges::any_of(shards_, is_beyond) && !broken(Bug::kImportSourceFirst)) return ask_for_copy(index);
   WriteBatch batch;
@@ -363,7 +366,7 @@ Result<void> Applier::write_destination(std::size_t index, const SpanningWrite& 
   return {};
 }
 
-// Positions without a copy make the next attempt ask the master for one.
+// Stores positions without a copy, which makes the next attempt request a full copy from the master.
 Error Applier::ask_for_copy(std::size_t index) {
   masters_[index].at.copy = 0;
   for (const std::size_t shard : shards_) stored_[shard][index] = {};
@@ -379,7 +382,8 @@ Result<void> Applier::fetch_stale_keys(std::size_t index) {
   if (!master.at.has_stale_keys || master.translator->is_in_transaction()) return {};
   WriteTranslator& translator = *master.translator;
   const std::optional<StreamMark> applied = sent(index);
-  // A shard that is ahead after a restart would pass over the commands that must follow the value.
+  // Do not fetch while a shard is ahead after a restart. That shard would skip the commands that must be
+  // applied after the fetched value.
   const auto is_ahead = [&](std::size_t shard) {
     return stored_[shard][index].mark.offset > master.at.mark.offset;
   };
@@ -466,8 +470,8 @@ Result<void> Applier::send(std::size_t bytes_min) {
   return {};
 }
 
-// An idle shard's position must stay within the master's backlog. These steps also find a cache that has
-// restarted, and show `--finish` that the importer lives.
+// Sends empty steps to idle shards, so that their positions stay within the master's backlog. These steps
+// also detect a cache that has restarted, and show `--finish` that the importer is alive.
 Result<void> Applier::renew_positions() {
   if (tasks_.now() - renewed_at_ < limits::kFollowBeat) return {};
   renewed_at_ = tasks_.now();
@@ -483,7 +487,8 @@ Result<void> Applier::answer(std::size_t shard, std::uint64_t request, std::stri
   return send(1);
 }
 
-// The last step has one position for all shards. They differ if the master was lost just after a restart.
+// The last step stores the same position on all shards. If the shards' positions differ, no position is
+// stored. They differ if the master was lost just after the importer restarted.
 Result<LoadCounts> Applier::end() {
   const std::string last = position(shards_.front());
   const bool is_common =

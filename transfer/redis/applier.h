@@ -1,8 +1,10 @@
-// Applier: reads what the links have spooled, and sends it to the shards as steps. For code in one task.
+// Applier: reads the replication streams that the MasterLinks have spooled, and sends them to the shards as
+// the steps of a load. It may be used by only one task.
 //
-// A command or transaction goes into the writers of all its shards before any step is sent, and each step
-// stores how far its shard then is in each master's stream. So a later process can ask for the stream from
-// the lowest position on, and pass over what a shard has. Only a SpanningWrite divides a transaction.
+// A command or transaction is added to the writers of all its shards before any step is sent. Each step
+// stores the shard's position in every master's stream. A later process can therefore request the stream from
+// the lowest position, and skip what each shard already has. Only a SpanningWrite splits a transaction across
+// steps.
 #pragma once
 
 #include <memory>
@@ -19,73 +21,77 @@
 
 namespace ringhold::transfer {
 
-// What the parts of an import that follows share. All of it outlives them.
+// The objects that the components of `import --follow` share. These objects outlive the components.
 struct Following {
   Cluster& cluster;
   Progress& progress;
   const Selection& selection;
   RedisSource& source;
-  std::vector<std::unique_ptr<MasterLink>>& links;  // by master
+  std::vector<std::unique_ptr<MasterLink>>& links;  // One link for each master.
 };
 
-// Of the shards that take part in the run.
+// Returns the stored positions of the shards that take part in the run.
 std::vector<ShardPosition> stored_positions(const LoadRun& run, std::size_t masters);
-// Waits for shards that are away without end, with a warning.
+// Like survey(), but retries forever, with a warning, while shards are unavailable.
 Target survey_patiently(Cluster& cluster, Progress& progress, std::uint64_t job_name);
-// Whether each shard that has the job open lets clients read.
+// True if every shard on which the job is open allows clients to read.
 bool is_readable_everywhere(const Target& target);
 
 class Applier {
  public:
-  // Links that do not begin with a copy must begin as find_resumption() says.
+  // Each link must either begin with a full copy, or resume at the position that find_resumption() returns.
   Applier(const Following& following, LoadRun& run);
 
-  // Sends a copy in which a FitCheck has found `contents`, in place of what the shards have of that master.
+  // Loads a full copy of `master`, which replaces that master's keys on the shards. `contents` is the result
+  // of a FitCheck of the copy.
   Result<void> load_copy(std::size_t master, const std::shared_ptr<Replication>& replication,
                          const Contents& contents);
-  // Applies what comes, also new copies, until `is_done` says so; it is asked at least every
-  // limits::kFinishPollInterval. Before an error of the source, all earlier commands are sent.
+  // Applies incoming writes and new copies until `is_done` returns true. `is_done` is evaluated at least
+  // every limits::kFinishPollInterval. Before an error of the source is returned, all earlier commands are
+  // sent.
   Result<void> work_until(const Tasks::Condition& is_done);
-  // Whether something that has been received is not sent yet.
+  // True if some received data has not been sent to the shards yet.
   bool has_work() const;
   Result<void> answer(std::size_t shard, std::uint64_t request, std::string_view refusal);
   Result<LoadCounts> end();
 
   bool is_readable() const { return is_readable_; }
-  // How much of the newest stream of that master has been sent; nullopt while it lacks the copy.
+  // Returns how far the master's newest stream has been sent, or nullopt if that stream's copy is not loaded
+  // yet.
   std::optional<StreamMark> sent(std::size_t master) const;
-  // How much of that all shards have acknowledged.
+  // Returns the offset in the master's stream that all shards have acknowledged.
   std::uint64_t acknowledged(std::size_t master) const;
-  // The offset behind its last command that did more than delete.
+  // Returns the offset after the master's last command that did more than delete.
   std::uint64_t last_write(std::size_t master) const { return masters_[master].last_write; }
   std::uint64_t copies() const { return copies_; }
   std::size_t stale_key_count() const;
-  // The first of them.
+  // Returns the first `count_max` stale keys (see stale_keys.h).
   std::vector<SourceKey> stale_keys(std::size_t count_max) const;
-  // A sentence that names some, and says why they are not fetched.
+  // Returns a sentence that names some stale keys, and says why they have not been fetched.
   std::string describe_stale_keys() const;
-  // Whether beginning anew may help after an error.
+  // True if a shard has lost writes, so that starting over may succeed after an error.
   bool has_lost_steps() const { return needs_copy_ || reader_.has_lost_steps(); }
 
  private:
-  // Where a SpanningWrite of the open batch stands.
+  // The location of a SpanningWrite in the open batch and in the stream.
   struct Spanning {
     std::size_t operation = 0;
-    std::uint64_t begin = 0;  // offsets in the stream
+    std::uint64_t begin = 0;  // `begin` and `end` are offsets in the stream.
     std::uint64_t end = 0;
     SourceDatabase database = 0;
   };
   struct Master {
     std::shared_ptr<Replication> replication;
-    MasterPosition at;  // behind the last whole batch
+    MasterPosition at;  // The position after the last complete batch.
     std::optional<WriteTranslator> translator;
     std::optional<StaleKeyFetcher> fetcher;
     RequestParser parser;
     ByteBuffer input;
-    std::uint64_t parsed = 0;  // of the replication's writes; `input` has the next ones
+    // The bytes of `replication->writes` that are parsed. `input` holds the next bytes.
+    std::uint64_t parsed = 0;
     std::uint64_t last_write = 0;
     std::vector<Spanning> spanning;
-    bool has_paused = false;  // `input` may have whole commands
+    bool has_paused = false;  // True if parsing was interrupted, so `input` may hold complete commands.
   };
 
   void begin_stream(std::size_t index, const MasterPosition& at, std::set<SourceKey> skipped);
@@ -97,29 +103,29 @@ class Applier {
   Result<void> open_for_reading();
   Result<void> apply_writes(std::size_t index);
   Result<void> commit(std::size_t index);
-  // Gives the shards that lack them these operations, which end at the master's position. True: a step is
-  // full.
+  // Adds `operations`, which end at the master's current position, to the writers of the shards that lack
+  // them. Returns true if a step has become full.
   bool write(std::size_t index, WriteBatch& batch, std::span<const WriteBatch::Operation> operations);
   Result<void> follow_spanning(std::size_t index, const Spanning& place);
   Result<void> write_destination(std::size_t index, const SpanningWrite& write, std::uint64_t end);
   Error ask_for_copy(std::size_t index);
   Result<void> fetch_stale_keys(std::size_t index);
   Result<void> load_fetched(WriteTranslator& translator, const SourceKey& key, const WholeValue& value);
-  // Sends what the writers have, so that the batch gets steps of its own.
+  // Sends the writers' current content, so that `batch` gets its own steps.
   Result<void> make_room_for(const WriteBatch& batch);
   Result<void> check_size(const WriteBatch& batch) const;
   bool lacks(std::size_t shard, std::size_t master) const;
 
   std::string position(std::size_t shard) const;
-  // To the shards whose writers have at least so many bytes.
+  // Sends a step to each shard whose writer has at least `bytes_min` bytes.
   Result<void> send(std::size_t bytes_min);
   Result<void> renew_positions();
 
   Following following_;
   Tasks& tasks_;
   LoadRun& run_;
-  std::vector<std::size_t> shards_;    // that take part
-  std::vector<ShardPosition> stored_;  // by shard: what it had when this process took over
+  std::vector<std::size_t> shards_;    // The shards that take part in the run.
+  std::vector<ShardPosition> stored_;  // Each shard's position when this process took over the job.
   std::vector<Master> masters_;
   SpanningReader reader_;
   bool needs_copy_ = false;

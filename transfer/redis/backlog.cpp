@@ -12,7 +12,7 @@ namespace ringhold::transfer {
 namespace {
 
 struct Backlog {
-  std::uint64_t bytes = 0;  // 0: not known
+  std::uint64_t bytes = 0;  // 0 if the size is unknown.
   std::uint64_t bytes_per_second = 0;
 };
 

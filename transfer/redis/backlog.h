@@ -1,4 +1,5 @@
-// What a dry run says about the source's backlog, which decides how long a break of `--follow` may last.
+// Reports the size of the source's replication backlog in a dry run. The backlog determines how long
+// `--follow` can be interrupted without needing a new full copy.
 #pragma once
 
 #include "transfer/base/report.h"
@@ -6,7 +7,8 @@
 
 namespace ringhold::transfer {
 
-// Adds a line for each master that tells its backlog. For code in a task; it takes limits::kWriteRateTime.
+// Adds a line for each master that reports its backlog. This takes limits::kWriteRateTime, and must be called
+// from a task.
 void report_backlogs(Tasks& tasks, RedisSource& source, Report& report);
 
 }  // namespace ringhold::transfer

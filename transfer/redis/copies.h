@@ -1,4 +1,4 @@
-// Reads the spooled copies of a source's masters, and checks them against what the target has.
+// Reads the spooled full copies (RDB files) of a source's masters, and checks them against the target's keys.
 #pragma once
 
 #include <cstdint>
@@ -12,17 +12,17 @@
 
 namespace ringhold::transfer {
 
-// Passes on the records of several masters as those of one source. Each master of a Redis Cluster has
-// libraries of its own; those of the first count.
+// Forwards the records of several masters as if they came from one source. Each master of a Redis Cluster has
+// its own function libraries, and only the first master's libraries are forwarded.
 class MastersSink final : public RecordSink {
  public:
-  // `bytes`: of all copies that will be read. The references must outlive it.
+  // `bytes` is the total size of the copies that will be read. The referenced objects must outlive the sink.
   MastersSink(const RedisSource& source, RecordSink& sink, std::uint64_t bytes)
       : source_(source), sink_(sink), bytes_(bytes) {}
 
-  // Masters come in their order.
+  // Reads one master's copy. The masters must be read in order.
   Result<RdbSummary> read_copy(std::size_t master, Spool& copy);
-  // In the documents that it has read.
+  // True if a JSON document read so far may contain an integer beyond ±2^62.
   bool has_huge_integers() const { return has_huge_integers_; }
 
   Result<void> take(const Record& record) override;
@@ -40,16 +40,18 @@ class MastersSink final : public RecordSink {
   std::size_t master_ = 0;
   bool has_read_first_ = false;
   bool has_huge_integers_ = false;
-  std::set<std::uint64_t> libraries_;  // checksums
+  std::set<std::uint64_t> libraries_;  // The checksums of the libraries seen so far.
 };
 
-// The keys that an open job has brought into the target.
+// Returns the number of keys that the open job has loaded into the target.
 std::uint64_t copied_keys(const Target& target);
-// The error if a new copy with `keys` should not replace what the job has from that master; null: from all.
+// Returns an error if a new copy with `keys` keys is less than half as large as the data that it would
+// replace. The source may then have restarted empty. `slots` are the master's slots, or null to compare with
+// all of the job's keys.
 Result<void> check_not_emptied(Cluster& cluster, const Target& target, const SlotSet* slots,
                                std::uint64_t keys);
 
-// Visits the keys that a shard has in a database, some at a time.
+// Calls `visit` with the keys that a shard has in `database`, in batches.
 Result<void> scan_shard(ShardLink& link, Database database,
                         const std::function<Result<void>(std::vector<std::string>)>& visit);
 

@@ -12,7 +12,7 @@ namespace ringhold::transfer {
 namespace {
 
 constexpr const char* kForceAdvice = "; repeat the command, or say --force if the source is lost for good";
-// Of a master whose stream is not the one that is being applied.
+// The lag that is assumed for a master whose current stream is not the stream that is being applied.
 constexpr std::uint64_t kBytesOfAnotherStream = std::uint64_t{1} << 48U;
 
 }  // namespace
@@ -63,7 +63,8 @@ Result<bool> CutOver::serve() {
       return answered.error();
     return false;
   }
-  // `--finish` may have given up meanwhile, and told its user so.
+  // Check that the request still stands. `--finish` may have given up in the meantime, and reported that to
+  // its user.
   ShardLink link(following_.cluster, run_.target().shards[shard_].name);
   const Result<FinishRequest> standing = read_request(link);
   if (!standing) served_ = 0;

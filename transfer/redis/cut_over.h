@@ -1,8 +1,11 @@
-// CutOver: the importer's side of `ringhold import --finish` (finish.cpp).
+// CutOver: the importer's side of `ringhold import --finish`. The other side is in finish.cpp.
 //
-//   request ─▶ answer ─▶ apply all up to each master's offset ─▶ a quiet second ─▶ the same again ─▶
-//   disconnect
-//                                 └─────────────────── refusal: it goes on following ◀────┘
+// 1. The importer sees the request in the job, and acknowledges it.
+// 2. It applies everything up to each master's current offset.
+// 3. It waits for a second without writes, and then repeats step 2.
+// 4. It disconnects from the masters.
+//
+// If step 2 or 3 fails, the importer refuses the request and keeps following the source.
 #pragma once
 
 #include <memory>
@@ -14,29 +17,30 @@
 
 namespace ringhold::transfer {
 
-// The shard through whose job the two talk. It has some of the job's units, so it stays.
+// Returns the shard through whose job the importer and `--finish` communicate. This shard owns some of the
+// job's keys, so it cannot leave the cluster.
 std::size_t finish_shard(const Target& target, const LoadSpec& spec);
 
 class CutOver {
  public:
-  // Begins to look for requests. The references must outlive it.
+  // Starts to poll for requests. The referenced objects must outlive the CutOver.
   CutOver(const Following& following, const LoadRun& run, Applier& applier);
 
   bool is_asked() const { return request_.number != 0 && request_.number != served_; }
-  // True if the links are disconnected and all is sent, so that the job can be ended. Precondition:
-  // is_asked().
+  // Handles a request. Returns true if the links are disconnected and all writes are sent, so that the job
+  // can be ended. Precondition: is_asked().
   Result<bool> serve();
 
  private:
-  // Empty: there is none.
+  // The reason for refusing a request, or empty if the request is not refused.
   using Refusal = std::string;
 
   Result<FinishRequest> read_request(ShardLink& link) const;
-  // The applier goes on meanwhile.
+  // Runs `work` in another task, and keeps the applier running until `work` ends.
   Result<void> run_beside(const std::function<void()>& work);
   Result<Refusal> decide(bool is_forced);
   Result<Refusal> catch_up(std::vector<StreamMark>& ends);
-  // Until no key is stale, or they get no fewer.
+  // Waits until no key is stale, or until the number of stale keys stops falling.
   Result<Refusal> wait_for_stale_keys();
   std::uint64_t bytes_missing(const std::vector<StreamMark>& ends) const;
 
@@ -45,8 +49,8 @@ class CutOver {
   const LoadRun& run_;
   Applier& applier_;
   std::size_t shard_;
-  FinishRequest request_;     // as the shard has shown it last
-  std::uint64_t served_ = 0;  // its number, once it is being served
+  FinishRequest request_;     // The request that the shard has reported last.
+  std::uint64_t served_ = 0;  // The number of the last request whose handling has begun.
   std::unique_ptr<Task> task_;
 };
 

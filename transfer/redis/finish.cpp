@@ -1,4 +1,5 @@
-// `ringhold import --finish`: asks the importer through the job, and waits for its answer (cut_over.h).
+// Implements `ringhold import --finish`. It sends a request to the importer through the job, and waits for
+// the answer (see cut_over.h).
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -89,7 +90,8 @@ class FinishCall {
   }
 
  private:
-  // The job may have ended just now; read_job() tells how.
+  // A DISPLACED error is ignored, because the job may have just ended. read_job() then finds out how it
+  // ended.
   Result<void> ask(std::uint64_t number) {
     const Result<ReplyValue> reply = link_.call({"LOAD", "FINISH", link_.shard().id, std::to_string(run_),
                                                  std::to_string(number), is_forced_ ? "FORCE" : "WAIT"});
@@ -123,8 +125,8 @@ class FinishCall {
   std::uint64_t number_;
 };
 
-// An importer that has stopped before an emptied master, or before a command, would stop there again. This is
-// the only way to keep its copy.
+// Ends the job when no importer is running. An importer that has stopped at an emptied master or at an
+// unsupported command would stop there again, so this is the only way to keep the imported keys.
 Result<void> end_without_importer(Cluster& cluster, Progress& progress, const LoadSpec& spec) {
   const Error incomplete{"no importer runs, and not all shards have a whole copy: repeat `ringhold " +
                          spec.title + "`, or give it up with `ringhold import --abort`"};
@@ -174,7 +176,8 @@ Result<Report> finish_import(Cluster& cluster, Progress& progress, const JobChoi
   if (is_forced) warn_of_stale_keys(*job, progress);
   Result<void> ended;
   if (!is_partly_done(*target)) ended = have_import_ended(cluster, progress, *target, job->spec, is_forced);
-  // Once one shard has ended the job, all have had their last step; the importer may not live to end them.
+  // End the job on the remaining shards, in case the importer dies first. Once one shard has ended the job,
+  // all shards have received their last step.
   if (ended) ended = end_run(cluster, *target, job->spec.run, /*is_done=*/true);
   if (!ended) return ended.error();
   return finished_report(job->spec);

@@ -36,14 +36,14 @@ Report cut_over_report(const LoadCounts& counts) {
   return report;
 }
 
-// Clients have written to the cluster since, and a service manager that repeats the command must not undo
-// that.
+// Returns a report if this import was already finished. Clients have written to the cluster since, and a
+// service manager that restarts the command must not undo their writes.
 std::optional<Report> report_if_finished(const Target& target, const LoadRequest& request) {
   const DatabaseSet filled = target.filled(request.selection.targets(false));
   for (const TargetShard& shard : target.shards) {
     for (const LoadJob& job : shard.status.jobs) {
       const bool is_same = job.spec.name == request.name();
-      // Other databases of the same source may well be imported later.
+      // A finished import of the same source into other databases is no obstacle.
       if (job.phase != LoadPhase::kDone || !job.spec.has_commands ||
           !job.spec.title.starts_with(request.title + " ") || (!is_same && !filled.meets(job.spec.databases)))
         continue;
@@ -72,7 +72,8 @@ std::set<std::uint64_t> ended_imports(const Target& target, DatabaseSet database
   return runs;
 }
 
-// A copy takes minutes, and clients write as soon as an import is finished.
+// Another import may end during the minutes that a copy takes, and clients start to write as soon as an
+// import is finished.
 bool has_import_ended_since(const Target& before, const Target& now, DatabaseSet databases) {
   return !std::ranges::includes(ended_imports(before, databases), ended_imports(now, databases));
 }
@@ -90,8 +91,9 @@ LoadRun::Options options_to_follow(const LoadRequest& request, const RedisSource
           .forgets = request.forgets};
 }
 
-// A database in which only the cluster has keys is another application's, unless --database chooses it. The
-// cluster's libraries become the source's, also at each FUNCTION FLUSH and each new copy.
+// A database that has keys only in the cluster is assumed to belong to another application, unless --database
+// selects it. The cluster's function libraries are replaced by the source's, and again at each FUNCTION FLUSH
+// and each new copy.
 Result<LoadPlan> plan_following(Cluster& cluster, const Target& target, const LoadRequest& request,
                                 const RedisSource& source, const Contents& contents, Report& report) {
   const Selection& selection = request.selection;
@@ -109,7 +111,7 @@ Result<LoadPlan> plan_following(Cluster& cluster, const Target& target, const Lo
   return plan;
 }
 
-// Until the job ends, or a shard loses steps.
+// One attempt at following the source. It lasts until the job ends or a shard loses steps.
 class FollowAttempt {
  public:
   FollowAttempt(Cluster& cluster, Progress& progress, const LoadRequest& request,
@@ -124,7 +126,8 @@ class FollowAttempt {
         source_(tasks_, options),
         following_{cluster, progress, request.selection, source_, links_} {}
 
-  // `is_first`: a source that is away is a mistake, unless there is a job to go on with.
+  // `is_first` is true until this process has had a run. An unreachable source is then treated as a wrong
+  // address, unless there is a job to resume.
   Result<Report> run(const Target& target, bool is_first) {
     const LoadJob* job = LoadRun::resumable(target, request_.name());
     const std::optional<SourceShape> known = known_shape(target);
@@ -157,7 +160,7 @@ class FollowAttempt {
   bool has_lost_steps() const {
     return (run_ != nullptr && run_->has_lost_steps()) || (applier_ && applier_->has_lost_steps());
   }
-  // Whether the error may be that of an outage.
+  // True if the error may be caused by a temporary outage.
   bool is_passing() const { return is_passing_; }
   std::uint64_t run_number() const { return run_ == nullptr ? 0 : run_->spec().run; }
 
@@ -215,7 +218,8 @@ class FollowAttempt {
     const Result<Contents> contents = check_copies(copies, options);
     if (!contents) return contents.error();
     for (const std::string& line : std::exchange(report_.lines, {})) progress_.warn(line);
-    // An import that begins anew by itself deletes keys only where it has announced that.
+    // When an import starts over by itself, it deletes keys only in the databases that its first plan
+    // announced.
     if (is_first) good = announce_plan(plan_, request_, progress_);
     if (!good) return good;
     if (is_first) announced_ = options.spec.databases;
@@ -259,7 +263,7 @@ class FollowAttempt {
     return {};
   }
 
-  // Also makes the plan, and binds `options` to it.
+  // Checks the copies, makes the plan, and applies the plan to `options`.
   Result<Contents> check_copies(const std::vector<std::shared_ptr<Replication>>& copies,
                                 LoadRun::Options& options) {
     const Target target = survey_patiently(cluster_, progress_, request_.name());
@@ -289,7 +293,8 @@ class FollowAttempt {
     return std::move(fit.contents());
   }
 
-  // No other process knows them, and `--finish --force` keeps them as they are.
+  // Lists the stale keys in warnings. No other process knows them, and `--finish --force` leaves them
+  // inexact.
   void name_stale_keys() {
     const std::vector<SourceKey> named = applier_->stale_keys(KeyWarnings::kKeysNamedMax);
     for (const auto& [database, key] : named)
@@ -324,7 +329,7 @@ class FollowAttempt {
   const LoadRequest& request_;
   const RedisSourceOptions& options_;
   SpoolSpace& space_;
-  DatabaseSet& announced_;  // the databases of the first attempt
+  DatabaseSet& announced_;  // The databases that the first attempt has announced.
   RedisSource source_;
   std::vector<std::unique_ptr<MasterLink>> links_;
   Following following_;
@@ -332,12 +337,13 @@ class FollowAttempt {
   std::optional<Applier> applier_;
   std::optional<FollowMonitor> monitor_;
   std::unique_ptr<Task> watcher_;
-  LoadPlan plan_;  // of the first copy; empty if another process has loaded that
-  Report report_;  // with what does not fit
+  LoadPlan plan_;  // The plan of the first copy. Empty if another process has loaded that copy.
+  Report report_;  // Collects the misfits.
   bool is_passing_ = false;
 };
 
-// Nullopt if there is something to follow. `run`: this process's last one, or 0.
+// Returns the command's result if the import has already ended, or nullopt if the source should be followed.
+// `run` is this process's last run, or 0.
 std::optional<Result<Report>> outcome_without_following(Cluster& cluster, const Target& target,
                                                         const LoadRequest& request, std::uint64_t run) {
   if (is_partly_done(target)) {
@@ -406,7 +412,8 @@ Result<LoadPlan> foresee_following(Cluster& cluster, const Target& target, const
   return plan_following(cluster, target, request, source, contents, report);
 }
 
-// The work has a task of its own, since it may wait for a shard or a master that never comes back.
+// The work runs in its own task, so that it can be cancelled while it waits for a shard or a master that
+// never returns.
 Result<Report> follow_redis(Cluster& cluster, Progress& progress, const LoadRequest& request,
                             const RedisSourceOptions& options) {
   Tasks& tasks = cluster.tasks();

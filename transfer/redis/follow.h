@@ -1,9 +1,9 @@
-// `ringhold import --follow`: the whole course.
+// Runs `ringhold import --follow` from start to finish:
 //
 //   no job ──▶ receive and check all copies ─▶ begin the job ─▶ load them ─┐
 //   a job ───▶ take it over ─▶ ask each master to continue ────────────────┴─▶ apply ─▶ cut over
 //
-// When a cache has lost steps, it begins at the left again.
+// If a cache has lost steps, the import starts again from the left.
 #pragma once
 
 #include "transfer/redis/redis_commands.h"
@@ -14,11 +14,12 @@ namespace ringhold::transfer {
 Result<Report> follow_redis(Cluster& cluster, Progress& progress, const LoadRequest& request,
                             const RedisSourceOptions& options);
 
-// Fails if no database of the source could be followed. This is checked before any of its keys.
+// Returns an error if the selection contains no database that the source can have. This is checked before any
+// keys are read.
 Result<void> check_selection_to_follow(const LoadRequest& request, const RedisSource& source);
 
-// For a dry run, which reads the source like an import that does not follow: the plan of this one, or what
-// would stop it.
+// Returns the plan that `--follow` would have, or the error that would stop it. A dry run uses this, because
+// it reads the source like an import without --follow.
 Result<LoadPlan> foresee_following(Cluster& cluster, const Target& target, const LoadRequest& request,
                                    const RedisSource& source, const Contents& contents, Report& report);
 

@@ -1,5 +1,5 @@
-// FollowMonitor: a task that shows how far an import is behind its source, and tells the links what the
-// shards have. It goes on while the applier waits for a shard.
+// FollowMonitor: a task that shows how far an import lags behind its source, and warns of shards that do not
+// answer. It keeps running while the applier waits for a shard.
 #pragma once
 
 #include <memory>
@@ -12,7 +12,7 @@ namespace ringhold::transfer {
 
 class FollowMonitor {
  public:
-  // The references must outlive it.
+  // The referenced objects must outlive the FollowMonitor.
   FollowMonitor(const Following& following, const LoadRun& run, const Applier& applier);
 
  private:
@@ -28,10 +28,10 @@ class FollowMonitor {
   Following following_;
   const LoadRun& run_;
   const Applier& applier_;
-  std::vector<std::uint64_t> ends_;  // by master: of its stream at the last look
+  std::vector<std::uint64_t> ends_;  // The end of each master's stream at the previous check.
   std::vector<ShardWatch> shards_;
   MonoTime in_step_at_;
-  std::uint64_t announced_copies_;  // Applier::copies() when it last said that it is in step
+  std::uint64_t announced_copies_;  // The value of Applier::copies() at the last "in step" message.
   std::unique_ptr<Task> task_;
 };
 

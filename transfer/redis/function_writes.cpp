@@ -15,7 +15,8 @@ void add_for_every_shard(WriteBatch& batch, std::initializer_list<std::string_vi
   batch.add_command(WriteBatch::kEveryShard, {}, Items(words.begin(), words.size()));
 }
 
-// An error reply ends a job, so a library that may have been left out is created before it is deleted.
+// A library that may have been skipped is created before it is deleted, because an error reply would end the
+// job.
 void add_library_deletion(std::string_view name, const Selection& selection, WriteBatch& batch) {
   if (selection.skips(Misfit::kFunction)) {
     const std::string code = fmt::format(

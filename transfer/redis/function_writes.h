@@ -1,4 +1,4 @@
-// Translates FUNCTION LOAD, DELETE, FLUSH and RESTORE of a replication stream.
+// Translates the commands FUNCTION LOAD, DELETE, FLUSH and RESTORE in a replication stream.
 #pragma once
 
 #include "common/command/command_table.h"
@@ -8,7 +8,7 @@
 
 namespace ringhold::transfer {
 
-// Adds commands for every shard. Precondition: changes_functions(row).
+// Adds the translated commands to `batch`, for every shard. Precondition: changes_functions(row).
 Result<void> add_function_write(const CommandRow& row, Items words, const Selection& selection,
                                 Progress& progress, WriteBatch& batch);
 

@@ -1,4 +1,5 @@
-// `ringhold import URL`. Unless it follows, the source is spooled, and then loaded like a file.
+// Implements `ringhold import URL`. Without --follow, the source is spooled first, and then loaded like a
+// file.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -19,7 +20,8 @@ namespace ringhold::transfer {
 
 namespace {
 
-// What the masters had, by PSYNC or by --scan. It is fetched once, however often the load begins.
+// A spooled copy of the masters' data, read by PSYNC or by --scan. It is fetched only once, even if the load
+// starts over.
 class SpooledRedis {
  public:
   SpooledRedis(Tasks& tasks, Progress& progress, const Selection& selection,
@@ -34,7 +36,8 @@ class SpooledRedis {
   RedisSource& source() { return source_; }
   UnixMs moment() const { return moment_; }
 
-  // Keys that move between two masters meanwhile could be missed.
+  // A Redis Cluster is checked for resharding before and after the fetch, because keys that move between
+  // masters could be missed.
   Result<void> fetch() {
     if (moment_ != 0) return {};
     Result<void> done = source_.discover();
@@ -129,7 +132,7 @@ class SpooledRedis {
   SpoolSpace space_;
   RedisSource source_;
   UnixMs moment_ = 0;
-  std::vector<std::unique_ptr<Spool>> copies_;  // by master
+  std::vector<std::unique_ptr<Spool>> copies_;  // One copy for each master.
   std::optional<RecordSpool> records_;
   std::uint64_t keys_ = 0;
   std::uint64_t scanned_ = 0;
@@ -145,7 +148,7 @@ class SpooledRedisSource final : public Source {
   SpooledRedis& redis_;
 };
 
-// Ringhold lacks these, but they reach a replica in a form that is followed (redis_writes.h).
+// True for commands that Ringhold lacks, but whose replicated form can be translated (see redis_writes.h).
 bool is_followed_in_another_form(std::string_view name) {
   constexpr std::string_view kNames[] = {"delex",   "delifeq", "migrate",        "msetex",     "pfdebug",
                                          "xcfgset", "xdelex",  "restore-asking", "xidmprecord"};
@@ -162,7 +165,7 @@ Result<void> add_unfollowed_commands(RedisNode& node, std::set<std::string>& nam
     if (find_row(name) != nullptr) continue;
     const Result<ReplyValue> about = node.call({"COMMAND", "INFO", name});
     if (!about) return about.error();
-    // Its name, its arity, its flags.
+    // The reply lists the command's name, its arity and its flags.
     if (about->elements.empty() || about->elements.front().elements.size() < 3) continue;
     for (const ReplyValue& flag : about->elements.front().elements[2].elements) {
       if (flag.text == "write") names.insert(name);

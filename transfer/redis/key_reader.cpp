@@ -32,7 +32,7 @@ std::map<SourceDatabase, std::uint64_t> KeyReader::databases(const Selection& se
   for (const SourceDatabase named : selection.named_databases()) databases.try_emplace(named);
   std::erase_if(databases,
                 [&](const auto& one) { return one.first == kOneRedisSource || !selection.takes(one.first); });
-  // Trying each would copy the keys many times from a proxy that ignores SELECT.
+  // Do not try every database, because a proxy that ignores SELECT would return the same keys for each.
   if (!info_.has_keyspace() && !selection.chooses_databases()) {
     progress.warn(fmt::format(
         "{} does not say which databases have keys, so only database 0 and those of --database are read",
@@ -103,7 +103,7 @@ Result<void> KeyReader::print_documents(
   return {};
 }
 
-// A node that does not tell them has all its keys dumped.
+// If the node refuses MEMORY USAGE, all sizes are 0, so that every key is read with DUMP.
 Result<std::vector<std::uint64_t>> KeyReader::sizes_of(std::span<const std::string> keys) {
   std::vector<std::uint64_t> sizes(keys.size());
   if (!tells_sizes_) return sizes;
@@ -175,7 +175,7 @@ Result<void> KeyReader::read_large(const std::string& key, std::uint64_t bytes, 
   const Result<ReplyValue> name = node_.call({"TYPE", key});
   if (!name) return name.error();
   const std::optional<ValueType> type = type_with_ranges(name->text);
-  // Only DUMP shows the deadlines of fields.
+  // Only DUMP includes the expiry times of hash fields.
   if (!type || (type == ValueType::kHash && info_.has_field_deadlines())) return dump({&key, 1}, sink);
   ask_for_deadline(key);
   const Result<std::optional<UnixMs>> deadline = receive_deadline();
@@ -190,7 +190,7 @@ Result<std::vector<std::string>> KeyReader::libraries(Progress& progress) {
   const Result<ReplyValue> reply = node_.try_call({"FUNCTION", "DUMP"});
   if (!reply) return reply.error();
   if (!reply->is_error()) return dumps::read_libraries(reply->text);
-  // Functions came with Redis 7.0, like exact deadlines.
+  // Functions were added in Redis 7.0, together with PEXPIRETIME.
   if (has_exact_deadlines_)
     progress.warn(node_.refusal("FUNCTION DUMP", *reply).message + "; its functions are left out");
   return std::vector<std::string>();

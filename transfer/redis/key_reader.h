@@ -1,7 +1,8 @@
-// KeyReader: reads the keys of one Redis node with ordinary commands, as records. For code in a task.
+// KeyReader: reads the keys of one Redis node as records, using ordinary commands. It may be used only from a
+// task.
 //
-// It asks for MEMORY USAGE of some keys, then for DUMP and the deadline of the small ones, each in a
-// pipeline. A large key is read in ranges, which is exact only while nobody writes it.
+// For each batch of keys, it pipelines MEMORY USAGE, and then DUMP and the expiry time of the small keys. A
+// large key is read in ranges, which is exact only if no client writes to the key meanwhile.
 #pragma once
 
 #include <functional>
@@ -20,29 +21,31 @@ class KeyReader {
 
   static Result<KeyReader> open(Tasks& tasks, RedisSource& source, std::size_t master);
 
-  // The selected databases that may have keys, with the number that INFO gave at the beginning. Database 0
-  // and those that are named count whatever INFO says. It warns if INFO cannot tell of the others.
+  // Returns the selected databases that may have keys, each with the key count from the initial INFO.
+  // Database 0 and the databases that --database names are included even if INFO does not list them. Warns if
+  // INFO has no keyspace section.
   std::map<SourceDatabase, std::uint64_t> databases(const Selection& selection, Progress& progress) const;
-  // False before Redis 7.0, which only tells the time that is left.
+  // False before Redis 7.0, which reports only the remaining time to live.
   bool has_exact_deadlines() const { return has_exact_deadlines_; }
   const Address& address() const { return node_.address(); }
   JsonFlavour flavour() const {
     return json_flavour_of(info_.text("redis_version"), info_.text("valkey_version"));
   }
-  // Behind all writes that this node has executed.
+  // Returns the stream position after all writes that this node has executed.
   Result<StreamMark> end_of_stream();
 
-  // False if the node has no such database. The functions below call it themselves.
+  // Returns false if the node has no such database. The functions below select their database themselves.
   Result<bool> select(SourceDatabase database);
-  // SCAN may return a key twice.
+  // A key may be visited twice, because SCAN may return duplicates.
   Result<void> scan(SourceDatabase database, const std::function<Result<void>(Keys)>& visit);
-  // The sink gets nothing for a key that does not exist.
+  // Passes `keys` to `sink`. Keys that do not exist are skipped.
   Result<void> read(SourceDatabase database, std::span<const std::string> keys, RecordSink& sink);
   Result<Keys> absent_ones(SourceDatabase database, Keys keys);
-  // Visits the reply to JSON.GET of each key, which may be an error.
+  // Calls `visit` with each key's reply to JSON.GET, which may be an error.
   Result<void> print_documents(SourceDatabase database, const Keys& keys,
                                const std::function<void(const std::string&, const ReplyValue&)>& visit);
-  // Their code. None if the node has no functions; a warning if it does not show them.
+  // Returns the source code of the function libraries. If the node refuses FUNCTION DUMP although it supports
+  // functions, this warns and returns no libraries.
   Result<std::vector<std::string>> libraries(Progress& progress);
 
  private:
@@ -53,7 +56,7 @@ class KeyReader {
   Result<void> dump(std::span<const std::string> keys, RecordSink& sink);
   Result<void> read_large(const std::string& key, std::uint64_t bytes, RecordSink& sink);
   void ask_for_deadline(std::string_view key);
-  // Nullopt if the key does not exist.
+  // Returns nullopt if the key does not exist.
   Result<std::optional<UnixMs>> receive_deadline();
 
   Tasks* tasks_;

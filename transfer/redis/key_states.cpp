@@ -12,7 +12,7 @@ namespace ringhold::transfer {
 
 namespace {
 
-// The parts of a key follow each other here.
+// Computes the state of each key. It requires the parts of a key to arrive consecutively.
 class DigestSink final : public RecordSink {
  public:
   DigestSink(const Target& target, Database database, UnixMs now)
@@ -50,8 +50,9 @@ class DigestSink final : public RecordSink {
   void warn(std::string_view text) override { rounding_ = change_in_warning(text); }
 
   std::map<std::string, KeyState> states;
-  std::map<std::string, std::string> documents;  // as an import stores them
-  KeyReader::Keys postponed;  // documents beyond limits::kDumpPipelineBytes, which must be read again
+  std::map<std::string, std::string> documents;  // The JSON documents, in the form that an import stores.
+  // Documents that were not kept because of limits::kDumpPipelineBytes. They must be read again.
+  KeyReader::Keys postponed;
 
  private:
   void keep_document(const Record& record) {
@@ -62,17 +63,17 @@ class DigestSink final : public RecordSink {
   }
 
   std::size_t document_bytes_ = 0;
-  std::string rounding_;  // in the next record
+  std::string rounding_;  // The rounding that applies to the next record.
   const Target& target_;
   Database database_;
   UnixMs now_;
   ValueDigest digest_{ItemForm()};
-  std::string text_;  // of a string
+  std::string text_;  // The value of the current string key.
   std::size_t largest_ = 0;
 };
 
-// The digest of a document comes from the importer's own conversion. Only the text that the source prints can
-// show a mistake in that.
+// Compares the documents with the source's JSON.GET. A document's digest comes from the importer's own
+// conversion, so only the source's text can reveal a mistake in that conversion.
 Result<void> compare_with_printed(KeyReader& reader, SourceDatabase database, DigestSink& sink,
                                   std::string& refusal) {
   KeyReader::Keys keys;

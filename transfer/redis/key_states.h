@@ -1,5 +1,5 @@
-// KeyStates: reads what the source and the cluster have under some keys, in a form that can be compared. For
-// code in a task.
+// KeyStates: reads the state of keys from both the source and the cluster, in a comparable form. It may be
+// used only from a task.
 #pragma once
 
 #include <map>
@@ -12,13 +12,13 @@
 
 namespace ringhold::transfer {
 
-// A key whose deadline is over counts as absent.
+// The state of a key on one side. An expired key counts as absent.
 struct KeyState {
   bool exists = false;
-  std::uint64_t digest = 0;  // ValueDigest
+  std::uint64_t digest = 0;  // See ValueDigest.
   UnixMs deadline = kNoDeadline;
-  std::optional<Misfit> misfit;  // of the source's; it has no digest then
-  std::string change = {};       // of the source's: what an import changes in this document
+  std::optional<Misfit> misfit;  // Set if the source's key does not fit. Its digest is then not compared.
+  std::string change = {};  // For a JSON document of the source, describes what an import would change in it.
 };
 
 struct StatePair {
@@ -30,23 +30,23 @@ class KeyStates {
  public:
   using Keys = KeyReader::Keys;
 
-  // `readers`: by master. The references must outlive it.
+  // `readers` has one reader for each master. The referenced objects must outlive the KeyStates.
   KeyStates(Cluster& cluster, const RedisSource& source, std::vector<KeyReader> readers, Target target);
 
   std::vector<KeyReader>& readers() { return readers_; }
   Result<std::vector<StatePair>> read(SourceDatabase from, Database to, const Keys& keys);
-  // Those of the keys that the source does not have.
+  // Returns the subset of `keys` that the source does not have.
   Result<Keys> absent_at_source(SourceDatabase database, const Keys& keys);
   bool are_equal(const KeyState& a, const KeyState& b) const;
-  // The source's error if it has refused to print a document; else empty.
+  // Returns the source's error if it has refused JSON.GET, and otherwise an empty string.
   const std::string& print_refusal() const { return print_refusal_; }
 
  private:
-  // The last has the keys of slots that no master has.
+  // Groups `keys` by master. An extra last group has the keys whose slots no master owns.
   std::vector<Keys> by_master(const Keys& keys) const;
   Result<void> read_source(SourceDatabase from, Database to, const Keys& keys,
                            std::vector<StatePair>& states);
-  // False if a key is not at the shard that the layout names.
+  // Returns false if a key has moved away from the shard that the layout names.
   Result<bool> read_target(Database database, const Keys& keys, std::vector<StatePair>& states);
   void use_target(Target target);
 
@@ -55,7 +55,7 @@ class KeyStates {
   std::vector<KeyReader> readers_;
   std::string print_refusal_;
   Target target_;
-  std::vector<ShardLink> links_;  // by shard
+  std::vector<ShardLink> links_;  // One link for each shard.
 };
 
 }  // namespace ringhold::transfer

@@ -10,85 +10,100 @@
 namespace ringhold::limits {
 
 // --- Spools ---
-// A spool goes to the disk in files of this size, and is read in smaller pieces.
+// The size of a spool's files on disk.
 inline constinit Knob kSpoolFileBytes = 2 * kMiB;
+// The maximum size of one read from a spool.
 inline constexpr std::size_t kSpoolReadBytes = 256 * kKiB;
-// All spools together keep so much in memory, so a target that keeps up never waits for the disk.
+// The memory for all spools together. While the target keeps up, the data stays in memory and never waits for
+// the disk.
 inline constinit Knob kSpoolMemoryBytes = 32 * kMiB;
-// Writes of one master that wait for the target: hours of a busy one. Beyond that, a new copy is quicker.
+// The maximum size of one master's writes that wait for the target. This is hours of a busy master's writes.
+// Beyond it, a new full copy is faster.
 inline constinit Knob kSpooledWritesBytesMax = 64 * kGiB;
-// The copy of one master: more than the memory of any.
+// The maximum size of one master's full copy. It exceeds the memory of any server.
 inline constexpr std::uint64_t kSpooledCopyBytesMax = 4096 * std::uint64_t{kGiB};
-// What a connection takes in while its spool waits for the disk.
+// The input that a replication connection buffers while its spool waits for the disk.
 inline constexpr std::size_t kReplicationInputBytes = 4 * kMiB;
-// Relative deadlines count from the receipt of their command, which is known this well, for a day's writes.
+// Relative expiry times count from when their command was received. That time is recorded with this
+// resolution.
 inline constexpr auto kReceiptTimeStep = std::chrono::milliseconds(50);
+// The maximum number of recorded receipt times, which covers a day of writes.
 inline constexpr std::size_t kReceiptTimesMax = 2'000'000;
 
 // --- The source ---
-// A master sends PING every 10 s; this is Redis's default of repl-timeout.
+// A master that is silent for this long counts as lost. A master sends PING every 10 s, and this value is
+// Redis's default repl-timeout.
 inline constexpr auto kMasterSilenceMax = std::chrono::seconds(60);
-// The pause before a master is asked again doubles up to the first; after a copy that broke, up to the
-// second, since each attempt makes the master fork.
+// The pause before reconnecting to a master doubles up to this maximum.
 inline constexpr auto kReconnectPauseMax = std::chrono::seconds(1);
+// The maximum pause after a failed full copy. It is longer, because each attempt makes the master fork.
 inline constexpr auto kCopyPauseMax = std::chrono::seconds(30);
-// An import that does not follow asks for a copy so often.
+// The number of attempts at a full copy, for an import without --follow.
 inline constexpr int kCopyAttempts = 3;
-// Nodes of a Redis Cluster that are remembered, to ask them for the masters.
+// The maximum number of Redis Cluster nodes that are remembered, so that they can be asked for the current
+// masters.
 inline constexpr std::size_t kKnownNodesMax = 256;
-// From a replica to its master, if that is a replica, too.
+// The maximum number of hops from a replica to its master through other replicas.
 inline constexpr int kReplicaChainMax = 4;
 
 // --- Following ---
-// With a shard that is away: in place of "for ever", which a clock cannot add.
+// How long an import waits for an unavailable shard. It stands for "forever", which would overflow the clock.
 inline constexpr auto kFollowPatience = std::chrono::hours(24 * 365 * 20);
-// The master is acknowledged, idle shards get their position, and the source's masters are looked up.
+// The interval at which the importer acknowledges the masters, updates the positions of idle shards, and
+// checks the source for failovers.
 inline constexpr auto kFollowBeat = std::chrono::seconds(1);
-// Writes are collected for so long, so that a busy master does not cause a step for each.
+// Writes are batched for this long, so that a busy master does not cause one step for each write.
 inline constexpr auto kFollowBatchTime = std::chrono::milliseconds(2);
-// A shard that takes no steps for so long is named in a warning.
+// A warning names a shard that has accepted no steps for this long.
 inline constexpr auto kStalledShardTime = std::chrono::seconds(5);
-// After SIGTERM, what has been translated may still reach the shards.
+// After SIGTERM, the writes that are already translated have this long to reach the shards.
 inline constexpr auto kFollowStopTime = std::chrono::seconds(2);
 
-// Keys of one master that wait to be fetched; each takes about 150 bytes and its name.
+// The maximum number of stale keys of one master that wait to be fetched. Each takes about 150 bytes plus its
+// name.
 inline constexpr std::size_t kStaleKeysMax = 1'000'000;
-// Fetching holds up the stream for about so long, and then pauses as long.
+// Fetching stale keys blocks the stream for about this long, and then pauses for the same time.
 inline constexpr auto kFetchSlice = std::chrono::milliseconds(100);
-// A dry run watches a master's writes for the first time, and advises a backlog for a break of the second.
+// A dry run measures a master's write rate for this long.
 inline constexpr auto kWriteRateTime = std::chrono::milliseconds(200);
+// A dry run recommends a backlog that covers an interruption of this length.
 inline constexpr auto kAdvisedBreak = std::chrono::seconds(60);
 
 // --- The cut-over ---
-// The importer and `--finish` look at the job this often.
+// The interval at which the importer and `--finish` poll the job.
 inline constexpr auto kFinishPollInterval = std::chrono::milliseconds(100);
-// No importer runs if none answers or sends a step for the first time; after an answer, for the second.
+// `--finish` concludes that no importer is running if none answers or sends a step for this long.
 inline constexpr auto kFinishAnswerTime = std::chrono::seconds(5);
+// The corresponding timeout after the importer has answered.
 inline constexpr auto kFinishSilenceMax = std::chrono::seconds(30);
-// The source must be without writes for so long.
+// The source must have no writes for this long before the cut-over.
 inline constexpr auto kFinishQuietTime = std::chrono::seconds(1);
-// The importer refuses if it gets no nearer to the master's offset for so long.
+// The importer refuses the cut-over if it gets no closer to the master's offset for this long.
 inline constexpr auto kCatchUpPatience = std::chrono::seconds(5);
 
-// Stale keys that a refusal names.
+// The maximum number of stale keys that a refusal lists.
 inline constexpr std::size_t kStaleKeysRefusedMax = 10;
 
 // --- Reading keys: --scan and verify ---
-// Keys of one SCAN: about a millisecond of the source's time with their DUMPs.
+// The COUNT of one SCAN. Together with their DUMPs, these keys take about a millisecond of the source's time.
 inline constexpr std::size_t kScanKeys = 256;
-// A key that takes more of the source's memory is read in ranges, since DUMP would hold up its clients.
+// A key that takes more than this much memory at the source is read in ranges, because DUMP would block the
+// source's clients.
 inline constinit Knob kDumpedKeyBytesMax = 4 * kMiB;
-// The memory of the keys whose DUMPs are asked for at once.
+// The maximum total size of the keys in one pipeline of DUMPs.
 inline constexpr std::size_t kDumpPipelineBytes = 16 * kMiB;
 inline constinit Knob kRangeItems = 1000;
-// A key differs if neither side has changed it for the first time; it is undecided after the second.
+// A mismatching key counts as a difference once neither side has changed it for this long.
 inline constexpr auto kVerifySettleTime = std::chrono::seconds(2);
+// A mismatching key that keeps changing counts as undecided after this long.
 inline constexpr auto kVerifyPatience = std::chrono::seconds(5);
 inline constexpr auto kVerifyPause = std::chrono::milliseconds(200);
-// Keys that wait to be read again, and those that a report names.
+// The maximum number of mismatching keys that wait to be read again.
 inline constexpr std::size_t kSuspectsMax = 100'000;
+// The maximum number of differences that a report lists.
 inline constexpr std::size_t kDifferencesNamedMax = 100;
-// Before Redis 7.0, a deadline is known only as a time to live, by this machine's clock.
+// The tolerance for comparing expiry times before Redis 7.0. Such a source reports only a time to live, which
+// is converted with this machine's clock.
 inline constexpr auto kRelativeDeadlineTolerance = std::chrono::seconds(2);
 
 }  // namespace ringhold::limits

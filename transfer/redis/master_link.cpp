@@ -64,7 +64,7 @@ void MasterLink::run() {
   }
 }
 
-// A copy counts only when it is whole, so one that breaks never leads to CONTINUE.
+// `newest_` changes only when a copy is complete, so a broken copy is never continued with PSYNC.
 Result<void> MasterLink::begin(ReplicaConnection& connection) {
   std::optional<StreamMark> from;
   if (newest_ != nullptr) from = {newest_->start.id, newest_->end()};
@@ -96,7 +96,8 @@ Result<void> MasterLink::begin(ReplicaConnection& connection) {
 Error MasterLink::stream(ReplicaConnection& connection) {
   Tasks& tasks = space_.tasks;
   is_streaming_ = true;
-  // After a copy the master sends nothing until it is acknowledged, and overlooks that while it is not ready.
+  // Acknowledge frequently at first. After a copy, the master sends nothing until it gets an acknowledgement,
+  // and it ignores those that arrive before it is ready.
   std::chrono::microseconds interval = limits::kFollowBatchTime;
   for (MonoTime due = tasks.now();;) {
     if (tasks.now() >= due) {

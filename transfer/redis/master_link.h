@@ -1,5 +1,6 @@
-// MasterLink: a task that receives all that one master sends, and only writes it to spools. So a slow target
-// never fills the master's buffer. After a break it asks the present master to continue, without end.
+// MasterLink: a task that receives one master's replication stream. It only writes the stream to spools, so
+// that a slow target never fills the master's output buffer. When the connection breaks, it keeps asking the
+// current master to continue the stream.
 #pragma once
 
 #include <deque>
@@ -12,19 +13,20 @@
 
 namespace ringhold::transfer {
 
-// A master's keys at some offset, and all its writes from there on.
+// A master's full copy at some offset, together with all of the master's writes from that offset on.
 class Replication {
  public:
   Replication(SpoolSpace& space, StreamMark first, std::unique_ptr<Spool> rdb);
 
   std::uint64_t end() const { return start.offset + writes.size(); }
-  // The next bytes of `writes` have come at `now`.
+  // Records that the next bytes appended to `writes` were received at `now`.
   void record_receipt(UnixMs now);
-  // When the byte at `offset` of `writes` came. Earlier bytes are forgotten.
+  // Returns when the byte at `offset` of `writes` was received. The times of earlier bytes are discarded.
   UnixMs received_at(std::uint64_t offset);
 
-  StreamMark start;             // its id is the newest name of this history
-  std::unique_ptr<Spool> copy;  // whole; null once the shards have it
+  // The position of the first write. `start.id` is the latest replication id of this history.
+  StreamMark start;
+  std::unique_ptr<Spool> copy;  // The complete RDB, or null once the shards have it.
   Spool writes;
 
  private:
@@ -35,20 +37,22 @@ class MasterLink {
  public:
   struct Options {
     std::size_t master = 0;
-    std::optional<StreamMark> from;  // nullopt: it begins with a copy
-    std::uint64_t needed = 0;        // see ReplicaConnection::open
+    std::optional<StreamMark> from;  // Where to resume the stream, or nullopt to begin with a full copy.
+    std::uint64_t needed = 0;        // See ReplicaConnection::open().
   };
-  // The references must outlive it.
+  // The referenced objects must outlive the MasterLink.
   MasterLink(SpoolSpace& space, Progress& progress, RedisSource& source, const Options& options);
 
-  // Null before the first copy is whole. Shared, since the reader ends an older one at its own pace.
+  // Returns the current Replication, or null until the first copy is complete. It is shared, because the
+  // Applier may still be reading an older Replication after a new copy has arrived.
   const std::shared_ptr<Replication>& newest() const { return newest_; }
-  // Why it has ended.
+  // Returns the error that has ended the link, if any.
   const std::optional<Error>& error() const { return error_; }
   bool is_streaming() const { return is_streaming_; }
-  // The end of the stream, as far as it is known.
+  // Returns the last known offset of the master's stream.
   std::uint64_t master_offset() const;
-  // Of the copy that is arriving, or has arrived last. The second is 0 if the master does not say.
+  // The bytes received and the total size of the current or last copy. The total is 0 if the master does not
+  // announce it.
   std::uint64_t copy_bytes() const { return copy_bytes_; }
   std::uint64_t copy_size() const { return copy_size_; }
 

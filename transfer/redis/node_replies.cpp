@@ -21,7 +21,7 @@ std::vector<std::string_view> pieces_between(std::string_view text, std::string_
   return pieces;
 }
 
-// Of "keys=3,expires=0".
+// Returns one field of a keyspace line such as "keys=3,expires=0".
 std::uint64_t keyspace_figure(std::string_view line, std::string_view name) {
   for (const std::string_view figure : pieces_between(line, ",")) {
     const std::size_t equals = figure.find('=');
@@ -30,7 +30,7 @@ std::uint64_t keyspace_figure(std::string_view line, std::string_view name) {
   return 0;
 }
 
-// ip:port[@bus port[,host name[,more]]]
+// Parses an address of the form ip:port[@bus port[,host name[,more]]].
 Result<Address> cluster_node_address(std::string_view text, const Address& asked, bool prefers_names) {
   const std::string_view plain = text.substr(0, text.find('@'));
   const std::size_t colon = plain.rfind(':');
@@ -103,7 +103,7 @@ bool RedisInfo::has_field_deadlines() const {
   });
 }
 
-// Before Redis 4, a stream has the name of the process.
+// Before Redis 4, a replication stream is identified by the run id of the process.
 std::string RedisInfo::replication_id() const {
   return text(fields_.contains("master_replid") ? "master_replid" : "run_id");
 }
@@ -118,7 +118,8 @@ Result<Address> redis_address(std::string_view host, std::string_view port) {
                                                                 : fmt::format("[{}]:{}", host, port));
 }
 
-// id, address, flags, master, ping sent, pong received, epoch, state of the link, slots ...
+// Each line has these fields: id, address, flags, master, ping sent, pong received, epoch, link state, and
+// then the slots.
 Result<ClusterView> parse_cluster_nodes(std::string_view text, const Address& asked, bool prefers_names) {
   constexpr std::size_t kEpochAt = 6;
   constexpr std::size_t kSlotsAt = 8;

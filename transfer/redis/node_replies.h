@@ -1,4 +1,4 @@
-// Reads what a Redis says of itself and of its cluster. Pure.
+// Pure functions that parse a Redis's replies about itself and its cluster.
 #pragma once
 
 #include <cstdint>
@@ -18,20 +18,20 @@ class RedisInfo {
  public:
   explicit RedisInfo(std::string_view text);
 
-  // Empty, or 0, if there is no such field.
+  // text() returns an empty string, and number() returns 0, if there is no such field.
   std::string text(std::string_view name) const;
   std::uint64_t number(std::string_view name) const;
-  // Those whose names begin with `prefix`, without it.
+  // Returns the fields whose names begin with `prefix`, with the prefix removed.
   std::map<std::string, std::string> fields_with(std::string_view prefix) const;
 
-  // False behind a proxy that leaves that section out.
+  // False if the reply has no keyspace section, which some proxies omit.
   bool has_keyspace() const { return has_keyspace_; }
-  // The databases that have keys, with their number.
+  // Returns the number of keys in each database that has keys.
   std::map<SourceDatabase, std::uint64_t> databases() const;
-  // True, too, if it does not tell.
+  // True if some hash has expiring fields, or if the reply has no keyspace section.
   bool has_field_deadlines() const;
   std::string replication_id() const;
-  // Whether its history has the first `offset` bytes of the replication stream `id`.
+  // True if the node's history contains the first `offset` bytes of the replication stream `id`.
   bool has_history(std::string_view id, std::uint64_t offset) const;
 
  private:
@@ -41,20 +41,23 @@ class RedisInfo {
 
 struct RedisMaster {
   Address address;
-  SlotSet slots;            // of a Redis Cluster
-  std::uint64_t epoch = 0;  // likewise: the higher one has taken the slots over
+  SlotSet slots;  // Set only in a Redis Cluster.
+  // The configuration epoch in a Redis Cluster. The master with the higher epoch has taken over the slots.
+  std::uint64_t epoch = 0;
 };
 
 // The reply to CLUSTER NODES.
 struct ClusterView {
-  std::vector<RedisMaster> masters;  // those that have slots, by their lowest
+  std::vector<RedisMaster> masters;  // The masters that own slots, sorted by their lowest slot.
   std::vector<Address> nodes;
-  bool is_migrating = false;  // the node that was asked gives or takes a slot
+  bool is_migrating = false;  // True if the queried node is importing or migrating a slot.
 };
-// `asked`: for a node that does not know its own address. `prefers_names`: as certificates have them.
+// `asked` is the queried node's address, which is used if that node does not know its own address. If
+// `prefers_names` is true, host names are used instead of IP addresses, because certificates list names.
 Result<ClusterView> parse_cluster_nodes(std::string_view text, const Address& asked, bool prefers_names);
 
-// Redis writes IPv6 addresses without brackets.
+// Builds an address from a host and a port as Redis reports them. Redis writes IPv6 addresses without
+// brackets.
 Result<Address> redis_address(std::string_view host, std::string_view port);
 
 }  // namespace ringhold::transfer

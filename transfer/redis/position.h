@@ -1,4 +1,4 @@
-// What an import that follows stores with its job, so that another process can go on. Pure.
+// The state that `import --follow` stores with its job, so that another process can resume the import.
 //
 //   note      u8 1 | u8 is a cluster | v masters | master ... | v nodes | address ...
 //   master    address | v ranges | (v first slot | v count) ...
@@ -16,32 +16,36 @@
 
 namespace ringhold::transfer {
 
-// How much of one master a shard has. A MULTI is open there only beside a SpanningWrite.
+// A shard's position in one master's stream. The position is inside a MULTI only next to a SpanningWrite.
 struct MasterPosition {
-  std::uint64_t copy = 0;  // drawn for each copy of the master's keys; 0: the shard has no whole one
+  std::uint64_t copy = 0;  // A random id of the master's full copy, or 0 if the shard has no complete copy.
   StreamMark mark;
-  SourceDatabase database = 0;  // that the stream has selected
-  // Only the process that has left keys out knows which later commands it has to drop.
+  SourceDatabase database = 0;  // The database that the stream has selected.
+  // True if keys were skipped. Only the process that skipped them knows which later commands to drop, so
+  // another process cannot resume.
   bool has_skipped_keys = false;
-  Address address;  // where the master was
-  // Likewise, only that process knows which keys it has yet to fetch.
+  Address address;  // The master's last known address.
+  // True if keys are stale. Only the running process knows which keys it must still fetch, so another process
+  // cannot resume.
   bool has_stale_keys = false;
-  bool has_huge_integers = false;  // see JsonOrigin
+  bool has_huge_integers = false;  // See JsonOrigin::has_huge_integers.
 };
 using ShardPosition = std::vector<MasterPosition>;
 
 std::string encode_position(const ShardPosition& position);
-// Bytes that are no position give one without copies.
+// Malformed input yields a position in which no master has a copy.
 ShardPosition decode_position(std::string_view bytes, std::size_t masters);
 
 std::string encode_source_note(const SourceShape& shape);
 std::optional<SourceShape> decode_source_note(std::string_view bytes);
 
 struct Resumption {
-  MasterPosition from;       // of the shard that has least, with the id of the one that has most
-  std::uint64_t needed = 0;  // the offset of that one
+  // The position of the shard that is furthest behind, with the replication id of the shard that is furthest
+  // ahead.
+  MasterPosition from;
+  std::uint64_t needed = 0;  // The offset of the shard that is furthest ahead.
 };
-// Nullopt if the shards need a new copy of this master.
+// Returns where to resume the stream of `master`, or nullopt if the shards need a new full copy.
 std::optional<Resumption> find_resumption(const std::vector<ShardPosition>& shards, std::size_t master);
 
 }  // namespace ringhold::transfer

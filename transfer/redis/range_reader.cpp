@@ -37,7 +37,7 @@ class RangeReader {
     }
   }
 
-  // Large elements come few at a time.
+  // The larger the elements are, the fewer are requested at a time.
   Result<void> read_collection(std::uint64_t bytes) {
     const ValueType type = record_.type;
     const Result<ReplyValue> size = node_.call({type == ValueType::kList   ? "LLEN"
@@ -88,7 +88,7 @@ class RangeReader {
     return {};
   }
 
-  // Only before another item, so that the last part is never empty.
+  // Sends a full part. This is called only before adding another item, so that the last part is never empty.
   Result<void> make_room() {
     return bytes_ < limits::kRecordBytes ? Result<void>() : send(/*is_last=*/false);
   }
@@ -115,7 +115,8 @@ class RangeReader {
   RecordSink& sink_;
   std::vector<std::string> items_;
   std::size_t bytes_ = 0;
-  // A scan may return a member twice. This takes 64 bytes for each member of the key.
+  // The hashes of the members seen so far, because a scan may return a member twice. This takes 64 bytes for
+  // each member.
   std::set<std::pair<std::uint64_t, std::uint64_t>> seen_;
 };
 

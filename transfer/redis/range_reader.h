@@ -1,5 +1,5 @@
-// Reads one large key of a Redis with GETRANGE, LRANGE, SSCAN, HSCAN or ZSCAN, so that no command holds up
-// its clients. For code in a task.
+// Reads one large key of a Redis with GETRANGE, LRANGE, SSCAN, HSCAN or ZSCAN, so that no single command
+// blocks the source's clients. This must run in a task.
 #pragma once
 
 #include <optional>
@@ -9,10 +9,11 @@
 
 namespace ringhold::transfer {
 
-// By the reply to TYPE. Nullopt for the types that only DUMP shows in full.
+// Converts a reply to TYPE. Returns nullopt for types that only DUMP can read completely.
 std::optional<ValueType> type_with_ranges(std::string_view name);
 
-// `key`: all but the items. `bytes`: about its size. The sink gets nothing if the key has gone.
+// `key` has all fields set except the items. `bytes` is the key's approximate size. Nothing is passed to
+// `sink` if the key no longer exists.
 Result<void> read_in_ranges(RedisNode& node, const Record& key, std::uint64_t bytes, RecordSink& sink);
 
 }  // namespace ringhold::transfer

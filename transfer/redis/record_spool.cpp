@@ -10,7 +10,8 @@ namespace ringhold::transfer {
 
 namespace {
 
-// A frame is its size and its checksum, 8 bytes each, then one of these and its fields.
+// A frame consists of its size and its checksum, with 8 bytes each, followed by a SpooledKind and the fields
+// of that kind.
 enum class SpooledKind : std::uint8_t { kRecord, kLibrary, kMisfit };
 constexpr std::size_t kSpooledHeadBytes = 16;
 

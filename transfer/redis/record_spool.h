@@ -1,4 +1,4 @@
-// RecordSpool: keeps the records of a source that changes, so that they can be read several times.
+// RecordSpool: stores the records of a changing source, so that they can be read several times.
 #pragma once
 
 #include <string>
@@ -19,14 +19,14 @@ class RecordSpool final : public RecordSink {
   Result<void> take_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause) override;
   void warn(std::string_view text) override { warnings_.add(text); }
 
-  // Gives the sink all that was taken so far.
+  // Passes all stored records to `sink`.
   Result<void> replay(RecordSink& sink);
 
  private:
   Result<void> keep_frame();
 
   Spool spool_;
-  ByteBuffer frame_;  // scratch
+  ByteBuffer frame_;  // A reused buffer for the current frame.
   KeyWarnings warnings_;
 };
 

@@ -1,4 +1,5 @@
-// The commands that have a running Redis, Sentinel set or Redis Cluster as their source. For code in a task.
+// The commands whose source is a running Redis, Sentinel set or Redis Cluster. They must be called from a
+// task.
 #pragma once
 
 #include <functional>
@@ -12,37 +13,38 @@
 
 namespace ringhold::transfer {
 
-// redis://[USER[:PASSWORD]@]HOST[:PORT], rediss://..., redis+sentinel://HOST[:PORT][,HOST[:PORT]...]/NAME,
-// and rediss+sentinel://...
+// A parsed URL of one of these forms:
+// - redis://[USER[:PASSWORD]@]HOST[:PORT], or rediss://... for TLS
+// - redis+sentinel://HOST[:PORT][,HOST[:PORT]...]/NAME, or rediss+sentinel://... for TLS
 struct RedisUrl {
-  std::string text;  // without user and password
+  std::string text;  // The URL without its user and password.
   bool with_tls = false;
-  std::vector<Address> addresses;          // one, or those of the sentinels
-  std::string sentinel_name;               // empty: no Sentinel
-  std::optional<SourceDatabase> database;  // redis://HOST/3
+  std::vector<Address> addresses;          // One address, or the addresses of the sentinels.
+  std::string sentinel_name;               // The master's name, or empty if there is no Sentinel.
+  std::optional<SourceDatabase> database;  // The 3 in redis://HOST/3.
   std::string user;
   std::optional<std::string> password;
 };
 bool is_redis_url(std::string_view text);
-// Errors never have the password.
+// Errors never contain the password.
 Result<RedisUrl> parse_redis_url(std::string_view text);
 
 struct RedisSourceOptions {
-  RedisUrl url;  // with the user and password that count
+  RedisUrl url;  // Its user and password are the effective ones, after applying the options.
   std::optional<std::string> sentinel_password;
   Network* network = nullptr;
-  std::string work_dir;  // exists, and is this process's alone
+  std::string work_dir;  // An existing directory that only this process uses.
   bool follow = false;
   bool scan = false;
-  std::function<bool()>
-      is_stopping;  // SIGTERM has come: an import that follows returns, and leaves its job open
+  // Returns true after SIGTERM. An import with --follow then returns, and leaves its job open.
+  std::function<bool()> is_stopping;
 };
 
 Result<Report> import_redis(Cluster& cluster, Progress& progress, const LoadRequest& request,
                             const RedisSourceOptions& options);
-// `ringhold import --finish [--force]`
+// Implements `ringhold import --finish [--force]`.
 Result<Report> finish_import(Cluster& cluster, Progress& progress, const JobChoice& choice, bool is_forced);
-// Differences are a Report::failure.
+// Implements `ringhold verify`. If there are differences, the report has `failure` set.
 Result<Report> verify_redis(Cluster& cluster, Progress& progress, const Selection& selection,
                             const RedisSourceOptions& options);
 

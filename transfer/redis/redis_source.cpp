@@ -18,7 +18,7 @@ SlotSet slots_of_all(const std::vector<RedisMaster>& masters) {
   return slots;
 }
 
-// Empty if the node does not tell them.
+// Returns an empty string if the node does not report these statistics.
 std::string read_delete_statistics(RedisNode& node) {
   const Result<ReplyValue> reply = node.call({"INFO", "commandstats"});
   if (!reply) return {};
@@ -85,7 +85,7 @@ Result<RedisNode> RedisSource::connect(const Address& address, bool is_sentinel)
   return node;
 }
 
-// The reply to AUTH is not shown: a server that does not know the command quotes its arguments.
+// The reply to AUTH is never shown, because a server that does not know the command quotes its arguments.
 Result<void> RedisSource::log_in(RedisNode& node, bool is_sentinel) {
   const std::optional<std::string>& password =
       is_sentinel ? options_.sentinel_password : options_.url.password;
@@ -180,7 +180,7 @@ Result<void> RedisSource::learn_from(const Address& address) {
   Result<RedisNode> node = connect(address);
   Result<ClusterView> view = node ? view_of(*node) : node.error();
   if (!view) return view.error();
-  // A node that is joining, or has left, knows only a part.
+  // A node that is joining or has left the cluster knows only some of the slots.
   if ((slots_of_all(shape_.masters) & ~slots_of_all(view->masters)).any())
     return Error{fmt::format("{} does not know the masters of all slots", address.text())};
   if (view->is_migrating || !shape_.has_slots_of(view->masters)) {
@@ -191,14 +191,15 @@ Result<void> RedisSource::learn_from(const Address& address) {
     if (view->masters[master].epoch >= shape_.masters[master].epoch)
       shape_.masters[master] = view->masters[master];
   }
-  // Each node lists them in an order of its own, with which look_for_failover could skip one for ever.
+  // Sort the nodes. Each node lists them in its own order, so look_for_failover() could otherwise skip one
+  // node forever.
   std::sort(view->nodes.begin(), view->nodes.end());
   if (!view->nodes.empty()) shape_.nodes = std::move(view->nodes);
   return {};
 }
 
 void RedisSource::look_for_failover() {
-  // A node that is cut off does not learn that it was replaced, so each is asked in turn.
+  // The nodes are asked in rotation, because a partitioned node does not learn that it was replaced.
   if (shape_.is_cluster && !shape_.nodes.empty())
     static_cast<void>(learn_from(Address(shape_.nodes[next_guide_++ % shape_.nodes.size()])));
   if (options_.url.sentinel_name.empty()) return;

@@ -1,5 +1,5 @@
-// RedisSource: the masters of a Redis, a Sentinel set or a Redis Cluster, and where they are now. Several
-// tasks may use it at once: each question has a connection of its own.
+// RedisSource: tracks the current masters of a Redis, a Sentinel set or a Redis Cluster. Several tasks may
+// use it concurrently, because each query opens its own connection.
 #pragma once
 
 #include <map>
@@ -14,23 +14,23 @@
 
 namespace ringhold::transfer {
 
-// What stays the same while an import follows.
+// The masters of a source and their slots. The slots must stay the same while an import follows the source.
 struct SourceShape {
   bool is_cluster = false;
   std::vector<RedisMaster> masters;
-  std::vector<Address> nodes;  // of a Redis Cluster: any of them tells where the masters are
+  std::vector<Address> nodes;  // The nodes of a Redis Cluster. Any of them can report the current masters.
 
-  // Whether each master has the same slots in both.
+  // True if `others` assigns the same slots to each master.
   bool has_slots_of(const std::vector<RedisMaster>& others) const;
 };
 
-// A place in a master's replication stream.
+// A position in a master's replication stream.
 struct StreamMark {
   std::string id;
   std::uint64_t offset = 0;
 };
 
-// A connection to one node, which has answered PING.
+// An established and authenticated connection to one node.
 class RedisNode {
  public:
   RedisNode(Address address, std::unique_ptr<RespConnection> connection)
@@ -38,10 +38,10 @@ class RedisNode {
 
   const Address& address() const { return address_; }
   RespConnection& connection() { return *connection_; }
-  // An error reply is a result of these two,
+  // receive() and try_call() return an error reply as a normal reply.
   Result<ReplyValue> receive();
   Result<ReplyValue> try_call(std::initializer_list<std::string_view> words);
-  // and an error of these.
+  // call() and info() return an error reply as an Error.
   Result<ReplyValue> call(std::initializer_list<std::string_view> words);
   Result<RedisInfo> info();
   Error refusal(std::string_view command, const ReplyValue& reply) const;
@@ -53,44 +53,45 @@ class RedisNode {
 
 class RedisSource {
  public:
-  // The references must outlive it.
+  // The referenced objects must outlive the RedisSource.
   RedisSource(Tasks& tasks, const RedisSourceOptions& options) : tasks_(tasks), options_(options) {}
 
-  // Finds the masters by the URL, or else by one of the `remembered` nodes.
+  // Finds the masters through the URL, or else through one of the `remembered` nodes.
   Result<void> discover(const std::vector<Address>& remembered = {});
-  // In place of discover(), while the source is away.
+  // Uses a remembered shape instead of discover(), while the source is unreachable.
   void assume(SourceShape shape) { shape_ = std::move(shape); }
-  // Whether a node has rejected the password, or the lack of one.
+  // True if a node has rejected the password, or requires a password that was not given.
   bool is_locked_out() const { return is_locked_out_; }
 
   const std::string& name() const { return options_.url.text; }
   const SourceShape& shape() const { return shape_; }
   std::size_t masters() const { return shape_.masters.size(); }
   const Address& address(std::size_t master) const { return shape_.masters[master].address; }
-  // Null: it has all keys.
+  // Returns the master's slots, or null if the master has all keys.
   const SlotSet* slots(std::size_t master) const {
     return shape_.is_cluster ? &shape_.masters[master].slots : nullptr;
   }
-  // Whether it has others than database 0. Of clusters, only those of Valkey 9 can.
+  // True if the source can have databases other than 0. A cluster can have them only with Valkey 9.
   bool has_databases() const { return !shape_.is_cluster || cluster_has_databases_; }
-  // Known before the first write of a stream arrives.
+  // Returns the source's JSON flavour, which is known before the first write of a stream arrives.
   const JsonFlavour& flavour() const { return flavour_; }
   void set_flavour(JsonFlavour flavour) { flavour_ = flavour; }
-  // The databases of the target that this source fills.
+  // Returns the target databases that this source can fill.
   DatabaseSet targets(const Selection& selection) const;
 
   Result<RedisNode> connect(const Address& address) { return connect(address, /*is_sentinel=*/false); }
-  // Asks one sentinel or node whether a master has been replaced. One that does not answer is passed over
-  // next time.
+  // Asks one sentinel or node whether a master has been replaced. If that node does not answer, the next call
+  // asks another.
   void look_for_failover();
-  // Asks all sentinels or masters. An error unless they agree, and no slot is moving.
+  // Asks all sentinels or masters. Returns an error if they disagree, or if a slot is migrating.
   Result<void> confirm_masters();
-  // Set for good once a node has shown that slots move.
+  // Returns an error once any node has shown that slots are migrating. The error is never cleared.
   const std::optional<Error>& resharding() const { return resharding_; }
-  // Behind all writes that each master has acknowledged. Of a replica, its master is asked.
+  // Returns each master's stream position after all writes that it has acknowledged. If a node is a replica,
+  // its master is asked.
   Result<std::vector<StreamMark>> ends_of_streams();
-  // The masters' statistics of the commands that delete keys or fields, as ends_of_streams() has last read
-  // them. In the stream, these commands look like an expiry or an eviction.
+  // Returns each master's statistics of the commands that delete keys or fields, as of the last
+  // ends_of_streams(). They reveal deletions by clients, which look like expiry or eviction in the stream.
   const std::map<std::size_t, std::string>& delete_statistics() const { return delete_statistics_; }
 
  private:
@@ -111,11 +112,11 @@ class RedisSource {
   bool cluster_has_databases_ = false;
   JsonFlavour flavour_ = JsonFlavour::kRedisStack;
   std::optional<Error> resharding_;
-  std::map<std::size_t, std::string> delete_statistics_;  // by master
+  std::map<std::size_t, std::string> delete_statistics_;  // By master.
 };
 
 Error resharding_error();
-// redis://HOST/3 means --database 3.
+// Adds the URL's database to `selection`, so that redis://HOST/3 means --database 3.
 Selection with_database_of(const RedisUrl& url, Selection selection);
 
 }  // namespace ringhold::transfer

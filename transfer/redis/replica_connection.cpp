@@ -12,9 +12,9 @@ namespace ringhold::transfer {
 
 namespace {
 
-constexpr std::size_t kReplicationIdBytes = 40;  // also of the mark behind a copy
+constexpr std::size_t kReplicationIdBytes = 40;  // The end marker of a copy has this size too.
 constexpr std::size_t kReplicationLineBytesMax = 1024;
-// The newest Valkey whose RDB is read.
+// The newest Valkey release whose RDB format this program reads.
 constexpr std::string_view kValkeyVersionRead = "9.0.0";
 
 bool is_passing_refusal(std::string_view code) {
@@ -32,10 +32,12 @@ Result<ReplicaConnection::Answer> ReplicaConnection::open(const std::optional<St
   const Result<RedisInfo> info = node_->info();
   if (!info) return info.error();
   source_.set_flavour(json_flavour_of(info->text("redis_version"), info->text("valkey_version")));
-  // A master that lacks these abilities, or the command, still sends a copy.
+  // An error reply is ignored, because a master without these capabilities, or without REPLCONF, still sends
+  // a copy.
   if (const auto told = node_->try_call({"REPLCONF", "capa", "eof", "capa", "psync2"}); !told)
     return told.error();
-  // Without this, Valkey 9 writes an RDB of Redis 7.2, and fails at the first field with a deadline.
+  // Without this, Valkey 9 writes the RDB format of Redis 7.2, and fails at the first hash field with an
+  // expiry time.
   if (!info->text("valkey_version").empty()) {
     if (const auto told = node_->try_call({"REPLCONF", "version", kValkeyVersionRead}); !told)
       return told.error();
@@ -108,7 +110,7 @@ Result<void> ReplicaConnection::receive_copy(
     const std::string_view bytes = input().view();
     const std::uint64_t end = mark.empty() ? size - spool.size() : bytes.find(mark);
     const bool is_whole = end <= bytes.size();
-    // The last bytes may be the beginning of the mark.
+    // Hold back the last bytes, because they may be the beginning of the end marker.
     const std::size_t held = std::min(bytes.size(), mark.size());
     if (Result<void> kept = keep(is_whole ? end : bytes.size() - held, spool); !kept) return kept;
     advance(spool.size(), size);
@@ -136,9 +138,10 @@ Result<void> ReplicaConnection::keep(std::size_t bytes, Spool& spool) {
   return kept;
 }
 
-// With its true offset, FAILOVER could choose this program as the new master, and WAIT would count it.
+// The offset is always 0. With the real offset, FAILOVER could choose this program as the new master, and
+// WAIT would count it.
 void ReplicaConnection::acknowledge() {
-  // A master that reads nothing needs no more of them.
+  // Do not queue more acknowledgements for a master that is not reading.
   if (node_->connection().stream().unsent() < kReplicationLineBytesMax)
     node_->connection().send({"REPLCONF", "ACK", "0"});
 }

@@ -1,10 +1,11 @@
-// ReplicaConnection: one connection on which this program is a master's replica. For code in a task.
+// ReplicaConnection: a connection on which this program acts as a master's replica. It may be used only from
+// a task. The handshake is:
 //
 //   PING or AUTH, INFO, REPLCONF capa eof capa psync2, [REPLCONF version,] PSYNC id offset
 //     ─▶ +CONTINUE [id]                                     ─▶ writes ...
 //     ─▶ +FULLRESYNC id offset, $size RDB | $EOF:mark RDB mark ─▶ writes ...
 //
-// After an error the connection is of no more use.
+// After an error, the connection is no longer usable.
 #pragma once
 
 #include <functional>
@@ -20,36 +21,39 @@ class ReplicaConnection {
  public:
   struct Answer {
     bool sends_copy = false;
-    StreamMark mark;  // at which the writes begin
+    StreamMark mark;  // The position at which the writes begin.
   };
 
-  // The references must outlive it.
+  // The referenced objects must outlive the ReplicaConnection.
   ReplicaConnection(Tasks& tasks, RedisSource& source, std::size_t master)
       : tasks_(tasks), source_(source), master_(master) {}
 
-  // `from`: the end of what has been received; nullopt asks for a copy. `needed`: the offset up to which some
-  // shard has that stream. A master that lacks a part of that has other writes in their place, and is asked
-  // for a copy.
+  // Connects and sends PSYNC. `from` is the end of the stream received so far, or nullopt to request a full
+  // copy. `needed` is the highest offset that any shard has applied. If the master's history does not reach
+  // `needed`, it has diverged, and a full copy is requested.
   Result<Answer> open(const std::optional<StreamMark>& from, std::uint64_t needed);
-  // Calls advance(bytes, of so many or 0) on the way.
+  // Receives the full copy into `spool`. It calls `advance` with the bytes received so far and the total
+  // size, which is 0 if it is unknown.
   Result<void> receive_copy(Spool& spool, const std::function<void(std::uint64_t, std::uint64_t)>& advance);
-  // Waits for writes for up to `time`. Returns their bytes, which stay in the connection until keep().
+  // Waits for writes for up to `time`, and returns the number of available bytes. They stay in the connection
+  // until keep() moves them to a spool.
   Result<std::size_t> wait_for_writes(std::chrono::microseconds time);
   Result<void> keep(std::size_t bytes, Spool& spool);
-  // Keeps the connection alive, and confirms no write.
+  // Sends an acknowledgement that keeps the connection alive, but confirms no write.
   void acknowledge();
 
-  // The master's offset just before PSYNC.
+  // Returns the master's offset just before PSYNC.
   std::uint64_t first_offset() const { return first_offset_; }
-  // Whether the last error will come again on another connection.
+  // True if the last error would also occur on a new connection.
   bool is_hopeless() const { return is_hopeless_; }
-  bool has_save_failed() const { return has_save_failed_; }  // the master could not begin its copy
+  // True if the master could not start its full copy.
+  bool has_save_failed() const { return has_save_failed_; }
 
  private:
   ByteBuffer& input() { return node_->connection().stream().input(); }
   Result<Answer> read_answer(const std::optional<StreamMark>& from);
   Result<std::string> read_line();
-  // False if `time` has passed first.
+  // Waits until the input has more than `bytes` bytes. Returns false if `time` passes first.
   Result<bool> wait_for_more_than(std::size_t bytes, std::chrono::microseconds time);
 
   Tasks& tasks_;

@@ -17,14 +17,14 @@ namespace ringhold::transfer {
 
 namespace {
 
-// Only the source expires keys, so none is due at the scratch store's time.
+// The scratch store's time. No key has expired at this time, because only the source expires keys.
 constexpr UnixMs kBeforeAllDeadlines = 0;
 
 bool moves_item(const CommandRow& row) {
   return row.id == CommandId::kLmove || row.id == CommandId::kRpoplpush;
 }
 
-// Writes one key of a store into a batch, whole.
+// Adds one complete key of a store to a batch.
 class KeyToBatch final : public RecordSink {
  public:
   KeyToBatch(std::string_view key, std::size_t shard, WriteBatch& batch)
@@ -98,7 +98,8 @@ Result<void> SpanningReader::compute(const SpanningWrite& write, WriteBatch& bat
   return computed;
 }
 
-// The position shows that the answer is neither stale nor from a cache that has restarted.
+// The reply includes the shard's position, which proves that the reply is neither stale nor from a cache that
+// has restarted.
 Result<ReplyValue> SpanningReader::read(std::string_view what, std::string_view key) {
   const std::size_t shard = owner(key);
   const ShardName& name = run_.target().shards[shard].name;

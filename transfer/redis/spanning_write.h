@@ -1,8 +1,9 @@
-// A write of the source whose keys are in several slots, such as RENAME, as writes on one key each.
+// SpanningWrite: executes a source write whose keys are in several slots, such as RENAME, as single-key
+// writes.
 //
-// It reads its inputs from the shards and computes its destination here. What it does to its source key needs
-// no input, and is sent only when the destination's write is acknowledged. So a process that repeats the
-// command finds the inputs unchanged whenever it needs them.
+// The importer reads the inputs from the shards, and computes the destination's value locally. The change to
+// the source key needs no input, and is sent only after the destination's write is acknowledged. A process
+// that repeats the command after a crash therefore finds the inputs unchanged whenever it needs them.
 #pragma once
 
 #include <cstddef>
@@ -18,27 +19,29 @@
 
 namespace ringhold::transfer {
 
-// Views point into the command's words.
+// The string views point into the command's words.
 struct SpanningWrite {
-  // Nullopt if it does not have exactly one destination.
+  // Returns nullopt unless the command has exactly one destination key.
   static std::optional<SpanningWrite> of(const CommandRow& row, Words words);
 
   const CommandRow* row = nullptr;
   Words words;
   std::string_view destination;
-  std::vector<std::string_view> inputs;     // distinct; none if it moves an item of a list
-  std::vector<std::string_view> on_source;  // the command that follows, if any
+  // The distinct keys to read. Empty for LMOVE and RPOPLPUSH, which read only one list item.
+  std::vector<std::string_view> inputs;
+  std::vector<std::string_view> on_source;  // The command to apply to the source key afterwards, if any.
 };
 
-// For code in one task. The references outlive it.
+// Reads the inputs of SpanningWrites from the shards. It may be used by only one task. The referenced objects
+// must outlive the reader.
 class SpanningReader {
  public:
   SpanningReader(Cluster& cluster, LoadRun& run) : cluster_(cluster), run_(run), links_(run.shards()) {}
 
-  // Adds the destination's write to the batch. Precondition: all steps are acknowledged, and each shard with
-  // an input has the stream up to this command.
+  // Adds the destination's write to `batch`. Precondition: all steps are acknowledged, and each shard with an
+  // input has applied the stream up to this command.
   Result<void> compute(const SpanningWrite& write, WriteBatch& batch);
-  // Whether the last error came from a shard that no longer has what it has acknowledged.
+  // True if the last error came from a shard that has lost acknowledged writes.
   bool has_lost_steps() const { return has_lost_steps_; }
 
  private:
@@ -49,8 +52,8 @@ class SpanningReader {
 
   Cluster& cluster_;
   LoadRun& run_;
-  std::vector<std::unique_ptr<ShardLink>> links_;  // by shard; null until it is needed
-  std::unique_ptr<Store> scratch_;                 // empty between two commands
+  std::vector<std::unique_ptr<ShardLink>> links_;  // One link for each shard, created on first use.
+  std::unique_ptr<Store> scratch_;                 // Empty between commands.
   bool has_lost_steps_ = false;
 };
 

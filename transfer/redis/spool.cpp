@@ -23,7 +23,7 @@ Result<void> write_spool_file(Tasks& tasks, const std::string& path, std::string
 }
 
 void remove_spool_file(Tasks& tasks, const std::string& path) {
-  // What stays is removed with the directory.
+  // Errors are ignored, because leftover files are removed with the work directory.
   tasks.world().disk.remove_file(path, [](const Result<void>& /*removed*/) {});
 }
 
@@ -49,7 +49,7 @@ Result<void> Spool::append(std::string_view bytes) {
   return is_due ? write_out(last.offset) : Result<void>();
 }
 
-// The reader may take the chunk from memory, and release it, while it is being written.
+// The reader may read the chunk from memory and release it while the file is being written.
 Result<void> Spool::write_out(std::uint64_t offset) {
   const std::string path = fmt::format("{}/spool-{}", space_.directory, ++space_.files);
   const Result<void> written = write_spool_file(space_.tasks, path, find(offset)->bytes);

@@ -1,5 +1,5 @@
-// Spool: bytes that wait for their reader, in memory while there is room, then in files. It lasts no longer
-// than its process. One task appends, and another may read meanwhile.
+// Spool: a queue of bytes that is kept in memory while there is room, and otherwise in files. It does not
+// survive the process. One task may append while another task reads.
 #pragma once
 
 #include <cstdint>
@@ -11,37 +11,38 @@
 
 namespace ringhold::transfer {
 
-// What the spools of a command share. It outlives them.
+// The state that all spools of a command share. It must outlive the spools.
 struct SpoolSpace {
   Tasks& tasks;
   std::string directory;
   std::size_t memory_bytes = 0;
-  std::uint64_t files = 0;  // ever made
+  std::uint64_t files = 0;  // The number of files created so far.
 };
 
 class Spool {
  public:
-  // `bytes_max`: of what has not been released.
+  // `bytes_max` limits the bytes that have not been released.
   Spool(SpoolSpace& space, std::uint64_t bytes_max) : space_(space), bytes_max_(bytes_max) {}
   ~Spool();
   Spool(const Spool&) = delete;
   Spool& operator=(const Spool&) = delete;
 
-  // The bytes can be read at once, and `bytes` is not used after the first wait. After an error, all that
-  // size() counts can still be read.
+  // The appended bytes are readable immediately. `bytes` is copied before the call first waits. After an
+  // error, everything up to size() is still readable.
   Result<void> append(std::string_view bytes);
-  // Of all that was ever appended.
+  // Returns the total number of bytes ever appended, including released bytes.
   std::uint64_t size() const { return size_; }
-  // Some bytes from `offset` on; none at the end. Precondition: they have not been released.
+  // Returns some bytes from `offset` on, or an empty string at the end. Precondition: `offset` has not been
+  // released.
   Result<std::string> read(std::uint64_t offset);
-  // The bytes before `offset` will not be read again.
+  // Declares that the bytes before `offset` will not be read again.
   void release(std::uint64_t offset);
 
  private:
   struct Chunk {
     std::uint64_t offset = 0;
     std::size_t size = 0;
-    std::string bytes;  // empty: they are in the file
+    std::string bytes;  // Empty if the chunk is in the file `path`.
     std::string path;
   };
 

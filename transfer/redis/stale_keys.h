@@ -1,9 +1,11 @@
-// Stale keys: those of one master that a write has changed in a way that cannot be repeated here. The
-// stream's commands on them are dropped, and they are fetched from the master instead.
+// A key is stale if a master has changed it with a write that Ringhold cannot reproduce. The stream's
+// commands on a stale key are dropped, and its value is fetched from the master instead.
 //
-//   such a write ─▶ stale ─ DUMP, then INFO for the offset ─▶ fetched ─ the stream reaches that offset ─▶
-//   exact
-//                     ▲────────── another command on the key, or a failover ──────┘
+// 1. An unsupported write makes the key stale.
+// 2. The importer fetches the key with DUMP, and then reads the master's offset with INFO.
+// 3. When the stream reaches that offset, the key is exact again.
+//
+// If another command on the key or a failover comes before step 3, the key must be fetched again.
 #pragma once
 
 #include <functional>
@@ -17,10 +19,12 @@
 
 namespace ringhold::transfer {
 
-// For a key that is fetched: a place in the stream that its value is not newer than.
+// The stale keys. A key that has been fetched maps to a stream position that is at least as new as the
+// fetched value.
 using StaleKeys = std::map<SourceKey, std::optional<StreamMark>>;
 
-// For code in one task. The references must outlive it.
+// Fetches one master's stale keys. It may be used by only one task. The referenced objects must outlive the
+// fetcher.
 class StaleKeyFetcher {
  public:
   using Load = std::function<Result<void>(const SourceKey& key, const WholeValue& value)>;
@@ -29,10 +33,10 @@ class StaleKeyFetcher {
       : tasks_(&tasks), source_(&source), master_(master) {}
 
   bool is_due() const { return tasks_->now() >= due_at_; }
-  // Fetches keys in turn for limits::kFetchSlice, and removes those that are exact at `applied`. The error is
-  // that of `load`, which must not change `keys`.
+  // Fetches keys in rotation for limits::kFetchSlice, and removes from `keys` those that are exact at the
+  // position `applied`. Only errors of `load` are returned. `load` must not change `keys`.
   Result<void> work(StaleKeys& keys, const StreamMark& applied, const Load& load);
-  // Why the master has not given the last keys; empty if it has.
+  // Returns the reason why the last fetch from the master failed, or an empty string if it succeeded.
   const std::string& trouble() const { return trouble_; }
 
  private:

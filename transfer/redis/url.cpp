@@ -1,4 +1,4 @@
-// Reads the URL of a Redis. Pure.
+// Parses the URL of a Redis.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -55,7 +55,7 @@ Result<void> read_url_user(std::string_view text, RedisUrl& url) {
   return {};
 }
 
-// Errors do not quote the text: it may be a password whose @ was forgotten.
+// Errors do not quote the text, because it may be a password whose @ was forgotten.
 Result<void> read_url_hosts(std::string_view text, bool has_sentinels, RedisUrl& url) {
   for (std::size_t at = 0; at <= text.size();) {
     const std::string host(text.substr(at, text.find(',', at) - at));
@@ -100,7 +100,7 @@ Result<RedisUrl> parse_redis_url(std::string_view text) {
     return Error{"the URL must begin with redis://, rediss://, redis+sentinel:// or rediss+sentinel://"};
   text.remove_prefix(scheme->prefix.size());
   RedisUrl url{.with_tls = scheme->with_tls};
-  // People write passwords with @ and / as they are.
+  // Split at the last @, because users write passwords with unescaped @ and /.
   if (const std::size_t at = text.rfind('@'); at != std::string_view::npos) {
     if (const Result<void> read = read_url_user(text.substr(0, at), url); !read) return read.error();
     text.remove_prefix(at + 1);

@@ -1,5 +1,6 @@
-// `ringhold verify`: compares the keys of the source with the cluster's, then looks for keys that only the
-// cluster has. Either side may change meanwhile, so a key that differs is a suspect, and is read again.
+// Implements `ringhold verify`. It compares the source's keys with the cluster's, and then looks for keys
+// that only the cluster has. Either side may change meanwhile, so a key that differs is only a suspect at
+// first, and is read again.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -17,7 +18,8 @@ namespace ringhold::transfer {
 
 namespace {
 
-// A database of the source that is empty is found by its renaming only below this number.
+// The search for extra keys considers source databases below this number. The limit matters only for a
+// renamed database that is empty at the source.
 constexpr SourceDatabase kRenamedDatabasesSought = 4096;
 
 std::string describe_deadline(UnixMs deadline) {
@@ -110,7 +112,8 @@ class Verification {
     return suspect_count_ < limits::kSuspectsMax ? Result<void>() : settle();
   }
 
-  // An import leaves the other databases alone, so their keys are no differences.
+  // An import does not change the databases that the source does not use, so keys in those databases are not
+  // differences.
   bool is_used_by_source(SourceDatabase database, Database place) {
     bool is_empty = true;
     for (const KeyReader& reader : states_.readers()) {
@@ -169,7 +172,7 @@ class Verification {
     return suspect_count_ < limits::kSuspectsMax ? Result<void>() : settle();
   }
 
-  // It counts a key that is skipped.
+  // True if both sides are equal, or if --skip covers the key. A skipped key is counted.
   bool is_in_order(const StatePair& pair) {
     if (states_.are_equal(pair.source, pair.target)) return true;
     const bool is_skipped = pair.source.misfit && selection_.skips(*pair.source.misfit);
@@ -195,7 +198,7 @@ class Verification {
     return {};
   }
 
-  // Reads some suspects from `next` on, and moves it behind them.
+  // Reads a batch of suspects from `next` on, and advances `next` past them.
   Result<void> read_again(SourceDatabase database, Suspects& suspects, Suspects::iterator& next,
                           MonoTime began, bool is_last) {
     KeyStates::Keys keys;
@@ -212,7 +215,8 @@ class Verification {
         suspect = {pair, now, is_new_in_cluster || suspect.has_changed_in_cluster};
       const bool is_good = is_in_order(pair);
       const bool is_at_rest = now - std::max(suspect.changed_at, began) >= limits::kVerifySettleTime;
-      // However often the source changes it, a key that stands still in the cluster does not follow.
+      // A key that never changes in the cluster is not being replicated, so it differs even if the source
+      // keeps changing it.
       const bool differs = !is_good && (is_at_rest || (is_last && !suspect.has_changed_in_cluster));
       if (differs) add_difference(database, next->first, pair);
       if (!is_good && !differs && is_last) ++undecided_;

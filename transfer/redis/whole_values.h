@@ -1,4 +1,5 @@
-// WholeValues: a sink that joins the parts of each key, which must follow each other, and passes the key on.
+// WholeValues: a sink that joins the parts of each key, and passes on the complete value. The parts of a key
+// must arrive consecutively.
 #pragma once
 
 #include <functional>
@@ -14,7 +15,7 @@ namespace ringhold::transfer {
 struct WholeValue {
   ItemForm form;
   UnixMs deadline = kNoDeadline;
-  std::vector<std::string> items;  // none: the key does not exist, or does not fit
+  std::vector<std::string> items;  // Empty if the key does not exist or does not fit.
   std::optional<MisfitCause> misfit;
   std::vector<std::string> warnings;
 };

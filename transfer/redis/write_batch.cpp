@@ -6,7 +6,7 @@ namespace ringhold::transfer {
 
 namespace {
 
-// In a step, beside the bytes of the words.
+// The overhead of each word and each operation in a step.
 constexpr std::size_t kStepWordBytes = 5;
 constexpr std::size_t kStepOperationBytes = 24;
 

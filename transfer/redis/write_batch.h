@@ -1,5 +1,6 @@
-// WriteBatch: what one command or one transaction of the source does to the shards. It is collected first,
-// so that the steps get all of it or nothing. It keeps its memory for the next one. Pure.
+// WriteBatch: the operations on the shards that result from one command or transaction of the source. They
+// are collected first, so that the steps receive all of them or none. The batch reuses its memory after
+// clear().
 #pragma once
 
 #include <cstdint>
@@ -15,31 +16,31 @@ namespace ringhold::transfer {
 class WriteBatch {
  public:
   static constexpr std::size_t kEveryShard = std::numeric_limits<std::size_t>::max();
-  // A command whose keys are in several slots: see SpanningWrite.
+  // The `shard` of a command whose keys are in several slots. See SpanningWrite.
   static constexpr std::size_t kSpanning = kEveryShard - 1;
   struct Operation {
     StepOperation::Kind kind = StepOperation::Kind::kCommand;
     std::size_t shard = kEveryShard;
     BackupKey about;
-    const SlotSet* slots = nullptr;  // of a clear
+    const SlotSet* slots = nullptr;  // The slots to clear, for Kind::kClear.
     std::size_t first_word = 0;
     std::size_t words = 0;
   };
 
   void add_command(std::size_t shard, Database database, Items words);
-  // Its items follow by add_words().
+  // Begins a key. Add its items with add_words().
   void add_key(std::size_t shard, const BackupKey& about, std::string_view name);
   void add_words(Items words);
-  // `slots`: null for all keys; it must outlive the batch.
+  // Clears `slots`, or all keys if `slots` is null. `slots` must outlive the batch.
   void add_clear(Database database, const SlotSet* slots);
   void clear();
 
   const std::vector<Operation>& operations() const { return operations_; }
-  // At least what it takes in a step.
+  // Returns an upper bound for the batch's size in a step.
   std::size_t bytes() const;
   std::size_t bytes_for(std::size_t shard) const;
   bool has_clear() const { return has_clear_; }
-  // Valid until the next call of these two.
+  // The result is valid until the next call of words() or write().
   Items words(const Operation& operation);
   void write(const Operation& operation, StepWriter& writer);
 
@@ -47,10 +48,10 @@ class WriteBatch {
   std::size_t start_of(std::size_t word) const { return word == 0 ? 0 : ends_[word - 1]; }
 
   std::vector<Operation> operations_;
-  std::string text_;               // of all words
-  std::vector<std::size_t> ends_;  // of each word
+  std::string text_;               // All words, concatenated.
+  std::vector<std::size_t> ends_;  // The end offset of each word in `text_`.
   bool has_clear_ = false;
-  std::vector<std::string_view> views_;  // scratch
+  std::vector<std::string_view> views_;  // A buffer that words() reuses.
 };
 
 }  // namespace ringhold::transfer

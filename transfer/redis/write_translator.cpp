@@ -24,7 +24,7 @@ namespace {
 
 constexpr std::string_view kNeedsUpgrade = "its shard does not know yet: upgrade all its servers";
 
-// The place of the first such word from `first` on, or the number of words.
+// Returns the index of `option` at or after `first`, or the number of words if it is absent.
 std::size_t place_of_option(Words words, std::size_t first, std::string_view option) {
   while (first < words.size() && !equals_ignore_case(words[first], option)) ++first;
   return first;
@@ -171,7 +171,8 @@ Result<void> WriteTranslator::take_json(Words words, UnixMs now) {
   if (known->writes_huge_integer) options_.has_huge_integers = true;
   for (const std::vector<std::string>& command : known->commands) {
     views_.assign(command.begin(), command.end());
-    // A document that was left out fits now, but only the source knows its deadline.
+    // A skipped document fits again after it is replaced. It is marked as stale, because only the source
+    // knows its expiry time.
     const bool returns = replaces_document(views_) && stop_skipping(key);
     if (Result<void> taken = returns ? mark_stale(words, key) : take_write(views_, now); !taken) return taken;
   }
@@ -234,7 +235,7 @@ void WriteTranslator::take_flush(bool is_of_all) {
   });
 }
 
-// RESTORE key ttl payload [REPLACE] [ABSTTL] ...
+// The syntax is RESTORE key ttl payload [REPLACE] [ABSTTL] ...
 Result<void> WriteTranslator::take_restore(Words words, UnixMs now) {
   const std::string_view key = words[1];
   if (options_.slots != nullptr && !(*options_.slots)[slot_of(key).value]) return resharding_error();
@@ -256,7 +257,7 @@ Result<void> WriteTranslator::take_restore(Words words, UnixMs now) {
   return add_value(words, value);
 }
 
-// `cause` has the key as its second word.
+// `cause` is the command that supplied the value. Its second word is the key.
 Result<void> WriteTranslator::add_value(Words cause, const WholeValue& value) {
   const std::string_view key = cause[1];
   for (const std::string& text : value.warnings) warn(text);
@@ -311,7 +312,8 @@ Result<void> WriteTranslator::take_on_keys(const CommandRow& row, Words words) {
   return add(words, words[keys_.front()]);
 }
 
-// The source passes on only commands that have had an effect, so these two need not read anything.
+// The source propagates only commands that had an effect, so SMOVE and MSETEX can be split without reading
+// any keys.
 Result<void> WriteTranslator::take_spanning(const CommandRow& row, Words words) {
   Result<void> added;
   if (row.id == CommandId::kSmove) {
@@ -332,7 +334,7 @@ Result<void> WriteTranslator::take_spanning(const CommandRow& row, Words words) 
   return {};
 }
 
-// MSET, DEL and UNLINK, key by key.
+// Splits MSET, DEL and UNLINK into one command for each key.
 Result<void> WriteTranslator::take_split(const CommandRow& row, Words words) {
   for (const std::uint32_t at : keys_) {
     if (!is_wanted(words[at])) continue;
@@ -342,7 +344,8 @@ Result<void> WriteTranslator::take_split(const CommandRow& row, Words words) {
   return {};
 }
 
-// It is dropped if it only reads the keys that are imported.
+// Handles a command of which only some keys are imported. The command is dropped if it only reads the
+// imported keys, and is otherwise an error.
 Result<void> WriteTranslator::take_partly_wanted(const CommandRow& row, Words words) const {
   const KeySpec& spec = row.keys;
   const std::uint16_t later = spec.store_flags != 0 ? spec.store_flags : spec.second_flags;

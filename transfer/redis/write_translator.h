@@ -1,5 +1,5 @@
-// WriteTranslator: turns the commands of one master's replication stream into operations of steps. It knows
-// the stream's selected database, its open transaction, and the keys that are left out or stale.
+// WriteTranslator: translates the commands of one master's replication stream into operations for the shards.
+// It tracks the stream's selected database, its open transaction, and the keys that are skipped or stale.
 #pragma once
 
 #include <cstdint>
@@ -19,28 +19,29 @@ namespace ringhold::transfer {
 
 class WriteTranslator {
  public:
-  // What they point to must outlive it.
+  // The objects that these pointers refer to must outlive the translator.
   struct Options {
     const Selection* selection = nullptr;
     const Target* target = nullptr;
     Progress* progress = nullptr;
-    DatabaseSet databases;                 // of the job
-    const SlotSet* slots = nullptr;        // of this master; null: it has all keys
-    bool has_functions = false;            // its libraries are the target's
-    const JsonFlavour* flavour = nullptr;  // null: Ringhold's own
-    bool has_huge_integers = false;        // see JsonOrigin; a write can set it
+    DatabaseSet databases;                 // The job's databases.
+    const SlotSet* slots = nullptr;        // This master's slots, or null if it has all keys.
+    bool has_functions = false;            // True if the target takes its libraries from this master.
+    const JsonFlavour* flavour = nullptr;  // If null, JsonFlavour::kRedisStack is assumed.
+    bool has_huge_integers = false;        // See JsonOrigin. A later write may set it.
   };
   WriteTranslator(const Options& options, SourceDatabase database, std::set<SourceKey> skipped);
 
-  // Adds to batch(). Relative deadlines count from `now`. After an error the import cannot go on.
+  // Translates a command, and adds the result to batch(). Relative expiry times count from `now`. After an
+  // error, the import cannot continue.
   Result<void> take(Words words, UnixMs now);
-  // Adds a stale key's value to batch().
+  // Adds the fetched value of a stale key to batch().
   Result<void> take_fetched(const SourceKey& key, const WholeValue& value);
 
-  // While a transaction is open, the batch is not whole.
+  // True while a transaction is open. The batch is incomplete until then.
   bool is_in_transaction() const { return is_in_transaction_; }
   WriteBatch& batch() { return batch_; }
-  // Whether the batch does more than delete keys or fields, as expiry and eviction do.
+  // True if the batch does more than delete keys or fields. Deletions alone may come from expiry or eviction.
   bool has_written() const { return has_written_; }
   void begin_batch();
 
@@ -69,32 +70,32 @@ class WriteTranslator {
   void warn(std::string_view text);
   Result<void> leave_out(std::string_view key, Misfit reason, std::string_view detail);
 
-  bool is_sharded() const;  // the target of the selected database
+  bool is_sharded() const;  // True if the target of the selected database is sharded.
   bool is_wanted(std::string_view key) const;
-  // True if it was left out.
+  // Removes `key` from the skipped keys, and returns true if it was skipped.
   bool stop_skipping(std::string_view key);
   bool is_in_job(SourceDatabase database) const;
   std::size_t owner(std::string_view key) const { return options_.target->layout.owner(key, *target_); }
 
   Options options_;
   SourceDatabase database_ = 0;
-  bool is_taken_ = false;           // that database
-  std::optional<Database> target_;  // of it, if the job has one
+  bool is_taken_ = false;           // True if the selected database is imported.
+  std::optional<Database> target_;  // The selected database's target, if the job includes it.
   bool is_in_transaction_ = false;
   std::set<SourceKey> skipped_;
   StaleKeys stale_;
   KeyWarnings warnings_;
-  std::uint64_t named_ = 0;  // keys that were left out on the way
+  std::uint64_t named_ = 0;  // The number of keys that were skipped while following the stream.
   WriteBatch batch_;
   bool has_written_ = false;
   bool has_seen_index_ = false;
-  // Scratch.
+  // Buffers that are reused between commands.
   std::vector<std::string> rewritten_;
   std::vector<std::string_view> views_;
   std::vector<std::uint32_t> keys_;
 };
 
-// "the source has executed RENAME a, which ..."
+// Returns the error that stops the import, such as "the source has executed RENAME a, which ...".
 Error cannot_follow(Words words, std::string_view why);
 
 }  // namespace ringhold::transfer
