@@ -12,7 +12,7 @@ namespace ringhold::limits {
 
 inline constexpr auto kReplayTimeMax = std::chrono::seconds(10);
 // A snapshot runs at its normal pace until the log has grown by 1/kSnapshotHurryShare of the amount that
-// that makes the next snapshot due.
+// makes the next snapshot due.
 inline constexpr int kSnapshotHurryShare = 8;
 // After that, the snapshot is late, and gets this many times as much time as applying entries takes. Writing
 // and verifying a snapshot takes about three times as long as reading it.

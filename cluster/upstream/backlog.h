@@ -1,4 +1,5 @@
-// Backlog: one sender's unanswered requests, counted by kind and place. It decides nothing.
+// Backlog holds one sender's unanswered requests, and counts them by kind and by RequestPlace. It makes no
+// decisions.
 #pragma once
 
 #include <algorithm>
@@ -11,8 +12,8 @@
 namespace ringhold {
 
 struct Backlog {
-  UpstreamRequest* first = nullptr;     // a list of all requests, unordered
-  std::vector<UpstreamRequest*> queue;  // those that are held, or wait for a retry; unordered
+  UpstreamRequest* first = nullptr;     // An unordered linked list of all requests.
+  std::vector<UpstreamRequest*> queue;  // The requests that are held or wait for a retry, unordered.
   std::uint64_t next_ticket = 0;
   std::size_t requests = 0;
   std::size_t reads = 0;
@@ -23,9 +24,10 @@ struct Backlog {
   std::size_t parked = 0;
   std::size_t outcome_checks = 0;
   std::size_t argument_bytes = 0;
-  std::uint64_t route_changes = 0;  // RouteState::changes when the outstanding requests were sent
-  bool has_sent_chain = false;      // since nothing was outstanding
-  bool is_routing = false;          // requests are being routed further up the stack
+  // The value of RouteState::changes when the outstanding requests were sent.
+  std::uint64_t route_changes = 0;
+  bool has_sent_chain = false;  // True if a chain was sent since the last time that nothing was outstanding.
+  bool is_routing = false;      // True while requests are being routed further up the call stack.
 
   bool has_chain() const { return has_sent_chain && outstanding > 0; }
   template <typename Test>
@@ -35,7 +37,7 @@ struct Backlog {
     return request != nullptr;
   }
 
-  // Precondition: its place is kNew.
+  // Precondition: the request's place is kNew.
   void add(UpstreamRequest& request) {
     request.previous = nullptr;
     request.next = std::exchange(first, &request);
@@ -74,7 +76,7 @@ struct Backlog {
     request.queue_ticket = next_ticket++;
     queue.push_back(&request);
   }
-  // Empties the queue. Returns its requests in the client's order, with the place kRouting.
+  // Empties the queue. Returns its requests in the client's order, and sets their place to kRouting.
   std::vector<UpstreamRequest*> take_queue() {
     std::vector<UpstreamRequest*> taken = std::exchange(queue, {});
     // Among the parts of one command, retries go first.

@@ -25,7 +25,7 @@ template <typename Append>
   ShardUpstream* upstream = router_.upstream_of(command.slot);
   UpstreamRequest* run = upstream == nullptr ? nullptr : upstream->open_run(lane_, *command.row);
   if (run == nullptr || run->origin.sender != this || run->origin.sink != &sink) return false;
-  // Messages have runs of their own, since other commands pass them.
+  // Messages have separate runs, because other commands may overtake them.
   if (run->row->has(kPubSub) != command.row->has(kPubSub)) return false;
   if (broken(Bug::kRunIgnoresDatabase)) context.database = run->context.database;
   const std::size_t start = run->arguments.size();
@@ -45,7 +45,7 @@ template <typename Append>
   return true;
 }
 
-// Nearly all commands of a pipeline end here, in a run.
+// This is the hot path: nearly all commands of a pipeline join a run here.
 [[gnu::flatten]] void ClientPipeline::submit_to_slot(const ClientCommand& command, Slot slot, ReplySink& sink,
                                                      std::uint64_t tag) {
   if (command.row.id == CommandId::kSendMessage) may_have_messages_ = true;
@@ -70,8 +70,8 @@ template <typename Append>
   start(request);
 }
 
-// A command's deadline runs while it waits for a route, but not while it waits for its turn. That wait
-// is limited by fail_if_overdue().
+// A command's deadline runs while it waits for a route, but not while it waits for earlier commands. The wait
+// for earlier commands is limited by fail_if_overdue().
 [[gnu::flatten]] bool ClientPipeline::holds(UpstreamRequest& request) {
   Order::Command command{*request.row, request.origin.order, request.target.slot, &request,
                          request.may_begin_run && passes_at_once()};
@@ -124,7 +124,7 @@ void ClientPipeline::send_wave(std::span<UpstreamRequest* const> requests) {
     chain_commands_max_ = std::min(2 * chain_commands_max_, limits::kInFlightCommandsMax);
   }
   if (wave.has_sent_keys && gathered_waves_ > 0) --gathered_waves_;
-  // Waiting for a single read costs no more than keeping it.
+  // A single read is not worth gathering: waiting for it costs no more than keeping its reply.
   if (wave.kept_reads > 1) gathered_waves_ = limits::kGatheredWaves;
 }
 
@@ -142,7 +142,8 @@ void ClientPipeline::send_or_hold(UpstreamRequest& request, bool is_kept) {
     if (backlog_.outcome_checks > 0) wave_->has_ended = true;
     return;
   }
-  // A message or a push that is set aside holds up no other shard, and leaves when the writes before it end.
+  // A message or push that is set aside does not fail as overdue. It holds up no other shard, and is sent
+  // when the writes before it have ended.
   const bool only_follows_writes =
       verdict == Order::Verdict::kSetAside && (request.is_message() || is_push(*request.row));
   if (!only_follows_writes && fail_if_overdue(request)) return;
@@ -159,7 +160,7 @@ void ClientPipeline::send_or_hold(UpstreamRequest& request, bool is_kept) {
   request.delivery.is_paused = request.delivery.is_paused || order().waits_for_barrier(command);
 }
 
-// The request may be gone afterwards.
+// The request may have been freed when this function returns.
 void ClientPipeline::send(UpstreamRequest& request, bool is_chained) {
   if (!broken(Bug::kMessagePassesHeldWrite)) wave_->add_write(request);
   if (!request.is_message()) wave_->has_sent_keys = true;
@@ -187,10 +188,10 @@ void ClientPipeline::hold_again(UpstreamRequest& request) {
   move(request, RequestPlace::kHeld);
 }
 
-// Each held command gets a whole deadline when it leaves, so a pipeline on a locked slot would take a
-// deadline for each of its commands. Therefore held commands are overdue while their client's commands keep
-// timing out. An overdue command still leaves if it can, but it does not wait for a further timeout. A
-// blocking command is the last one of its pipeline, and has a limit of its own.
+// Each held command gets a full deadline when it is sent, so a pipeline on a locked slot would take one
+// deadline for each of its commands. To prevent that, held commands become overdue while their client's
+// commands keep timing out. An overdue command is still sent if it can be, but it does not wait for another
+// timeout. A blocking command is exempt: it is the last command of its pipeline, and has its own time limit.
 bool ClientPipeline::fail_if_overdue(UpstreamRequest& request) {
   if (!keeps_timing_out() || request.may_wait() || broken(Bug::kHeldWithoutDeadline)) return false;
   MonoTime next_timeout = MonoTime::max();
@@ -214,8 +215,9 @@ bool ClientPipeline::fail_if_overdue(UpstreamRequest& request) {
 
 // --- chains ---
 
-// A read is kept if a write or a kept read of its slot follows it. But no new chain begins before a command
-// that is retried with its stamp: that command could not join it, and its deadline is running.
+// A read's reply is kept if a write or another kept read of the same slot follows it. But no new chain starts
+// before a command that is being retried with its stamp. That command could not join the chain, and its
+// deadline is running.
 std::vector<bool> ClientPipeline::choose_kept_reads(std::span<UpstreamRequest* const> requests,
                                                     bool keeps_wide_reads) const {
   std::vector<bool> is_kept(requests.size());
@@ -225,8 +227,8 @@ std::vector<bool> ClientPipeline::choose_kept_reads(std::span<UpstreamRequest* c
     if (request.row->is_read_only()) {
       const bool is_wanted = later.meets(request) || (keeps_wide_reads && request.target.many_slots);
       if (!is_wanted || !may_be_chained(request)) continue;
-      // There will be a chain. A read of several slots may have to join it for one of them, and would then
-      // wait for the unkept reads of the others.
+      // There will be a chain, so start again and also keep all multi-slot reads. Such a read may have to
+      // join the chain because of one slot, and would then wait for the unkept reads of its other slots.
       if (!keeps_wide_reads) return choose_kept_reads(requests, /*keeps_wide_reads=*/true);
       is_kept[i] = true;
     }
@@ -237,22 +239,23 @@ std::vector<bool> ClientPipeline::choose_kept_reads(std::span<UpstreamRequest* c
 
 bool ClientPipeline::may_be_chained(const UpstreamRequest& request) const {
   if (!request.is_plain() || (request.is_stamped() && request.stamps == nullptr)) return false;
-  // An OutcomeCheck sends its command outside any wave.
+  // A write whose slots now have several owners needs an OutcomeCheck, which sends its command outside any
+  // wave.
   if (request.is_in_doubt()) return !router_.has_several_owners(request);
   return !request.row->is_read_only() || router_.keeps_reads(request);
 }
 
-// Appends a chained command, or a part of one, to the chain at its shard.
+// Appends a chained command, or one part of a split command, to the chain at its shard.
 bool ClientPipeline::on_routed(UpstreamRequest& request, ShardUpstream& upstream) {
   if (wave_ == nullptr || wave_->last_chained != request.origin.order) return true;
   const auto end =
       std::ranges::find_if(wave_->chain_ends, [&](const auto& one) { return one.first == &upstream; });
   const bool is_first = end == wave_->chain_ends.end();
   if (is_first && !request.row->is_read_only()) {
-    request.attempt.chain = StampSharing::kNone;  // nothing before it can break at this shard
+    request.attempt.chain = StampSharing::kNone;  // No earlier command of the chain is at this shard.
     return true;
   }
-  // A kept reply proves that all earlier ones were kept only if its command has always been chained.
+  // A kept reply proves that all earlier replies were kept only if the command was chained in every attempt.
   const bool may_follow = !request.is_stamped() || request.attempt.chain == StampSharing::kChained;
   const Stamp stamp = request.is_stamped() ? request.stamp : upstream.upcoming_stamp();
   if (!is_first &&

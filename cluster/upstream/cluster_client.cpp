@@ -21,28 +21,28 @@ namespace ringhold {
 
 namespace {
 
-// `arguments`: see ReplySink.
+// Returns the command's name. See ReplySink for the format of `arguments`.
 std::string_view name_in(std::string_view arguments) {
   WireReader in(arguments);
   in.varint();
   return in.bytes();
 }
 
-// The same as runs_scripts(row), without a look-up for every reply.
+// Equivalent to runs_scripts(row), but avoids looking up the row for every reply.
 bool has_run_scripts(std::string_view arguments) {
   const std::string_view name = name_in(arguments);
   return name.starts_with("call_script") || name == "transact_scripts" || name == "atomic_scripts";
 }
 
-// The owners of the keys that an ATOMIC or a SpreadWait has read do not know its client's link, and would
-// report no change.
+// Invalidates the keys that an ATOMIC or a SpreadWait has read. The owners of those keys do not know the
+// client's link, so they would never report a change.
 void invalidate_reads(TrackedKeys& tracked, const CommandRow& row, Args args) {
   ByteBuffer keys;
   for_each_read_key(row, args, [&keys](std::string_view key) { append_invalidation(keys, {{}, key, 0}); });
   if (!keys.empty()) tracked.on_invalidations(keys.view());
 }
 
-// The text of a SCRIPT LOAD that has succeeded.
+// Returns the script's text if this is the reply to a successful SCRIPT LOAD.
 std::optional<std::string_view> loaded_script(std::string_view reply, std::string_view arguments) {
   if (!reply.starts_with("$40\r\n")) [[likely]]
     return std::nullopt;
@@ -86,7 +86,7 @@ void ClusterClient::submit(const CommandRow& row, Args args, const Stamp& stamp,
   if (!chooses_among_keys(row) || !spread(command, ticket)) pipeline().submit(command, *this, ticket);
 }
 
-// A client's own stamp stands for one write, so such a command becomes an ATOMIC.
+// A stamp from the client covers exactly one write, so a command with such a stamp becomes an ATOMIC instead.
 bool ClusterClient::spread(const ClientCommand& command, Ticket ticket) {
   const CommandRow& row = command.row;
   const bool is_one_shard =
@@ -103,7 +103,8 @@ bool ClusterClient::spread(const ClientCommand& command, Ticket ticket) {
         fmt::format("ERR a command can choose among at most {} keys of several slots; give them one hash tag",
                     limits::kSpreadKeysMax));
   } else if (!effects_of(row, command.args).is_valid) {
-    // An ID is wrong. Whether that or a key is the error, only the streams can say.
+    // A stream ID is invalid. Only the shards can tell whether that or a key of the wrong type is the error
+    // to report, so send the non-blocking form.
     std::vector<std::string_view> args(command.args.begin(), command.args.end());
     const CommandRow& plain = command_row(row.is_write() ? CommandId::kXreadgroup : CommandId::kXread);
     args.front() = plain.name;
@@ -166,7 +167,7 @@ void ClusterClient::on_reply(std::uint64_t tag, const TypedReply& reply, std::st
 void ClusterClient::on_run_replies(const UpstreamRequest& request, std::size_t first,
                                    std::span<const std::string_view> replies) {
   const std::span<const RunCommand> commands = request.run.commands().subspan(first, replies.size());
-  // The first one has waited longest.
+  // The first command has waited longest, so stop at the first that was not slow.
   for (std::size_t i = 0; i < commands.size() && replies_.was_slow(commands[i].tag); ++i)
     replies_.record_slow(commands[i].tag,
                          sink_arguments(request.run.arguments_of(first + i, request.arguments.view())));
@@ -174,7 +175,8 @@ void ClusterClient::on_run_replies(const UpstreamRequest& request, std::size_t f
   replies_.complete_all(replies, [commands](std::size_t i) { return commands[i].tag; });
 }
 
-// Scripts are remembered before the shard has answered: the client's next commands may name them already.
+// Scripts are remembered before the shard has answered, because the client's next commands may already call
+// them.
 void ClusterClient::remember_scripts(const CommandRow& row, Args args) {
   if (row.id == CommandId::kScriptLoad) return scripts_->remember(client_.tenant_id, args[2]);
   if (row.id == CommandId::kScriptFlush)
@@ -304,7 +306,8 @@ void ClusterClient::on_topology_changed() {
   if (subscribed_bytes() > 0) replies_.report_held();
 }
 
-// With a copy of the client, since AbandonedWaits may keep the pipeline.
+// The check captures a copy of the client's state, because AbandonedWaits may keep the pipeline after the
+// client is gone.
 void ClusterClient::on_rights_lost() {
   if (spread_ != nullptr && !spread_->row().has(kBlocking)) {
     const std::string why = why_no_longer_allowed(client_, spread_->row(), spread_->args(), Database());

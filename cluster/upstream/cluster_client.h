@@ -1,7 +1,8 @@
-// ClusterClient: everything that one client has at the shards: its pipeline of commands, its subscriptions,
-// its WAIT, and its wait for keys of several slots. Replies go to the client's ReplyStream.
+// ClusterClient holds everything that one client has in progress at the shards: its pipeline of commands, its
+// subscriptions, its WAIT, and its blocking command on keys of several slots. Replies go to the client's
+// ReplyStream.
 //
-// Owned by the client's session, at a proxy or at a data server. Lives on the router's loop.
+// It is owned by the client's session, in a proxy or a data server, and runs on the router's event loop.
 #pragma once
 
 #include "cluster/upstream/client_pipeline.h"
@@ -17,7 +18,7 @@ class ScriptTexts;
 
 class ClusterClient : public Upstream, private ReplySink {
  public:
-  // `scripts` gets the scripts that the client sends; null at a data server.
+  // `scripts` receives the scripts that the client sends. It is null in a data server.
   ClusterClient(Scheduler& scheduler, Router& router, const ClientState& client, ReplyStream& replies,
                 ScriptTexts* scripts = nullptr)
       : scheduler_(scheduler), router_(router), client_(client), replies_(replies), scripts_(scripts) {}
@@ -28,30 +29,34 @@ class ClusterClient : public Upstream, private ReplySink {
     pipeline_->set_tenant(client_.tenant_id);
     return *pipeline_;
   }
-  // See ClientPipeline. The command has the client's present protocol, role and database.
+  // See ClientPipeline. The command uses the client's current protocol version, role and database.
   void submit(const CommandRow& row, Args args, const Stamp& stamp, Ticket ticket);
   void submit_to_shard(const CommandRow& row, Args args, const Stamp& stamp, const std::string& shard,
                        Ticket ticket);
-  // A command about data servers, which has no database: for the owner of `slot`, or else for all shards.
+  // Submits an administrative command, which has no database. It goes to the owner of `slot` if that is set,
+  // and otherwise to all shards.
   void submit_admin(const CommandRow& row, Args args, std::optional<Slot> slot, Ticket ticket);
   bool idle() const { return pipeline_ == nullptr || pipeline_->idle(); }
   bool settled() const { return pipeline_ == nullptr || pipeline_->settled(); }
   bool overloaded() const { return pipeline_ != nullptr && pipeline_->overloaded(); }
   bool has_unsent() const { return pipeline_ != nullptr && pipeline_->has_unsent(); }
-  // Whether the session must not begin this command yet. Commands on keys and messages may queue behind
-  // unsent ones; others act on the connection or the process, or let the connection close under them.
+  // Returns true if the session must not start this command yet. Commands on keys and messages may queue
+  // behind unsent commands. Other commands must wait, because they act on the connection or the process, or
+  // could close the connection while earlier commands are unsent.
   bool must_wait(const CommandRow& row) const { return !may_follow_unsent(row) && has_unsent(); }
   std::size_t bytes_in_flight() const {
     return (pipeline_ == nullptr ? 0 : pipeline_->held_bytes()) +
            (spread_ == nullptr ? 0 : spread_->held_bytes() + offers_->held_bytes());
   }
 
-  // Executes WAIT or WAITAOF. `is_durable_alone`: this process has a log, which counts without a topology.
+  // Executes WAIT or WAITAOF. `is_durable_alone` says whether this process has a log, and is used only if
+  // there is no topology.
   void wait(const CommandRow& row, Args args, bool is_durable_alone = false);
   void on_topology_changed();
-  // The commands that are under way are checked by the client's present rights before they are sent again.
+  // Causes commands in progress to be checked against the client's current rights before they are sent again.
   void on_rights_lost();
-  // The client has gone: cancels everything, and hands its blocked command to AbandonedWaits.
+  // Called when the client has disconnected. Cancels everything, and hands any blocked command to
+  // AbandonedWaits.
   virtual void close();
 
   void end_wait(Ticket ticket) override;
@@ -72,7 +77,7 @@ class ClusterClient : public Upstream, private ReplySink {
   ReplyStream& replies() const { return replies_; }
 
  private:
-  // Whether the shard of the selected database has to know the subscription, too.
+  // Returns true if the subscription must also be registered at the shard of the selected database.
   bool is_counted(ChannelKind kind, std::string_view name) const;
   static bool may_follow_unsent(const CommandRow& row) {
     if (row.routing == Routing::kKeys || row.routing == Routing::kSplit) return !row.has(kBlocking);
@@ -80,9 +85,10 @@ class ClusterClient : public Upstream, private ReplySink {
            row.id == CommandId::kEcho || row.id == CommandId::kSelect;
   }
   void make_pipeline();
-  // For all but plain commands on one key.
+  // Handles everything except plain single-key commands.
   void submit_other(const ClientCommand& command, Ticket ticket);
-  // False if the command is for the pipeline. Precondition: chooses_among_keys().
+  // Handles a command that chooses among keys of several slots. Returns false if the command should go to the
+  // pipeline instead. Precondition: chooses_among_keys().
   bool spread(const ClientCommand& command, Ticket ticket);
   void begin_spread(const ClientCommand& command, Ticket ticket);
   // Hands the blocked command to AbandonedWaits.
@@ -102,13 +108,13 @@ class ClusterClient : public Upstream, private ReplySink {
   ReplyStream& replies_;
   ScriptTexts* scripts_;
   std::unique_ptr<ClientPipeline> pipeline_;
-  std::unique_ptr<Sender> offers_;                      // of all its SpreadWaits; null until the first
-  std::unique_ptr<SpreadWait> spread_;                  // the current one
-  std::unique_ptr<WaitCommand> wait_;                   // the current WAIT
-  std::unique_ptr<RemoteSubscriptions> subscriptions_;  // null until the first subscription
-  std::unique_ptr<CountedSubscriptions> counted_;       // null until one is_counted()
+  std::unique_ptr<Sender> offers_;      // The sender for all SpreadWaits. Created on first use.
+  std::unique_ptr<SpreadWait> spread_;  // The current SpreadWait, if any.
+  std::unique_ptr<WaitCommand> wait_;   // The current WAIT, if any.
+  std::unique_ptr<RemoteSubscriptions> subscriptions_;  // Null until the first subscription.
+  std::unique_ptr<CountedSubscriptions> counted_;       // Null until is_counted() is true for a subscription.
   std::map<ChannelKind, RemoteSubscriptions> feeds_;
-  bool was_spread_ = false;  // the last blocking command
+  bool was_spread_ = false;  // True if the last blocking command used a SpreadWait.
 };
 
 }  // namespace ringhold

@@ -10,7 +10,7 @@
 namespace ringhold {
 
 namespace {
-// Longer than a round trip between regions, and far shorter than a client's time-out.
+// This is longer than a round trip between regions, and far shorter than a client's timeout.
 constexpr std::chrono::milliseconds kCountedSubscriptionWait{250};
 }  // namespace
 

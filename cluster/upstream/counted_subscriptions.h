@@ -1,9 +1,9 @@
-// CountedSubscriptions: tells the shard of an unsharded database which channels one of its clients listens
-// to.
+// CountedSubscriptions tells the shard of an unsharded database which channels one client of that database
+// has subscribed to.
 //
-// A script runs at the shard of its database, and its PUBLISH must report the subscribers at once, although
-// the channel may be another shard's. So each channel is registered a second time, under the database's
-// number. No message is ever sent to that registration: it is only counted.
+// A script runs at the shard of its database. Its PUBLISH must return the number of subscribers immediately,
+// although the channel may belong to another shard. So each channel is registered a second time, under the
+// database's number. That registration is only counted, and never receives a message.
 //
 // Part of a ClusterClient.
 #pragma once
@@ -25,8 +25,8 @@ namespace ringhold {
 
 class CountedSubscriptions final : private ReplySink {
  public:
-  // Called once, perhaps at once: when the shard has answered, or has been silent for a moment. A
-  // subscription needs only its channel's shard.
+  // Called once, possibly immediately, when the shard has answered or has been silent for a short time. The
+  // wait is short because the subscription itself needs only its channel's shard.
   using Done = std::function<void()>;
 
   // `router` outlives this object.

@@ -1,4 +1,5 @@
-// Delivery: what is known about a request's attempts, and how much time it has. See next_step.cpp.
+// Delivery records what is known about a request's attempts, and how much time the request has left. See
+// next_step.cpp.
 #pragma once
 
 #include <cstdint>
@@ -12,36 +13,40 @@ namespace ringhold {
 // Where a request is. A request that is routing, parked or in flight is called outstanding.
 enum class RequestPlace : std::uint8_t {
   kNew,
-  kHeld,      // in its sender's queue, behind an earlier command
-  kRetry,     // in that queue, after it has come back
-  kRouting,   // being assigned to a link during the current call
-  kParked,    // waiting for its link, or for the first topology
-  kInFlight,  // written to a link
-  kBlocked,   // accepted by its shard, which answers when there is an element
+  kHeld,      // In its sender's queue, behind an earlier command.
+  kRetry,     // In its sender's queue, waiting to be retried.
+  kRouting,   // Being assigned to a link during the current call.
+  kParked,    // Waiting for its link, or for the first topology.
+  kInFlight,  // Written to a link.
+  kBlocked,   // Accepted by its shard, which answers when there is an element.
 };
 
 struct Delivery {
   MonoTime began_at{};
   MonoTime deadline{};
-  MonoTime retry_until{};  // a blocking command outlasts a failure of its shard until then
-  MonoTime looks_until{};  // a blocking command is sent until then even if it has timed out
-  // Set while the reply to a pop or move may have been lost: until then, `reply_keeper` can repeat it.
+  MonoTime retry_until{};  // Until this time, a blocking command is retried if its shard fails.
+  // Until this time, a blocking command is sent even if its client's timeout has passed.
+  MonoTime looks_until{};
+  // Set while the reply to a pop or move may have been lost. Until this time, `reply_keeper` can repeat the
+  // reply.
   MonoTime reply_kept_until{};
-  std::uint64_t reply_keeper = 0;  // see ShardUpstream::reply_keeper
+  std::uint64_t reply_keeper = 0;  // See ShardUpstream::reply_keeper().
   ScriptAttempts script = {};
   int retries = 0;
-  std::uint32_t queued_ms = 0;  // how long a transaction has waited; 0 unless its home has sent it back
-  std::uint32_t late_ms = 0;    // how long its last attempt took that a queue has made too late
-  std::uint32_t wasted_ms = 0;  // how long all its late attempts took; 0 unless it is large
-  bool may_have_run = false;    // some attempt may have been executed
-  bool is_paused = false;       // it only waits for its turn, so its deadline does not run
-  bool is_ending = false;       // its client has stopped blocking
-  bool was_late = false;        // the last attempt reached its shard after the deadline
-  bool takes_elements = false;  // it is a blocking pop or move
-  bool is_inquiry = false;      // it only asks for the reply to such a command
-  bool has_left = false;        // its client has gone; only if it takes elements
+  std::uint32_t queued_ms = 0;  // How long a transaction has waited. 0 unless its home has sent it back.
+  std::uint32_t late_ms = 0;    // The duration of the last attempt that queueing made too late.
+  std::uint32_t wasted_ms = 0;  // The total duration of all late attempts. 0 unless the request is large.
+  bool may_have_run = false;    // True if some attempt may have been executed.
+  // True if the request only waits for earlier commands, so that its deadline does not run.
+  bool is_paused = false;
+  bool is_ending = false;       // True if the client has stopped blocking.
+  bool was_late = false;        // True if the last attempt reached its shard after the deadline.
+  bool takes_elements = false;  // True for a blocking pop or move.
+  bool is_inquiry = false;      // True if the request only asks for the reply to an earlier pop or move.
+  bool has_left = false;        // True if the client has disconnected. Set only if `takes_elements` is true.
 
-  // The element may have been taken when the link fell silent.
+  // Records that a reply may have been lost. The element may have been taken as early as the moment when the
+  // link fell silent.
   void miss_reply(MonoTime now) {
     if (reply_kept_until == MonoTime())
       reply_kept_until = now + limits::kTurnKnownFor - limits::kPeerSilenceMax;

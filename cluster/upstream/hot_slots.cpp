@@ -7,7 +7,8 @@
 
 namespace ringhold {
 
-// A script keeps its home, whose seed orders its scans. Nor does a cache decide in place of a durable shard.
+// A script keeps its home, because the home's hash seed determines the order of its scans. A cache is never
+// chosen in place of a durable shard.
 std::optional<std::string_view> HotSlots::choose_home_key(const KnownCommand& command, std::uint64_t client,
                                                           const Topology& topology, MonoTime now) {
   std::vector<std::uint32_t> keys;

@@ -1,6 +1,6 @@
-// HotSlots: finds the slots that many clients' transactions name, and gives these transactions one home. The
-// groups of different homes would take turns for such a slot. Any choice is safe for a new command that has
-// no stamp yet. One per Router.
+// HotSlots finds the slots that the transactions of many clients use, and sends those transactions to the
+// same home. Otherwise the groups of different homes would have to take turns for such a slot. Any home is
+// correct for a new command that has no stamp yet. There is one object per Router.
 #pragma once
 
 #include <optional>
@@ -15,22 +15,23 @@ namespace ringhold {
 
 class HotSlots {
  public:
-  // Records the command in an ATOMIC. Returns its hot key at the first shard of the topology that has one;
-  // nullopt if its first key is to decide.
+  // Records the slots of the command inside an ATOMIC. If some of them are hot, returns the hot key whose
+  // shard comes first in the topology. Otherwise returns nullopt, and the command's first key decides the
+  // home.
   std::optional<std::string_view> choose_home_key(const KnownCommand& command, std::uint64_t client,
                                                   const Topology& topology, MonoTime now);
 
  private:
   struct SlotUse {
-    MonoTime at{};             // when the client last changed
-    std::uint32_t client = 0;  // the low bits of its id
+    MonoTime at{};             // When a different client last used the slot.
+    std::uint32_t client = 0;  // The low bits of the last client's id.
     std::uint32_t changes = 0;
   };
 
   // Returns whether the slot is hot.
   bool record(Slot slot, std::uint32_t client, MonoTime now);
 
-  std::vector<SlotUse> uses_;  // by slot; empty until the first transaction
+  std::vector<SlotUse> uses_;  // Indexed by slot. Empty until the first transaction.
 };
 
 }  // namespace ringhold

@@ -1,8 +1,9 @@
-// Inquiry: asks a shard what it has taken for a blocking command whose reply did not arrive.
+// Inquiry asks a shard what it has taken for a blocking command whose reply did not arrive.
 //
-// It sends a BLPOP with an invalid timeout under that command's stamp, on that command's lane. If the shard
-// has kept a reply under the stamp, it repeats the reply. Otherwise the BLPOP fails, so nothing is taken now.
-// It asks again for as long as the shard would remember a take, and then reports that the fate is unknown.
+// It sends a BLPOP with an invalid timeout, under the original command's stamp and on its lane. If the shard
+// has kept a reply under that stamp, it repeats the reply. Otherwise the BLPOP fails, so the inquiry itself
+// never takes an element. The question is repeated for as long as the shard would remember a take. After
+// that, the inquiry reports that the outcome is unknown.
 //
 // Owned by AbandonedWaits.
 #pragma once
@@ -21,7 +22,8 @@ namespace ringhold {
 
 class Inquiry final : private ReplySink {
  public:
-  // Gets the command's reply, or an empty text. It must not destroy this object at once.
+  // Receives the command's reply, or an empty string if there is none. It must not destroy this object
+  // directly.
   using Done = std::function<void(std::string_view reply)>;
 
   Inquiry(Router& router, const UpstreamRequest& request);
@@ -29,7 +31,7 @@ class Inquiry final : private ReplySink {
   Inquiry(const Inquiry&) = delete;
   Inquiry& operator=(const Inquiry&) = delete;
 
-  // It sends nothing before a later callback.
+  // Nothing is sent until a later callback.
   void start(Done done);
   const Taker& taker() const { return taker_; }
   std::vector<std::string_view> command() const { return sink_arguments(arguments_); }
@@ -41,11 +43,11 @@ class Inquiry final : private ReplySink {
 
   Router& router_;
   Taker taker_;
-  RequestState lost_;  // of the command; its pointers are not used
+  RequestState lost_;  // A copy of the original request's state. Its pointers are not used.
   std::string arguments_;
   std::string key_;
   Sender sender_;
-  std::unique_ptr<Timer> timer_;  // null once it has ended
+  std::unique_ptr<Timer> timer_;  // Null once the inquiry has ended.
   Done done_;
 };
 

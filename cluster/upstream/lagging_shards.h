@@ -1,8 +1,9 @@
-// LaggingShards: when a link to each shard last lagged (link_lag.h), at any loop of this process. On a full
-// network one connection may get nothing for seconds, while the others show that bytes flow.
+// LaggingShards records when a link to each shard last lagged (link_lag.h), on any event loop of this
+// process. On a congested network, one connection may receive nothing for seconds, while other connections
+// show that data is still flowing.
 //
-// Owned by the proxy, and used by all its workers at once. Shards whose names hash alike share an entry,
-// which only lets their commands wait longer.
+// It is owned by the proxy, and used concurrently by all workers. Shards whose names have the same hash share
+// an entry. The only effect of that is that their commands may wait longer.
 #pragma once
 
 #include <array>
@@ -24,7 +25,7 @@ class LaggingShards {
   void record(std::string_view shard, MonoTime now) {
     lagged_at_[index_of(shard)].store(now, std::memory_order_relaxed);
   }
-  // MonoTime::min() if no link has lagged yet.
+  // Returns MonoTime::min() if no link has lagged yet.
   MonoTime lagged_at(std::string_view shard) const {
     return lagged_at_[index_of(shard)].load(std::memory_order_relaxed);
   }

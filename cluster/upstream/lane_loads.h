@@ -1,7 +1,8 @@
-// LaneLoads: counts the clients of a loop that have commands in flight, by lane, and chooses lanes by that.
+// LaneLoads counts, for each lane of an event loop, the clients that have commands in flight. It uses these
+// counts to choose a lane for a client.
 //
-// Clients on one link share its writes and reads, so few lanes are better than many. Idle connections,
-// waiting clients and subscribers do not count. Owned by the Router.
+// Clients on the same link share its writes and reads, so using few lanes is cheaper than using many. Idle
+// connections, blocked clients and subscribers are not counted. Owned by the Router.
 #pragma once
 
 #include <algorithm>
@@ -16,7 +17,8 @@ class LaneLoads {
  public:
   explicit LaneLoads(std::uint32_t lanes) : loads_(lanes) {}
 
-  // The first lane with room for a client and without a backlog; else the one with the fewest clients.
+  // Returns the first lane that has room for another client and has no parked requests. If there is none,
+  // returns the lane with the fewest clients.
   std::uint32_t choose() const {
     auto chosen = loads_.begin();
     while (chosen != loads_.end() && (chosen->busy >= limits::kBusyClientsPerLink || chosen->parked > 0))
@@ -34,8 +36,8 @@ class LaneLoads {
 
  private:
   struct Load {
-    std::size_t busy = 0;    // clients
-    std::size_t parked = 0;  // requests
+    std::size_t busy = 0;    // The number of clients.
+    std::size_t parked = 0;  // The number of requests.
   };
   std::vector<Load> loads_;
 };

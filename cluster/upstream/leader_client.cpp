@@ -78,7 +78,7 @@ void LeaderClient::ask_at(PeerLink& link) {
   message.ask = request_.ask;
   const std::string payload = request_.payload();
   message.payload = payload;
-  link.show_topology();  // by which the request is judged
+  link.show_topology();  // The leader needs the topology to judge the request.
   if (link.peer_level() >= kLevelOfScripts) {
     for (const ScriptText& script : scripts_)
       write_message(link.output(), ScriptMessage{script.text, script.is_loaded, script.tenant});

@@ -1,10 +1,10 @@
-// LeaderClient: sends requests to the leader of a shard. Each one is repeated until it is answered,
-// also to the next leader, so requests must be idempotent.
+// LeaderClient sends requests to the leader of a shard. Each request is repeated until it is answered, even
+// across a change of leader, so requests must be idempotent.
 //
 //   links to all its replicas ─▶ one of them leads ─▶ asked ─┬─▶ an answer
 //                                                            └─▶ not ready, or the link breaks: asked again
 //
-// Requests have no timeout: the owner may destroy the client at any time, but not in a callback of a link.
+// Requests have no timeout. The owner may destroy the client at any time, except within a link's callback.
 #pragma once
 
 #include <chrono>
@@ -23,7 +23,7 @@ namespace ringhold {
 
 class LeaderClient final : private PeerLinkHandler {
  public:
-  // `spread`: see PeerLinkOptions.
+  // See PeerLinkOptions for `spread`.
   LeaderClient(const World& world, TopologyHolder& topology, const Shard& shard,
                std::chrono::milliseconds spread);
 
@@ -38,18 +38,18 @@ class LeaderClient final : private PeerLinkHandler {
   // Precondition: the previous request was answered.
   void ask(Request request, Done done);
 
-  // The leader gets these scripts before each attempt of the next request.
+  // Sets scripts to be sent to the leader before each attempt of the next request.
   void send_scripts(std::vector<ScriptText> texts) { scripts_ = std::move(texts); }
 
-  // Whether the shard has a known leader.
+  // Returns true if the shard has a known leader.
   bool has_leader() const;
-  // Whether this is the right object for `shard` with its present replicas.
+  // Returns true if this client was created for `shard` with its current replicas.
   bool matches(const Shard& shard) const;
-  // Why there is no answer yet, as a text.
+  // Returns a human-readable reason why there is no answer yet.
   const std::string& why_unanswered() const { return why_unanswered_; }
-  // Sends the topology to those servers of the other shard that have not said that they know it.
+  // Sends the topology to each server of the shard that has not confirmed knowing it.
   void show_topology();
-  // Whether all connected servers know the topology.
+  // Returns true if all connected servers know the topology.
   bool has_shown_topology() const;
 
  private:
@@ -73,9 +73,9 @@ class LeaderClient final : private PeerLinkHandler {
   std::vector<ScriptText> scripts_;
   std::string why_unanswered_;
   std::uint64_t next_request_ = 1;
-  std::uint64_t first_request_ = 1;  // the first request number of the current request
+  std::uint64_t first_request_ = 1;  // The request number of the current request's first attempt.
   std::vector<std::unique_ptr<PeerLink>> links_;
-  std::unique_ptr<Timer> timer_;  // for the next attempt
+  std::unique_ptr<Timer> timer_;  // Schedules the next attempt.
   Guard guard_;
 };
 

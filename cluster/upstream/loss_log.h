@@ -1,5 +1,6 @@
-// LossLog: writes the lines about elements that may be lost. An outage gives each waiting client the same
-// line, so a line is written at once the first time, and its repeats are summed up in one later line.
+// LossLog writes the log lines about popped elements that may have been lost. An outage produces the same
+// line for every blocked client. So a line is written immediately the first time, and its repeats are
+// summarised in one later line.
 //
 // Owned by the Router.
 #pragma once
@@ -19,7 +20,7 @@ class LossLog {
  public:
   using Write = std::function<void(const std::string& line)>;
 
-  // Without `write`, the lines go to the log.
+  // If `write` is null, the lines go to the process's log.
   explicit LossLog(Scheduler& scheduler, Write write = nullptr);
   ~LossLog() { write_repeats(); }
   LossLog(const LossLog&) = delete;
@@ -32,7 +33,7 @@ class LossLog {
 
   Write write_;
   std::unique_ptr<Timer> timer_;
-  std::map<std::string, std::uint64_t> repeats_;  // by line
+  std::map<std::string, std::uint64_t> repeats_;  // The number of repeats of each line.
 };
 
 }  // namespace ringhold

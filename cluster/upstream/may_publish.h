@@ -1,4 +1,4 @@
-// may_publish(): tells whether a transaction or a script may send a message.
+// Determines whether a transaction or a script may publish a Pub/Sub message.
 #pragma once
 
 #include "cluster/upstream/request.h"
@@ -7,8 +7,9 @@ namespace ringhold {
 
 class ScriptTexts;
 
-// A script may if its text or one of its arguments has the word "publish", or if its text is unknown here, as
-// that of a function is. `scripts` may be null.
+// A script is assumed to publish if its text or one of its arguments contains the word "publish". The same is
+// assumed if its text is unknown to this process, which is always the case for a function. `scripts` may be
+// null.
 bool may_publish(const UpstreamRequest& request, ScriptTexts* scripts);
 
 }  // namespace ringhold

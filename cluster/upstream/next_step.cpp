@@ -1,11 +1,14 @@
-// How a request ends. next_step(), at the end of this file, takes an event and says what the router does
-// next. It changes only the request's Delivery, and does no I/O. order.h decides when a retry may leave.
+// The rules for retrying or ending a request. next_step(), at the end of this file, takes an event and
+// returns what the router should do next. It changes only the request's Delivery, and does no I/O. order.h
+// decides when a retry may be sent.
 //
 // A request is retried only if it cannot take effect twice: it was not executed, it only reads, or it has a
 // stamp. The router stamps every write to a durable shard with a session and a sequence number. The shard
-// keeps the reply under that stamp, and returns it instead of executing the write again. These records move
-// with their slots, so a new leader or owner recognises a retry, too. Caches keep none: a write to a cache
-// whose link breaks ends with UNCERTAIN. Keys never move from a durable shard to a cache.
+// keeps the reply under that stamp, and returns the reply instead of executing the write again. These records
+// move with their slots, so a new leader or owner also recognises a retry.
+//
+// Caches keep no such records, so a write to a cache ends with UNCERTAIN if its link breaks. Keys never move
+// from a durable shard to a cache.
 #include "cluster/upstream/next_step.h"
 
 #include <algorithm>
@@ -16,8 +19,9 @@
 
 namespace ringhold {
 
-// Whether a command may be retried without a stamp. A blocking command may: a cache keeps its last reply, or
-// else the router reports the loss. TAKE_TURN is excluded, because it also carries plain pops such as LMPOP.
+// Returns true if a command may be retried without a stamp. Blocking commands may be retried, because a cache
+// keeps their last reply, and otherwise the router reports the loss. TAKE_TURN is excluded, because it also
+// carries non-blocking pops such as LMPOP.
 bool is_repeatable(const CommandRow& row) {
   return row.is_read_only() || (row.has(kBlocking) && row.id != CommandId::kTakeTurn) ||
          broken(Bug::kRetryNonIdempotent);
@@ -45,7 +49,8 @@ void restart_clock(Delivery& delivery, const Circumstances& at) {
 }
 
 NextStep count_retry(Delivery& delivery, const Circumstances& at, NextStep how = NextStep::kRetry) {
-  // A retry could take an element for nobody. AbandonedWaits asks what the earlier attempts have done.
+  // The client has disconnected, so a retry could take an element that nobody receives. AbandonedWaits finds
+  // out what the earlier attempts did.
   if (delivery.has_left) return delivery.may_have_run ? NextStep::kFailUnknown : NextStep::kReplyNil;
   if (++delivery.retries > limits::kRetriesMax && !keeps_retrying(delivery, at)) return give_up(delivery, at);
   if (at.place == RequestPlace::kBlocked) restart_clock(delivery, at);
@@ -53,8 +58,8 @@ NextStep count_retry(Delivery& delivery, const Circumstances& at, NextStep how =
 }
 
 NextStep on_link_ended(Delivery& delivery, const Circumstances& at, bool may_have_run) {
-  // A message has a stamp, but no record of it is kept. A retried read must not see a later write of its
-  // client; at a durable shard, rule 5 of order.h has prevented that.
+  // A PUBLISH has a stamp, but the shard keeps no record of it. A retried read must not see a later write of
+  // its client. At a durable shard, rule 5 of order.h has already prevented that.
   const bool is_recognised = at.is_durable && at.stamp != StampOwner::kNobody &&
                              (at.row.id != CommandId::kSendMessage || broken(Bug::kMessageTwice));
   const bool is_safe =
@@ -67,18 +72,19 @@ NextStep on_link_ended(Delivery& delivery, const Circumstances& at, bool may_hav
   if (may_have_run) delivery.script.on_lost();
   if (may_have_run && delivery.takes_elements) delivery.miss_reply(at.now);
   if (may_have_run && at.stamp != StampOwner::kNobody) delivery.may_have_run = true;
-  // Only the deadline limits these retries: giving up now would lose a reply that the shard has kept.
+  // Only the deadline limits these retries, because giving up now would lose a reply that the shard has kept.
   delivery.retries = std::min(delivery.retries, limits::kRetriesMax - 1);
   return count_retry(delivery, at);
 }
 
-// The first attempt alone proves nothing: it may have waited behind a burst or a script.
+// A late first attempt proves nothing, because it may have waited behind a burst or a script.
 bool is_too_large_for_link(const Delivery& delivery, const Circumstances& at) {
   return delivery.retries > 0 &&
          std::chrono::milliseconds(delivery.wasted_ms) > limits::kWastedDeadlinesMax * at.timeout;
 }
 
-// The request may still have time here, if that was extended while its shard was busy.
+// The request may still have time left in this process, if its deadline was extended while the shard was
+// busy.
 NextStep on_too_late(Delivery& delivery, const Circumstances& at) {
   delivery.script = {};
   if (keeps_retrying(delivery, at)) return count_retry(delivery, at);
@@ -94,7 +100,8 @@ NextStep on_too_late(Delivery& delivery, const Circumstances& at) {
   return count_retry(delivery, at, NextStep::kRetryWithNewStamp);
 }
 
-// Nothing can have overtaken it. It gets a whole deadline when the rest of its series has come back.
+// No later command can have overtaken the request. It gets a full deadline once the rest of its series has
+// come back.
 NextStep on_late_ends_series(Delivery& delivery, const Circumstances& at) {
   const NextStep step = on_too_late(delivery, at);
   delivery.was_late = false;
@@ -109,13 +116,14 @@ NextStep on_series_ended(Delivery& delivery, const Circumstances& at) {
   return count_retry(delivery, at, NextStep::kRetryWithNewStamp);
 }
 
-// The home's log has used up a router's stamp, so no attempt with it was executed, or ever will be.
+// If the stamp came from the router, the home's log has used it up. So no attempt with that stamp was
+// executed, or ever will be.
 NextStep on_queued(Delivery& delivery, const Circumstances& at) {
   const bool is_used_up = at.stamp == StampOwner::kRouter;
   if (is_used_up) delivery.may_have_run = false;
   delivery.script = {};
   delivery.is_paused = true;
-  delivery.queued_ms = 1;  // the router measures it when the retry leaves
+  delivery.queued_ms = 1;  // A placeholder. The router measures the time when the retry is sent.
   return count_retry(delivery, at, is_used_up ? NextStep::kRetryWithNewStamp : NextStep::kRetry);
 }
 
@@ -125,10 +133,10 @@ NextStep on_client_timeout(Delivery& delivery, const Circumstances& at) {
   if (std::exchange(delivery.is_ending, true)) return NextStep::kContinue;
   restart_clock(delivery, at);
   if (at.place == RequestPlace::kBlocked) return NextStep::kEndWait;
-  // Behind a lock, the shard says nothing until its first tick after `looks_until`.
+  // If the slot is locked, the shard does not answer until its first tick after `looks_until`.
   if (at.place == RequestPlace::kInFlight)
     delivery.deadline = std::max(delivery.deadline, delivery.looks_until + 3 * limits::kHousekeepingInterval);
-  if (at.row.has(kPubSub)) delivery.may_have_run = false;  // a subscription ends with its link
+  if (at.row.has(kPubSub)) delivery.may_have_run = false;  // A subscription ends with its link.
   const bool needs_shard =
       at.place == RequestPlace::kInFlight || delivery.may_have_run || needs_first_look(delivery, at);
   return needs_shard ? NextStep::kContinue : NextStep::kReplyNil;
@@ -144,7 +152,8 @@ NextStep on_deadline(Delivery& delivery, const Circumstances& at) {
   }
   if (may_reply_nil) return NextStep::kReplyNil;
   if ((at.place == RequestPlace::kHeld || at.place == RequestPlace::kRetry) && at.client_deadline > at.now) {
-    delivery.deadline = at.client_deadline + std::chrono::microseconds(1);  // after the one that it waits for
+    // Expire just after the command that this request is waiting for.
+    delivery.deadline = at.client_deadline + std::chrono::microseconds(1);
     return NextStep::kContinue;
   }
   if (keeps_retrying(delivery, at) || (delivery.is_paused && !delivery.is_ending)) {
@@ -160,19 +169,21 @@ NextStep on_deadline(Delivery& delivery, const Circumstances& at) {
 NextStep next_step(Delivery& delivery, DeliveryEvent event, const Circumstances& at) {
   switch (event) {
     case DeliveryEvent::kNoBuffer:
-      // A command that the shard drops while it is blocked has taken nothing. Nor has a subscription.
+      // A command that the shard drops while it is blocked has taken no element, and a subscription never
+      // takes any.
       if (at.place == RequestPlace::kBlocked || (at.row.has(kBlocking) && at.row.has(kPubSub)))
         return NextStep::kPassError;
       [[fallthrough]];
     case DeliveryEvent::kRefused:
       return delivery.may_have_run ? give_up(delivery, at) : NextStep::kPassError;
     case DeliveryEvent::kNotOwner:
-      delivery.script = {};  // the terms of one shard say nothing about another's
+      delivery.script = {};  // The recorded terms are meaningless at another shard.
       // A shard ends a wait in this way only if it has taken nothing for the client.
       if (at.place == RequestPlace::kBlocked && delivery.takes_elements) delivery.may_have_run = false;
       return count_retry(delivery, at);
     case DeliveryEvent::kNotLeader:
-      if (at.stamp != StampOwner::kNobody) delivery.may_have_run = true;  // the next leader may commit it
+      // The next leader may still commit this attempt.
+      if (at.stamp != StampOwner::kNobody) delivery.may_have_run = true;
       if (delivery.takes_elements) delivery.miss_reply(at.now);
       return count_retry(delivery, at);
     case DeliveryEvent::kTooLate:
@@ -192,7 +203,7 @@ NextStep next_step(Delivery& delivery, DeliveryEvent event, const Circumstances&
     case DeliveryEvent::kBlocks:
       delivery.retries = 0;
       delivery.reply_kept_until = {};
-      delivery.may_have_run = true;  // it may get an element at any moment
+      delivery.may_have_run = true;  // The command may get an element at any moment.
       return delivery.is_ending ? NextStep::kEndWait : NextStep::kContinue;
     case DeliveryEvent::kGoodbye:
     case DeliveryEvent::kLinkLost:
@@ -201,13 +212,15 @@ NextStep next_step(Delivery& delivery, DeliveryEvent event, const Circumstances&
       return std::exchange(delivery.was_late, false) && at.was_overtaken ? give_up(delivery, at)
                                                                          : NextStep::kContinue;
     case DeliveryEvent::kSeveralOwners:
-      // The router would give new stamps to the parts. A client's stamp is shared by them.
+      // The router would give new stamps to the parts, so they could be executed twice. A client's stamp is
+      // shared by all parts.
       return delivery.may_have_run && at.stamp == StampOwner::kRouter ? NextStep::kAskOutcome
                                                                       : NextStep::kSplit;
     case DeliveryEvent::kSuspectScript:
-      return NextStep::kFailUnknown;  // even if it only reads: clients would retry after CLUSTERDOWN
+      // Even for a read-only script, because clients would retry after CLUSTERDOWN.
+      return NextStep::kFailUnknown;
     case DeliveryEvent::kForbidden:
-      // Only the shard knows whether it has taken an element, which must not be lost.
+      // Only the shard knows whether it has taken an element, and that element must not be lost.
       if (delivery.may_have_run && at.row.has(kBlocking)) return NextStep::kContinue;
       return give_up(delivery, at) == NextStep::kFailUnknown ? NextStep::kFailUnknown : NextStep::kPassError;
     case DeliveryEvent::kClientTimeout:

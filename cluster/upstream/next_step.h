@@ -6,51 +6,51 @@
 
 namespace ringhold {
 
-// Everything that can happen to a request, except for an ordinary reply, which ends it.
+// Everything that can happen to a request, except for an ordinary reply, which simply ends the request.
 enum class DeliveryEvent : std::uint8_t {
-  // The shard has answered without executing this attempt.
-  kRefused,         // with an error that it gives before it looks at the stamp, such as OOM
-  kNoBuffer,        // it had no memory for the request, and did not look at the stamp
-  kNotOwner,        // the slot has moved, or the users have changed
-  kNotLeader,       // another replica leads
-  kTooLate,         // the deadline in the request has passed
-  kLateEndsSeries,  // likewise, and the shard sends back the later commands of its client, too
-  kSeriesEnded,     // it is one of those later commands
-  kChainBroken,     // its predecessor in a chain has no kept reply, so no attempt was executed
-  kQueued,          // a transaction needs more time in its home's queue: see ReplyStatus
-  kBlocks,          // it has no element yet, and will answer later
-  // The link has ended before the answer.
-  kGoodbye,   // the server has executed nothing that it has not answered
-  kLinkLost,  // the attempt may or may not have been executed
-  // The request is about to be sent.
-  kRetryDue,       // after kTooLate
-  kSeveralOwners,  // its keys belong to several shards
-  kShardGone,      // the shard that it was meant for has left the cluster, or has joined one
-  kUnreachable,    // its shard is too old for it, or has been down for a whole deadline
-  kSuspectScript,  // it may have stopped a leader: see ScriptAttempts
-  kForbidden,      // its client has lost the rights for it
-  // Time has passed.
-  kClientTimeout,  // the client of a blocking command wants an answer now
-  kHeldTooLong,    // it has been held behind commands that time out: see ClientPipeline::fail_if_overdue
+  // --- The shard has answered without executing this attempt. ---
+  kRefused,         // The shard returned an error, such as OOM, before it looked at the stamp.
+  kNoBuffer,        // The shard had no memory for the request, and did not look at the stamp.
+  kNotOwner,        // The slot has moved, or the users have changed.
+  kNotLeader,       // Another replica is the leader.
+  kTooLate,         // The deadline in the request has passed.
+  kLateEndsSeries,  // Like kTooLate, and the shard also sends back the client's later commands.
+  kSeriesEnded,     // The request is one of the later commands after a kLateEndsSeries.
+  kChainBroken,     // The previous command in the chain has no kept reply, so no attempt was executed.
+  kQueued,          // A transaction needs more time in its home's queue. See ReplyStatus.
+  kBlocks,          // The shard has no element yet, and will answer later.
+  // --- The link has closed before the answer arrived. ---
+  kGoodbye,   // The server has answered everything that it executed.
+  kLinkLost,  // The attempt may or may not have been executed.
+  // --- The request is about to be sent. ---
+  kRetryDue,       // The request is being retried after kTooLate.
+  kSeveralOwners,  // The request's keys belong to several shards.
+  kShardGone,      // The request's shard has left the cluster, or has joined a cluster.
+  kUnreachable,    // The shard's release is too old, or the shard has been down for a whole deadline.
+  kSuspectScript,  // The script may have stopped a leader. See ScriptAttempts.
+  kForbidden,      // The client has lost the rights for this command.
+  // --- Time has passed. ---
+  kClientTimeout,  // The client of a blocking command wants an answer now.
+  kHeldTooLong,    // The request is overdue. See ClientPipeline::fail_if_overdue().
   kDeadline,
 };
 
 enum class NextStep : std::uint8_t {
-  kContinue,           // nothing changes, except perhaps the deadline
-  kExtendClient,       // the commands that are held behind it get its new deadline, too
-  kEndWait,            // tell the shard to answer now
-  kRetry,              // to the present owner; it keeps its stamp if it may have run
-  kRetryWithNewStamp,  // because a stamp has a fixed deadline
-  kStartOver,          // hold it like a new command
-  kSplit,              // send a part to each owner
-  kAskOutcome,         // ask the shard that got the earlier attempt: see OutcomeCheck
-  kPassError,          // give the event's error to the client
+  kContinue,           // Nothing changes, except perhaps the deadline.
+  kExtendClient,       // Extend the deadline, also for the commands that are held behind this request.
+  kEndWait,            // Tell the shard to answer now.
+  kRetry,              // Retry at the current owner. The request keeps its stamp if it may have run.
+  kRetryWithNewStamp,  // Retry with a new stamp, because a stamp's deadline is fixed.
+  kStartOver,          // Hold the request like a new command.
+  kSplit,              // Send a part to each owner.
+  kAskOutcome,         // Ask the shard that got the earlier attempt. See OutcomeCheck.
+  kPassError,          // Give the event's error to the client.
   kReplyNil,
-  kFailNotExecuted,  // CLUSTERDOWN
-  kFailUnknown,      // UNCERTAIN
+  kFailNotExecuted,  // Reply with CLUSTERDOWN.
+  kFailUnknown,      // Reply with UNCERTAIN.
 };
 
-// The source of a request's stamp. Blocking commands have kClient, since a retry never replaces their stamp.
+// The source of a request's stamp. Blocking commands use kClient, because a retry never replaces their stamp.
 enum class StampOwner : std::uint8_t { kNobody, kRouter, kFlush, kClient };
 
 struct Circumstances {
@@ -58,12 +58,13 @@ struct Circumstances {
   RequestPlace place;
   StampOwner stamp;
   MonoTime now;
-  std::chrono::milliseconds timeout;  // --deadline
-  MonoTime client_deadline;           // see kExtendClient
-  bool is_being_served = false;       // its shard says that it is busy, or replies are arriving
-  bool was_overtaken = false;         // a later command of its client may have taken effect on its slot
-  bool is_durable = false;            // the lost link led to a durable shard
-  bool has_later_write = false;       // its client sent a write after it on the lost link
+  std::chrono::milliseconds timeout;  // The value of --deadline.
+  MonoTime client_deadline;           // See NextStep::kExtendClient.
+  bool is_being_served = false;  // True if the shard reports that it is busy, or if replies are arriving.
+  // True if a later command of the client may have taken effect on the same slot.
+  bool was_overtaken = false;
+  bool is_durable = false;       // True if the lost link led to a durable shard.
+  bool has_later_write = false;  // True if the client sent a later write on the lost link.
 };
 
 NextStep next_step(Delivery& delivery, DeliveryEvent event, const Circumstances& at);

@@ -1,25 +1,32 @@
-// When a command may leave. Order looks at one client's unanswered commands, and changes nothing. A new
-// command, one that would share a frame with others (a run), and each held command when it is released are
-// all judged by Order::judge().
+// Order decides when a command may be sent. It inspects one client's unanswered commands, and changes
+// nothing. Order::judge() is asked about every new command, about every command that would share a frame with
+// others (a run), and about every held command when it is released.
 //
-// A client's commands on one slot take effect in the order sent. They share one link to each shard, so most
-// can leave at once. But any command may come back for a retry (next_step.cpp), and must not have been
-// overtaken then. So a command is held in these cases:
+// A client's commands on one slot take effect in the order in which the client sent them. They share one link
+// to each shard, so most commands can be sent immediately. But any command may come back for a retry
+// (next_step.cpp), and no later command must have overtaken it by then. So a command is held in these cases:
 //
-// 1. The route has changed under commands in flight, or one has come back. The client sends nothing until
-//    all in flight have returned. Then retries and held commands leave in its order, by the new route.
-// 2. An earlier command is held. Held commands leave together, in a wave, up to the first that must wait.
-// 3. It conflicts with an earlier command, and one of the two is a barrier: it uses more than one link.
-// 4. It is a PUBLISH, and an earlier write is unanswered: a subscriber must be able to read that write. The
-//    message is set aside, and later commands on keys pass it. But a script or transaction that may publish
-//    waits until the message is answered, since its own messages take another way to the channel.
-// 5. It is a write, some shard is durable, and an earlier read of its slot is unanswered: if both were
-//    retried, the read would see the write. A wave avoids this wait by having the shard keep the read's
-//    reply. That begins a chain: each command is executed only if the reply before it was kept.
-// 6. A chain is in flight, and the command cannot join it. If a reply is not kept, the rest is retried.
-// 7. It is a push (pushes.h), and an earlier write of another slot is unanswered: the worker that takes the
-//    element must be able to read that write. The push is set aside like a message, and so are the later
-//    commands of its slot. Commands on other slots pass them. A whole database counts as one slot here.
+// 1. The route has changed while commands were in flight, or a command has come back. The client sends
+//    nothing until all commands in flight have returned. Then the retries and the held commands are sent in
+//    the client's order, by the new route.
+// 2. An earlier command is held. Held commands are sent together, in a wave, up to the first command that
+//    must still wait.
+// 3. The command conflicts with an earlier command, and one of the two is a barrier. A barrier is a command
+//    that uses more than one link.
+// 4. The command is a PUBLISH, and an earlier write is unanswered. A subscriber must be able to read that
+//    write. The message is set aside, and later commands on keys overtake it. But a script or transaction
+//    that may publish waits until the message is answered, because its own messages take another path to the
+//    channel.
+// 5. The command is a write, some shard is durable, and an earlier read of the same slot is unanswered. If
+//    both were retried, the read would see the write. A wave avoids this wait by making the shard keep the
+//    read's reply. That begins a chain, in which each command is executed only if the previous reply was
+//    kept.
+// 6. A chain is in flight, and the command cannot join it. If a reply is not kept, the rest of the chain is
+//    retried.
+// 7. The command is a push (pushes.h), and an earlier write to another slot is unanswered. The worker that
+//    takes the element must be able to read that write. The push is set aside like a message, and so are the
+//    later commands on its slot. Commands on other slots overtake them. An unsharded database counts as one
+//    slot here.
 #pragma once
 
 #include "cluster/upstream/backlog.h"
@@ -27,10 +34,10 @@
 
 namespace ringhold {
 
-// What a router knows about all routes.
+// What a router knows about its routes as a whole.
 struct RouteState {
-  std::uint64_t changes = 0;    // counts new topologies and new leaders
-  bool retries_writes = false;  // some shard is durable
+  std::uint64_t changes = 0;    // Incremented for each new topology and each new leader.
+  bool retries_writes = false;  // True if some shard is durable.
   bool has_one_shard = false;
 };
 
@@ -41,11 +48,13 @@ class Order {
     const CommandRow& row;
     std::uint64_t order;
     Slot slot;
-    const UpstreamRequest* request = nullptr;  // null if it has none yet; then `slot` is its only one
-    bool may_pass_messages = false;            // it is on keys, and cannot publish
+    // Null if the command has no request yet. In that case `slot` is its only slot.
+    const UpstreamRequest* request = nullptr;
+    bool may_pass_messages = false;  // True if the command works on keys, and cannot publish.
     bool is_kept_read = false;
-    bool may_overtake_message = false;  // it may publish, and an earlier PUBLISH is in flight
-    bool fits_chain = false;            // it can be added to the wave's chain
+    // True if the command may publish while an earlier PUBLISH is in flight.
+    bool may_overtake_message = false;
+    bool fits_chain = false;  // True if the command can be added to the wave's chain.
 
     SlotSpan slots() const { return request != nullptr ? request->slots() : SlotSpan(&slot, 1); }
   };
@@ -57,22 +66,23 @@ class Order {
   [[gnu::always_inline]] Verdict judge(const Command& command) const {
     if (wave_ == nullptr && !is_settled(backlog_.held_messages)) return Verdict::kHold;  // rules 1 and 2
     if (waits_for_barrier(command)) return Verdict::kHold;                               // rule 3
-    // Rule 4. Messages keep their order, too.
+    // Rule 4. Messages also stay in order among themselves.
     const bool follows_message = wave_ != nullptr ? wave_->has_message_aside : backlog_.held_messages > 0;
     if (command.row.id == CommandId::kSendMessage)
       return follows_message || waits_for_write(command) ? Verdict::kSetAside : Verdict::kSend;
     if ((follows_message && !command.may_pass_messages) || command.may_overtake_message)
       return Verdict::kHold;
-    // Likewise, XREAD … $ must not return its own client's entries.
+    // XREAD … $ also waits for earlier writes, because it must not return its own client's earlier entries.
     if (command.row.id == CommandId::kXreadWait && waits_for_write(command)) return Verdict::kHold;
-    // Rule 7. A blocking command passes no push, since its client may leave while it waits.
+    // Rule 7. A blocking command does not overtake a push, because its client may disconnect while it waits.
     if (wave_ != nullptr && !wave_->units_aside.empty()) {
       if (command.row.has(kBlocking)) return Verdict::kHold;
       if (wave_->units_aside.meets(*command.request))
         return command.request->is_plain() ? Verdict::kSetAside : Verdict::kHold;
     }
     if (is_ordered_push(command.row) && push_waits(command)) return Verdict::kSetAside;
-    // Rule 5. A read in a chain waits too: its kept reply must not be older than an earlier read's retry.
+    // Rule 5. A chained read also waits, because its kept reply must not be older than the retry of an
+    // earlier read.
     const bool is_chained = needs_chain(command);
     if ((is_chained || !command.row.is_read_only()) && waits_for_read(command)) return Verdict::kHold;
     // Rule 6.
@@ -86,7 +96,8 @@ class Order {
     return backlog_.retries == 0 && backlog_.outcome_checks == 0 &&
            (backlog_.outstanding == 0 || backlog_.route_changes == route_.changes);
   }
-  // Whether all but `held` commands have left by the present route, and none is expected back.
+  // Returns true if all commands except `held` many have been sent by the current route, and none is expected
+  // to come back.
   bool is_settled(std::size_t held = 0) const {
     return !backlog_.is_routing && backlog_.queue.size() == held && !backlog_.has_chain() &&
            is_route_settled();
@@ -105,17 +116,18 @@ class Order {
              conflicts(other, command);
     });
   }
-  // Whether rule 5 applies.
+  // Returns true if rule 5 applies.
   bool protects_reads() const { return route_.retries_writes && orders_reads(); }
-  // Whether rule 7 applies.
+  // Returns true if rule 7 applies.
   bool is_ordered_push(const CommandRow& row) const { return !route_.has_one_shard && is_push(row); }
 
  private:
-  // A command for all shards conflicts with any other, unless both read. A transaction across shards
-  // conflicts with the commands on its slots.
+  // A command for all shards conflicts with every other command, unless both only read. A transaction across
+  // shards conflicts with the commands on its slots.
   static bool conflicts(const UpstreamRequest& earlier, const Command& later) {
     if (later.row.passes_scripts() && runs_scripts(*earlier.row)) return false;  // SCRIPT KILL
-    // Not is_read_only(): SCRIPT LOAD may be repeated, but it changes something.
+    // is_read_only() would be wrong here: it includes SCRIPT LOAD, which can be repeated but does change
+    // state.
     const bool both_read =
         later.row.has(kReadOnly) && earlier.row->has(kReadOnly) && !earlier.run.has_writes();
     if (!both_read && (later.row.routing == Routing::kScatter || earlier.row->routing == Routing::kScatter))
@@ -131,7 +143,8 @@ class Order {
         [](const UpstreamRequest& other) { return other.has_left() && other.has_writes(); });
   }
 
-  // A new push is held without a look at the slots of earlier writes. The next wave decides exactly.
+  // A new push is held without examining the slots of the earlier writes. The next wave makes the exact
+  // decision.
   [[gnu::noinline]] bool push_waits(const Command& command) const {
     if (!orders_pushes()) return false;
     if (wave_ != nullptr) return wave_->awaited_writes.has_one_before(command.order, command.slot);
@@ -149,7 +162,8 @@ class Order {
     });
   }
 
-  // All later writes join a chain, and so do the reads of its slots: they would overtake it if it broke.
+  // All later writes join a chain, and so do reads of the chain's slots. Otherwise they would overtake the
+  // chain if it broke.
   bool needs_chain(const Command& command) const {
     if (wave_ == nullptr) return false;
     if (!command.row.is_read_only()) return wave_->has_chain();

@@ -12,9 +12,10 @@ namespace ringhold {
 
 namespace {
 
-// Returns a key that the shard owns: it would send back a question about any other.
+// Returns a key that the shard owns. The shard would send back a command on any other key.
 std::optional<std::string> key_of(const Topology& topology, const std::string& shard) {
-  constexpr int kTries = 200'000;  // for one slot of 16384, about 12 times as many as it takes on average
+  // About 12 times the average number of tries for a shard with a single slot.
+  constexpr int kTries = 200'000;
   if (topology.slots_of(shard) == 0) return std::nullopt;
   for (int i = 0; i < kTries; ++i) {
     std::string key = fmt::format("ringhold:{}", i);
@@ -53,7 +54,7 @@ void OutcomeCheck::on_reply(std::uint64_t /*tag*/, const TypedReply& reply, std:
   UpstreamRequest& request =
       make_request(row_, sink_arguments(arguments_.view()), {}, *whole_.origin.sink, whole_.origin.tag);
   request.target = whole_.target;
-  sender.remove_stand_in(*this);  // this object is gone from here on
+  sender.remove_stand_in(*this);  // This destroys `this`.
   sender.route_all(std::array{&request});
 }
 

@@ -1,13 +1,13 @@
-// OutcomeCheck: settles whether a write over several slots took effect, if it has to be sent again but its
-// slots have different owners by now.
+// OutcomeCheck finds out whether a multi-slot write took effect. This is needed if the write has to be
+// retried, but its slots have different owners by now.
 //
-// Its parts would be new commands, and could take effect a second time. So the first shard is asked by a
-// command without effect that has the write's stamp. If the write was executed, the shard returns its reply.
-// Otherwise that command uses up the stamp: the write can no longer be executed, even if it is still in
-// transit, and can be split.
+// The parts of the split write would be new commands, and could take effect a second time. So the original
+// shard is first sent a command that has no effect but carries the write's stamp. If the write was executed,
+// the shard returns the write's reply. Otherwise that command uses up the stamp. The write can then no longer
+// be executed, even if it is still in transit, so it is safe to split.
 //
-// Owned by the client's pipeline, which sends nothing else meanwhile and destroys it when the question is
-// settled.
+// Owned by the client's pipeline, which sends nothing else in the meantime, and destroys the check when it
+// has finished.
 #pragma once
 
 #include <cstdint>
@@ -20,8 +20,8 @@ namespace ringhold {
 
 class OutcomeCheck final : public StandIn {
  public:
-  // Replaces `request`, which is freed. Preconditions: one of the router's Stamps has stamped it for `shard`;
-  // it is outstanding, and not with any ShardUpstream.
+  // Replaces `request`, which is freed. Preconditions: the router has stamped the request for `shard`, and
+  // the request is outstanding but not held by any ShardUpstream.
   static void settle(Router& router, UpstreamRequest& request, const std::string& shard);
 
   using StandIn::StandIn;

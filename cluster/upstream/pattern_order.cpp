@@ -23,7 +23,8 @@ void PatternOrder::take(std::uint64_t id, const std::string& shard, Slot slot, s
                         std::string_view text) {
   const bool was_owner = drained_->has_owner(slot) && drained_->owner(slot).name == shard;
   const bool is_owner = router_.topology()->has_owner(slot) && router_.topology()->owner(slot).name == shard;
-  // The channel may have been at another shard in between, whose messages are held.
+  // If messages are held, the channel may have moved to another shard and back, so its owner's messages must
+  // wait too.
   if (was_owner && (!is_owner || held_.empty())) return handler_.on_subscription_message(id, channel, text);
   if (!is_owner && unanswered_.contains(shard)) return;
   held_.push_back({id, shard, slot, std::string(channel), std::string(text), router_.topology()->version});

@@ -1,9 +1,10 @@
-// PatternOrder: keeps the messages of a channel in order for a client's patterns when its slot moves.
+// PatternOrder keeps a channel's messages in order for a client's pattern subscriptions when the channel's
+// slot moves.
 //
-// A pattern is registered at all shards, so the new owner's messages could overtake those that are still on
-// the link from the old one. So they are held until each shard has answered a question on the same link as
-// its messages, which takes a round trip, or at most one deadline. An old owner's messages that come
-// even later are dropped.
+// A pattern is registered at all shards, so messages from the new owner could overtake messages that are
+// still on the link from the old owner. The new owner's messages are therefore held until every shard has
+// answered a probe on the link that carries its messages. That takes one round trip, and at most one
+// deadline. Messages from the old owner that arrive even later are dropped.
 //
 // Part of a RemoteSubscriptions.
 #pragma once
@@ -24,12 +25,12 @@ class SubscriptionHandler;
 
 class PatternOrder final : private ReplySink {
  public:
-  // `sender` is that of the subscriptions. All three outlive it.
+  // `sender` is the sender of the subscriptions. All three references must outlive this object.
   PatternOrder(Router& router, Sender& sender, SubscriptionHandler& handler);
 
-  // False: nothing has moved, and messages need not come by way of take().
+  // Returns false if no slot has moved, so that messages need not go through take().
   bool is_needed() const;
-  // Gives the handler a message from `shard` for the subscription `id`, now or later.
+  // Delivers a message from `shard` for the subscription `id` to the handler, now or later.
   void take(std::uint64_t id, const std::string& shard, Slot slot, std::string_view channel,
             std::string_view text);
 
@@ -40,7 +41,7 @@ class PatternOrder final : private ReplySink {
     Slot slot;
     std::string channel;
     std::string text;
-    TopologyVersion version;  // when it came
+    TopologyVersion version;  // The topology version when the message arrived.
     std::size_t bytes() const { return sizeof(Held) + channel.size() + text.size(); }
   };
   void ask_shards();
@@ -50,10 +51,10 @@ class PatternOrder final : private ReplySink {
   Router& router_;
   Sender& sender_;
   SubscriptionHandler& handler_;
-  TopologyPtr drained_;  // no message of an earlier owner than this one's is on its way
-  TopologyPtr asked_;    // the same, once the missing answers have come
+  TopologyPtr drained_;  // No messages from the owners in earlier topologies are still in transit.
+  TopologyPtr asked_;    // Becomes `drained_` once the missing answers have arrived.
   std::size_t missing_ = 0;
-  std::set<std::string> unanswered_;  // shards whose older messages may still be on their way
+  std::set<std::string> unanswered_;  // The shards whose older messages may still be in transit.
   std::deque<Held> held_;
   std::size_t bytes_ = 0;
   BufferMemory::Reservation reserved_;

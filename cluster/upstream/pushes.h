@@ -5,14 +5,16 @@
 
 namespace ringhold {
 
-// Whether the command adds an element to a list or an entry to a stream, which a worker may take at once.
+// Returns true if the command adds an element to a list or an entry to a stream, which a worker may take
+// immediately.
 inline bool is_push(const CommandRow& row) {
   using enum CommandId;
   return row.id == kLpush || row.id == kRpush || row.id == kLpushx || row.id == kRpushx || row.id == kXadd;
 }
 
-// Whether a later push waits for the command. It does not wait for other pushes, nor for the pops, trims and
-// expiries that often follow each push: a pipeline over many lists would take a commit for each list.
+// Returns true if a later push has to wait for this command. A push does not wait for other pushes, nor for
+// the pops, trims and expiry commands that often follow each push. Otherwise a pipeline over many lists would
+// need one commit for each list.
 inline bool is_awaited_by_pushes(const CommandRow& row) {
   using enum CommandId;
   if (!row.is_write() || is_push(row)) return false;

@@ -78,7 +78,7 @@ bool suits_script(const Taken& taken) {
   return taken.items.size() <= limits::kPutBackScriptItemsMax && bytes <= limits::kPutBackScriptBytesMax;
 }
 
-// NX: if a member has been added again meanwhile, it keeps its new score.
+// ZADD uses NX, so that a member which was added again in the meantime keeps its new score.
 std::vector<std::string> plain_push(Taken taken) {
   std::vector<std::string> command = {taken.side == "LEFT" ? "LPUSH" : "RPUSH", taken.keys.front()};
   if (taken.side == "ZSET") {
@@ -101,7 +101,7 @@ std::vector<std::string> script_call(Taken taken, std::uint64_t session) {
   return command;
 }
 
-// The script that gives a key its expiry again after plain_push().
+// Returns the script call that restores a key's expiry after plain_push().
 std::vector<std::string> expiry_after(const std::vector<std::string>& push, std::uint64_t session) {
   const std::size_t elements = push.front() == "ZADD" ? (push.size() - 3) / 2 : push.size() - 2;
   return script_call({{push[1]}, "EXPIRY", "1", {std::to_string(elements)}}, session);
@@ -148,7 +148,7 @@ void PutBack::start(AfterAttempt after_attempt) {
 void PutBack::send() {
   const ShardUpstream* upstream = router_.upstream_of(slot_of(command_[1], database_));
   is_stamped_ = recognised_until_ || (upstream != nullptr && upstream->is_durable());
-  // The shard may have kept a refusal as the reply to the last stamp.
+  // Use a new stamp if possible, because the shard may have kept a refusal as the reply to the last stamp.
   if (!recognised_until_) stamp_.acknowledged_below = ++stamp_.sequence;
   sent_at_ = router_.world().clock.turn_time();
   const std::vector<std::string_view> args(command_.begin(), command_.end());
@@ -171,7 +171,7 @@ void PutBack::on_reply(std::uint64_t /*tag*/, const TypedReply& reply, std::stri
   after_attempt_(/*is_last=*/true);
 }
 
-// It is tried once: a key that does not expire loses nothing.
+// This is tried only once, because no data is lost if the key fails to expire.
 void PutBack::restore_expiry() {
   are_back_ = true;
   command_ = expiry_after(command_, session_);

@@ -1,6 +1,6 @@
-// PutBack: sends the command that returns popped elements to their key. It holds their only copy, so it
-// retries until that has succeeded, and reports a loss if it cannot. At a durable shard the command has a
-// stamp, so it is also retried if its outcome is unknown.
+// PutBack sends the command that returns popped elements to their key. It holds the only copy of those
+// elements, so it retries until the command succeeds, and reports a loss if it has to give up. At a durable
+// shard the command has a stamp, so it is also retried if its outcome is unknown.
 //
 // Owned by AbandonedWaits.
 #pragma once
@@ -28,7 +28,7 @@ struct Taker {
   std::uint64_t client = 0;
   TenantId tenant = kNoTenant;
   Database database;
-  std::uint64_t session = 0;  // of its blocking command's stamp
+  std::uint64_t session = 0;  // The session in the stamp of the client's blocking command.
 
   static Taker of(const Sender& sender, Database database) {
     return {sender.client(), sender.tenant(), database, sender.wait_session()};
@@ -39,13 +39,14 @@ class PutBack final : private ReplySink {
  public:
   using AfterAttempt = std::function<void(bool is_last)>;
 
-  // `retried_bytes` is the size of all put-backs of this loop that have been refused and go on.
+  // `retried_bytes` is the total size of this event loop's put-backs that were refused and are being retried.
   PutBack(Router& router, std::size_t& retried_bytes, const Taker& taker, std::vector<std::string> command);
   ~PutBack() override;
   PutBack(const PutBack&) = delete;
   PutBack& operator=(const PutBack&) = delete;
 
-  // `after_attempt` follows, perhaps before this returns. It must not destroy this object at once.
+  // `after_attempt` is called after each attempt, possibly before this function returns. It must not destroy
+  // this object directly.
   void start(AfterAttempt after_attempt);
 
  private:
@@ -61,23 +62,23 @@ class PutBack final : private ReplySink {
   std::size_t& retried_bytes_;
   ClientPipeline sender_;
   Database database_;
-  std::uint64_t session_;  // see Taker
+  std::uint64_t session_;  // See Taker.
   std::vector<std::string> command_;
-  bool are_back_ = false;  // the elements; the command only restores their key's expiry
+  bool are_back_ = false;  // True once the elements are back. `command_` then only restores the key's expiry.
   AfterAttempt after_attempt_;
-  std::unique_ptr<Timer> timer_;  // null once it has ended
+  std::unique_ptr<Timer> timer_;  // Null once the put-back has ended.
   Stamp stamp_;
-  bool is_stamped_ = false;  // the last attempt
+  bool is_stamped_ = false;  // True if the last attempt had a stamp.
   MonoTime sent_at_{};
-  // Set while an attempt may have been executed: until then, the shard recognises a retry.
+  // Set while an attempt may have been executed. The shard recognises a retry until this time.
   std::optional<MonoTime> recognised_until_;
   std::chrono::milliseconds pause_ = limits::kPutBackPauseMin;
   int retries_ = 0;
-  std::size_t bytes_ = 0;  // its share of retried_bytes_
+  std::size_t bytes_ = 0;  // This object's contribution to `retried_bytes_`.
 };
 
-// The command that undoes what this one has taken or moved; empty if it has taken nothing. Its second word is
-// the key. `session`: see Taker.
+// Returns the command that undoes the pop or move in `args`, or an empty vector if `reply` shows that nothing
+// was taken. The second word of the result is the key. See Taker for `session`.
 std::vector<std::string> command_to_put_back(std::span<const std::string_view> args, const ReplyValue& reply,
                                              std::uint64_t session);
 

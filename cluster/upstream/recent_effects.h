@@ -1,5 +1,6 @@
-// RecentEffects: the commands of one client that may have taken effect, with their slots. A command that has
-// come back as too late, and has not ended its series, is retried only if none of them has overtaken it.
+// RecentEffects records the commands of one client that may have taken effect, with their slots. A command
+// that came back as too late without ending its series is retried only if none of these commands has
+// overtaken it.
 #pragma once
 
 #include <algorithm>
@@ -18,21 +19,22 @@ class RecentEffects {
   struct Command {
     std::uint64_t order;
     std::uint16_t shard_index;
-    std::optional<Slot> slot;  // none: it keeps its order with all commands at its shard
+    std::optional<Slot> slot;  // Nullopt if the command is ordered against all commands at its shard.
   };
 
   void add(const Command& command) {
     if (commands_.size() >= 2 * limits::kInFlightCommandsMax) forget(commands_.size() / 2);
     commands_.push_back(command);
   }
-  // For a client that waits for nothing. All its commands so far have an order below `end`.
+  // Call this when the client has no unanswered commands. All its commands so far must have an order below
+  // `end`.
   void forget_all(std::uint64_t end) {
     forgotten_ = end - 1;
     commands_.clear();
     if (commands_.capacity() > kCommandsKept) commands_.shrink_to_fit();
   }
 
-  // The room that an idle client keeps is a part of its connection, and does not count.
+  // The small buffer that an idle client keeps counts as part of its connection, so it is not included.
   std::size_t held_bytes() const {
     return commands_.capacity() > kCommandsKept ? commands_.capacity() * sizeof(Command) : 0;
   }
@@ -54,7 +56,7 @@ class RecentEffects {
   }
 
   std::vector<Command> commands_;
-  std::uint64_t forgotten_ = 0;  // the highest order whose slot is no longer known
+  std::uint64_t forgotten_ = 0;  // The highest order whose slot is no longer known.
 };
 
 }  // namespace ringhold

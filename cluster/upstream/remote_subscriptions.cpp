@@ -38,7 +38,7 @@ void RemoteSubscriptions::ask_everywhere(std::uint64_t id, Subscription& subscri
   for (const Shard& shard : router_.topology()->shards) {
     if (!subscription.tags.contains(shard.name)) shards.push_back(shard.name);
   }
-  // All are missing before the first is answered.
+  // Mark all shards as missing first, because the first request may be answered immediately.
   for (const std::string& shard : shards) subscription.missing.insert(subscription.tags[shard] = ++next_tag_);
   for (const std::string& shard : shards) {
     const auto still = all_.find(id);
@@ -96,14 +96,15 @@ void RemoteSubscriptions::on_topology_changed() {
   for (const std::uint64_t id : everywhere) {
     if (const auto subscription = all_.find(id); subscription != all_.end())
       ask_everywhere(id, subscription->second);
-    // Slots may have moved to a shard that does not know it.
+    // Slots may have moved to a shard that does not have the subscription yet.
     if (const auto still = all_.find(id);
         still != all_.end() && still->second.is_confirmed && !still->second.missing.empty())
       handler_.on_subscription_gap(id);
   }
 }
 
-// A pattern is active at all reachable shards: a shard that is down cannot send messages anyway.
+// A pattern counts as active once all reachable shards have it. A shard that is down cannot send messages
+// anyway.
 void RemoteSubscriptions::record_answer(std::uint64_t id, Subscription& subscription, std::uint64_t tag,
                                         std::string_view error) {
   subscription.missing.erase(tag);
@@ -125,7 +126,8 @@ void RemoteSubscriptions::on_interrupted(std::uint64_t tag) {
   handler_.on_subscription_gap(id->second);
 }
 
-// The shard has gone, or is away.
+// A subscription gets a reply when it has been ended, or when its shard has left the cluster or is
+// unreachable.
 void RemoteSubscriptions::on_reply(std::uint64_t tag, const TypedReply& reply,
                                    std::string_view /*arguments*/) {
   const auto found = by_tag_.find(tag);
@@ -152,7 +154,7 @@ void RemoteSubscriptions::on_event_skipped(std::uint64_t tag) {
 void RemoteSubscriptions::on_event(std::uint64_t tag, std::string_view channel, std::string_view text) {
   const auto id = by_tag_.find(tag);
   if (id == by_tag_.end()) return;
-  // Key events come from the shard of their key, not of their channel.
+  // Keyspace notifications come from the shard of their key, not from the shard of their channel.
   if (pattern_order_ != nullptr && pattern_order_->is_needed() && !is_about_keys(channel)) {
     const Subscription& subscription = all_[id->second];
     if (subscription.kind == ChannelKind::kPattern)

@@ -1,8 +1,8 @@
-// RemoteSubscriptions: registers one client's subscriptions at the shards that have to know them.
+// RemoteSubscriptions registers one client's subscriptions at the shards that need to know them.
 //
-// A channel is registered at the shard that owns its slot; a pattern, and a channel of key events, at every
-// shard. Each subscription is a command that waits for as long as the client listens, so it is sent to each
-// new leader like other waiting commands.
+// A channel is registered at the shard that owns its slot. Patterns and keyspace notification channels are
+// registered at every shard. Each subscription is a command that blocks for as long as the client is
+// subscribed, so it is resent to each new leader like any other blocking command.
 #pragma once
 
 #include <cstdint>
@@ -25,18 +25,19 @@ class RemoteSubscriptions final : private ReplySink {
   RemoteSubscriptions(Router& router, std::uint64_t client, SubscriptionHandler& handler)
       : router_(router), sender_(router, client), handler_(handler) {}
 
-  // `home`: see ChannelName. It is the same for all subscriptions that exist at one time.
+  // See ChannelName for `home`. It must be the same for all subscriptions that exist at the same time.
   void begin(std::uint64_t id, ChannelKind kind, std::string_view name, TenantId tenant, Database home);
   void end(std::uint64_t id);
   // Registers subscriptions at new shards.
   void on_topology_changed();
 
-  // Whether every shard has to know the subscription.
+  // Returns true if the subscription must be registered at every shard.
   static bool is_everywhere(ChannelKind kind, std::string_view name) {
     return kind == ChannelKind::kPattern || is_feed(kind) ||
            (kind == ChannelKind::kChannel && is_about_keys(name));
   }
-  // The memory of so many registrations at shards, here and in the session, with names of so many bytes.
+  // Returns the memory, here and in the session, for `registrations` registrations whose names have
+  // `name_bytes` in total.
   static std::size_t bytes_for(std::size_t registrations, std::size_t name_bytes) {
     return registrations * (limits::kUpstreamRequestBytes + limits::kKiB / 2) +
            name_bytes * limits::kKeptCommandCopies;
@@ -50,9 +51,10 @@ class RemoteSubscriptions final : private ReplySink {
     std::string name;
     ChannelKind kind = ChannelKind::kChannel;
     bool is_everywhere = false;
-    bool is_confirmed = false;                  // the handler was notified
-    std::map<std::string, std::uint64_t> tags;  // by shard, or under "" alone
-    std::set<std::uint64_t> missing;            // those that are not answered yet
+    bool is_confirmed = false;  // True once the handler has been notified.
+    // The request tag for each shard. A subscription at a single shard uses the name "".
+    std::map<std::string, std::uint64_t> tags;
+    std::set<std::uint64_t> missing;  // The tags that have not been answered yet.
   };
 
   void ask(std::uint64_t id, Subscription& subscription, const std::string& shard, bool keeps_retrying);
@@ -73,8 +75,9 @@ class RemoteSubscriptions final : private ReplySink {
   std::unique_ptr<PatternOrder> pattern_order_;  // null until the first pattern
   std::map<std::uint64_t, Subscription> all_;
   std::unordered_map<std::uint64_t, std::uint64_t> by_tag_;
-  std::unordered_map<std::uint64_t, std::uint64_t> ending_;      // likewise, after end()
-  std::unordered_map<std::uint64_t, std::size_t> ends_missing_;  // by subscription
+  std::unordered_map<std::uint64_t, std::uint64_t> ending_;  // Like `by_tag_`, for subscriptions after end().
+  // For each ending subscription, the number of missing answers.
+  std::unordered_map<std::uint64_t, std::size_t> ends_missing_;
   std::uint64_t next_tag_ = 0;
 };
 

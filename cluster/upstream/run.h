@@ -1,9 +1,10 @@
-// Run: the commands that one client has sent for one shard in one turn, and that travel as one request.
+// A Run holds the commands that one client has sent to one shard in one loop turn, and that travel as a
+// single request.
 //
-// A run only ever is in flight for the first time. Its commands have consecutive numbers on the link and, if
-// the first has a stamp, consecutive sequences. When anything but a plain reply happens to one of them, the
-// run is taken apart (ShardUpstream::take_apart): each unanswered command becomes the request that it would
-// have been by itself. So the rules for retries and order need not know runs.
+// A run is sent only once, and never retried as a whole. Its commands have consecutive numbers on the link.
+// If the first command has a stamp, they also have consecutive sequences. When anything other than a plain
+// reply happens to one of its commands, the run is split (ShardUpstream::take_apart), and each unanswered
+// command becomes a separate request. So the rules for retries and ordering need not know about runs.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +18,8 @@
 
 namespace ringhold {
 
-// Whether such a command has one reply, goes to the owner of its keys, and needs no state beside its stamp.
+// Returns true if the command has exactly one reply, goes to the owner of its keys, and needs no state
+// besides its stamp.
 inline bool fits_into_run(const CommandRow& row) {
   return ((row.flags & (kInternal | kBlocking | kPubSub | kNotOnKeys)) == 0 && !row.keys.patterns) ||
          row.id == CommandId::kSendMessage;
@@ -27,20 +29,20 @@ struct RunCommand {
   const CommandRow* row = nullptr;
   std::uint64_t tag = 0;
   std::uint64_t order = 0;
-  std::uint32_t end = 0;  // of its arguments, within those of the request
+  std::uint32_t end = 0;  // The offset at which this command's arguments end, within the request's arguments.
   Slot slot;
   bool is_answered = false;
 };
 
 class Run {
  public:
-  // Empty for a request of one command.
+  // Empty if the request has only one command.
   std::span<const RunCommand> commands() const { return commands_; }
   std::size_t unanswered() const { return unanswered_; }
   bool has_reads() const { return has_reads_; }
   bool has_writes() const { return has_writes_; }
   bool holds_back_pushes() const { return holds_back_pushes_; }
-  // The part of the request's arguments that belongs to one command.
+  // Returns the part of the request's arguments that belongs to one command.
   std::string_view arguments_of(std::size_t index, std::string_view all) const {
     const std::size_t start = index == 0 ? 0 : commands_[index - 1].end;
     return all.substr(start, commands_[index].end - start);

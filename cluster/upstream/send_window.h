@@ -1,8 +1,10 @@
-// SendWindow: how many commands one link may have queued at a busy server. Further ones wait at their sender,
-// where their deadlines do not run. Pure; commands are known by their consecutive numbers on the link.
+// SendWindow limits how many commands one link may have queued at a busy server. Further commands wait at
+// their sender, where their deadlines do not run. The class is pure, and identifies commands by their
+// consecutive numbers on the link.
 //
-// A slow reply shows the server's pace, and sets the window to limits::kLinkQueueTime of work. A quick
-// reply allows twice the queue that it has passed, so a link that has carried little has a small window.
+// A slow reply reveals the server's speed, and sets the window to limits::kLinkQueueTime of work. A quick
+// reply allows twice the queue length that it has passed through. So a link that has carried little traffic
+// has a small window.
 #pragma once
 
 #include <algorithm>
@@ -16,17 +18,18 @@ namespace ringhold {
 class SendWindow {
  public:
   struct Replies {
-    std::uint64_t end;  // the number after the last of them
+    std::uint64_t end;  // The number after that of the last reply.
     std::uint64_t head_when_sent;
     std::chrono::microseconds latency;
   };
 
-  // The first command in the server's queue. Earlier ones are answered, or wait for a lock.
+  // Returns the first command in the server's queue. Earlier commands are answered, or are waiting for a
+  // lock.
   std::uint64_t head() const { return head_; }
   void advance_to(std::uint64_t number) { head_ = std::max(head_, number); }
   bool admits(std::uint64_t number) const { return number < head_ + size_; }
 
-  // Call it before the head advances over them.
+  // Call this before advancing the head past these replies.
   void record(const Replies& replies) {
     if (replies.end <= head_) return;
     const auto queued = static_cast<std::int64_t>(replies.end - replies.head_when_sent);

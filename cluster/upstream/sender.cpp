@@ -13,14 +13,14 @@ namespace ringhold {
 
 namespace {
 
-// Refuses a command that has not become a request.
+// Answers a command with an error before a request has been made for it.
 void answer_error(const ClientCommand& command, ReplySink& sink, std::uint64_t tag, std::string_view error,
                   ErrorKind kind = ErrorKind::kOther) {
   sink.on_reply(tag, {encode_error(error), CommandOutcome::kNotExecuted, kind},
                 encoded_arguments(command.args).view());
 }
 
-// Whether the request names scripts, and this process has the text of none.
+// Returns true if the request calls scripts by hash, and this process knows the text of none of them.
 bool names_unknown_script(const UpstreamRequest& request, ScriptTexts* scripts) {
   if (scripts == nullptr || !runs_scripts(*request.row)) return false;
   std::size_t names = 0;
@@ -65,7 +65,7 @@ void Sender::submit_on_keys(const ClientCommand& command, ReplySink& sink, std::
   });
   if (key_positions_.capacity() > kPositionsKept) key_positions_ = std::vector<std::uint32_t>();
   const bool is_sharded = !router_.is_alone() && !command.database.is_whole();
-  // A router without any topology will get one.
+  // A router without a topology is going to get one, so assume that the database will be sharded.
   const bool will_be_sharded = is_sharded || (router_.topology() == nullptr && !command.database.is_whole());
   if (will_be_sharded && (is_atomic(command.row) || needs_atomic(command.row, command.args, one_slot)))
     return submit_atomic(command, key, sink, tag);
@@ -77,7 +77,7 @@ void Sender::submit_on_keys(const ClientCommand& command, ReplySink& sink, std::
   start(request);
 }
 
-// A command with its client's stamp may have been sent before, and must find that home again.
+// A command with a stamp from its client may have been sent before, so it must go to the same home again.
 void Sender::submit_atomic(const ClientCommand& command, std::string_view key, ReplySink& sink,
                            std::uint64_t tag) {
   std::vector<std::string_view> args =
@@ -114,7 +114,7 @@ void Sender::submit_to_shard(const ClientCommand& command, const std::string& sh
     if (idle() && stand_ins_.empty() && !keeps_lane_) lane_ = router_.lanes().choose();
     router_.lanes().add_busy(lane_);
   }
-  // An invalidation must come on the link of the write that has caused it, before that write's reply.
+  // An invalidation must arrive on the same link as the write that caused it, before that write's reply.
   if (command.tracking != 0) keep_lane();
   UpstreamRequest& request = router_.allocate();
   request.row = &command.row;
@@ -129,8 +129,8 @@ void Sender::submit_to_shard(const ClientCommand& command, const std::string& sh
   return request;
 }
 
-// Blocking commands have a session of their own. In the router's, the shard would have to keep all later
-// replies for as long as one blocks.
+// Blocking commands have their own session. If they used the router's session, the shard would have to keep
+// all later replies for as long as a command blocks.
 [[gnu::noinline]] void Sender::begin_wait(UpstreamRequest& request, const ClientCommand& command) {
   if (wait_stamp_.session == 0) wait_stamp_.session = router_.random_session();
   wait_stamp_.acknowledged_below = ++wait_stamp_.sequence;
@@ -168,8 +168,8 @@ Stamp Sender::next_flush_stamp() {
   if (idle()) become_idle();
 }
 
-// In a whole database, and without a topology, a script may use any key. A transaction across shards is a
-// barrier on its other slots, so nothing passes it there, and it passes nothing.
+// In an unsharded database, and without a topology, a script may use any key. A transaction across shards
+// needs only its home slot recorded: it is a barrier on its other slots, so nothing is reordered there.
 RecentEffects::Command Sender::scope_of(const UpstreamRequest& request) const {
   const bool is_sharded = !router_.is_alone() && !request.context.database.is_whole();
   const bool has_one_slot =
@@ -213,7 +213,7 @@ void Sender::record_timeout() {
   last_timeout_at_ = now;
 }
 
-// Commands that have left together time out together, which is no series.
+// Commands that were sent together time out together, which does not count as repeated timeouts.
 bool Sender::keeps_timing_out() const {
   return last_timeout_at_ - first_timeout_at_ >= router_.deadline() / 2 &&
          router_.world().clock.turn_time() < last_timeout_at_ + router_.deadline();
@@ -269,7 +269,7 @@ void Sender::cancel_all_but_waits() {
   }
   stand_ins_.clear();
   backlog_.outcome_checks = 0;
-  // The retry of a wait may have been held behind those commands.
+  // The retry of a blocking command may have been held behind the cancelled commands.
   release_soon();
 }
 
@@ -298,7 +298,7 @@ void Sender::route_all(std::span<UpstreamRequest* const> requests) {
   release_if_clear();
 }
 
-// Further replies may be in the same input: one wave follows them all.
+// More replies may be in the same input, so the release is deferred and one wave follows them all.
 void Sender::release_now_or_soon() {
   if (backlog_.queue.empty() && broken(Bug::kHeldCommandForgotten)) return;
   releases_again_ = true;
@@ -310,15 +310,15 @@ void Sender::release_soon() {
   if (!std::exchange(releases_soon_, true)) router_.release_soon(*this);
 }
 
-// A retry by an unchanged route waits for limits::kRetryPause.
+// A retry over an unchanged route waits for limits::kRetryPause.
 bool Sender::may_release() const {
   const bool pauses =
       backlog_.retries > 0 && backlog_.route_changes == router_.route_state().changes && !may_retry_;
   return !backlog_.queue.empty() && !pauses && may_begin_wave();
 }
 
-// Routing may fail a request at once, and its reply may cause new commands. Those leave in a further wave,
-// and so do the commands that this wave has held behind the failed one.
+// Routing may fail a request immediately, and its reply may cause new commands. Those are sent in a further
+// wave, together with the commands that this wave held behind the failed request.
 void Sender::release() {
   releases_soon_ = false;
   if (backlog_.is_routing || !may_release()) return;

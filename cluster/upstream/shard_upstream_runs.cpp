@@ -1,4 +1,4 @@
-// ShardUpstream: requests that consist of several commands (run.h).
+// The part of ShardUpstream that handles runs, which are requests with several commands (run.h).
 #include "cluster/upstream/shard_upstream.h"
 
 #include "cluster/upstream/router.h"
@@ -10,17 +10,18 @@ UpstreamRequest* ShardUpstream::open_run(std::uint32_t lane_number, const Comman
   const Lane& lane = lanes_[lane_number];
   if (lane.in_flight.empty() || !lane.parked.empty() || !lane.link->up() || !lane.was_open) return nullptr;
   UpstreamRequest* request = lane.in_flight.back();
-  // A frame stays in the output for longer than its turn if the server does not read.
+  // The time is checked because a frame stays in the output beyond its loop turn if the server is not
+  // reading.
   if (request == nullptr || !lane.last_frame.can_grow(lane.link->output()) ||
       request->attempt.sent_at != world_.clock.turn_time() || request->commands() >= limits::kRunCommandsMax)
     return nullptr;
   if (!lane.window.admits(lane.next_number()) && lane.link->was_busy_lately()) return nullptr;
   if (request->stamps == nullptr) return row.is_read_only() || !lane.needs_stamps ? request : nullptr;
-  // Other lanes draw from the same numbers.
+  // Other lanes take their stamps from the same sequence, so the next stamp may not be consecutive.
   return request->stamps->upcoming() == request->stamp.sequence + request->commands() ? request : nullptr;
 }
 
-// In a large batch, GCC reaches its limit of growth before it inlines the deque here.
+// In a large translation unit, GCC would reach its inlining limit before it inlines the deque here.
 [[gnu::flatten]] void ShardUpstream::extend_run(UpstreamRequest& request, std::string_view arguments) {
   Lane& lane = lanes_[request.attempt.lane];
   ++pending_;

@@ -30,7 +30,7 @@ SpreadWait::SpreadWait(Router& router, Sender& sender, const ClientCommand& comm
   args_ = sink_arguments(arguments_.view());
   commands_ = *KeyByKey::parse(row_, args_);
   keys_.resize(commands_.size());
-  // At once, so that commands which other clients send later do not overtake it.
+  // Begin immediately, so that commands which other clients send later do not overtake this command.
   if (hooks_.may_begin()) begin();
 }
 
@@ -81,7 +81,7 @@ void SpreadWait::withdraw() {
   for (const auto& [tag, offer] : shard_offers_) sender_.cancel_wait(tag);
 }
 
-// --- what the shards say ---
+// --- events and replies from the shards ---
 
 void SpreadWait::on_event(std::uint64_t tag, std::string_view channel, std::string_view text) {
   if (tag >= first_shard_tag()) {
@@ -113,7 +113,7 @@ void SpreadWait::on_reply(std::uint64_t tag, const TypedReply& reply, std::strin
   proceed();
 }
 
-// What has been taken exists nowhere else, so it is kept at any size.
+// Taken elements exist nowhere else, so they are kept regardless of their size.
 void SpreadWait::keep_reply(Key& key, const TypedReply& answer) {
   std::string_view reply = answer.bytes;
   const bool is_counted = reply.size() > limits::kSmallReplyBytes && row_.group == CommandGroup::kStream;
@@ -127,7 +127,7 @@ void SpreadWait::keep_reply(Key& key, const TypedReply& answer) {
   reply_bytes_ += key.reply.size();
 }
 
-// --- what it does ---
+// --- actions ---
 
 void SpreadWait::advance() {
   if (!has_begun_) {
@@ -155,8 +155,8 @@ void SpreadWait::serve_first_key() {
   wait_on();
 }
 
-// A transaction may have pushed to several keys, whose shards need not execute it at the same moment. A new
-// OFFER waits for its lock.
+// Asks again about the empty keys before the offered key. A transaction may have pushed to several keys, and
+// its shards need not execute it at the same moment. A new OFFER waits for the transaction's lock.
 void SpreadWait::ask_earlier_keys() {
   const auto offered = std::ranges::find(keys_, State::kOffered, &Key::state);
   for (auto key = keys_.begin(); key != offered && offered != keys_.end(); ++key) {
@@ -164,15 +164,16 @@ void SpreadWait::ask_earlier_keys() {
     if (key->shard_offer == 0) {
       ask_again(static_cast<std::size_t>(key - keys_.begin()));
     } else if (shard_offers_.at(key->shard_offer).is_over) {
-      release_key(*key, key->shard_offer, /*is_left_out=*/false);  // that OFFER keeps its claim
+      release_key(*key, key->shard_offer, /*is_left_out=*/false);  // The shared OFFER keeps its claim.
     } else {
       release_keys(key->shard_offer, /*are_left_out=*/false);
     }
   }
 }
 
-// An XREAD may name a stream twice, and the replies to its OFFERs need not come together. One from "$" has
-// been woken, too. One from an ID may wait for a later entry, so it is asked.
+// An XREAD may name the same stream twice, and the replies to the two OFFERs need not arrive together. An
+// OFFER that reads from "$" has also been woken, so its reply is awaited. An OFFER that reads from an ID may
+// be waiting for a later entry, so it is sent again.
 void SpreadWait::await_namesakes() {
   std::set<std::string_view> woken;
   for (std::size_t index = 0; index < keys_.size(); ++index) {
@@ -185,12 +186,14 @@ void SpreadWait::await_namesakes() {
   }
 }
 
-// The takes follow each other, because each one's stamp acknowledges the reply of the one before.
+// The takes run one after the other, because the stamp of each take acknowledges the reply to the previous
+// take.
 void SpreadWait::serve_all_streams() {
   if (!row_.is_write() && blocks()) await_namesakes();
   const std::optional<std::size_t> taken = std::exchange(taking_, std::nullopt);
   if (taken && keys_[*taken].outcome == CommandOutcome::kUnknown) {
-    // Without NOACK the entries that it has are pending, and the client learns that there may be more.
+    // With NOACK, the entries already taken would be lost, so they are returned. Without NOACK they stay
+    // pending, and the error tells the client that there may be more.
     const bool would_lose = has_taken_ && parse_stream_read(args_, ReadingAs::kAny)->acknowledges;
     return finish(would_lose ? merged_streams() : keys_[*taken].reply);
   }
@@ -212,8 +215,8 @@ void SpreadWait::wait_on() {
   hooks_.waits();
 }
 
-// The other keys are served while one shard is down. A failover is waited for, to keep the keys' priorities.
-// The OFFER of a command that does not block has a deadline instead.
+// While one shard is down, the other keys are still served. But a failover is waited for, to preserve the
+// priority of the keys. The OFFER of a non-blocking command has a deadline instead.
 bool SpreadWait::awaits(std::size_t index) {
   if (!blocks()) return true;
   const auto waited = router_.world().clock.turn_time() - keys_[index].asked_at;
@@ -269,12 +272,12 @@ void SpreadWait::take(std::size_t index) {
   command.is_impatient = !blocks();
   sender_.submit(command, *this, take_tag(index));
   if (is_ending_ && blocks()) sender_.end_wait(take_tag(index));
-  // A TAKE_TURN claims its element itself. The OFFER's claim has to stand for an ATOMIC.
+  // A TAKE_TURN claims its element itself. An ATOMIC does not, so the OFFER's claim has to stay.
   if (!moves) sender_.cancel_wait(index);
   decline_shard_offers();
 }
 
-// Each reply is an array, or in RESP3 a map, of one stream.
+// Each reply is an array, or in RESP3 a map, with exactly one stream.
 std::string SpreadWait::merged_streams() const {
   constexpr std::size_t kHeadBytes = 4;
   const auto has_entries = [](const Key& key) { return !key.reply.empty() && !key.reply.starts_with('-'); };

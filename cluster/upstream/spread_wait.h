@@ -1,14 +1,14 @@
-// SpreadWait: carries out one BLPOP, BLMOVE, LMPOP, XREAD or the like whose keys are in several slots. It
-// needs no lock: README.md#waiting-on-several-keys.
+// SpreadWait carries out one BLPOP, BLMOVE, LMPOP, XREAD or similar command whose keys are in several slots.
+// It needs no locks. See README.md#waiting-on-several-keys.
 //
 //   OFFER for each key ─▶ each says "empty" or "offered" ─▶ take from the first that offers ─▶ reply
 //          ▲                                                      │ found nothing
 //          └──────────────────────────────────────────────────────┘
 //
-// The keys of one shard share an OFFER where they can: spread_wait_shards.cpp.
+// Where possible, the keys of one shard share one OFFER. See spread_wait_shards.cpp.
 //
-// Its sink only records what comes. It acts in a callback of its own, because the router may be going through
-// the requests that it ends.
+// The ReplySink callbacks only record what arrives. All actions happen in a separate, deferred callback,
+// because they end requests that the router may be iterating over.
 //
 // Owned by a ClusterClient, on the router's loop.
 #pragma once
@@ -29,19 +29,20 @@ namespace ringhold {
 class SpreadWait final : private ReplySink {
  public:
   struct Hooks {
-    // Whether the client's earlier commands are answered. If not, call proceed() when they may be.
+    // Returns true if the client's earlier commands have been answered. If it returns false, the owner must
+    // call proceed() when that may have changed.
     std::function<bool()> may_begin;
     std::function<bool(std::size_t bytes)> reserve;
-    // No key has anything yet.
+    // Called when no key has anything yet.
     std::function<void()> waits;
-    // Whether the client has closed its connection. Asked just before an element is taken.
+    // Returns true if the client has closed its connection. Called just before an element is taken.
     std::function<bool()> has_left;
-    // Called once, in a later callback; destroy the wait later.
+    // Called once, in a later callback. It must not destroy the SpreadWait directly.
     std::function<void(std::string_view reply)> done;
   };
 
-  // `sender` has no other requests, and outlives it. Preconditions: chooses_among_keys(),
-  // and the arguments are valid.
+  // `sender` must have no other requests, and must outlive this object. Preconditions: chooses_among_keys()
+  // is true, and the arguments are valid.
   SpreadWait(Router& router, Sender& sender, const ClientCommand& command, Hooks hooks);
 
   const CommandRow& row() const { return row_; }
@@ -49,41 +50,44 @@ class SpreadWait final : private ReplySink {
   std::size_t held_bytes() const { return arguments_.size() + reply_bytes_ + keys_.size() * sizeof(Key); }
 
   void proceed();
-  // Has it answered as soon as each key has been looked at once.
+  // Ends the wait as soon as every key has been checked once.
   void end();
-  // Like end(), but it takes nothing more.
+  // Like end(), but no further element is taken.
   void leave();
-  // Like leave(), for a client that is gone: `done` replaces all hooks.
+  // Like leave(), for a client whose session is being destroyed. `done` replaces all hooks.
   void leave_to(std::function<void(std::string_view reply)> done);
-  // Takes nothing more. Its reply is this error, unless something has been taken.
+  // Stops taking elements. The reply is `error`, unless something has already been taken.
   void refuse(std::string_view error);
-  // Ends its OFFERs. A take stays in the sender, which must get another sink or be destroyed.
+  // Cancels all OFFERs. A take in progress stays in the sender, which must then get another sink or be
+  // destroyed.
   void withdraw();
 
  private:
   enum class State : std::uint8_t {
-    kSilent,    // its OFFER has no answer yet
-    kEmpty,     // its OFFER waits
-    kOffered,   // this stands even if the OFFER has ended
-    kTaking,    // a take is under way
-    kSpent,     // the take has found nothing, and there is no OFFER
-    kAnswered,  // with an error, or with elements
-    kUnasked,   // it needs an OFFER
+    kSilent,    // The key's OFFER has not been answered yet.
+    kEmpty,     // The key is empty, and its OFFER is waiting.
+    kOffered,   // An element was offered. This stays valid even if the OFFER has ended.
+    kTaking,    // A take is in progress.
+    kSpent,     // The take found nothing, and the key has no OFFER.
+    kAnswered,  // The key was answered with an error or with elements.
+    kUnasked,   // The key needs an OFFER.
   };
   struct Key {
     State state = State::kUnasked;
     std::string reply;
     CommandOutcome outcome = CommandOutcome::kExecuted;
-    bool was_woken = false;         // it was empty before its reply, and await_namesakes() has not seen that
-    bool was_seen = false;          // a shard has looked at it, so another type is no error any more
-    bool is_left_out = false;       // it needs an OFFER of its own
-    std::uint64_t shard_offer = 0;  // the tag of the OFFER that it shares; 0: none
+    // True if the key was empty before its reply, and await_namesakes() has not handled that yet.
+    bool was_woken = false;
+    // True if a shard has checked the key, after which a wrong type is no longer an error.
+    bool was_seen = false;
+    bool is_left_out = false;       // True if the key needs a separate OFFER.
+    std::uint64_t shard_offer = 0;  // The tag of the shared OFFER that covers this key, or 0.
     MonoTime asked_at{};
   };
   struct ShardOffer {
-    std::vector<std::size_t> indexes;  // of its keys; empty once they are released
+    std::vector<std::size_t> indexes;  // The indexes of the offer's keys. Empty once they have been released.
     bool has_answered = false;
-    bool is_over = false;  // further events and its reply mean nothing
+    bool is_over = false;  // If true, further events and the reply are ignored.
   };
 
   void on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view arguments) override;
@@ -95,13 +99,13 @@ class SpreadWait final : private ReplySink {
   void advance();
   void serve_first_key();
   void serve_all_streams();
-  // No key has anything.
+  // Continues or ends the wait when no key has anything.
   void wait_on();
-  // Whether the answer of this silent key is still waited for.
+  // Returns true if the answer for this unanswered key is still worth waiting for.
   bool awaits(std::size_t index);
   void ask(std::size_t index);
   void mark_asked(Key& key, std::uint64_t shard_offer);
-  // `args` is the command in the OFFER, and `index` its first key.
+  // `args` is the command inside the OFFER, and `index` is the index of its first key.
   void send_offer(std::size_t index, OfferMode mode, std::vector<std::string_view> args, std::uint64_t tag);
   void ask_again(std::size_t index);
   void ask_earlier_keys();
@@ -118,7 +122,7 @@ class SpreadWait final : private ReplySink {
   void ask_shard(std::vector<std::size_t> indexes);
   void on_shard_event(std::uint64_t tag, std::string_view event, std::string_view text);
   void on_shard_reply(std::uint64_t tag, const TypedReply& reply);
-  // These make keys that share the OFFER unasked.
+  // These two functions reset keys that share the OFFER to kUnasked.
   static void release_key(Key& key, std::uint64_t tag, bool is_left_out);
   void release_keys(std::uint64_t tag, bool are_left_out);
   void end_released_offers();
@@ -134,19 +138,19 @@ class SpreadWait final : private ReplySink {
   std::vector<std::string_view> args_;
   KeyByKey commands_;
   std::vector<Key> keys_;
-  std::map<std::uint64_t, ShardOffer> shard_offers_;  // by tag
+  std::map<std::uint64_t, ShardOffer> shard_offers_;  // Keyed by tag.
   std::uint64_t shard_offers_sent_ = 0;
   std::size_t reply_bytes_ = 0;
-  MonoTime began_at_{};                // its place in the queues
-  std::optional<std::size_t> taking_;  // the key of the last take, until advance() has seen its reply
+  MonoTime began_at_{};                // Determines the client's position in the shards' queues.
+  std::optional<std::size_t> taking_;  // The key of the last take, until advance() has seen its reply.
   std::string refusal_;
-  std::unique_ptr<Timer> timer_;  // runs while it waits for a silent key
+  std::unique_ptr<Timer> timer_;  // Runs while an unanswered key is being waited for.
   bool has_begun_ = false;
-  bool is_shown_ = false;   // to MONITOR
-  bool has_taken_ = false;  // elements
+  bool is_shown_ = false;   // True once the command has been reported to MONITOR.
+  bool has_taken_ = false;  // True once elements have been taken.
   bool is_ending_ = false;
   bool advances_soon_ = false;
-  bool has_late_offer_ = false;  // of a key that was empty
+  bool has_late_offer_ = false;  // True if a key that was empty has been offered since.
   Guard guard_;
 };
 

@@ -1,5 +1,5 @@
-// SpreadWait: the keys of one shard share an OFFER (OfferMode::kShard). Its events set the same states of the
-// keys as OFFERs of their own would.
+// The part of SpreadWait that lets the keys of one shard share an OFFER (OfferMode::kShard). The events of a
+// shared OFFER put the keys into the same states as separate OFFERs would.
 #include <algorithm>
 #include <utility>
 
@@ -12,7 +12,7 @@
 
 namespace ringhold {
 
-// Keys after one that is offered do not matter until its take has found nothing.
+// The keys after an offered key do not matter, unless its take finds nothing.
 void SpreadWait::ask_unasked_keys() {
   using ShardKeys = std::pair<const ShardUpstream*, std::vector<std::size_t>>;
   const bool may_share =
@@ -34,7 +34,7 @@ void SpreadWait::ask_unasked_keys() {
     shard.second.size() == 1 ? ask(shard.second.front()) : ask_shard(std::move(shard.second));
 }
 
-// The shard needs only the keys and their type, so the simplest pop stands for the client's command.
+// The shard needs only the keys and their type, so the simplest pop is sent in place of the client's command.
 void SpreadWait::ask_shard(std::vector<std::size_t> indexes) {
   const std::uint64_t tag = first_shard_tag() + shard_offers_sent_++;
   const std::size_t first = indexes.front();
@@ -49,7 +49,8 @@ void SpreadWait::ask_shard(std::vector<std::size_t> indexes) {
   send_offer(first, OfferMode::kShard, std::move(args), tag);
 }
 
-// After a change of leader the OFFER is sent again as it was, so it may name keys that have left it.
+// After a change of leader the OFFER is resent unchanged, so its events may refer to keys that no longer
+// share it.
 void SpreadWait::on_shard_event(std::uint64_t tag, std::string_view event, std::string_view text) {
   ShardOffer& offer = shard_offers_.at(tag);
   if (offer.is_over) return;
@@ -71,14 +72,15 @@ void SpreadWait::on_shard_event(std::uint64_t tag, std::string_view event, std::
   key.was_seen = offer.is_over = true;
 }
 
-// Nil: one of its keys has moved. It is malformed to a new leader of an older release.
+// A nil reply means that one of the keys has moved. A new leader of an older release rejects the OFFER as
+// malformed.
 void SpreadWait::on_shard_reply(std::uint64_t tag, const TypedReply& reply) {
   ShardOffer& offer = shard_offers_.at(tag);
   if (offer.is_over) return;
   if (!reply.is_error() || text_of_error(reply.bytes) == kMalformedTurn)
     return release_keys(tag, /*are_left_out=*/reply.is_error());
   offer.is_over = true;
-  // The command ends at that key at the latest, so the later ones need no answer.
+  // The command ends at this key at the latest, so the later keys need no answer.
   const auto first = std::ranges::find(keys_, tag, &Key::shard_offer);
   if (first != keys_.end()) keep_reply(*first, reply);
 }
@@ -106,8 +108,9 @@ void SpreadWait::end_released_offers() {
   }
 }
 
-// A take nearly always succeeds, so the other elements go to other clients without waiting for its commit. A
-// silent shard keeps its OFFER: a new one would be waited for again.
+// A take nearly always succeeds, so the other offered elements are released to other clients without waiting
+// for its commit. A shard that has not answered keeps its OFFER, because a new OFFER would have to be waited
+// for again.
 void SpreadWait::decline_shard_offers() {
   for (const auto& [tag, offer] : shard_offers_) {
     if (offer.has_answered) release_keys(tag, /*are_left_out=*/false);

@@ -1,4 +1,4 @@
-// StandIn: takes the place of a request, and answers it by requests of its own. Owned by the request's
+// A StandIn replaces a request, and produces its reply by making other requests. It is owned by the request's
 // Sender.
 #pragma once
 
@@ -15,7 +15,7 @@ class StandIn : public ReplySink {
         whole_(static_cast<const RequestState&>(request)) {}
 
  protected:
-  // Makes a request that inherits the context, order, attempts and deadline of the replaced one.
+  // Makes a request that inherits the context, order, attempts and deadline of the replaced request.
   UpstreamRequest& make_request(const CommandRow& row, std::span<const std::string_view> args,
                                 const Stamp& stamp, ReplySink& sink, std::uint64_t tag) {
     UpstreamRequest& request = sender_.make_request({.row = row, .args = args, .stamp = stamp}, sink, tag);
@@ -35,7 +35,7 @@ class StandIn : public ReplySink {
   Router& router_;
   Sender& sender_;
   const CommandRow& row_;
-  RequestState whole_;  // a copy of the replaced request
+  RequestState whole_;  // A copy of the replaced request's state.
   ByteBuffer arguments_;
 };
 

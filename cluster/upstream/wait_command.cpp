@@ -14,7 +14,7 @@ void WaitCommand::start(std::uint64_t wanted) {
   ask_all_shards();
 }
 
-// All are listed before the first is asked, since that one may be answered at once.
+// All shards are listed before the first is asked, because the first request may be answered immediately.
 void WaitCommand::ask_all_shards() {
   const std::size_t first = asked_.size();
   for (const Shard& shard : router_.topology()->shards) {
@@ -32,8 +32,8 @@ void WaitCommand::end() {
   for (std::uint64_t tag = 1; tag <= asked_.size(); ++tag) pipeline_.end_wait(tag);
 }
 
-// If a shard does not answer, no copy counts. But one that has left the cluster has given its keys to the
-// others, perhaps after they answered: they are asked again.
+// A shard that does not answer counts as having no copies. But a shard that has left the cluster has handed
+// its keys to the other shards, possibly after those answered. So they are all asked again.
 void WaitCommand::on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view /*arguments*/) {
   const bool is_number = reply.bytes.starts_with(':') && reply.bytes.ends_with("\r\n");
   const auto copies = is_number ? parse_uint64(reply.bytes.substr(1, reply.bytes.size() - 3)) : std::nullopt;

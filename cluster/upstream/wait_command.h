@@ -1,4 +1,4 @@
-// WaitCommand: carries out one WAIT. It asks every shard how many of its followers have everything that has
+// WaitCommand carries out one WAIT. It asks every shard how many of its followers have everything that has
 // been written there so far, and reports the smallest answer.
 #pragma once
 
@@ -16,14 +16,15 @@ namespace ringhold {
 
 class WaitCommand final : private ReplySink {
  public:
-  // `done` is called once, perhaps within start() or end(); it outlives the call.
+  // `done` is called once, possibly from within start() or end(). It must not destroy this object directly.
   using Done = std::function<void(std::uint64_t copies)>;
   WaitCommand(Router& router, std::uint64_t client, Done done)
       : router_(router), pipeline_(router, client), done_(std::move(done)) {}
 
-  // The shards answer when `wanted` followers have it. Without a topology the answer is 0, at once.
+  // Each shard answers when `wanted` of its followers have the writes. Without a topology, the result is 0
+  // immediately.
   void start(std::uint64_t wanted);
-  // Has the shards answer at once with the present number.
+  // Asks the shards to answer immediately with their current number.
   void end();
 
  private:
@@ -35,7 +36,7 @@ class WaitCommand final : private ReplySink {
   Done done_;
   std::uint64_t wanted_ = 0;
   bool is_ending_ = false;
-  std::vector<std::string> asked_;  // the shard of each request, by its tag - 1
+  std::vector<std::string> asked_;  // The shard of each request, indexed by the request's tag minus 1.
   std::uint64_t answers_ = 0;
   std::uint64_t least_ = UINT64_MAX;
 };

@@ -1,9 +1,10 @@
-// WakeupReceipts: tells the shards that the replies of wake-ups have arrived, so that they stop keeping them.
+// WakeupReceipts tells the shards that the replies to wake-ups have arrived, so that the shards can stop
+// keeping those replies.
 //
-// A command that waits has its client's own session, whose replies a shard keeps for limits::kTurnKnownFor.
-// Only that client's next wake-up would acknowledge one, and a worker that idles or leaves has none. A
-// receipt is a command whose stamp acknowledges its own number, so no shard executes it. A lost one does no
-// harm.
+// A blocking command uses a stamp session of its own client, and a shard keeps that session's reply for
+// limits::kTurnKnownFor. Normally only the client's next wake-up acknowledges the reply, but a client that is
+// idle or has disconnected has no next wake-up. A receipt is a command whose stamp acknowledges its own
+// sequence number, so no shard executes it. Losing a receipt does no harm.
 //
 // Owned by the Router.
 #pragma once
@@ -23,13 +24,13 @@ class WakeupReceipts final : private ReplySink {
  public:
   explicit WakeupReceipts(Router& router);
 
-  // A durable shard has answered the waiting command with a reply of this size.
+  // Called when a durable shard has answered a blocking command with a reply of `reply_bytes`.
   void add(const UpstreamRequest& request, std::size_t reply_bytes);
 
  private:
   struct Receipt {
     std::uint64_t sequence = 0;
-    std::string key;  // leads to the shard, also after a move
+    std::string key;  // Routes the receipt to the right shard, even after a slot migration.
     Database database;
     TenantId tenant = kNoTenant;
     std::size_t reply_bytes = 0;
@@ -41,8 +42,8 @@ class WakeupReceipts final : private ReplySink {
 
   Sender sender_;
   std::unique_ptr<Timer> timer_;
-  std::map<std::pair<std::uint64_t, std::uint16_t>, Receipt> receipts_;  // by session and shard
-  std::size_t reply_bytes_ = 0;                                          // of all these
+  std::map<std::pair<std::uint64_t, std::uint16_t>, Receipt> receipts_;  // Keyed by session and shard.
+  std::size_t reply_bytes_ = 0;                                          // The sum over `receipts_`.
 };
 
 }  // namespace ringhold

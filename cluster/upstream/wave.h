@@ -1,5 +1,6 @@
-// Wave: a summary of what a client has in flight while its held commands are being sent. It spares Order a
-// search for each of them. Lives on the stack of its ClientPipeline.
+// A wave is one pass in which a client's held commands are sent. Wave summarises what the client has in
+// flight during that pass, so that Order need not search all requests for each command. It lives on the stack
+// of its ClientPipeline.
 #pragma once
 
 #include <algorithm>
@@ -11,7 +12,8 @@
 
 namespace ringhold {
 
-// Slots of different databases may share a bit, which at worst keeps a read or holds a write needlessly.
+// A set of slots. Slots of different databases may share a bit. At worst, that keeps a read's reply or holds
+// a write unnecessarily.
 class SlotMask {
  public:
   void add(SlotSpan slots) {
@@ -31,7 +33,8 @@ class SlotMask {
   bool has_any_ = false;
 };
 
-// The unit (common/base/slot.h) of all keys of a request, or none if it may have several. Not for runs.
+// Returns the unit (common/base/slot.h) that contains all keys of the request, or nullopt if there may be
+// several. Must not be called for a run.
 inline std::optional<std::uint32_t> only_unit_of(const UpstreamRequest& request) {
   if (request.row->routing == Routing::kScatter) return std::nullopt;
   if (request.context.database.is_whole()) return unit_of(request.context.database);
@@ -39,7 +42,7 @@ inline std::optional<std::uint32_t> only_unit_of(const UpstreamRequest& request)
   return unit_of(request.target.slot);
 }
 
-// The units of some requests.
+// The set of units that some requests use.
 class UnitSet {
  public:
   bool empty() const { return has_unit_.empty(); }
@@ -60,8 +63,8 @@ class UnitSet {
   std::vector<bool> has_unit_;
 };
 
-// The unanswered writes that a push waits for. A push keeps its order with the writes of its own unit anyway,
-// so it is enough to know the oldest write, and the oldest one outside that write's unit.
+// The unanswered writes that a push waits for. A push stays in order with the writes of its own unit anyway.
+// So it is enough to know the oldest write, and the oldest write outside that write's unit.
 class AwaitedWrites {
  public:
   void add(const UpstreamRequest& request) {
@@ -85,22 +88,22 @@ class AwaitedWrites {
   }
 
   std::uint64_t oldest_ = UINT64_MAX;
-  std::optional<std::uint32_t> unit_;  // of the oldest write
+  std::optional<std::uint32_t> unit_;  // The unit of the oldest write.
   std::uint64_t oldest_elsewhere_ = UINT64_MAX;
 };
 
 struct Wave {
-  std::uint64_t oldest_write = UINT64_MAX;  // the order of the oldest unanswered write
-  AwaitedWrites awaited_writes;             // empty unless the wave has a push
-  UnitSet units_aside;                      // of the pushes that were set aside, and the commands behind them
+  std::uint64_t oldest_write = UINT64_MAX;  // The order of the oldest unanswered write.
+  AwaitedWrites awaited_writes;             // Empty unless the wave has a push.
+  UnitSet units_aside;  // The units of the pushes that were set aside, and of the commands behind them.
   SlotMask unkept_reads;
   SlotMask chained_slots;
-  std::vector<std::pair<const ShardUpstream*, Stamp>>
-      chain_ends;                             // the last stamp of the chain at each shard
-  std::optional<std::uint64_t> last_chained;  // the order of the chain's last command
+  // The last stamp of the chain at each shard.
+  std::vector<std::pair<const ShardUpstream*, Stamp>> chain_ends;
+  std::optional<std::uint64_t> last_chained;  // The order of the chain's last command.
   std::size_t chained = 0;
   std::size_t kept_reads = 0;
-  bool has_sent_keys = false;  // and not only messages
+  bool has_sent_keys = false;  // True if the wave has sent anything other than messages.
   bool has_push = false;
   bool has_message_aside = false;
   bool has_ended = false;
