@@ -19,7 +19,8 @@ bool has_lapsed(const ArchiveAck& claim, UnixMs now) {
 void ArchiveClaims::apply(const ArchiveAck& ack) {
   const bool is_forced = ack.kind == ArchiveAck::Kind::kRelease && ack.token == 0;
   if (ack.kind != ArchiveAck::Kind::kClaim && !is_forced && !has(ack.archive, ack.token)) return;
-  // Not the highest of all: one wrong clock would hide for ever that backups have stopped.
+  // Discard a stored time that is in the future. Otherwise one wrong clock would hide for ever that backups
+  // have stopped.
   if (ack.backup_at != 0)
     backup_at_ = backup_at_ > ack.time ? ack.backup_at : std::max(backup_at_, ack.backup_at);
   claims_.erase(ack.archive);

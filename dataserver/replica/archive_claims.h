@@ -1,5 +1,5 @@
-// ArchiveClaims: which archives need a shard's log, and from where. A part of the shard's state, so all
-// replicas keep the same entries, and the next leader knows what the last one knew.
+// ArchiveClaims records which archives need a shard's log, and from which entry on. The claims are part of
+// the replicated state, so all replicas keep the same entries, and a new leader knows the claims, too.
 #pragma once
 
 #include <cstdint>
@@ -14,27 +14,27 @@ namespace ringhold {
 class ArchiveClaims {
  public:
   void apply(const ArchiveAck& ack);
-  // Whether the archive is that token's.
+  // Returns true if `token` holds the claim for the archive.
   bool has(const Id128& archive, std::uint64_t token) const;
-  // The last entry that all archives have which are not silent for too long at `now`; nullopt if there is
-  // none.
+  // Returns the last log index that all archives have stored. Archives that have been silent for too long at
+  // `now` are ignored. Returns nullopt if no archive remains.
   std::optional<std::uint64_t> stored_by_all(UnixMs now) const;
-  // The same for those that follow the log.
+  // Like stored_by_all(), but considers only continuous backups.
   std::optional<std::uint64_t> stored_by_followers(UnixMs now) const;
-  // Whether an archive is meant to get every write.
+  // Returns true if a continuous backup has a claim.
   bool is_followed() const;
-  // The newest moment that some archive can restore; 0 if there has been no backup.
+  // Returns the latest point in time that some archive can restore, or 0 if there has been no backup.
   UnixMs backup_at() const { return backup_at_; }
 
-  // The last acknowledgement of each archive.
+  // Returns the last acknowledgement of each archive.
   const std::map<Id128, ArchiveAck>& all() const { return claims_; }
 
   bool empty() const { return claims_.empty() && backup_at_ == 0; }
   void write(WireWriter& out) const;
-  bool read(WireReader& in);  // in place of what is there
+  bool read(WireReader& in);  // Replaces the current claims.
 
  private:
-  std::map<Id128, ArchiveAck> claims_;  // the last one of each archive
+  std::map<Id128, ArchiveAck> claims_;
   UnixMs backup_at_ = 0;
 };
 

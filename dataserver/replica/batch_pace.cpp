@@ -20,7 +20,8 @@ bool BatchPace::may_overlap(std::size_t in_flight, MonoTime::duration age) const
   constexpr auto kMost = static_cast<int>(limits::kBatchesInFlightMax);
   const auto quickest = std::min(quickest_, quickest_before_);
   if (quickest < limits::kSlowCommitTime || quickest == MonoTime::duration::max()) return false;
-  // The second half is spread over a commit's time, so that a burst does not use up all of them.
+  // Half of the allowed batches may start at once. The other half is spread over the duration of a commit, so
+  // that a burst does not use them all up.
   return in_flight < kMost / 2 || (in_flight < kMost && age >= quickest / (kMost / 2));
 }
 

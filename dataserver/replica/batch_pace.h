@@ -1,8 +1,8 @@
-// BatchPace: decides whether a leader proposes the next batch while earlier ones are not committed yet.
+// BatchPace decides whether a leader proposes the next batch while earlier batches are not committed yet.
 //
-// A batch costs each replica a message and a sync, however small it is. Where a commit is quick, waiting for
-// it loses little time and saves much CPU. Where even the quickest commits are slow, the time goes to disks
-// or to the network, and batches overlap. Pure.
+// Every batch costs each replica a message and a disk sync, however small the batch is. If commits are fast,
+// waiting for the previous commit loses little time and saves much CPU. If even the fastest commits are slow,
+// the time is spent in the disks or the network, so batches should overlap. The class does no I/O.
 #pragma once
 
 #include <chrono>
@@ -15,11 +15,12 @@ namespace ringhold {
 class BatchPace {
  public:
   void record_commit(MonoTime proposed_at, MonoTime now);
-  // `in_flight` batches are not applied yet, and the last of them was proposed `age` ago.
+  // Returns true if another batch may be proposed. `in_flight` batches have not been applied yet, and the
+  // newest of them was proposed `age` ago.
   bool may_overlap(std::size_t in_flight, MonoTime::duration age) const;
 
  private:
-  // The quickest commit of the present period, and of the one before.
+  // The fastest commit of the current period, and the fastest commit of the previous period.
   MonoTime::duration quickest_ = MonoTime::duration::max();
   MonoTime::duration quickest_before_ = MonoTime::duration::max();
   MonoTime period_ends_{};

@@ -9,7 +9,8 @@ namespace ringhold {
 
 namespace {
 
-// A stream's reader copies all groups, consumers and producers, and keeps destroyed groups from being freed.
+// Returns true if it is cheap enough to create a reader for the value in every batch. The reader of a stream
+// copies all groups, consumers and producers, and keeps destroyed groups from being freed.
 bool suits_a_reader_per_batch(const Entry& entry) {
   constexpr std::size_t kNamesMax = 256;
   if (entry.type() != ValueType::kStream) return true;
@@ -46,7 +47,7 @@ void BatchUndo::before_change(const HashedKey& key) {
   held_ += kNodeBytes + key.bytes.size();
   const Entry* entry = store_.peek(key);
   const bool is_table = entry != nullptr && entry->payload() == Payload::kTable;
-  // The reader of a list or a stream notes each chunk. Other readers cost nothing until the value changes.
+  // The reader of a list or a stream records each chunk. Other readers cost nothing until the value changes.
   const bool is_free = entry == nullptr ||
                        (is_table && entry->type() != ValueType::kList && entry->type() != ValueType::kStream);
   is_complete_ = is_free ? has_room(0) : has_room(entry->bytes()) && suits_a_reader_per_batch(*entry);
@@ -61,7 +62,7 @@ void BatchUndo::before_change(const HashedKey& key) {
   }
 }
 
-// Readers are not destroyed in the middle of a command, which may still use what they keep.
+// Give up only between commands, because a running command may still use memory that a reader keeps alive.
 void BatchUndo::after(const CommandRow& row) {
   const bool is_of_load = row.routing == Routing::kShard && row.id != CommandId::kTransactStep;
   if (!is_complete_ || !has_room(0) || is_of_load) end();
@@ -77,7 +78,7 @@ bool BatchUndo::roll_back() {
   store_.stop_observing(*this);
   store_.keep_due_after(log_time_);
   state_.locks().roll_back();
-  // For clients, nothing has happened.
+  // A rollback sends no keyspace notifications, because clients have never seen the changes.
   KeyEventQueue* events = store_.event_queue();
   store_.set_event_queue(nullptr);
   for (const auto& [name, before] : keys_) restore(name, before);
@@ -120,7 +121,8 @@ void BatchUndo::end() {
   }
   const bool had_keys = !keys_.empty();
   keys_.clear();
-  // Deleted values that only these readers kept count as the store's again, and later writes free them.
+  // Hand the deleted values that only the readers kept alive back to the store, so that later writes free
+  // them.
   if (had_keys) store_.free_slice(0);
   held_ = 0;
 }

@@ -1,11 +1,13 @@
-// BatchUndo: sets aside what a batch that runs ahead of the log changes in a ShardState, so that the leader
-// can take it back without reading its disk: when it is deposed, or a script is ended.
+// BatchUndo saves the parts of a ShardState that a batch changes when the leader executes the batch before
+// its commit ("runs ahead"). The leader can then roll the batch back without reading its disk, if it loses
+// the leadership or a script is aborted.
 //
-// A small value is copied before its first change; a large one gets a slow reader, as in a backup. Keys that
-// expire meanwhile are set aside too, because the log's time goes back. It gives up at a flush, at a change
-// of functions or of a load, and at limits::kUndoBytesMax.
+// A small value is copied before its first change. A large value gets a slow reader, as in a backup. Keys
+// that expire during the batch are saved, too, because a rollback also sets the log's time back. A rollback
+// becomes impossible after a flush, a change of functions or a step of a load, and when the saved data
+// exceeds limits::kUndoBytesMax.
 //
-// Owned by the ReplicatedStore.
+// The ReplicatedStore owns the only instance.
 #pragma once
 
 #include <cstdint>
@@ -24,22 +26,23 @@ class BatchUndo final : private KeyObserver {
   BatchUndo(const BatchUndo&) = delete;
   BatchUndo& operator=(const BatchUndo&) = delete;
 
-  // The state is that of the log, at that time.
+  // Starts saving changes. The state must be exactly the result of the log, whose time is `log_time`.
   void begin(UnixMs log_time);
   UnixMs log_time() const { return log_time_; }
-  // Call it after each command of the batch.
+  // Must be called after each command of the batch.
   void after(const CommandRow& row);
-  // Whether all that has changed was set aside.
+  // Returns true if everything that has changed was saved.
   bool can_roll_back() const;
-  // Returns to the state at begin(), and ends. False, with nothing changed, unless can_roll_back().
+  // Restores the state as it was at begin(), and calls end(). If can_roll_back() is false, changes nothing
+  // and returns false.
   bool roll_back();
-  // Frees what was set aside.
+  // Stops saving changes, and frees the saved data.
   void end();
 
  private:
-  // A key as it was. It was absent if it has neither a copy nor a reader.
+  // The previous state of a key. If there is neither a copy nor a reader, the key did not exist.
   struct Before {
-    Entry* copy = nullptr;  // in heap_
+    Entry* copy = nullptr;  // Allocated in `heap_`.
     std::unique_ptr<ItemReader> reader;
     ItemForm form;
     UnixMs deadline = kNoDeadline;
@@ -55,7 +58,7 @@ class BatchUndo final : private KeyObserver {
   ShardState& state_;
   Store& store_;
   CountedHeap heap_{store_.options().small_blocks};
-  std::size_t held_ = 0;  // by keys_ and its readers
+  std::size_t held_ = 0;  // The bytes that `keys_` and its readers hold.
   std::map<NamedKey, Before> keys_;
   UnixMs log_time_ = 0;
   std::uint64_t functions_version_ = 0;

@@ -13,14 +13,15 @@ namespace ringhold {
 
 namespace {
 
-// These are part of the replicated state, and never change.
+// These constants are part of the replicated state, so do not change them.
 constexpr std::uint8_t kOrderMark = 3;
 constexpr std::uint64_t kMarkSessionOffset = 0x51ed270b9f3c8d47;
 
 using KeysBySlot = std::map<std::uint64_t, std::string_view>;
 
-// An outcome that the leader logs for a write names one of the write's slots. So if the write was not
-// overtaken at the leader, its outcome is not at the other replicas.
+// Returns the slots of a write, each with one of its keys. If the leader logs an outcome instead of the
+// write, the outcome names one of these slots. So if the write was not overtaken at the leader, its outcome
+// is not overtaken at the followers.
 KeysBySlot slots_to_mark(const CommandRow& row, Envelope::Args args, Database database) {
   KeysBySlot slots;
   std::vector<std::uint32_t> positions;
@@ -70,7 +71,7 @@ bool is_overtaken(const ReplyRecords& records, const BatchCommand& write, const 
   if (marks.empty()) return false;
   const KeysBySlot slots = slots_to_mark(row, args, write.database);
   for (const std::string_view mark : marks) {
-    // A database that is closed for a load has left its error in place of the mark.
+    // If the database was closed for a load, an error reply was recorded instead of the mark.
     WireReader in(mark);
     if (in.u8() != kOrderMark) continue;
     while (in.ok() && in.left() > 0) {

@@ -1,10 +1,11 @@
-// Keeps a write with a client's own stamp (CLIENT STAMP) from taking effect after a later write of its
-// session to the same slot. The first attempt may have been refused anywhere, even by a proxy, and the client
-// repeats it if its connection breaks before that reply arrives.
+// Prevents a write with a client's own stamp (CLIENT STAMP) from taking effect after a later write of the
+// same session to the same slot. This could happen if the first attempt is refused, even by a proxy, and the
+// connection breaks before the refusal arrives, so that the client repeats the write.
 //
-// So a write that follows unacknowledged ones leaves marks with its slots. The leader logs each mark as the
-// reply of a derived stamp, like the records of shared_stamps.h, so marks expire, move and stand in snapshots
-// as replies do. A mark is small enough that every replica keeps it. From kLevelOfOrderedStamps on.
+// A write that follows unacknowledged writes therefore leaves marks that list its slots. The leader logs each
+// mark as the reply to a derived stamp, like the records of shared_stamps.h. So marks expire, migrate and are
+// saved in snapshots just as replies are. A mark is small enough that every replica keeps it. Marks exist
+// from kLevelOfOrderedStamps on, and have this format:
 //
 //   mark   u8 3 | varint slot ...
 #pragma once
@@ -24,18 +25,19 @@ inline constexpr std::string_view kOvertaken =
 
 struct OrderMark {
   Stamp stamp;
-  std::string_view key;  // a key of the write in the first of the slots
+  std::string_view key;  // A key of the write that is in the mark's first slot.
   std::string bytes;
 };
 
-// The stamp of the write's mark that begins with slot 0.
+// Returns the stamp under which a mark of the write is recorded if the mark begins with slot 0.
 Stamp first_mark_of(const Stamp& stamp);
 
-// The marks that an executed write leaves.
+// Returns the marks that must be logged after the write has been executed.
 std::vector<OrderMark> marks_of(const BatchCommand& write, const CommandRow& row,
                                 std::span<const std::string_view> args);
 
-// Whether the write is new, and a later one has marked one of its slots.
+// Returns true if the write has not been executed yet, and a later write of its session has marked one of its
+// slots.
 bool is_overtaken(const ReplyRecords& records, const BatchCommand& write, const CommandRow& row,
                   std::span<const std::string_view> args);
 

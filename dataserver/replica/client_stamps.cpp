@@ -10,8 +10,8 @@ namespace ringhold {
 
 namespace {
 
-// Parts of limits::kReplyRecordsBytesMax, which all such sessions may keep together. One session may keep a
-// quarter. Once half is taken, the rest is for sessions that keep no more than a 1,024th.
+// These are divisors of limits::kReplyRecordsBytesMax, which all client sessions share. One session may keep
+// a quarter. Once half is in use, only sessions that keep less than 1/1,024 are accepted.
 constexpr std::size_t kOneSessionShare = 4;
 constexpr std::size_t kCrowdedShare = 2;
 constexpr std::size_t kModestSessionShare = 1024;
@@ -37,7 +37,7 @@ std::string_view why_stamp_is_refused(const ReplyRecords& records, const Stamp& 
   return {};
 }
 
-// A session that has acknowledged all earlier commands has no others in flight.
+// If a session has acknowledged all its earlier commands, it has no other commands in flight.
 bool may_stamp_be_refused(const ReplyRecords& records, const Stamp& stamp) {
   return stamp.sequence > stamp.acknowledged_below ||
          records.room_bytes(SessionKind::kClient) >= limits::kReplyRecordsBytesMax / kOneSessionShare;

@@ -1,8 +1,8 @@
-// Decides when a command with a client's own stamp (CLIENT STAMP) is refused, because too many replies are
-// not acknowledged. A session that keeps little is refused last; a retry never.
+// Decides when a command with a client's own stamp (CLIENT STAMP) is refused because too many kept replies
+// are unacknowledged. Sessions that keep few replies are refused last, and a retry is never refused.
 //
-// Replicas may keep replies of different sizes, so only a leader decides this. It does so while it runs the
-// command's batch ahead of the log, where the replies of all earlier commands are known.
+// Replicas may keep replies of different sizes, so only the leader decides. The leader does so while it
+// executes the command's batch before the commit, when the replies of all earlier commands are known.
 #pragma once
 
 #include <string_view>
@@ -12,10 +12,11 @@
 
 namespace ringhold {
 
-// The error, without RESP's framing; empty if the command may be executed at log time `now`.
+// Returns the error text, without RESP framing, or an empty string if the command may be executed at log time
+// `now`.
 std::string_view why_stamp_is_refused(const ReplyRecords& records, const Stamp& stamp, UnixMs now);
 
-// Whether the command might be refused when the commands in front of it have been executed.
+// Returns true if the command might be refused once the commands before it have been executed.
 bool may_stamp_be_refused(const ReplyRecords& records, const Stamp& stamp);
 
 }  // namespace ringhold

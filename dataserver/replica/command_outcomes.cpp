@@ -51,7 +51,7 @@ void CommandOutcomes::report() {
     }
     if (life.expired()) return;
   }
-  // The memory serves the next ones: new memory costs more than all else that is done here.
+  // Keep the buffers for the next round, because allocating them costs more than everything else here.
   reporting_.clear();
   if (reporting_.capacity() > kEndsKept) reporting_ = std::vector<End>();
   texts.clear();

@@ -1,5 +1,5 @@
-// CommandOutcomes: follows the commands that a leader has accepted until they end, and reports each end to
-// its client, in a later callback. Owned by the Replica.
+// CommandOutcomes tracks the commands that a leader has accepted until they end, and reports each outcome to
+// the command's client in a later callback. The Replica owns the only instance.
 #pragma once
 
 #include <cstdint>
@@ -22,49 +22,66 @@ namespace ringhold {
 
 // The outcome of a command.
 enum class CommandEnd : std::uint8_t {
-  kDone,         // executed, now or when it was first sent; `text` is the reply
-  kTooLate,      // not executed now: its deadline had passed
-  kMoved,        // not executed: another replica leads; `text` is the command's arguments, encoded
-  kGivenUp,      // not executed, and never will be; `text` is why
-  kUnknown,      // unknown whether it was executed; `text` is why
-  kChainBroken,  // never executed: see ReplyStatus
+  // The command was executed, now or when it was first sent. `text` is the reply.
+  kDone,
+  // The command was not executed now, because its deadline had passed.
+  kTooLate,
+  // The command was not executed, because another replica is the leader. `text` is its encoded arguments.
+  kMoved,
+  // The command was not executed, and never will be. `text` is the reason.
+  kGivenUp,
+  // It is unknown whether the command was executed. `text` is the reason.
+  kUnknown,
+  // The command was never executed. See ReplyStatus::kChainBroken.
+  kChainBroken,
 };
 
 class ReplicaClient {
  public:
   virtual ~ReplicaClient() = default;
-  // `text` is valid during the call only. `stamp` is the command's, for kMoved.
+  // Called when a command has ended. `text` is valid only during the call. For kMoved, `stamp` is the
+  // command's stamp.
   virtual void on_end(std::uint64_t tag, CommandEnd end, std::string_view text, const Stamp& stamp) = 0;
-  // Some command in the queue would enter the log after its deadline. So each command that is still in front
-  // of the log is offered back, in their order. One that is recalled ends with kTooLate.
+  // When a queued command would enter the log after its deadline, this function is called in order for every
+  // command that has not entered the log yet. If it returns true, the command is withdrawn and ends with
+  // kTooLate.
   virtual bool recall(std::uint64_t /*tag*/, bool /*is_late*/) { return false; }
-  // The leader has executed the command ahead of its log, so its keys show the effect before on_end().
+  // Called when the leader has executed the command before its commit. The leader's keys then show the effect
+  // before on_end() is called.
   virtual void on_ran_ahead(std::uint64_t /*tag*/, std::string_view /*reply*/) {}
 };
 
 struct ReplicaCommand {
   BatchCommand command;
-  std::uint64_t sender = 0;         // the client: commands of one sender on one slot keep their order
-  std::optional<Slot> slot;         // nullopt: several slots, by the command's keys
-  bool is_followed = true;          // later reads by this sender of this slot must see it
-  bool runs_ahead = false;          // the leader decides its outcome: a script, a chain, or a refusal
-  Growth growth = {};               // needed only if memory has a bound
-  std::uint64_t noloop_client = 0;  // see Call
+  // Identifies the client. The commands of one sender on one slot keep their order.
+  std::uint64_t sender = 0;
+  // The slot of the command's keys. If it is nullopt, the slots are computed from the arguments.
+  std::optional<Slot> slot;
+  // True if the sender's later reads of these slots must see the effect of the command.
+  bool is_followed = true;
+  // True if the leader must execute the command before its commit to decide the outcome, as for a script, a
+  // chain or a possible refusal.
+  bool runs_ahead = false;
+  // How the command may grow the store. It is needed only if memory is limited.
+  Growth growth = {};
+  // See Call::noloop_client.
+  std::uint64_t noloop_client = 0;
 };
 
 // A command that has been accepted, without its arguments.
 struct PendingCommand {
-  ReplicaClient* client = nullptr;  // null: it is gone, or has been answered
+  ReplicaClient* client = nullptr;  // Null if the client is gone or has been answered.
   std::uint64_t tag = 0;
   MonoTime since{};
   std::uint64_t sender = 0;
-  std::optional<TouchedSlots> counted;  // in CommandOutcomes::writes()
+  // The slots under which the command is counted in CommandOutcomes::writes(), if it is counted.
+  std::optional<TouchedSlots> counted;
   std::uint64_t noloop_client = 0;
 };
 
 class CommandOutcomes {
  public:
-  // These two are called before and after each round of callbacks to clients.
+  // These functions are called before and after each round of callbacks to clients.
   struct Rounds {
     std::function<void()> before;
     std::function<void()> after;
@@ -80,14 +97,14 @@ class CommandOutcomes {
     }
     return pending;
   }
-  // Only the first end of a command is reported. `text` is copied.
+  // Ends a command, and copies `text`. If a command is ended twice, only the first outcome is reported.
   void end(PendingCommand& pending, CommandEnd end, std::string_view text, const Stamp& stamp = {});
-  // Drops the client's outcomes that are not reported yet.
+  // Drops the client's outcomes that have not been reported yet.
   void forget(const ReplicaClient& client);
 
-  // The slots of the commands that have begun and not ended.
+  // Returns the slots of the commands that have begun and not ended.
   const SlotWrites& writes() const { return writes_; }
-  // The memory of the outcomes that are not reported yet.
+  // Returns the memory of the outcomes that have not been reported yet.
   std::size_t held_bytes() const { return texts_.size() + large_bytes_; }
 
  private:
@@ -95,7 +112,7 @@ class CommandOutcomes {
     ReplicaClient* client = nullptr;
     std::uint64_t tag = 0;
     CommandEnd end = CommandEnd::kDone;
-    std::size_t text_at = 0;  // in texts_, unless it is large
+    std::size_t text_at = 0;  // The offset in `texts_`. Not used for a large text.
     std::size_t text_bytes = 0;
   };
 
@@ -104,13 +121,15 @@ class CommandOutcomes {
   World world_;
   Rounds rounds_;
   SlotWrites writes_;
-  std::vector<End> ends_;  // outcomes to be reported
+  std::vector<End> ends_;  // The outcomes that have not been reported yet.
   std::vector<End> reporting_;
   ByteBuffer texts_;
-  // Each is freed once it is reported, and fits where the elements were that its command has taken out.
+  // Large texts have their own allocations. Each can then reuse the memory of the elements that its command
+  // has removed, and is freed as soon as it has been reported.
   std::deque<std::string> large_texts_;
   std::size_t large_bytes_ = 0;
-  std::deque<Stamp> moved_;  // stamps of the commands in ends_ and reporting_ that have moved, in their order
+  // The stamps of the kMoved outcomes in `reporting_` and `ends_`, in the same order.
+  std::deque<Stamp> moved_;
   bool reports_soon_ = false;
   Guard guard_;
 };

@@ -29,7 +29,7 @@ std::uint64_t digest_mix(std::uint64_t digest, std::uint64_t number) {
   return bits ^ (bits >> 31U);
 }
 
-// Of a long text: both ends, and a piece that `seed` chooses.
+// For a long text, only both ends and one piece that `seed` selects are hashed.
 std::uint64_t digest_of_text(std::string_view text, std::uint64_t seed) {
   constexpr std::size_t kPiece = limits::kDigestEndBytes;
   if (text.size() <= 3 * kPiece) return checksum(text, seed);
@@ -59,14 +59,15 @@ std::uint64_t digest_of_stream(const StreamValue& stream, std::uint64_t seed) {
   return digest;
 }
 
-// `count`: as clients count. Only the items of a list have an order that all encodings share.
+// `count` is the number of elements as clients see it. The digest ignores the order of the items, except in a
+// list, because the order of other types depends on the encoding.
 std::uint64_t digest_of_items(const Entry& entry, std::size_t count, std::uint64_t seed, UnixMs now = 0) {
   const std::uint64_t digest = digest_mix(seed, count);
   if (count == 0 || count > limits::kDigestItemsMax || digest % count >= limits::kDigestItemsAlways)
     return digest;
   struct {
     std::uint64_t sum = 0;
-    std::uint64_t before = 0;  // the digest of the item before
+    std::uint64_t before = 0;  // The digest of the previous item.
     std::size_t place = 0;
   } seen;
   const ValueType type = entry.type();
@@ -75,7 +76,7 @@ std::uint64_t digest_of_items(const Entry& entry, std::size_t count, std::uint64
       [&seen, type, seed](std::string_view item) {
         const bool is_second = type_row(type).has_pairs && seen.place % 2 == 1;
         const ScoreItem zero = score_item(0);
-        // The two zeros are one score.
+        // The scores 0 and -0 are equal.
         if (is_second && type == ValueType::kZset && item == score_item(-0.0).view()) item = zero.view();
         seen.before = digest_of_text(item, is_second || type == ValueType::kList ? seen.before ^ seed : seed);
         seen.sum += seen.before;
@@ -130,8 +131,8 @@ class BatchDigest {
       add_keys(find_command(args).row, args, command.database);
   }
 
-  // The first key from a random place in a random slot. In time, this finds differences that no write
-  // touches.
+  // Adds the first key after a random position in a random slot. Over time, this finds differences in keys
+  // that no write touches.
   void add_other_key() {
     const std::uint32_t slots = end_slot({store_.tenants().databases_in_use()});
     const auto slot = static_cast<std::uint32_t>(digest_mix(seed_, 1) % slots);
@@ -173,7 +174,8 @@ class BatchDigest {
 std::uint64_t digest_after_batch(std::string_view payload, const Store& store, UnixMs now, UnixMs before) {
   BatchReader batch(payload);
   BatchDigest digest(store, now, batch.head().seed);
-  // The last commands up to a random byte of the batch, or its first ones.
+  // Sample the last commands before a random byte of the batch, or the first commands if that byte comes
+  // early.
   const char* const end = payload.data() + batch.head().seed % payload.size();
   std::array<BatchCommand, limits::kDigestCommandsMax> sample;
   const std::size_t pause_ms = std::min(static_cast<std::size_t>(now - before), sample.size());

@@ -1,12 +1,13 @@
-// The digest by which replicas compare what applying a batch has done (cluster/raft_io/consistency_check.h).
+// Computes the digest by which replicas compare the effect of applying a batch
+// (cluster/raft_io/consistency_check.h).
 //
-// It is a function of the entry and of the keys as clients can see them afterwards, and is computed when the
-// whole batch has been applied. So it does not matter how a replica got there (by running a script, or by its
-// writes), which replies it built, how it encodes values, or which expired keys it still holds.
+// The digest depends only on the entry and on the keys as clients see them after the whole batch. So it does
+// not matter whether a replica has run a script or applied the script's writes, which replies it has built,
+// how it encodes values, or which expired keys it still holds.
 //
-// It covers a sample, which the entry's seed chooses, within the bounds in limits.h: the keys that the batch
-// writes, one other key, and the number of keys without a deadline. What it covers is part of the protocol
-// between replicas: a change needs a level.
+// The digest covers a sample that the entry's seed selects, within the bounds in limits.h: keys that the
+// batch writes, one other key, and the number of keys without an expiry. The choice of the sample is part of
+// the protocol between replicas, so changing it needs a new level.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +17,8 @@
 
 namespace ringhold {
 
-// `payload`: of PayloadKind::kCommands. `now`: the log's time. `before`: its time at the batch before.
+// `payload` must be of PayloadKind::kCommands. `now` is the log's time after this batch, and `before` is its
+// time after the previous batch.
 std::uint64_t digest_after_batch(std::string_view payload, const Store& store, UnixMs now, UnixMs before);
 
 }  // namespace ringhold

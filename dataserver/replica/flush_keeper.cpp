@@ -11,10 +11,11 @@ namespace ringhold {
 
 namespace {
 
-// An undo reads each shard twice, and the other shards in between.
+// Files are protected for this long after a read, because an undo reads each shard twice, and reads the other
+// shards in between.
 constexpr std::chrono::minutes kFlushReadTime{15};
 constexpr std::chrono::seconds kFlushLookInterval{1};
-// A stalled log is tried again after a second, and shows only then whether the room was enough.
+// A stalled log write is retried after a second. Only then is it known whether enough space was freed.
 constexpr std::chrono::milliseconds kFullDiskPause{1500};
 
 std::uint64_t keys_of(const FlushRecord& flush) {
@@ -33,7 +34,8 @@ bool is_wholly_undone(const FlushRecord& flush) {
 FlushKeeper::FlushKeeper(Clock& clock, raft_io::Driver& driver, DiskGauge disk)
     : clock_(clock), driver_(driver), kept_(driver.kept()), disk_(std::move(disk)) {}
 
-// Decodes the notes of the points found at the start. An unreadable note gets the time 0, so it expires.
+// Decodes the notes of the points that were found at startup. An unreadable note gets the time 0, so it
+// expires.
 void FlushKeeper::read_notes() {
   const std::vector<raft_io::KeptPoint>& points = kept_.list().points;
   while (flushes_.size() < points.size())
@@ -45,8 +47,8 @@ void FlushKeeper::add(raft::Position entry, std::uint32_t number, FlushRecord fl
   read_notes();
   flush.is_unusual = is_unusual(flush, flushes_);
   const bool has_keys = flush.has_content();
-  // A shard that is empty now would take a snapshot at once, and `backup --no-snapshot` would not find the
-  // flush.
+  // An emptied shard would take a snapshot immediately and drop its log, and `backup --no-snapshot` would
+  // then not find the flush.
   if (has_keys) driver_.postpone_snapshot();
   if (!kept_.add(entry, number, encode_flush_record(flush), has_keys)) return;
   flushes_.push_back(std::move(flush));
@@ -57,7 +59,8 @@ void FlushKeeper::add(raft::Position entry, std::uint32_t number, FlushRecord fl
   if (flushes_.size() >= 2 * limits::kKeptFlushesMax) forget_surplus();
 }
 
-// A start applies marks again, while the list already has the flushes of later entries.
+// A restart applies old marks again, when the list already has the flushes of later entries. Those flushes
+// must not be marked.
 void FlushKeeper::mark(raft::Position entry, const FlushMark& mark) {
   read_notes();
   const std::vector<raft_io::KeptPoint>& points = kept_.list().points;
@@ -114,7 +117,8 @@ void FlushKeeper::forget_expired(UnixMs now) {
   forget(goes);
 }
 
-// The last one stays: it tells a start which flushes of the log are known.
+// Forgets the least valuable flushes beyond the limit. The newest flush always stays, because it tells a
+// restart which flushes in the log are already known.
 void FlushKeeper::forget_surplus() {
   const std::vector<FlushRank> ranks = rank_flushes(flushes_);
   std::vector<std::size_t> order(flushes_.size() - 1);
@@ -145,7 +149,7 @@ void FlushKeeper::make_room() {
 
   const std::vector<FlushRank> ranks = rank_flushes(flushes_);
   std::vector<FlushFiles> files;
-  std::vector<std::vector<std::size_t>> members;  // of each of `files`
+  std::vector<std::vector<std::size_t>> members;  // For each element of `files`, the indexes of its flushes.
   bool has_shared = false;
   for (std::size_t at = 0; at < points.size(); ++at) {
     const raft_io::KeptPoint& point = points[at];

@@ -1,7 +1,7 @@
-// FlushKeeper: decides for how long a replica keeps the files that undo each flush (--keep-flushed). Each
-// replica decides for itself, by its own disk: nothing of this is replicated.
+// FlushKeeper decides how long a replica keeps the files from which each flush can be undone
+// (--keep-flushed). Each replica decides by the space on its own disk, so these decisions are not replicated.
 //
-// Owned by the Replica, on its loop.
+// The Replica owns the only instance, which runs on the server's loop.
 #pragma once
 
 #include <chrono>
@@ -22,16 +22,17 @@ class FlushKeeper {
  public:
   using DiskGauge = std::function<std::optional<DiskSpace>()>;
 
-  // `disk` may be empty.
+  // `disk` measures the free disk space, and may be empty.
   FlushKeeper(Clock& clock, raft_io::Driver& driver, DiskGauge disk);
 
-  // For a flush in the entry that is being applied.
+  // Records a flush in the entry that is being applied.
   void add(raft::Position entry, std::uint32_t number, FlushRecord flush);
-  // For a mark in the entry that is being applied, after its flushes.
+  // Applies a mark in the entry that is being applied. Must be called after add() for the entry's flushes.
   void mark(raft::Position entry, const FlushMark& mark);
-  // Call it every limits::kHousekeepingInterval, with the log time that an entry would get.
+  // Must be called every limits::kHousekeepingInterval. `now` is the log time that a new entry would get.
   void tick(UnixMs now);
-  // Call it when a kept file is read: for a while, only a disk that is short takes files away.
+  // Must be called when a kept file is read. For a while afterwards, files are deleted only if disk space is
+  // short.
   void on_read();
   FlushFigures figures() const { return figures_; }
 
@@ -50,10 +51,11 @@ class FlushKeeper {
   raft_io::Driver& driver_;
   raft_io::KeptHistory& kept_;
   DiskGauge disk_;
-  std::vector<FlushRecord> flushes_;  // one for each point of kept_
+  std::vector<FlushRecord> flushes_;  // Has one element for each point of `kept_`.
   FlushFigures figures_;
   MonoTime read_until_{};
-  MonoTime next_look_{};  // at the ranks, while the disk is not short
+  // When the files are next compared with their limits, unless disk space is short.
+  MonoTime next_look_{};
   MonoTime next_give_up_{};
 };
 

@@ -10,7 +10,7 @@ namespace ringhold {
 
 bool is_unusual(const FlushRecord& flush, std::span<const FlushRecord> earlier) {
   bool has_like = false;
-  DatabaseSet larger;  // in which it is much larger than all so far
+  DatabaseSet larger;  // The databases in which this flush is much larger than all flushes examined so far.
   for (const auto& [database, keys] : flush.keys) larger.add(database);
   for (auto one = earlier.rbegin(); one != earlier.rend() && (!has_like || larger.any()); ++one) {
     if (flush.time - one->time > limits::kUsualFlushTime.count()) break;
@@ -60,7 +60,7 @@ std::vector<std::size_t> choose_given_up(std::span<const FlushFiles> files,
                                          const std::optional<DiskSpace>& disk, bool is_full) {
   std::vector<std::size_t> order(files.size());
   std::iota(order.begin(), order.end(), 0);
-  // Of those with about as many keys, the oldest goes first.
+  // Among flushes of the same rank and a similar number of keys, the oldest is given up first.
   const auto worth = [files](std::size_t at) {
     return std::tuple(files[at].rank, std::bit_width(files[at].keys), at);
   };

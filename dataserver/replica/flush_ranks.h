@@ -1,5 +1,5 @@
-// Which flushes a replica gives up first, so that an application that flushes all the time neither fills the
-// disk nor pushes out an accident. Pure.
+// Decides which kept flushes a replica gives up first. An application that flushes routinely must neither
+// fill the disk nor displace the data of an accidental flush. The functions do no I/O.
 #pragma once
 
 #include <chrono>
@@ -16,38 +16,48 @@ namespace ringhold {
 
 namespace limits {
 
-// A flush is compared with those of this time before it.
+// To decide whether a flush is unusual, it is compared with the flushes in this period before it.
 inline constexpr std::chrono::milliseconds kUsualFlushTime = std::chrono::hours(1);
-// The files of routine flushes take at most this, and a quarter of the room that would be free without them.
+// The files of routine flushes may use at most this much, and at most a quarter of the space that would be
+// free without them.
 inline constexpr std::uint64_t kRoutineFlushBytesMax = 2 * kGiB;
-// A disk is short with less room than a tenth of its size, or this if it is less, beside two log segments.
+// Disk space is short if the free space is below a reserve plus two log segments. The reserve is a tenth of
+// the disk, but at most this much.
 inline constexpr std::uint64_t kDiskReserveBytesMax = kGiB;
-// A flush every minute of a day, and some more. The list is written at most once a second.
+// This is enough for a flush every minute of a day. The list is written to disk at most once a second.
 inline constexpr std::size_t kKeptFlushesMax = 2048;
 
 }  // namespace limits
 
 enum class FlushRank : std::uint8_t {
   kRoutine,
-  kLatest,   // of a database: its newest flush, and the newest with at least half the keys of its largest
-  kUnusual,  // see is_unusual
+  // The newest flush of a database, or its newest flush with at least half as many keys as its largest.
+  kLatest,
+  // See is_unusual().
+  kUnusual,
 };
 
-// Whether in the last limits::kUsualFlushTime no flush has named the same databases, or none has taken at
-// least half as many keys from one of them.
+// Returns true if the flush differs from the flushes of the last limits::kUsualFlushTime. That is the case if
+// none of them named the same databases, or if none removed at least half as many keys from one of the
+// databases.
 bool is_unusual(const FlushRecord& flush, std::span<const FlushRecord> earlier);
 std::vector<FlushRank> rank_flushes(std::span<const FlushRecord> flushes);
 
-// The flushes that begin at one snapshot. They share their files, and so go together.
+// Describes the flushes that start from the same snapshot. They share their files, so they are given up
+// together.
 struct FlushFiles {
   std::uint64_t bytes = 0;
-  FlushRank rank = FlushRank::kRoutine;  // the highest among them
-  std::uint64_t keys = 0;                // of the largest with that rank
+  // The highest rank among the flushes.
+  FlushRank rank = FlushRank::kRoutine;
+  // The number of keys of the largest flush with that rank.
+  std::uint64_t keys = 0;
 };
 
-// The bytes that the disk should have free and has not. `is_full`: a write has failed for lack of room.
+// Returns how many bytes must be freed to restore the disk's reserve. `is_full` is true if a write has failed
+// for lack of space.
 std::uint64_t missing_room(const std::optional<DiskSpace>& disk, bool is_full);
-// Which of `files`, which are in the order of the log, have to go.
+// Returns the indexes of the elements of `files` that must be deleted. `files` must be in the order of the
+// log.
 std::vector<std::size_t> choose_given_up(std::span<const FlushFiles> files,
                                          const std::optional<DiskSpace>& disk, bool is_full);
 

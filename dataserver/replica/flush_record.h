@@ -1,5 +1,5 @@
-// FlushRecord: one shard's part of a FLUSHALL or FLUSHDB, or of a deletion that is kept like one. It is the
-// note of a raft_io::KeptPoint; README.md has the format.
+// FlushRecord describes one shard's part of a FLUSHALL or FLUSHDB, or of another deletion that is kept like a
+// flush. It is stored as the note of a raft_io::KeptPoint. README.md describes the format.
 #pragma once
 
 #include <cstdint>
@@ -13,30 +13,40 @@
 
 namespace ringhold {
 
-// The values are stored.
+// These values are written to disk, so do not renumber them.
 enum class FlushCause : std::uint8_t { kCommand, kLoad, kDrop };
 
 struct FlushRecord {
   bool has_content() const { return !keys.empty() || libraries > 0; }
 
-  UnixMs time = 0;          // archive time
-  std::uint64_t id = 0;     // the same at all shards; 0: the client has sent it to this shard itself
-  DatabaseSet databases;    // that the command clears
-  std::uint64_t epoch = 0;  // of the shard's topology; 0: it had none
-  // What this shard had of them.
-  std::uint32_t slots = 0;  // of database 0
+  // The archive time of the flush.
+  UnixMs time = 0;
+  // The id is the same at all shards. It is 0 if a client sent the flush directly to this shard.
+  std::uint64_t id = 0;
+  // The databases that the flush has cleared.
+  DatabaseSet databases;
+  // The epoch of the shard's topology, or 0 if the shard had no topology.
+  std::uint64_t epoch = 0;
+  // The number of cleared slots of database 0 that this shard served.
+  std::uint32_t slots = 0;
+  // The cleared unsharded databases that this shard served.
   DatabaseSet whole;
-  std::map<Database, std::uint64_t> keys;  // of databases that had some
+  // The number of deleted keys in each database that was not empty.
+  std::map<Database, std::uint64_t> keys;
   TenantId tenant = kNoTenant;
   std::string tenant_name;
-  bool is_unusual = false;  // see flush_ranks.h
+  bool is_unusual = false;  // See is_unusual() in flush_ranks.h.
 
   FlushCause cause = FlushCause::kCommand;
-  std::string tenants = {};     // unless a command is the cause: a TenantTable with the owners of `databases`
-  std::uint64_t job = 0;        // LoadSpec::name
-  std::string title = {};       // LoadSpec::title, perhaps shortened
-  std::uint64_t libraries = 0;  // that the shard had, if the load changes functions
-  // Set by later entries: see FlushMark.
+  // An encoded TenantTable with the owners of `databases`. Empty if the cause is a command.
+  std::string tenants = {};
+  // The LoadSpec::name of the load that caused the flush.
+  std::uint64_t job = 0;
+  // The LoadSpec::title of that load, perhaps shortened.
+  std::string title = {};
+  // The number of function libraries that the shard had, if the load changes functions.
+  std::uint64_t libraries = 0;
+  // The next three fields are set by later entries. See FlushMark.
   DatabaseSet loaded = {};
   DatabaseSet undone = {};
   bool is_forgotten = false;

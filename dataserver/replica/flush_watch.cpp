@@ -4,7 +4,7 @@ namespace ringhold {
 
 namespace {
 
-// The list of a replica has up to twice limits::kKeptFlushesMax of them.
+// Titles are shortened, because a replica's list can hold twice limits::kKeptFlushesMax of them.
 constexpr std::size_t kKeptTitleBytesMax = 200;
 
 std::string encode_owners(const TenantTable& tenants, DatabaseSet databases) {
@@ -39,7 +39,7 @@ void FlushWatch::before_flush(DatabaseSet databases) {
 }
 
 void FlushWatch::before_load(const LoadSpec& spec, DatabaseSet databases) {
-  // A shard without units is not told of changes of functions.
+  // A shard without units does not receive changes of functions.
   const bool has_libraries = spec.has_functions && state_.moves().served().any();
   add({.id = spec.flush_id(),
        .databases = databases,

@@ -1,5 +1,5 @@
-// FlushWatch: makes a record of each flush that a replica executes. A leader may execute one ahead of its
-// log, so the records wait here until their entry is applied.
+// FlushWatch creates a FlushRecord for each flush that a replica executes. A leader may execute a flush
+// before its commit, so the records wait here until their entry is applied.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +15,7 @@ namespace ringhold {
 
 class FlushWatch final : public FlushWitness, public DeletionWitness {
  public:
-  // `number` counts the flushes of one entry; `units` are about to be cleared.
+  // Called just before `units` are cleared. `number` is the index of the flush within its entry.
   using Before = std::function<void(std::uint32_t number, const SlotSet& units)>;
 
   FlushWatch(ShardState& state, Before before);
@@ -24,7 +24,7 @@ class FlushWatch final : public FlushWitness, public DeletionWitness {
   FlushWatch& operator=(const FlushWatch&) = delete;
 
   bool empty() const { return records_.empty() && marks_.empty(); }
-  // They have no time yet.
+  // Removes and returns the records. Their time is not set yet.
   std::vector<FlushRecord> take() { return std::exchange(records_, {}); }
   std::vector<FlushMark> take_marks() { return std::exchange(marks_, {}); }
   void clear() {
@@ -37,7 +37,7 @@ class FlushWatch final : public FlushWitness, public DeletionWitness {
   void before_load(const LoadSpec& spec, DatabaseSet databases) override;
   void before_drop(const TenantTable& before, DatabaseSet databases) override;
   void on_mark(const FlushMark& mark) override { marks_.push_back(mark); }
-  // Fills in what this shard has of the record's databases.
+  // Completes the record with this shard's slots and keys in the record's databases, and stores it.
   void add(FlushRecord record);
 
   ShardState& state_;

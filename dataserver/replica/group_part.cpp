@@ -38,14 +38,16 @@ std::vector<std::string_view> parts_in(std::string_view work) {
 
 std::string execute_group_part(std::string_view work, const SlotLock& lock, Store& store, SlotLocks& locks,
                                std::size_t logged_reply_bytes_max) {
-  constexpr std::uint64_t kReplyBytesPerStoredByte = 8;  // at most, for small elements
+  // An upper bound, which is reached with small elements.
+  constexpr std::uint64_t kReplyBytesPerStoredByte = 8;
   const std::size_t room = std::max(locks.reply_room(), limits::kReplyPageBytes);
   ByteBuffer replies;
   for (const std::string_view part : parts_in(work)) {
     const std::uint64_t before = store.live_bytes();
     const std::string reply = execute_part(part, lock, store, locks, logged_reply_bytes_max);
     const std::size_t bytes = replies.size() + reply.size();
-    // What a pop has removed exists nowhere else, and its memory is free now.
+    // Always try to keep the reply to a pop. The popped elements exist nowhere else, and the reply only takes
+    // the memory that they have freed.
     const std::uint64_t removed = before - std::min(before, store.live_bytes());
     const bool is_popped = reply.size() <= kReplyBytesPerStoredByte * removed &&
                            locks.reply_bytes() + bytes <= limits::kPoppedRepliesBytesMax;

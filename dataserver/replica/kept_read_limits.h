@@ -1,4 +1,4 @@
-// The limits of kept reads, with the reasons for their values. Only a leader acts on them.
+// The limits on reads whose replies are kept in the log (see "Chains" in README.md). Only a leader uses them.
 #pragma once
 
 #include <cstddef>
@@ -7,10 +7,10 @@
 
 namespace ringhold::limits {
 
-// A larger reply would cost the log more than the commit that keeping it saves.
+// Logging a larger reply would cost more than the commit that keeping the reply saves.
 inline constinit Knob kKeptReadBytesMax = 64 * kKiB;
-// Reads are kept while the kept replies of proxies take less than this part of their room: writes need the
-// rest.
+// Reads are kept only while the kept replies of proxies use less than this fraction of their room, because
+// writes need the rest.
 inline constexpr std::size_t kKeptReadsShare = 4;
 
 }  // namespace ringhold::limits

@@ -16,13 +16,14 @@ namespace ringhold {
 
 namespace {
 
-// A batch of this size waits for no other: with one more command it still fits into one entry, as a rule.
+// A batch of this size is proposed without waiting for other batches. It usually still fits into one entry if
+// one more command is added.
 std::size_t full_batch_bytes() {
   return limits::kEntryPayloadBytes / 8 * 7;
 }
-// See gathers_on.
+// The longest time for which a batch waits for more commands. See gathers_on().
 constexpr std::chrono::milliseconds kGatherTimeMax{16};
-// As long as a write to a fast disk takes.
+// This is about the duration of a write to a fast disk.
 constexpr std::chrono::milliseconds kPumpRetryPause{1};
 
 constexpr std::string_view kNoMajority = "no majority of the shard's replicas is answering";
@@ -33,7 +34,8 @@ std::size_t cost_of_part(const raft::Payload& part) {
   return part->size() + raft::Entry::kOverheadBytes;
 }
 
-// The command may still take effect, so later reads of its client go on following it through the log.
+// The command may still take effect, so its slots stay counted, and its client's later reads keep going
+// through the log.
 void report_unknown_outcome(CommandOutcomes& outcomes, PendingCommand& command) {
   std::optional<TouchedSlots> counted = std::exchange(command.counted, std::nullopt);
   outcomes.end(command, CommandEnd::kUnknown, kNoMajority);
@@ -53,7 +55,7 @@ ProposalQueue::ProposalQueue(const World& world, Means means)
       deadline_(means.deadline),
       retry_timer_(world.scheduler.make_timer([this] { pump(); })) {}
 
-// --- into the queue ---
+// --- adding to the queue ---
 
 void ProposalQueue::submit(const ReplicaCommand& command, ReplicaClient& client, std::uint64_t tag) {
   if (inserting_ != nullptr) [[unlikely]]
@@ -68,7 +70,8 @@ void ProposalQueue::submit(const ReplicaCommand& command, ReplicaClient& client,
     batch.growth.add(command.growth);
     batch.growing.add(command.command.database);
   }
-  // One turn may bring many megabytes: an entry that has to be cut is copied once more.
+  // One loop turn may bring many megabytes. Propose a full batch now, because splitting a larger one needs
+  // another copy.
   if (batch.writer.bytes() >= full_batch_bytes()) pump();
   pump_at_turn_end();
 }
@@ -130,9 +133,10 @@ void ProposalQueue::pump_at_turn_end() {
   }));
 }
 
-// Clients that got their replies with the previous batch will send more, but not all in the same turn: the
-// first one would get its own batch, and all others would wait for it. So the batch stays open while every
-// turn brings more commands, but no longer than the previous batch took.
+// Returns true if the open batch should wait for more commands. Clients that were answered by the previous
+// batch will send more commands, but not all in the same loop turn. Without a wait, the first command would
+// get a batch of its own, and all others would wait for that batch. So the batch stays open while every turn
+// brings more commands, but no longer than the previous batch took.
 bool ProposalQueue::gathers_on() {
   const std::size_t before = std::exchange(gathered_, open_ == nullptr ? 0 : open_->commands.size());
   return proposed_.empty() && gathered_ != before && world_.clock.turn_time() < gather_until_;
@@ -148,7 +152,7 @@ void ProposalQueue::pump() {
     if (life.expired()) return;
   }
   is_pumping_ = false;
-  // The end of a proposal, of a turn and of a script all lead here. Other obstacles end without notice.
+  // pump() is called again when a proposal, a loop turn or a script ends. Other obstacles need the timer.
   const bool is_notified = !proposed_.empty() || is_gathering_ || state_.is_busy();
   if (!queued_.empty() && leads() && !is_notified && !retry_timer_->active())
     retry_timer_->start(kPumpRetryPause);
@@ -159,19 +163,19 @@ std::string_view ProposalQueue::obstacle() const {
   if (first.is_running) return kAwaitsScript;
   if (core()->transferring()) return "the leadership is being transferred";
   if (!first.parts.empty()) return proposed_bytes_ < limits::kProposedBytesMax ? "" : kAwaitsMajority;
-  // Only a batch that holds up nothing else waits for more commands.
+  // A batch waits for more commands only if nothing is queued behind it.
   const bool may_grow = &first == open_ && queued_.size() == 1 && first.writer.bytes() < full_batch_bytes();
   if (may_grow && is_gathering_) return "more commands are arriving";
   if (!must_run_ahead(first)) return may_grow && !may_overlap() ? kAwaitsMajority : "";
-  // It runs on the state behind all that is in the log.
+  // A batch that runs ahead needs the state that results from all entries in the log.
   if (scripts_.work == nullptr || state_.is_busy()) return kAwaitsScript;
   const bool is_at_rest =
       proposed_.empty() && core()->leads_with_all() && core()->applied() == core()->log().last_index();
   return is_at_rest ? "" : kAwaitsMajority;
 }
 
-// A batch must if a command says so, or if it may take the store beyond its bound: replicas count their
-// memory differently, so only the leader can say where it ends.
+// A batch must run ahead if one of its commands requires it, or if it may take the store beyond its memory
+// limit. Replicas count their memory differently, so only the leader can decide which commands fit.
 bool ProposalQueue::must_run_ahead(const Proposal& batch) const {
   if (batch.runs_ahead || batch.growth.is_none()) return batch.runs_ahead;
   if (state_.log_level() < kLevelOfScripts || broken(Bug::kMemoryCheckedTooEarly)) return false;
@@ -199,7 +203,8 @@ bool ProposalQueue::may_overlap() const {
     ++batches;
     last = &one;
   }
-  // Scripts need all earlier batches applied, so those that come next would wait for one that overlaps.
+  // Do not overlap a batch that has run ahead. More scripts are likely to follow, and they would have to wait
+  // until the overlapping batch is applied.
   return last == nullptr ||
          (!last->runs_ahead && pace_.may_overlap(batches, world_.clock.turn_time() - last->sealed_at));
 }
@@ -217,8 +222,8 @@ void ProposalQueue::seal(Proposal& batch) {
   if (batch.first_deadline < time) recall_late_commands(time);
   if (&batch == open_) close_open_batch();
   bytes_ -= batch.writer.bytes();
-  // Not the time at which it was begun: it may have waited for a disk since, and the time to live of what
-  // came last would be shorter by that.
+  // Use the current time, and not the time at which the batch was opened. The batch may have waited for the
+  // disk, and that wait would shorten the time to live of its last keys.
   if (!broken(Bug::kTimeOfFirstCommand)) batch.writer.set_time(time);
   batch.payload = raft::make_payload(batch.writer.take());
   batch.sealed_at = world_.clock.turn_time();
@@ -246,7 +251,7 @@ void ProposalQueue::propose_part() {
                   });
 }
 
-// A part that is not applied is the end of all parts.
+// If one part is not applied, the whole proposal fails.
 void ProposalQueue::on_part_end(std::uint64_t origin, std::size_t bytes, raft_io::ProposalEnd end) {
   proposed_bytes_ -= bytes;
   bytes_ -= bytes;
@@ -261,7 +266,8 @@ void ProposalQueue::on_part_end(std::uint64_t origin, std::size_t bytes, raft_io
     } else if (proposal == taking_) {
       record_commit(remove(*proposal));
     } else {
-      fail(*proposal, CommandEnd::kUnknown);  // the state was lost, and has not given its replies
+      // The state machine has lost its state, and so has delivered no replies.
+      fail(*proposal, CommandEnd::kUnknown);
     }
   }
   if (queued_.empty()) return;
@@ -273,12 +279,13 @@ void ProposalQueue::on_part_end(std::uint64_t origin, std::size_t bytes, raft_io
 
 void ProposalQueue::record_commit(const Proposal& batch) {
   const MonoTime now = world_.clock.turn_time();
-  // A client alone need not wait for others.
+  // A single client need not wait for other clients.
   if (batch.commands.size() > 1)
     gather_until_ = now + std::min<MonoTime::duration>(now - batch.sealed_at, kGatherTimeMax);
   gathered_ = 0;
   pace_.record_commit(batch.sealed_at, now);
-  // A shorter wait is usual for deep pipelines on a slow disk, and holding them back would leave it idle.
+  // Only a long wait counts as a backlog. Shorter waits are normal for deep pipelines on a slow disk, and
+  // holding those clients back would leave the disk idle.
   if (now - batch.since > deadline_ / 2 && bytes() >= full_batch_bytes())
     backlog_until_ = now + limits::kLinkQueueTime;
 }
@@ -290,7 +297,7 @@ void ProposalQueue::run_ahead(Proposal& batch) {
   batch.is_running = true;
   batch.term = core()->term();
   has_ended_script_ = false;
-  const auto in_log = std::make_shared<std::string>();  // shared by the work and its end
+  const auto in_log = std::make_shared<std::string>();  // Shared by the two lambdas below.
   const auto run = [this, in_log, payload = batch.payload, term = batch.term] {
     const MonoTime began = world_.clock.tick();
     RunningBatch running(*payload);
@@ -327,7 +334,7 @@ void ProposalQueue::on_ran_ahead(std::string in_log) {
   const std::size_t executed = state_.commands_ahead();
   if (state_.is_spoiled()) state_.give_up_ahead();
   batch.is_running = false;
-  // Keys may have become ready while a script that was then ended had paused.
+  // Keys with blocked clients may have received elements while the aborted script was paused.
   if (cancelled)
     world_.scheduler.defer(guard_.wrap([this] {
       if (!is_running_ahead()) on_command_ran_();
@@ -335,16 +342,17 @@ void ProposalQueue::on_ran_ahead(std::string in_log) {
   if (!leads() || core()->term() != batch.term) {
     state_.take_back_ahead();
     PendingCommand script = cancelled ? std::exchange(batch.commands[executed - 1], {}) : PendingCommand{};
-    // A script that had to be ended must not block the next leader, too.
+    // A script that had to be aborted is not sent on, because it would block the next leader, too.
     fail(batch, has_ended_script_ ? CommandEnd::kGivenUp : CommandEnd::kMoved);
     if (cancelled) {
-      // Its client goes on at this reply, and must not overtake its own commands that are sent back.
+      // The script's client continues when it gets this reply. Return its other commands first, so that its
+      // new commands cannot overtake them.
       if (!leads()) give_back_unproposed();
       outcomes_.end(script, CommandEnd::kDone, *cancelled);
     }
     return pump_at_turn_end();
   }
-  // The time for a majority starts after the scripts.
+  // The deadline for reaching a majority starts after the scripts have run.
   for (PendingCommand& command : batch.commands) command.since = world_.clock.turn_time();
   put_back(batch, executed);
   if (broken(Bug::kScriptRepliedBeforeCommit)) {
@@ -357,7 +365,7 @@ void ProposalQueue::on_ran_ahead(std::string in_log) {
   pump();
 }
 
-// The commands that were not executed become the next batch.
+// Moves the commands that were not executed into a new batch, which comes next.
 void ProposalQueue::put_back(Proposal& batch, std::size_t executed) {
   if (executed == batch.commands.size()) return;
   Proposal& rest = begin_batch(std::next(queued_.begin()));
@@ -375,7 +383,8 @@ void ProposalQueue::put_back(Proposal& batch, std::size_t executed) {
   batch.commands.erase(first, batch.commands.end());
 }
 
-// A follower has to keep up with the log, whoever has written to it.
+// Tells the TenantTimeLimit which databases wait for the running script. On a follower all databases count,
+// because a follower must keep up with the whole log.
 void ProposalQueue::record_waiting() const {
   TenantTimeLimit& limit = scripts_.work->time_limit();
   if (!leads()) return limit.record_waiting(DatabaseSet::all());
@@ -417,7 +426,7 @@ void ProposalQueue::forget(const ReplicaClient& client) {
   }
 }
 
-// --- other ends ---
+// --- failures ---
 
 ProposalQueue::Proposal* ProposalQueue::find(std::uint64_t origin) {
   for (Proposal& proposal : proposed_) {
@@ -441,7 +450,7 @@ ProposalQueue::Proposal ProposalQueue::remove(Proposal& proposal) {
   return removed;
 }
 
-// It was not applied, or that is unknown.
+// Ends a proposal that was not applied, or whose outcome is unknown.
 void ProposalQueue::fail(Proposal& proposal, CommandEnd end) {
   Proposal failed = remove(proposal);
   if (!failed.is_batch()) return report(failed, /*is_applied=*/false);
@@ -460,7 +469,7 @@ void ProposalQueue::report(Proposal& entry, bool is_applied) {
   world_.scheduler.defer(guard_.wrap([done = std::move(entry.done), is_applied] { done(is_applied); }));
 }
 
-// A batch that is running is given back when it has ended.
+// A running batch is returned later, by on_ran_ahead().
 void ProposalQueue::give_back_unproposed() {
   for (auto next = queued_.begin(); next != queued_.end();) {
     Proposal& proposal = *next++;
@@ -478,8 +487,8 @@ void ProposalQueue::give_up_batches() {
 
 // --- deadlines ---
 
-// What is in the log stays there, and its clients are told that the outcome is unknown. What has not begun to
-// enter it is dropped.
+// A proposal that is in the log stays there, and its clients are told that the outcome is unknown. A proposal
+// that has not begun to enter the log is dropped.
 void ProposalQueue::end_overdue() {
   if (state_.is_busy()) record_waiting();
   if (was_held_up()) held_up_at_ = world_.clock.turn_time();
@@ -503,7 +512,7 @@ void ProposalQueue::end_overdue() {
   }
 }
 
-// Whether commands have had to wait for work since the last call, and not for a missing majority.
+// Returns true if commands were delayed by work since the last call, as opposed to a missing majority.
 bool ProposalQueue::was_held_up() {
   const auto busy_time = world_.clock.busy_time();
   const bool was_busy = std::exchange(busy_time_, busy_time) != busy_time;
@@ -511,7 +520,7 @@ bool ProposalQueue::was_held_up() {
          (leads() && (was_busy || driver_.has_busy_peer() || state_.is_busy()));
 }
 
-// Stamped writes keep their place, because their sender repeats them, and has sent others after them.
+// A stamped write stays in the batch, because its sender will repeat it and has already sent later commands.
 void ProposalQueue::drop_overdue_commands(Proposal& batch, MonoTime since) {
   const auto is_overdue = [since](const PendingCommand& command) {
     return command.since <= since && command.client != nullptr;
@@ -527,8 +536,8 @@ void ProposalQueue::drop_overdue_commands(Proposal& batch, MonoTime since) {
   if (batch.commands.empty()) remove(batch);
 }
 
-// All batches are filtered at once: a client that is destroyed later could not recall the rest of its
-// commands.
+// Filter all batches now, because a client that is destroyed in the meantime could not recall its remaining
+// commands later.
 void ProposalQueue::recall_late_commands(UnixMs time) {
   const auto keeps = [this, time](PendingCommand& pending, const BatchCommand& command) {
     const bool is_late = command.stamp.session != 0 && command.stamp.deadline < time;
@@ -566,7 +575,7 @@ bool ProposalQueue::has_batch() const {
          std::any_of(proposed_.begin(), proposed_.end(), is_batch);
 }
 
-// The driver reports what is in the log.
+// The driver reports the waits of entries that are already in the log.
 void ProposalQueue::report_waits(WaitReport& waits) const {
   if (queued_.empty() || is_running_ahead() || !leads()) return;
   waits.add(WaitName("proposal"), queued_.front().since, "{} cannot enter the log: {}",

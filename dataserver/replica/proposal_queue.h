@@ -1,14 +1,15 @@
-// ProposalQueue: the one way into a shard's log. Batches of commands and all other entries wait here in one
-// order, and only pump() takes them out, from the front.
+// ProposalQueue is the only path into a shard's log. Batches of commands and all other entries wait here in a
+// single order, and only pump() takes them out, from the front.
 //
 //   submit() ─▶ the open batch ─┐                 ┌─▶ runs ahead, once all before it is applied ─┐
 //   add() ────▶ an entry ───────┴─▶ queued_ ─▶ pump() ──────────────────────────────────────────┴─▶ proposed_
 //
-// So nothing passes a batch that waits to run ahead, and whatever leaves the queue lets the next one go.
-// Everything in it ends: it is applied, or given back when the leader steps down, or given up at its
-// deadline.
+// A batch "runs ahead" if the leader executes it before proposing it, as is necessary for scripts. Nothing
+// overtakes a batch that waits to run ahead. Every proposal ends in one of three ways: it is applied, it is
+// returned to its clients when the leader steps down, or it is given up at its deadline.
 //
-// Owned by the Replica, on its loop. The driver's callbacks never pump: it is in the middle of a step then.
+// The Replica owns the only instance, which runs on the server's loop. Callbacks from the driver never call
+// pump(), because the driver is in the middle of a step then.
 #pragma once
 
 #include <chrono>
@@ -30,48 +31,51 @@
 
 namespace ringhold {
 
-// Called once, in a later callback; with false if the entry was not committed or that is unknown.
+// Called once, in a later callback. `is_applied` is false if the entry was not committed, or if its outcome
+// is unknown.
 using ProposalDone = std::function<void(bool is_applied)>;
 
 class ProposalQueue {
  public:
-  // All of these outlive the queue.
+  // The queue's dependencies. All of them must outlive the queue.
   struct Means {
     raft_io::Driver& driver;
     ReplicatedStore& state;
     CommandOutcomes& outcomes;
     const ScriptMeans& scripts;
     std::function<UnixMs()> next_log_time;
-    std::function<void()> on_ran_ahead;  // see ReplicaOwner
-    std::chrono::milliseconds deadline;  // how long anything waits for a majority
+    std::function<void()> on_ran_ahead;  // See ReplicaOwner::on_ran_ahead.
+    std::chrono::milliseconds deadline;  // The longest wait for a majority.
   };
   ProposalQueue(const World& world, Means means);
 
-  // Whether this replica may propose entries.
+  // Returns true if this replica may propose entries.
   bool leads() const {
     return core() != nullptr && core()->is_leader() && !driver_.faulty() && !state_.is_lost() &&
            !driver_.is_rebuilding() && !driver_.has_spoiled_term();
   }
 
-  // --- into the queue ---
+  // --- adding to the queue ---
   // Precondition: leads().
   void submit(const ReplicaCommand& command, ReplicaClient& client, std::uint64_t tag);
-  // `payload` is not a batch. It follows all commands that were submitted before. Later commands follow it if
-  // it `is_barrier`; otherwise they may still join a batch that is ahead of it.
+  // Adds an entry that is not a batch. The entry follows all commands that were submitted before it. If
+  // `is_barrier` is true, later commands follow the entry. Otherwise they may still join a batch that is
+  // ahead of the entry.
   void add(std::string payload, bool is_barrier, ProposalDone done);
-  // Adds a batch without commands, which advances log time. Precondition: leads() and !has_batch().
+  // Adds a batch without commands, which advances the log time. Precondition: leads() and !has_batch().
   void add_empty_batch();
 
-  // --- out of it ---
-  // Proposes all that can be proposed now. Precondition: not called from a callback of the driver.
+  // --- removing from the queue ---
+  // Proposes everything that can be proposed now. Must not be called from a callback of the driver.
   void pump();
-  // Call it at intervals: ends what has waited for a whole deadline.
+  // Ends the commands and entries that have waited for a whole deadline. Must be called periodically.
   void end_overdue();
-  // Call it when this replica does not lead any more.
+  // Returns all unproposed commands to their clients. Must be called when this replica loses the leadership.
   void give_back_unproposed();
-  // Call it before the state is rebuilt: no replies will come for the batches that are in the log.
+  // Ends all batches. Must be called before the state is rebuilt, because the batches in the log will then
+  // produce no replies.
   void give_up_batches();
-  // Ends the script that is running.
+  // Aborts the running script.
   void end_script();
   void forget(const ReplicaClient& client);
 
@@ -84,35 +88,45 @@ class ProposalQueue {
 
   // --- state ---
   bool has_batch() const;
-  // Whether batches are being committed, but more slowly than commands arrive.
+  // Returns true if batches are being committed, but more slowly than commands arrive.
   bool has_backlog() const { return leads() && world_.clock.turn_time() < backlog_until_; }
   bool will_run_ahead() const { return open_ != nullptr && open_->runs_ahead; }
   bool is_running_ahead() const { return !queued_.empty() && queued_.front().is_running; }
-  // Of all that is not applied yet.
+  // Returns the size of all batches and entries that have not been applied yet.
   std::size_t bytes() const { return bytes_ + (open_ == nullptr ? 0 : open_->writer.bytes()); }
   void report_waits(WaitReport& waits) const;
 
  private:
-  // A batch, or another entry.
+  // A batch of commands, or any other entry.
   struct Proposal {
     std::uint64_t origin = 0;
     MonoTime since{};
-    std::vector<raft::Payload> parts;  // as they enter the log; empty: the batch is not sealed, or is running
+    // The log entries into which the proposal is split. Empty while a batch is not sealed, or is running
+    // ahead.
+    std::vector<raft::Payload> parts;
     std::size_t parts_proposed = 0;
     std::size_t parts_applied = 0;
-    ProposalDone done;  // null: it is a batch
+    ProposalDone done;  // Null for a batch.
 
-    BatchWriter writer;     // until it is sealed
-    raft::Payload payload;  // from then on: the whole batch, as sent by the clients
+    // Collects the commands until the batch is sealed.
+    BatchWriter writer;
+    // The sealed batch, with the commands as the clients have sent them.
+    raft::Payload payload;
     std::vector<PendingCommand> commands;
-    bool runs_ahead = false;  // see must_run_ahead
-    Growth growth;            // of all its commands
-    DatabaseSet databases;    // of its commands
-    DatabaseSet growing;      // the databases of those that have any
-    bool is_running = false;  // it is running ahead, and is not in the log yet
-    raft::Term term;          // in which it began to run
+    // See must_run_ahead().
+    bool runs_ahead = false;
+    // The combined growth of all commands.
+    Growth growth;
+    // The databases of all commands.
+    DatabaseSet databases;
+    // The databases of the commands that may add data.
+    DatabaseSet growing;
+    // True while the batch is running ahead. It is not in the log yet.
+    bool is_running = false;
+    // The term in which the batch began to run.
+    raft::Term term;
     MonoTime sealed_at{};
-    UnixMs first_deadline = INT64_MAX;  // of its stamped commands
+    UnixMs first_deadline = INT64_MAX;  // The earliest deadline of a stamped command.
 
     bool is_batch() const { return !done; }
     void write(const BatchCommand& command) {
@@ -130,7 +144,7 @@ class ProposalQueue {
   void pump_at_turn_end();
   bool gathers_on();
 
-  // What the first in the queue waits for; empty if it can go on.
+  // Returns what the first proposal in the queue is waiting for, or an empty string if it can proceed.
   std::string_view obstacle() const;
   bool must_run_ahead(const Proposal& batch) const;
   bool may_overlap() const;
@@ -149,14 +163,15 @@ class ProposalQueue {
   void put_back(Proposal& batch, std::size_t executed);
 
   Proposal* find(std::uint64_t origin);
-  // Removes it from the queue, with the parts that are not proposed yet.
+  // Removes the proposal from the queue, including its parts that have not been proposed yet.
   Proposal remove(Proposal& proposal);
   void fail(Proposal& proposal, CommandEnd end);
   void report(Proposal& entry, bool is_applied);
   bool was_held_up();
   void drop_overdue_commands(Proposal& batch, MonoTime since);
   void recall_late_commands(UnixMs time);
-  // Rewrites a batch that is not sealed. `keeps` must end each command for which it returns false.
+  // Rewrites an unsealed batch without the commands for which `keeps` returns false. `keeps` must end each of
+  // these commands.
   void filter(Proposal& batch, const std::function<bool(PendingCommand&, const BatchCommand&)>& keeps);
 
   World world_;
@@ -168,26 +183,42 @@ class ProposalQueue {
   std::function<void()> on_command_ran_;
   std::chrono::milliseconds deadline_;
 
-  Proposals queued_;                   // only the first may be running, or be proposed in part
-  Proposals proposed_;                 // with all their parts, and not applied yet
-  Proposal* open_ = nullptr;           // the batch in queued_ that takes new commands
-  std::size_t bytes_ = 0;              // of both lists, except open_
-  std::size_t proposed_bytes_ = 0;     // of the parts that the driver has
-  Proposal* taking_ = nullptr;         // the batch that is being applied, whose replies are arriving
-  std::size_t taken_ = 0;              // of them
-  RunningBatch* inserting_ = nullptr;  // not null between two of its commands: submit() adds to it
+  // The proposals that are not completely in the log. Only the first may be running, or be partly proposed.
+  Proposals queued_;
+  // The proposals whose parts have all been proposed, but not all applied.
+  Proposals proposed_;
+  // The batch in `queued_` that accepts new commands, or null.
+  Proposal* open_ = nullptr;
+  // The size of the proposals in both lists, except `open_`.
+  std::size_t bytes_ = 0;
+  // The size of the parts that have been passed to the driver and have not ended.
+  std::size_t proposed_bytes_ = 0;
+  // The batch that is being applied, and whose replies take() receives.
+  Proposal* taking_ = nullptr;
+  // The number of replies that `taking_` has received.
+  std::size_t taken_ = 0;
+  // Set only between two commands of a batch that is running ahead. submit() then inserts into that batch.
+  RunningBatch* inserting_ = nullptr;
 
   BatchPace pace_;
-  std::unique_ptr<Timer> retry_timer_;  // for obstacles whose end no callback reports
+  // Retries pump() when the queue waits for something that no callback reports.
+  std::unique_ptr<Timer> retry_timer_;
   bool is_pumping_ = false;
   bool pumps_soon_ = false;
-  bool is_gathering_ = false;      // open_ waits for the end of this turn, or for more commands
-  MonoTime gather_until_{};        // at the latest
-  std::size_t gathered_ = 0;       // the number of its commands at the last check
-  bool has_ended_script_ = false;  // a script was ended that might never have finished
+  // True while `open_` waits for the end of this loop turn, or for more commands.
+  bool is_gathering_ = false;
+  // The latest time until which `open_` may wait for more commands.
+  MonoTime gather_until_{};
+  // The number of commands in `open_` at the last check.
+  std::size_t gathered_ = 0;
+  // True if end_script() has aborted a script of the running batch. That script might never have finished.
+  bool has_ended_script_ = false;
 
-  std::chrono::microseconds busy_time_{0};  // the clock's, at the last end_overdue()
-  MonoTime held_up_at_{};                   // deadlines count from here at the earliest
+  // The value of Clock::busy_time at the last call of end_overdue().
+  std::chrono::microseconds busy_time_{0};
+  // When commands were last delayed by work (see was_held_up). Deadlines count from this time at the
+  // earliest.
+  MonoTime held_up_at_{};
   MonoTime backlog_until_{};
   Guard guard_;
 };

@@ -1,5 +1,5 @@
-// How a ReplicatedStore checks and loads snapshots. The state of a Check or a Load is in a shared_ptr because
-// a std::function must be copyable.
+// The part of ReplicatedStore that checks and loads snapshots. A Check or a Load keeps its state in a
+// shared_ptr, because a std::function must be copyable.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -19,7 +19,7 @@ namespace {
 
 using LoadedOffset = Result<std::optional<std::uint64_t>>;
 
-// A read blocks the loop, so a step of a load reads little ahead. The kernel does that meanwhile.
+// Limits the size of each read, because a read blocks the loop. The kernel still reads ahead between steps.
 class ShortReads final : public ReadableFile {
  public:
   explicit ShortReads(std::unique_ptr<ReadableFile> file) : file_(std::move(file)) {}
@@ -86,7 +86,7 @@ ReplicatedStore::Load ReplicatedStore::begin_load(const std::string& path) {
   };
 }
 
-// Before the keys: it says how they are ordered.
+// The state must be restored before the keys, because it contains the seeds that determine their order.
 Result<std::string> ReplicatedStore::restore_state(const BackupHeader& header) {
   drop_keys();
   log_time_ = header.log_time;
@@ -97,7 +97,7 @@ Result<std::string> ReplicatedStore::restore_state(const BackupHeader& header) {
 ReplicatedStore::Load ReplicatedStore::begin_keys(std::unique_ptr<ReadableFile> file) {
   Result<ChunkReader> chunks = ChunkReader::open(std::move(file));
   if (!chunks) return failed_load(chunks.error());
-  // A Restorer changes the store's settings while it lives, so none outlasts a step.
+  // A Restorer changes the store's settings while it exists, so each step creates its own.
   const auto restorer = std::make_shared<std::optional<Restorer>>();
   const auto reading = std::make_shared<BackupReading>(
       std::move(*chunks), [restorer](const BackupRecord& record, bool first, bool last) {

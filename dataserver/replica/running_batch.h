@@ -1,5 +1,6 @@
-// RunningBatch: the commands of a batch while the leader runs it ahead of its log. Wake-ups may be inserted
-// behind any command, because only then is it known what a script has pushed.
+// RunningBatch supplies the commands of a batch while the leader executes the batch before its commit.
+// Wake-ups can be inserted after any command, because the elements that a script pushes are known only once
+// it has run.
 #pragma once
 
 #include <cstddef>
@@ -14,27 +15,29 @@ namespace ringhold {
 
 class RunningBatch {
  public:
-  // `payload` must outlive it.
+  // `payload` must outlive this object.
   explicit RunningBatch(std::string_view payload) : payload_(payload), sent_(payload) {}
 
   const BatchHead& head() const { return sent_.head(); }
-  // False at the end. The command's arguments are valid as long as this object.
+  // Reads the next command, or returns false at the end. The command's arguments stay valid as long as this
+  // object.
   bool next(BatchCommand& command);
-  // Copies the command. It follows the one that is running, and those that were inserted before. Returns its
+  // Inserts a copy of the command after the running command and after earlier insertions. Returns its
   // position in the batch.
   std::size_t insert(const BatchCommand& command);
   bool has_insertions() const { return !inserted_.empty(); }
-  // All commands in their order, also those that have not run.
+  // Encodes all commands in their order, including the commands that have not run.
   std::string payload(ReleaseLevel level) const;
 
-  // Called after each command, with its position and its reply. It may insert commands, and may be empty.
+  // Called after each command with its position and its reply. The function may insert commands, and may be
+  // empty.
   std::function<void(std::size_t position, std::string_view reply)> after_command;
 
  private:
   struct Inserted {
-    std::size_t behind = 0;  // so many commands of the payload
+    std::size_t behind = 0;  // The number of the payload's commands that precede this command.
     std::string arguments;
-    BatchCommand command;  // has a view of `arguments`
+    BatchCommand command;  // Its arguments are a view of `arguments`.
   };
 
   std::string_view payload_;

@@ -45,8 +45,9 @@ bool ShardState::meets_lock(const CommandRow& row, Args args, Database database)
 }
 
 void ShardState::apply_topology(TopologyPtr topology, const Id128& own) {
-  // Earlier changes of imported slots are unknown here, so every watched key counts as changed. Releases that
-  // do so at every topology cannot read one with users.
+  // Earlier changes in imported slots are unknown here, so a new topology marks every watched key as changed.
+  // A topology that keeps the slots is exempt only if it has users, because older releases, which have no
+  // exemption, cannot read such a topology.
   const TopologyPtr& before = moves_.topology();
   const bool keeps_slots =
       !topology->users.empty() && before != nullptr && before->shards == topology->shards &&
@@ -73,7 +74,8 @@ bool ShardState::apply_move(std::string_view payload) {
   }
   if (const std::optional<Arrival> step = decode_arrival(payload); step) {
     moves_.apply_arrival(*step, records_);
-    // A shard with slots is sent each change of functions itself, and may be ahead of the other one.
+    // A shard that has slots receives each change of functions directly, so its functions may be newer than
+    // the sender's.
     const bool keeps_own = level_ >= kLevelOfSharedStamps && moves_.served().any();
     if (level_ < kLevelOfFunctions || step->step != Arrival::Step::kEnd || keeps_own) return false;
     if (const auto theirs = moves_.functions_of(*step)) functions_.on_arrival(*theirs, moves_.served().any());

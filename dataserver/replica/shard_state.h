@@ -1,7 +1,8 @@
-// ShardState: what a shard holds beside its keys, and the one place where commands and slot migrations change
-// it. A cache applies changes at once; a durable shard applies its log (ReplicatedStore).
+// ShardState holds a shard's state other than its keys. It is the only place where commands and slot
+// migrations change the shard. A cache applies changes to it immediately, and a durable shard applies its log
+// to it (ReplicatedStore).
 //
-// It has no clock, random generator or connection, so equal calls give equal states.
+// The class has no clock, random generator or connection, so the same calls always produce the same state.
 #pragma once
 
 #include <cstdint>
@@ -29,12 +30,13 @@ class ShardState {
  public:
   using Args = std::span<const std::string_view>;
 
-  // `store` must outlive it.
+  // `store` must outlive this object.
   explicit ShardState(Store& store, ReleaseLevel level = kFirstLevel) : store_(store), level_(level) {
     records_.set_level(level);
   }
 
-  // Begins a command at log time `now`. The caller adds its own parts to the result, and calls execute().
+  // Begins a command at log time `now`. The caller completes the returned context, and passes it to
+  // execute().
   CommandContext begin_command(Args args, Database database, bool is_write, UnixMs now, Seed seed,
                                ReplyWriter& reply) {
     if (is_write) changed_keys_.begin_command(now);
@@ -48,27 +50,30 @@ class ShardState {
             .changed = &changed_keys_,
             .functions = &functions_};
   }
-  // `shared`: the stamp of a command that has parts for several shards (shared_stamps.h), or null.
+  // `shared` is the stamp of a command that has parts for several shards (shared_stamps.h), or null.
   void execute(const CommandRow& row, CommandContext& context, const Stamp* shared) {
     const bool is_plain = shared == nullptr && !loader_.restricts() && row.routing != Routing::kShard;
     is_plain ? run_handler(row, context) : execute_other(row, context, shared);
   }
-  // Whether the command concerns a slot that is being handed over. Precondition: there is a fence.
+  // Returns true if the command touches a slot that is being handed over. Precondition: there is a fence.
   bool meets_fence(const CommandRow& row, Args args, Database database);
 
-  // Whether the command concerns a locked slot. Precondition: there is one.
+  // Returns true if the command touches a locked slot. Precondition: some slot is locked.
   bool meets_lock(const CommandRow& row, Args args, Database database);
 
-  // See ReplicatedStore. A cache is in no cut, so its time is later than any.
+  // See ReplicatedStore::archive_time. A cache takes no part in point-in-time cuts, so its archive time is
+  // the maximum.
   UnixMs archive_time() const { return archive_time_; }
   void set_archive_time(UnixMs time) { archive_time_ = time; }
 
-  // `own` is the shard's id.
+  // `own` is the id of this shard.
   void apply_topology(TopologyPtr topology, const Id128& own);
-  // Applies an encoded fence or import step. True for a fence, which changes the served slots.
+  // Applies an encoded fence or import step. Returns true for a fence, because a fence changes the served
+  // slots.
   bool apply_move(std::string_view payload);
 
-  // The release level whose rules apply: the log's, or this release's own in a cache.
+  // Returns the release level whose rules apply. This is the log's level, or this release's own level in a
+  // cache.
   ReleaseLevel level() const { return level_; }
   void set_level(ReleaseLevel level) {
     level_ = level;
@@ -76,19 +81,19 @@ class ShardState {
     records_.set_level(level);
   }
 
-  // The bound on replies to new writes if a peer needs a lower one than this server's, else 0. It is not
-  // replicated: a leader writes it into its batches.
+  // Returns the limit on the replies to new writes if a peer needs a lower limit than this server, and
+  // otherwise 0. The value is not replicated. Instead, a leader writes it into each batch.
   std::size_t peer_reply_bytes_max() const { return peer_reply_bytes_max_; }
   void set_peer_reply_bytes_max(std::size_t bytes) { peer_reply_bytes_max_ = bytes; }
 
-  // The subscriptions at this server, which are not replicated either; null if it has no channels.
+  // Counts the subscriptions at this server, which are not replicated. Null if the server has no channels.
   const SubscriberCounter* subscribers() const { return subscribers_; }
   void set_subscribers(const SubscriberCounter* subscribers) { subscribers_ = subscribers; }
 
   Store& store() const { return store_; }
   SlotMoves& moves() { return moves_; }
   const SlotMoves& moves() const { return moves_; }
-  // A cache keeps only records of flushes.
+  // Returns the kept replies. A cache keeps only records of flushes here.
   ReplyRecords& records() { return records_; }
   const ReplyRecords& records() const { return records_; }
   SlotLocks& locks() { return locks_; }
@@ -96,24 +101,25 @@ class ShardState {
   ChangedKeys& changed_keys() { return changed_keys_; }
   FunctionLibraries& functions() { return functions_; }
   ShardLoader& loader() { return loader_; }
-  // How many commands of restores and imports have changed keys in this process. It is not replicated.
+  // Returns how many commands of restores and imports have changed keys in this process. The count is not
+  // replicated.
   std::uint64_t load_commands() const { return load_commands_; }
   ArchiveClaims& claims() { return claims_; }
   const ArchiveClaims& claims() const { return claims_; }
 
-  // For snapshots and backups: the jobs of the loader, and the claims of archives.
+  // The "transfers" in snapshots and backups are the jobs of the loader and the claims of archives.
   bool has_transfers() const { return !loader_.jobs().empty() || !claims_.empty(); }
   void write_transfers(WireWriter& out) const;
-  // In place of what is there. False if the bytes are malformed.
+  // Replaces the current jobs and claims. Returns false if the bytes are malformed.
   bool read_transfers(WireReader& in);
   void clear_transfers();
 
-  // What a cache's backup holds beside the keys, in place of a replica's state; empty if there is nothing.
-  // With `log_time`, that includes the keys that are arriving from other shards.
+  // Encodes the state that a cache's backup holds in addition to its keys. Returns an empty string if there
+  // is no such state. If `log_time` is given, the keys that are arriving from other shards are included.
   std::string encode_cache_state(std::optional<UnixMs> log_time = std::nullopt) const;
   static bool is_cache_state(std::string_view state) { return state.empty() || state.front() == 0; }
-  // Call it before the keys are loaded. False if the bytes are malformed. Precondition:
-  // is_cache_state(state). Without `log_time`, the keys that were arriving are left out.
+  // Must be called before the keys are loaded. If `log_time` is not given, the keys that were arriving are
+  // left out. Returns false if the bytes are malformed. Precondition: is_cache_state(state).
   bool decode_cache_state(std::string_view state, std::optional<UnixMs> log_time = std::nullopt);
 
  private:
@@ -132,7 +138,7 @@ class ShardState {
   std::size_t peer_reply_bytes_max_ = 0;
   const SubscriberCounter* subscribers_ = nullptr;
   std::uint64_t load_commands_ = 0;
-  std::vector<std::uint32_t> positions_;  // scratch
+  std::vector<std::uint32_t> positions_;  // Reused between calls.
 };
 
 }  // namespace ringhold

@@ -17,21 +17,22 @@ namespace ringhold {
 
 namespace {
 
-// All of these are part of the replicated state, and never change.
+// These constants are part of the replicated state, so do not change them.
 constexpr std::uint8_t kFlushRecord = 1;
 constexpr std::uint8_t kKeysRecord = 2;
 constexpr unsigned kUnitBits = 15;
 constexpr unsigned kCommandBits = 48;
 constexpr std::uint64_t kSlotSessionOffset = 0x9e3779b97f4a7c15;
-// The deadlines of two parts are in the log times of two shards, whose clocks may differ.
+// Records are kept a little longer, because the deadlines of two parts refer to the clocks of two shards,
+// which may differ.
 constexpr UnixMs kSlotRecordGraceMs = 1000;
 static_assert(kUnitCount < 1U << kUnitBits);
 static_assert(kSlotRecordGraceMs >= 2 * limits::kClockSkewMax.count());
 
-// What earlier parts of a command have done.
+// The slots that earlier parts of a command have handled.
 struct DoneSlots {
   SlotSet flushed;
-  std::map<std::uint16_t, std::uint64_t> counts;  // by slot
+  std::map<std::uint16_t, std::uint64_t> counts;  // The number of keys counted in each slot.
 };
 
 DoneSlots done_slots(const ReplyRecords& records, const Stamp& stamp) {
@@ -52,11 +53,11 @@ void keep_slots(ReplyRecords& records, const Stamp& stamp, std::uint32_t first_u
   Stamp own = first_record_of(stamp);
   own.sequence += first_unit;
   records.set_kind(own.session, records.kind_of(stamp.session));
-  records.look_up(own, 0);  // drops what is acknowledged
+  records.look_up(own, 0);  // The look-up drops the acknowledged records.
   records.keep(own, record.view());
 }
 
-// Executes other arguments in the command's place, and returns the reply.
+// Runs the handler with `args` instead of the command's own arguments, and returns the reply.
 std::string run_instead(const CommandRow& row, CommandContext& context,
                         std::span<const std::string_view> args) {
   ByteBuffer& out = context.reply.out();
@@ -129,13 +130,13 @@ void flush_except(CommandContext& context, const SlotSet& spared) {
     run_instead(command_row(CommandId::kFlushdb), context, flushdb);
     return;
   }
-  // A flush sends no key events.
+  // A flush sends no keyspace notifications.
   KeyEventQueue* const queue = store.event_queue();
   store.set_event_queue(nullptr);
   for (const Slot slot : slots) {
     const std::vector<std::string_view> stored = store.keys_in_slot(slot, store.slot_size(slot));
     std::vector<std::string> keys(stored.begin(), stored.end());
-    std::sort(keys.begin(), keys.end());  // the same on each replica
+    std::sort(keys.begin(), keys.end());  // Use the same order on every replica.
     for (const std::string& key : keys) {
       const std::string_view del[] = {"del", key};
       run_instead(command_row(CommandId::kDel), context, del);
@@ -195,7 +196,7 @@ Stamp first_record_of(const Stamp& stamp) {
   constexpr std::uint64_t kLow = (std::uint64_t{1} << kCommandBits) - 1;
   const std::uint64_t command =
       stamp.sharing == StampSharing::kNumbered ? stamp.acknowledged_below : stamp.sequence;
-  // The bits of the number that do not fit choose the session.
+  // The high bits of the command's number do not fit into the sequence number, so they select the session.
   const std::uint64_t high = command >> kCommandBits;
   const std::uint64_t acknowledged =
       stamp.acknowledged_below >> kCommandBits == high ? stamp.acknowledged_below & kLow : 0;
@@ -211,7 +212,8 @@ ReplyRecords::Answer look_up_part(ReplyRecords& records, const Stamp& stamp, Uni
   const ReplyRecords::Answer known = records.look_up(stamp, now);
   if (known.verdict != ReplyRecords::Verdict::kRepeated) return known;
   if (stamp.deadline < now) return {ReplyRecords::Verdict::kTooLate, {}};
-  // Without records of slots, it has failed, or was executed before the shard's log had this level.
+  // If there are no records of slots, the command has failed, or was executed at a lower level of the log.
+  // Its kept reply is final then.
   return records.kept_from(first_record_of(stamp), kUnitCount).empty() ? known : ReplyRecords::Answer{};
 }
 

@@ -1,15 +1,17 @@
-// Executes a write over several shards once for each slot: MSET, DEL, UNLINK, FLUSHALL and FLUSHDB.
+// Ensures that a write over several shards (MSET, DEL, UNLINK, FLUSHALL or FLUSHDB) is executed only once
+// for each slot.
 //
-// Such a command is cut into parts by the topology of the moment, so a repetition may be cut differently, and
-// the records of one part travel with slots to the shard of another. One record per stamp cannot tell these
-// apart. So each execution also records the slots that it has dealt with, and later parts leave those out.
+// Such a command is split into parts according to the current topology, and all parts share one stamp. A
+// retry may be split differently, and the record of one part may migrate with its slots to the shard of
+// another part. A single record for the stamp cannot distinguish these cases. So each execution also records
+// the slots that it has handled, and later parts skip those slots.
 //
-// These records are kept in ReplyRecords, under a session that is derived from the command's. So they expire,
-// move and stand in snapshots like replies, also at servers that do not know what they mean. A record's
-// sequence number consists of the command's number and the record's first unit, which no other record has.
+// The records are kept in ReplyRecords, under a session that is derived from the command's session. So they
+// expire, migrate and are saved in snapshots like replies, even at servers that do not understand them. A
+// record's sequence number combines the command's number with the record's first unit, which makes it unique.
 //
-//   record   u8 1 | slots (write_slots)                     of a flush
-//            u8 2 | (varint slot | varint keys counted)...  of a command on keys
+//   record   u8 1 | slots (write_slots)                     for a flush
+//            u8 2 | (varint slot | varint keys counted)...  for a command on keys
 #pragma once
 
 #include "cluster/topology/slot_set.h"
@@ -21,16 +23,18 @@
 
 namespace ringhold {
 
-// Whether a shared stamp makes a difference to this write.
+// Returns true if this write must be recorded by slot when its stamp is shared.
 bool is_recorded_by_slot(const CommandRow& row, Database database);
 
-// The stamp of the command's record that begins with unit 0.
+// Returns the stamp under which a record of the command is kept if the record begins with unit 0.
 Stamp first_record_of(const Stamp& stamp);
 
-// ReplyRecords::look_up for a shared stamp. It is new if run_part has to decide.
+// Like ReplyRecords::look_up, for a shared stamp. The verdict is kNew whenever run_part() has to decide which
+// slots remain.
 ReplyRecords::Answer look_up_part(ReplyRecords& records, const Stamp& stamp, UnixMs now);
 
-// run_handler for a command with a shared stamp. `served`: the units of this shard.
+// Like run_handler(), but skips the slots that earlier parts of the command have handled. `served` is the set
+// of this shard's units.
 void run_part(const CommandRow& row, CommandContext& context, const Stamp& stamp, const SlotSet& served,
               ReplyRecords& records);
 

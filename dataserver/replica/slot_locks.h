@@ -1,8 +1,10 @@
-// SlotLocks: what a shard holds for transactions across shards: the locks on its slots, the outcomes of the
-// transactions that it has committed, and the replies of the parts that it has executed.
+// SlotLocks holds a shard's state for transactions across shards: the locks on its slots, the outcomes of the
+// transactions that it has committed as their home, and the replies of the parts that it has executed.
+// dataserver/transactions/README.md explains these terms.
 //
-// Part of the shard's replicated state, so it depends only on the entries applied so far. Replicas may keep
-// replies of different sizes; no write depends on those. A cache has it, too, but not in its backups.
+// This is replicated state, so it depends only on the entries applied so far. Replicas may keep replies of
+// different sizes, but no write depends on them. A cache also has a SlotLocks, but does not save it in
+// backups.
 #pragma once
 
 #include <map>
@@ -21,66 +23,69 @@ namespace ringhold {
 inline constexpr std::string_view kSlotIsLocked =
     "CLUSTERDOWN a transaction across shards has locked the slot for too long; the command was not executed";
 
-// Which locks a command must wait for.
+// The locks for which a command must wait: none, the locks on the slots of its keys, or all locks.
 enum class LockScope : std::uint8_t { kNone, kOfKeys, kAll };
 LockScope lock_scope_of(const CommandRow& row, Database database);
 
 class SlotLocks {
  public:
-  // The values are shared with the savepoint, and with those who complete an outcome.
+  // The values are shared with the savepoint, and with the code that completes an outcome.
   using Locks = std::map<Id128, std::shared_ptr<const SlotLock>>;
   using Outcomes = std::map<Id128, std::shared_ptr<const TransactionOutcome>>;
 
-  // Time stands still in the locked slots of `store`.
+  // While a slot is locked, its time in `store` stands still, so none of its keys expire.
   explicit SlotLocks(Store& store) : store_(store) {}
 
   // --- locks, by attempt ---
   bool any() const { return !held_.locks.empty(); }
   const Locks& locks() const { return held_.locks; }
-  // The time of the slot's lock; nullopt if it has none.
+  // Returns when the slot was locked, or nullopt if it is not locked.
   std::optional<UnixMs> locked_since(Slot slot) const;
-  // Precondition: neither the attempt nor its slots have a lock.
+  // Precondition: the attempt holds no lock yet, and none of its slots is locked.
   void lock(SlotLock lock);
-  // Returns the attempt's lock; null if it had none.
+  // Removes and returns the attempt's lock. Returns null if the attempt held no lock.
   std::shared_ptr<const SlotLock> unlock(const Id128& attempt);
 
   // --- outcomes, by attempt ---
   const Outcomes& outcomes() const { return held_.outcomes; }
   std::size_t outcome_bytes() const { return held_.outcome_bytes; }
-  // Null if no outcome has this stamp.
+  // Returns the outcome that has a member with this stamp, or null.
   const TransactionOutcome* outcome_with(const Stamp& stamp) const;
-  // False if the attempt's outcome comes from a batch that the leader has run ahead of its log.
+  // Returns false if the attempt's outcome comes from a batch that the leader has executed before its commit.
   bool is_in_log(const Id128& attempt) const { return !committed_ahead_.contains(attempt); }
-  // Call it when such a batch begins, and when it is applied or taken back.
+  // Must be called with true when a batch begins to run ahead of the log, and with false when the batch is
+  // applied or rolled back.
   void set_ahead(bool is_ahead) {
     is_ahead_ = is_ahead;
     committed_ahead_.clear();
   }
   void commit(TransactionOutcome outcome);
-  // Returns the attempt's outcome; null if it had none.
+  // Removes and returns the attempt's outcome. Returns null if the attempt had no outcome.
   std::shared_ptr<const TransactionOutcome> forget(const Id128& attempt);
 
-  // The slots that must stay at this shard: those of locks, and the home slots of outcomes' members, unless
-  // these are later than `until`.
+  // Returns the slots that must stay at this shard: the locked slots, and the home slots of the members of
+  // outcomes. Locks and outcomes that are newer than `until` are ignored.
   SlotSet pinned(UnixMs until = std::numeric_limits<UnixMs>::max()) const;
 
   // --- the replies of parts, by the token of their lock ---
   std::size_t reply_bytes() const { return held_.reply_bytes; }
-  // What is left of limits::kPartRepliesBytesMax. The caller of keep_reply() checks it.
+  // Returns what is left of limits::kPartRepliesBytesMax. keep_reply() does not check the limit, so its
+  // caller must.
   std::size_t reply_room() const;
   void keep_reply(std::uint64_t token, std::string_view reply, UnixMs now);
-  // Null if it is not kept.
+  // Returns null if no reply is kept for the token.
   const std::string* reply_of(std::uint64_t token) const;
   void drop_reply(std::uint64_t token);
-  // Drops those that nobody has asked for in time.
+  // Drops the replies that were not fetched in time.
   void advance(UnixMs now) {
     if (now > held_.replies_checked_until) drop_old_replies(now);
   }
 
-  // A copy of the name of a key event that lives as long as this object; empty if there are too many.
+  // Returns a copy of the name of a keyspace notification that stays valid as long as this object. Returns an
+  // empty string if the name is too long or too many names are stored.
   std::string_view lasting_name(std::string_view name);
 
-  // Between these two calls, roll_back() returns to the state at the first.
+  // Between set_savepoint() and release_savepoint(), roll_back() restores the state as of set_savepoint().
   void set_savepoint() {
     release_savepoint();
     has_savepoint_ = true;
@@ -91,10 +96,10 @@ class SlotLocks {
   }
   void roll_back();
 
-  // For snapshots. Nothing need be written if it is empty.
+  // These functions serve snapshots. Nothing has to be written if empty() is true.
   bool empty() const { return !any() && held_.outcomes.empty() && held_.replies.empty(); }
   void write(WireWriter& out) const;
-  // False if the bytes are malformed. Precondition: empty().
+  // Returns false if the bytes are malformed. Precondition: empty().
   bool read(WireReader& in);
   void clear() { replace({}); }
 
@@ -109,10 +114,12 @@ class SlotLocks {
     std::map<std::uint64_t, std::shared_ptr<const KeptReply>> replies;
     std::size_t outcome_bytes = 0;
     std::size_t reply_bytes = 0;
-    UnixMs replies_checked_until = std::numeric_limits<UnixMs>::max();  // none is due before
+    // No reply expires before this time.
+    UnixMs replies_checked_until = std::numeric_limits<UnixMs>::max();
   };
 
-  // All changes go through this.
+  // Returns `held_` for modification. Every change must use this function, so that the savepoint gets its
+  // copy.
   Held& change();
   void replace(Held held);
   void add_reply(std::uint64_t token, KeptReply reply);
@@ -123,7 +130,7 @@ class SlotLocks {
   bool is_ahead_ = false;
   std::set<Id128> committed_ahead_;
   bool has_savepoint_ = false;
-  std::optional<Held> saved_;  // made at the first change after the savepoint
+  std::optional<Held> saved_;  // Copied from `held_` at the first change after the savepoint.
   std::set<std::string, std::less<>> event_names_;
 };
 

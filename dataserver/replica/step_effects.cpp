@@ -34,7 +34,8 @@ class StepEffects {
     return answer;
   }
 
-  // It counts whole or not at all, because a member may have read what an earlier one has written.
+  // A COMMIT succeeds for all members or for none, because a member may have read what an earlier member
+  // wrote.
   StepAnswer apply(CommitStep& step) {
     TransactionOutcome& outcome = step.outcome;
     if (StepAnswer checked = check_members(outcome); checked.verdict != StepVerdict::kDone) return checked;
@@ -50,7 +51,8 @@ class StepEffects {
     return {StepVerdict::kDone};
   }
 
-  // A lock with another token comes from a LOCK that was repeated after the part had been executed.
+  // If the lock has a different token, it comes from a LOCK that was repeated after the part had been
+  // executed. The part must not be executed again.
   StepAnswer apply(const UnlockStep& step) {
     for (const std::uint64_t token : step.forgotten) locks_.drop_reply(token);
     if (is_early(step.not_before) || has_early_part(step)) return {StepVerdict::kEarly};
@@ -66,7 +68,8 @@ class StepEffects {
     return {.verdict = text.empty() ? StepVerdict::kLost : StepVerdict::kDone, .text = std::string(text)};
   }
 
-  // Until now the outcome has stood for the records of its stamps.
+  // Until now, the outcome itself has made retries recognisable. So record the replies under their stamps
+  // when the outcome is dropped.
   StepAnswer apply(const ForgetStep& step) {
     if (is_early(step.not_before)) return {StepVerdict::kEarly};
     const std::shared_ptr<const TransactionOutcome> outcome = locks_.forget(step.attempt);
@@ -75,7 +78,7 @@ class StepEffects {
     return {StepVerdict::kDone};
   }
 
-  // The leader has seen to it that no COMMIT of the attempt can follow.
+  // The leader has already ensured that no COMMIT of the attempt can follow this step.
   StepAnswer apply(const AskStep& step) {
     const bool is_open = locks_.outcomes().contains(step.attempt) && !broken(Bug::kAskOverlooksOutcome);
     return {is_open ? StepVerdict::kTaken : StepVerdict::kDone};
@@ -144,7 +147,7 @@ class StepEffects {
       state_.records().record(member.stamp, reply);
   }
 
-  // Returns the replies, and keeps them for an UNLOCK that comes again.
+  // Executes the parts and returns their replies. The replies are kept in case the UNLOCK is repeated.
   std::string execute(std::string_view work, const SlotLock& lock) {
     const bool is_group = is_group_part(work);
     const std::size_t bound = context_.bounds.logged_reply_bytes_max;

@@ -1,5 +1,5 @@
-// What the steps of a transaction across shards do to a ShardState. Each may come again, or late, without
-// harm.
+// Applies the steps of a transaction across shards to a ShardState. A step that is repeated or arrives late
+// does no harm.
 #pragma once
 
 #include "dataserver/commands/handler.h"

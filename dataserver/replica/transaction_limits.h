@@ -1,95 +1,101 @@
-// The limits of transactions across shards: dataserver/transactions/README.md.
-// A small --buffer-memory lowers some of them: dataserver/transactions/home_limits.h.
+// The limits of transactions across shards, whose terms dataserver/transactions/README.md explains. A small
+// --buffer-memory lowers some of the limits (dataserver/transactions/home_limits.h).
 #pragma once
 
 #include "common/base/limits.h"
 
 namespace ringhold::limits {
 
-// Copies of this size come with the answer to a LOCK. Transactions that need more take turns, so
-// that the copies of all of them stay below about 400 MB.
+// Copies up to this size are sent with the answer to a LOCK. The number of transactions that hold small or
+// large copies at a time is limited, so that all copies together stay below about 400 MB.
 inline constinit Knob kSmallCopyBytes = 256 * kKiB;
 inline constexpr std::size_t kSmallCopiersMax = 1024;
 inline constexpr std::size_t kLargeCopiersMax = 2;
-// Larger copies travel in pages, each of which costs a round trip. Others have their turn after one slice of
-// packing or unpacking.
+// Larger copies are fetched in pages, and each page costs a round trip. Packing and unpacking yield to other
+// work after each time slice.
 inline constinit Knob kCopyPageBytes = kMiB;
 inline constexpr auto kCopySliceTime = std::chrono::milliseconds(10);
-// Deadlines give way to work that takes this long, but for no longer than many times what the largest copies
-// need.
+// Work that takes longer than kLongWorkAfter extends the deadlines of waiting commands, by at most
+// kLongWorkMax. That is many times what the largest copies need.
 inline constexpr auto kLongWorkAfter = std::chrono::milliseconds(100);
 inline constexpr auto kLongWorkMax = std::chrono::seconds(60);
-// While a shard is busy, each step of a transaction may queue for most of a deadline. So locks, and all that
-// waits for them, get this many further deadlines.
+// While a shard is busy, each step of a transaction may queue for most of a deadline. So locks, and the
+// commands that wait for them, get this many additional deadlines.
 inline constexpr int kOverloadDeadlines = 4;
 // The parts of an outcome of this size may take long to execute.
 inline constexpr std::size_t kLongOutcomeBytes = 256 * kKiB;
-// A script on copies is ended after this time, since other shards wait for it with their slots locked.
+// A script that runs on copies is aborted after this time, because other shards keep their slots locked
+// meanwhile.
 inline constexpr auto kCopyRunTimeMax = std::chrono::seconds(1);
-// The log, the status and an alert name a key from this size on that is copied, long before transactions on
-// it fail. The status does so until the key is smaller, or has not been copied for some time.
+// When a key of at least this size is copied, the log, the status and an alert name the key, long before
+// transactions on it fail. The status names the key until it has shrunk, or has not been copied for
+// kCopyWarningTime.
 inline constexpr std::size_t kCopyWarningBytes = kMiB;
 inline constexpr auto kCopyWarningTime = std::chrono::minutes(5);
 inline constexpr auto kCopyWarningPause = std::chrono::seconds(10);
 
-// Each lock comes with this much room, so that small transactions need no RESERVE.
+// Each lock includes a reservation of this much memory, so that small transactions need no RESERVE.
 inline constexpr std::uint64_t kRoomOfLockBytes = 16 * kKiB;
-// A RESERVE waits this long at most for another reservation to end, or for eviction.
+// The longest time that a RESERVE waits for eviction, or for another reservation to end.
 inline constexpr auto kRoomPatience = std::chrono::seconds(1);
-// What a word of a command adds to the store beside its bytes, if it becomes a member of a table.
+// The estimated overhead in the store of one argument that becomes a member of a hash table.
 inline constexpr std::uint64_t kGrowthPerWordBytes = 64;
 
-// Nothing runs on copies while the decisions that are not committed yet hold this much at their home.
+// No transaction runs on copies while the uncommitted decisions at its home shard hold this much memory.
 inline constexpr std::size_t kDecidedBytesMax = 16 * kMiB;
-// New transactions wait while committed ones hold this much at their home.
+// New transactions wait while the committed outcomes at their home shard hold this much memory.
 inline constexpr std::size_t kOutcomeBytesMax = 64 * kMiB;
 
-// A shard keeps the reply of a part until its home no longer needs it, but no longer and no more than this.
-// By then the client has given up.
+// A shard keeps the reply of a part until the home no longer needs it, within these limits of time and size.
+// After this time, the client has given up.
 inline constexpr std::chrono::milliseconds kPartReplyTime = std::chrono::seconds(30);
 inline constinit Knob kPartRepliesBytesMax = 64 * kMiB;
-// What the pops of a group have removed is kept beyond that, as far as a snapshot's header safely holds it.
+// Replies with popped elements may exceed kPartRepliesBytesMax, up to this size, which a snapshot's header
+// can still hold safely.
 inline constexpr std::size_t kPoppedRepliesBytesMax = 512 * kMiB;
-// The replies of a group part travel in pages of this size. Each further page costs a commit.
+// The replies of a group part are fetched in pages of this size. Each additional page costs a commit.
 inline constinit Knob kReplyPageBytes = kMiB;
-// A group's replies always have this much room at a shard, so that others' large replies do not stop it.
+// A group's replies always get this much room at a shard, so that large replies of other transactions do not
+// block the group.
 inline constexpr std::size_t kGroupRepliesBytesMin = 64 * kKiB;
 
-// Transactions below this size still enter a queue that larger ones have filled.
+// A transaction below this size may still enter a queue that larger transactions have filled.
 inline constexpr std::size_t kSmallTransactionBytes = 64 * kKiB;
-// A group takes no further member once it has this many members, keys, or bytes of commands or decisions.
-// Plain commands wait for a whole group, which takes some tens of milliseconds at these sizes.
+// A group accepts no more members once it has this many members, keys, or bytes of commands or decisions.
+// Other commands wait for a whole group, which takes some tens of milliseconds at these sizes.
 inline constinit Knob kGroupMembersMax = 1024;
 inline constinit Knob kGroupKeysMax = 10'000;
 inline constinit Knob kGroupBytesMax = 4 * kMiB;
-// After a group whose members conflicted, the next one is smaller, but not below this.
+// After a group whose members conflicted, the next group is smaller, but has at least this many members.
 inline constexpr std::size_t kGroupMembersMin = 16;
-// A home runs one group at a time, so that needs no turn for copies of up to this size.
+// A group may hold copies up to this size without counting towards kLargeCopiersMax, because a home runs only
+// one group at a time.
 inline constinit Knob kGroupCopyBytes = 8 * kMiB;
-// No further member runs on the copies after this time, since the home answers nobody meanwhile.
+// After this time, no further member runs on the copies, because the home serves no other clients meanwhile.
 inline constexpr auto kGroupRunTime = std::chrono::milliseconds(50);
-// A script that keeps the other members waiting for this long is ended, and runs again alone.
+// A script that delays the other members for this long is aborted, and later runs again alone.
 inline constexpr auto kMemberRunTime = std::chrono::milliseconds(10);
 
-// A shard that owes an answer for this long is polled. It counts as silent if it then says nothing for
-// kPollPatience and two round trips. Together that is far less than a deadline, and more than a long turn.
+// A shard is polled if its answer is overdue by kPollAfter. It counts as silent if it then does not respond
+// within kPollPatience plus two round trips. The sum is far below a deadline, but above a long loop turn.
 inline constexpr auto kPollAfter = std::chrono::milliseconds(100);
 inline constexpr auto kPollPatience = std::chrono::milliseconds(150);
 inline constexpr auto kPollRoundTripMax = std::chrono::milliseconds(400);
 inline constexpr auto kPollTick = std::chrono::milliseconds(25);
-// An obstacle that a transaction has not met again for this long is gone.
+// An obstacle counts as gone if the transaction has not met it again for this long.
 inline constexpr auto kObstacleTime = std::chrono::milliseconds(500);
 
-// The shard of a lock of this age asks its home whether it is over. A transaction needs three commits.
+// When a lock reaches this age, its shard asks the home whether the attempt is over. A normal transaction
+// takes only three commits.
 inline constexpr auto kLockAskAfter = std::chrono::milliseconds(250);
-// Before a step is sent again, or an attempt is made again that has met a slot on the move.
+// The pause before a step is sent again, or before an attempt that has met a migrating slot is repeated.
 inline constexpr auto kStepRetryPause = std::chrono::milliseconds(20);
-// The pause grows to a quarter of the time for which it has been failing. This is below kObstacleTime, and
-// adds little to a failover.
+// The pause grows to a quarter of the time for which the step has been failing, up to this limit. The limit
+// is below kObstacleTime, and adds little to a failover.
 inline constexpr auto kStepRetryPauseMax = std::chrono::milliseconds(400);
 
-// An element that is offered to a client goes to no other for this long: many round trips, and little for a
-// queue to lose if that client's proxy is stuck.
+// An element that is offered to a blocked client is reserved for this long. That allows many round trips, but
+// delays a queue only briefly if the client's proxy is stuck.
 inline constexpr auto kOfferTime = std::chrono::milliseconds(100);
 
 }  // namespace ringhold::limits

@@ -28,7 +28,7 @@ struct PartHead {
   RespVersion resp = RespVersion::k2;
   std::uint64_t reply_shares = 1;
   UnixMs time = 0;
-  std::string_view transaction;  // its encoded arguments; empty if there is none
+  std::string_view transaction;  // The encoded TRANSACT, or empty if there is none.
 };
 
 PartHead read_part_head(WireReader& in, const SlotLock& lock) {
@@ -52,7 +52,7 @@ void add_keys_of_command(std::string_view encoded, std::vector<std::string_view>
   });
 }
 
-// `in` stands behind the head.
+// `in` must be positioned just after the part's head.
 std::vector<std::string_view> keys_of_part(const PartHead& head, WireReader& in) {
   std::vector<std::string_view> keys;
   if (!head.transaction.empty()) add_keys_of_command(head.transaction, keys);
@@ -65,7 +65,7 @@ std::vector<std::string_view> keys_of_part(const PartHead& head, WireReader& in)
   return keys;
 }
 
-// Executes the writes of a part. `context` is that of the whole part.
+// Executes the writes of a part. `context` is the context of the whole part.
 class PartWrites {
  public:
   PartWrites(CommandContext& context, SlotLocks& locks)
@@ -107,19 +107,20 @@ class PartWrites {
                        .seed = context_.seed.split(),
                        .clustered = true,
                        .bounds = context_.bounds};
-    // The home has executed it, so it must not be refused for the size of its reply.
+    // The home has already executed the command, so it must not be refused here for the size of its reply.
     one.bounds.recorded_reply_bytes_max = limits::kRequestBytesMax;
     run_nested(*row, one);
   }
 
-  // The events follow as writes of their own.
+  // Replaces the key's value without keyspace notifications, because those follow as separate writes.
   void put(std::string_view name, std::string_view bundle) {
     KeyEventQueue* const events = store_.event_queue();
     const HashedKey key = store_.hash(name);
     const Place place = store_.find(key, context_.now, Use::kWrite);
     store_.set_event_queue(nullptr);
     if (place) store_.erase(key, place);
-    static_cast<void>(unpack_keys(bundle, store_, context_.now));  // the home has made it
+    // The result is ignored, because the home shard has produced the bundle from valid keys.
+    static_cast<void>(unpack_keys(bundle, store_, context_.now));
     store_.set_event_queue(events);
   }
 
@@ -230,7 +231,8 @@ std::string execute_part(std::string_view part, const SlotLock& lock, Store& sto
         std::max(reply_bytes_bound(context) / head.reply_shares, limits::kSmallReplyBytes);
   const std::uint64_t own_value_bytes_max = store.options().value_bytes_max;
   store.set_value_bytes_max(lock.value_bytes_max);
-  // The part's time may be ahead of the log's. That removes no key early: see is_part_early().
+  // The part's time may be ahead of the log's time. is_part_early() has ensured that no key expires early
+  // because of that.
   const UnixMs kept_after = store.kept_after();
   if (head.time > lock.time) store.keep_due_after(std::max(kept_after, head.time));
   PartWrites(context, locks).run(in);

@@ -1,4 +1,4 @@
-// The part of a transaction across shards that one shard executes when it unlocks.
+// A part is the share of a transaction across shards that one shard executes when it unlocks its slots.
 //
 //   part   u64 seed | u8 RESP version | if 128 is added to that: varint reply shares
 //          | if 64 is added: varint milliseconds from the time of the lock to the time of the part
@@ -23,10 +23,10 @@ namespace ringhold {
 
 using CommandArguments = std::span<const std::string_view>;
 
-// A TRANSACT without keys or watches, which is executed where it is made, or as a part.
+// Builds a TRANSACT command without declared keys or watches, to be executed locally or as a part.
 class BareTransaction {
  public:
-  // `caller`: see kAsUser.
+  // `caller` identifies the user whose permissions apply. See kAsUser.
   explicit BareTransaction(std::string_view caller = {});
   BareTransaction(BareTransaction&&) = default;
   BareTransaction& operator=(BareTransaction&&) = default;
@@ -36,26 +36,28 @@ class BareTransaction {
 
   void add(CommandArguments command);
   bool empty() const { return commands_ == 0; }
-  // Views into this object, and into the commands.
+  // The result points into this object and into the added commands.
   CommandArguments arguments() const { return words_; }
 
  private:
   std::vector<std::string_view> words_;
-  std::map<std::size_t, std::string> counts_;  // texts of numbers in words_
+  // Owns the text of the argument counts in `words_`.
+  std::map<std::size_t, std::string> counts_;
   std::size_t commands_ = 0;
 };
 
 class ShareWriter {
  public:
   void add_command(CommandArguments command);
-  // `entry` is null if the key is gone.
+  // `entry` is null if the key has been deleted.
   void add_value(std::string_view key, const Entry* entry, UnixMs now);
   void add_event(KeyEvent event, std::string_view key);
   void add_event(std::string_view name, KeyEventClass which, std::string_view key);
   std::size_t bytes() const { return writes_.size(); }
 
-  // Empty if there is nothing to do. The replies of `commands` get one in `reply_shares` of the usual bound;
-  // more than one share needs kLevelOfExactCopies. A time after that of the lock needs kLevelOfCommonTime.
+  // Encodes the part, or returns an empty string if there is nothing to do. The replies of `commands` are
+  // limited to 1/`reply_shares` of the usual size. `reply_shares` above 1 needs kLevelOfExactCopies, and
+  // `after_lock_ms` above 0 needs kLevelOfCommonTime.
   std::string encode(const BareTransaction& commands, RespVersion resp, std::uint64_t seed,
                      std::size_t reply_shares = 1, std::uint64_t after_lock_ms = 0) const;
 
@@ -63,15 +65,16 @@ class ShareWriter {
   ByteBuffer writes_;
 };
 
-// The first time after `now` at which a key of database 0, or one of its fields, expires; or kNoDeadline.
+// Returns the first time after `now` at which this key of database 0 or one of its fields expires, or
+// kNoDeadline.
 UnixMs next_expiry(Store& store, std::string_view key, UnixMs now);
 
-// Whether the part would make one of its keys expire early, because its time comes from a clock that is ahead
-// of `now`. All replicas give the same answer.
+// Returns true if executing the part now would make one of its keys expire early, because the part's time
+// comes from a clock that is ahead of `now`. All replicas give the same answer.
 bool is_part_early(std::string_view part, const SlotLock& lock, Store& store, UnixMs now);
 
-// Executes a part at its time, just after its lock has been removed, and returns the replies of its
-// TRANSACT as an array. Nothing in it is refused for lack of memory. `logged_reply_bytes_max`: see
+// Executes a part at the part's own time, just after its lock has been removed. Returns the replies of its
+// TRANSACT as an array. No command is refused for lack of memory. For `logged_reply_bytes_max`, see
 // CostBounds.
 std::string execute_part(std::string_view part, const SlotLock& lock, Store& store, SlotLocks& locks,
                          std::size_t logged_reply_bytes_max);

@@ -7,7 +7,7 @@
 namespace ringhold {
 namespace {
 
-// Stands where the outcome of a lone transaction has its home slot.
+// Marks the outcome of a group. It takes the place of the home slot in the outcome of a single transaction.
 constexpr std::uint64_t kOutcomeOfGroup = kSlotCount;
 
 void write_time(WireWriter& out, UnixMs time) {
@@ -81,7 +81,7 @@ void read_stamp_and_shape(WireReader& in, TransactionOutcome::Member& member) {
   member.reply_shape = in.bytes();
 }
 
-// The shares of a lone transaction.
+// Returns the shares of a single transaction, which has one share for each part.
 std::vector<TransactionOutcome::Share> share_of_each_part(const TransactionOutcome& outcome) {
   std::vector<TransactionOutcome::Share> shares(outcome.parts.size());
   for (std::size_t part = 0; part < shares.size(); ++part)
@@ -178,7 +178,7 @@ bool read_step(WireReader& in, SlotLock& lock) {
   return in.ok();
 }
 
-// A lone transaction has the same form at all levels.
+// A single transaction has the same format at all levels.
 void write_step(WireWriter& out, const TransactionOutcome& outcome) {
   const bool is_lone =
       outcome.members.size() == 1 && outcome.members.front().shares == share_of_each_part(outcome);
@@ -348,7 +348,8 @@ void write_step(WireWriter& out, const StepAnswer& answer) {
   write_group_answer(out, answer);
   if (answer.level < kLevelOfCommonTime) return;
   out.varint(answer.watched_expiries.size());
-  for (const UnixMs time : answer.watched_expiries) write_time(out, time + 1);  // -1 stands for none
+  // kNoDeadline (-1) is written as 0.
+  for (const UnixMs time : answer.watched_expiries) write_time(out, time + 1);
 }
 
 bool read_step(WireReader& in, StepAnswer& answer) {
@@ -382,7 +383,7 @@ void reply_with_answer(ReplyWriter& reply, const StepAnswer& answer) {
   reply.bulk(encode_step(answer));
 }
 
-// Later releases may add fields at the end of an answer.
+// Trailing bytes are ignored, because later releases may add fields at the end of an answer.
 StepAnswer answer_in_reply(std::string_view reply) {
   constexpr std::string_view kLineEnd = "\r\n";
   const std::size_t head = reply.find(kLineEnd);

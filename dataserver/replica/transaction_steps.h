@@ -1,5 +1,5 @@
-// The steps of a transaction across shards, as they travel and stand in logs: TRANSACT_STEP kind shard body.
-// dataserver/transactions/README.md has the protocol and the layouts.
+// The steps of a transaction across shards. On links and in logs, a step is the command `TRANSACT_STEP kind
+// shard body`. dataserver/transactions/README.md describes the protocol and the formats.
 #pragma once
 
 #include <optional>
@@ -16,7 +16,7 @@
 
 namespace ringhold {
 
-// The values are part of the log's format.
+// These values are written to the log, so do not change them.
 enum class StepKind : char {
   kLock = 'L',
   kCommit = 'C',
@@ -29,182 +29,234 @@ enum class StepKind : char {
 inline constexpr std::size_t kStepKindArgument = 1;
 inline constexpr std::size_t kStepBodyArgument = 3;
 
-// Names the attempt that holds a lock, and what it has locked.
+// Identifies the attempt that holds a lock, and the slots that it has locked.
 struct LockClaim {
   Id128 attempt;
   Id128 home;
   Slot home_slot;
-  TopologyVersion version;  // one that has the home
+  TopologyVersion version;  // A topology version that contains the home shard.
   std::vector<Slot> slots;
 };
 
 struct LockStep {
   LockClaim claim;
   bool only_reads = false;
-  std::vector<std::string> watched;  // keys, each followed by its state
+  std::vector<std::string> watched;  // Each watched key is followed by its state as of WATCH.
 };
 
 struct SlotLock {
   LockClaim claim;
-  // A LOCK that comes again after its UNLOCK gets another token, so that no part is executed twice. Never 0.
+  // Identifies the lock, and is never 0. A LOCK that is repeated after its UNLOCK gets a new token, so that
+  // no part is executed twice.
   std::uint64_t token = 0;
-  UnixMs time = 0;  // at which it was taken
+  UnixMs time = 0;  // When the lock was taken.
   std::uint64_t value_bytes_max = 0;
 };
 
-// What a committed group of transactions has yet to do. A lone transaction is a group of one.
+// The work that remains to be done for a committed group of transactions. A single transaction is a group
+// with one member.
 struct TransactionOutcome {
   struct Part {
     Id128 shard;
-    Slot slot;  // the first of those that it has locked there
+    Slot slot;  // The first slot that the attempt has locked at this shard.
     std::uint64_t token = 0;
-    std::string work;  // see transaction_part.h and group_part.h; empty: the shard only unlocks
+    // See transaction_part.h and group_part.h. If the work is empty, the shard only unlocks.
+    std::string work;
   };
-  // A shard that a member names.
+  // Refers to a shard on which a member has keys.
   struct Share {
-    std::size_t part = 0;  // its position in `parts`
+    std::size_t part = 0;  // The index of the shard in `parts`.
     bool has_work = false;
     bool operator==(const Share&) const = default;
   };
   struct Member {
     Slot home_slot;
-    Stamp stamp;  // of the client's command
+    Stamp stamp;  // The stamp of the client's command.
     bool is_clients_stamp = false;
-    // How the replies of its shares become the client's. Without shares, it is the client's reply.
+    // Describes how the replies of the shares are combined into the client's reply. If there are no shares,
+    // this is the reply itself.
     std::string reply_shape;
-    std::vector<Share> shares;  // empty: it ends with the COMMIT
+    std::vector<Share> shares;  // Empty if the member is finished by the COMMIT.
   };
 
   Id128 attempt;
-  UnixMs time = 0;              // of its COMMIT
-  std::vector<Member> members;  // in the order of execution; never empty
+  // The time of the COMMIT.
+  UnixMs time = 0;
+  // The members in their order of execution. There is at least one.
+  std::vector<Member> members;
   std::vector<Part> parts;
 
   std::size_t bytes() const;
-  // The position of the member that has this stamp.
+  // Returns the index of the member that has this stamp, or nullopt.
   std::optional<std::size_t> member_with(const Stamp& stamp) const;
 };
 
-// In these three steps, `not_before` is an archive time that the shard's log must have reached.
+// In CommitStep, UnlockStep and ForgetStep, `not_before` is an archive time that the shard's log must have
+// reached before the step takes effect.
 struct CommitStep {
   UnixMs not_before = 0;
-  bool is_refusal = false;  // it has no parts, and its stamp may be used again
+  // True if the transaction is refused. It then has no parts, and its stamp may be used again.
+  bool is_refusal = false;
   TransactionOutcome outcome;
 };
 
 struct UnlockStep {
   UnixMs not_before = 0;
   Id128 attempt;
-  std::uint64_t token = 0;  // 0: the attempt was given up
+  std::uint64_t token = 0;  // The lock's token, or 0 if the attempt was abandoned.
   bool wants_reply = true;
   std::string_view work;
-  std::vector<std::uint64_t> forgotten;  // the tokens of earlier locks whose replies are not needed any more
-  std::uint64_t first_reply = 0;         // of a group part: the home has the earlier ones
+  // The tokens of earlier locks whose replies are no longer needed.
+  std::vector<std::uint64_t> forgotten;
+  // For a group part, the index of the first reply to return. The home already has the earlier replies.
+  std::uint64_t first_reply = 0;
 };
 
 struct ForgetStep {
   UnixMs not_before = 0;
   Id128 attempt;
-  std::vector<std::string_view> replies;  // for each member; an empty one is too large to be kept
+  // The reply of each member. A reply that is too large to be kept is empty.
+  std::vector<std::string_view> replies;
 };
 
 struct AskStep {
-  Id128 attempt;  // none: a poll, which only asks whether the shard is working
+  // If the id is none, the step is a poll, which only asks whether the shard is working.
+  Id128 attempt;
 };
 
-// It concerns only the leader, and enters no log.
+// Asks the leader to reserve memory for a part. This step is not logged.
 struct ReserveStep {
   Id128 attempt;
   std::uint64_t bytes = 0;
 };
 
-// Asks for a page of copies. It enters no log, and needs kLevelOfGroups.
+// Asks for a page of copied keys. This step is not logged, and needs kLevelOfGroups.
 struct CopyStep {
   Id128 attempt;
   std::uint64_t token = 0;
   std::uint64_t page = 0;
-  // Only page 0 names keys.
+  // The keys to copy. Only the request for page 0 names keys.
   std::vector<std::string> keys;
-  std::vector<std::string> replaced;  // stand-ins are wanted for these
+  // Keys that will be overwritten without being read, so that a small stand-in is enough.
+  std::vector<std::string> replaced;
 };
 
-// A LOCK, with what concerns only the leader that gets it.
+// A LOCK as it is sent to a leader. The additional fields are not logged.
 struct LockRequest {
   LockStep step;
-  std::uint64_t wait_ms = 0;  // for other locks; 0: it is refused instead
+  // How long the LOCK may wait for other locks. If this is 0, the LOCK is refused instead of waiting.
+  std::uint64_t wait_ms = 0;
   RespVersion resp = RespVersion::k2;
   std::uint64_t copy_bytes_max = 0;
-  std::vector<std::string> copied;  // keys
-  std::vector<std::string> probes;  // reads, by encode_arguments
+  std::vector<std::string> copied;  // The keys of which the home wants copies.
+  std::vector<std::string> probes;  // Reads to execute under the lock, in the format of encode_arguments.
 
-  // These are sent from kLevelOfGroups on.
-  bool is_for_group = false;          // no single slot or watched key fails it: the answer names those
-  std::vector<std::string> measured;  // keys whose sizes the home wants to know
+  // The remaining fields are sent from kLevelOfGroups on.
+  // If true, an unavailable slot or a changed key does not fail the LOCK. The answer lists them instead.
+  bool is_for_group = false;
+  // The keys whose sizes the home wants to know.
+  std::vector<std::string> measured;
 };
 
 enum class StepVerdict : std::uint8_t {
-  kUnknown,    // it may or may not have taken effect
-  kDone,       // locked, reserved, committed, unlocked or forgotten; for ASK, the attempt is over
-  kRefused,    // `text` is the error for the client
-  kChanged,    // LOCK: a watched key has changed
-  kTaken,      // LOCK: another attempt has a slot. COMMIT: another has the stamp. ASK, COPY: not over
-  kNotServed,  // a slot is not this shard's, or is being handed over
-  kEarly,      // the log has not reached `not_before`, or the time of a part: see is_part_early
-  kTooLarge,   // LOCK: locked, but the copies are too large; `text` is the largest key. RESERVE: no room
-  kRepeated,   // COMMIT: the stamp has a reply already, which is `text`
-  kTooLate,    // COMMIT: the stamp's deadline has passed
-  kLost,       // UNLOCK, RESERVE, COPY: there is no such lock, and no reply of its part
+  // The step may or may not have taken effect.
+  kUnknown,
+  // The step has succeeded. For ASK, the attempt is over.
+  kDone,
+  // The transaction is refused, and `text` is the error for the client.
+  kRefused,
+  // LOCK: a watched key has changed.
+  kChanged,
+  // LOCK: another attempt holds one of the slots. COMMIT: another attempt has the same stamp. ASK and COPY:
+  // the attempt is not over.
+  kTaken,
+  // A slot does not belong to this shard, or is being handed over.
+  kNotServed,
+  // The log has not reached `not_before`, or the time of a part (see is_part_early).
+  kEarly,
+  // LOCK: the slots are locked, but the copies are too large, and `text` names the largest key. RESERVE:
+  // there is no room.
+  kTooLarge,
+  // COMMIT: the stamp already has a reply, which is in `text`.
+  kRepeated,
+  // COMMIT: the stamp's deadline has passed.
+  kTooLate,
+  // UNLOCK, RESERVE and COPY: the lock does not exist, and no reply of its part is kept.
+  kLost,
 };
 
-// Why a step has no verdict.
+// The reason why a step has the verdict kUnknown.
 enum class StepFailure : std::uint8_t {
-  kPassing,         // no leader has answered; it may succeed if it is sent again
-  kNoBuffer,        // the shard had no memory for the request just now
-  kAnswerTooLarge,  // it was executed, but some process had no memory for its answer
-  kLasting,         // any other error
+  // No leader has answered. The step may succeed if it is sent again.
+  kPassing,
+  // The shard temporarily had no memory for the request.
+  kNoBuffer,
+  // The step was executed, but some process had no memory for its answer.
+  kAnswerTooLarge,
+  // Any other error.
+  kLasting,
 };
 
 struct MeasuredKey {
   std::uint64_t bytes = 0;
-  std::uint64_t element_bytes = 0;  // on average; for a string or a packed collection, all of its bytes
+  // The average size of an element. For a string or a packed collection, this is the whole size.
+  std::uint64_t element_bytes = 0;
 };
 
 struct CopySize {
-  std::uint64_t bytes = 0;  // 0: there is no such key
+  std::uint64_t bytes = 0;  // The size is 0 if the key does not exist.
   bool has_stand_in = false;
 };
 
 struct StepAnswer {
   StepVerdict verdict = StepVerdict::kUnknown;
-  UnixMs archive_time = 0;  // of the shard, after the step
-  std::string text;         // of UNLOCK: the replies of its part, as an array; or a page of replies
-  StepFailure failure = StepFailure::kPassing;  // of kUnknown; the receiver sets it
+  // The shard's archive time after the step.
+  UnixMs archive_time = 0;
+  // For UNLOCK, the replies of the part as an array, or a page of replies. See also StepVerdict.
+  std::string text;
+  // Set by the receiver if the verdict is kUnknown.
+  StepFailure failure = StepFailure::kPassing;
 
-  // The rest is of a LOCK that was granted.
+  // The remaining fields describe a LOCK that was granted.
   std::uint64_t token = 0;
   UnixMs lock_time = 0;
   std::uint64_t value_bytes_max = 0;
-  ReleaseLevel level = kFirstLevel;  // from kLevelOfGroups on also of other LOCKs, and of polls
-  bool is_full = false;              // commands that need room are refused
-  std::uint64_t room_bytes = 0;      // up to the ceiling of its memory
-  std::uint64_t step_bytes_max = 0;  // that its links take
-  std::string copies;                // a KeyBundle; of COPY, some of its pieces
+  // The shard's level. From kLevelOfGroups on, it is also set for refused LOCKs and for polls.
+  ReleaseLevel level = kFirstLevel;
+  // True if the shard refuses commands that need memory.
+  bool is_full = false;
+  // The free memory up to the shard's ceiling.
+  std::uint64_t room_bytes = 0;
+  // The largest step that the shard's links accept.
+  std::uint64_t step_bytes_max = 0;
+  // The copied keys as a KeyBundle. For COPY, some pieces of the bundle.
+  std::string copies;
   std::vector<std::string> probe_replies;
 
-  // These are sent from kLevelOfExactCopies on.
-  std::uint64_t reserved_bytes = UINT64_MAX;  // what its part may add without a RESERVE
-  std::uint64_t answered_after_ms = 0;        // from `lock_time` to this answer, by the shard's time
-  std::uint64_t took_ms = 0;                  // from the LOCK's arrival to this answer
+  // The next three fields are sent from kLevelOfExactCopies on.
+  // The memory that the part may add without a RESERVE.
+  std::uint64_t reserved_bytes = UINT64_MAX;
+  // The time from `lock_time` to this answer, by the shard's clock.
+  std::uint64_t answered_after_ms = 0;
+  // The time from the LOCK's arrival to this answer.
+  std::uint64_t took_ms = 0;
 
-  // These concern groups, and are sent with the three above.
-  std::vector<std::uint64_t> offenders;  // by position. LOCK: watched keys that have changed. COMMIT: members
-  std::vector<Slot> missing;             // the slots that were not locked, in ascending order
-  std::vector<Slot> stuck;               // those of them whose locks have outlasted a deadline
+  // The next six fields concern groups, and are also sent from kLevelOfExactCopies on.
+  // For LOCK, the indexes of the watched keys that have changed. For COMMIT, the indexes of the failed
+  // members.
+  std::vector<std::uint64_t> offenders;
+  // The slots that could not be locked, in ascending order.
+  std::vector<Slot> missing;
+  // The missing slots whose locks are older than a deadline.
+  std::vector<Slot> stuck;
   std::vector<MeasuredKey> sizes;
-  std::uint64_t reply_room_bytes = 0;  // for the replies of all members
-  std::vector<CopySize> copy_sizes;    // for each key to be copied
+  // The room for the replies of all members.
+  std::uint64_t reply_room_bytes = 0;
+  // The size of each key that is to be copied.
+  std::vector<CopySize> copy_sizes;
 
-  // From kLevelOfCommonTime on: next_expiry() of each watched key. Empty if none of them expires.
+  // The next_expiry() of each watched key, or empty if no watched key expires. Sent from kLevelOfCommonTime
+  // on.
   std::vector<UnixMs> watched_expiries;
 };
 
@@ -220,7 +272,7 @@ void write_step(WireWriter& out, const CopyStep& step);
 void write_step(WireWriter& out, const LockRequest& request);
 void write_step(WireWriter& out, const StepAnswer& answer);
 
-// False if the bytes are malformed. Views point into them.
+// Each function returns false if the bytes are malformed. Views in the result point into the bytes.
 bool read_step(WireReader& in, SlotLock& lock);
 bool read_step(WireReader& in, TransactionOutcome& outcome);
 bool read_step(WireReader& in, LockStep& step);
@@ -248,7 +300,8 @@ std::optional<Step> decode_step(std::string_view body) {
   return read_step(in, step) && in.done() ? std::optional(std::move(step)) : std::nullopt;
 }
 
-// The reply to a step is a bulk string with its answer. An error is read as a lasting failure, with its text.
+// The reply to a step is a bulk string that contains the encoded answer. answer_in_reply() turns an error
+// reply into StepFailure::kLasting with the error's text.
 void reply_with_answer(ReplyWriter& reply, const StepAnswer& answer);
 StepAnswer answer_in_reply(std::string_view reply);
 

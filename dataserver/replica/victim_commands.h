@@ -1,4 +1,4 @@
-// The commands by which a leader deletes the keys that it evicts.
+// Builds the commands with which a leader deletes the keys that it evicts.
 #pragma once
 
 #include <map>
@@ -11,7 +11,8 @@
 
 namespace ringhold {
 
-// The arguments of one UNLINK for each database that has victims. They point into `victims`.
+// Returns the arguments of one UNLINK for each database that has keys in `victims`. The arguments point into
+// `victims`.
 inline std::map<Database, std::vector<std::string_view>> unlink_commands(std::span<const NamedKey> victims) {
   std::map<Database, std::vector<std::string_view>> commands;
   for (const NamedKey& key : victims) {
