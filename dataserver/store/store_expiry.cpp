@@ -1,4 +1,4 @@
-// The part of Store that removes one key, or fields of one hash, whose time is over.
+// The part of Store that removes a single expired key, or the expired fields of a single hash.
 #include <algorithm>
 #include <cstdint>
 #include <string>
@@ -14,7 +14,7 @@ namespace ringhold {
 Place Store::find_due(HashedKey key, Place place, UnixMs now, Use use, const NamedFields* named) {
   const UnixMs time = expiry_time(database_of(key.slot), now);
   const UnixMs kept_after = time_in(key.slot, kept_after_);
-  // The log may not have reached this time yet.
+  // A trial must not see the key as expired, because the log may not have reached this time yet.
   if (is_on_trial() && has_passed(first_deadline(*place.entry), time)) refuse_change();
   if (place.entry->is_due(time)) {
     if (place.entry->is_due(kept_after)) {
@@ -27,7 +27,7 @@ Place Store::find_due(HashedKey key, Place place, UnixMs now, Use use, const Nam
   const UnixMs due_by = fields_due_by(key.slot, now);
   const std::size_t due = FieldDeadlines(*place.entry).count_due(due_by);
   if (named != nullptr && due > limits::kDueFieldsAtOnce && !place.entry->is_packed()) {
-    // Remove as many as the command can add, so that writers cannot outrun the sweep.
+    // Remove as many expired fields as the command can add, so that writers cannot outrun the sweep.
     expire_fields(key, place, due_by, named->size(), *named);
   } else if (due > 0) {
     expire_fields(key, place, due_by, due);
@@ -42,13 +42,15 @@ void Store::erase_due(const HashedKey& key, Place place) {
   erase(key, place, KeyEvent::kLastFieldExpired);
 }
 
-// Each replica does this in its own time, so it counts neither as a write nor as a command's change.
+// Each replica removes expired fields at a different moment, so the removal counts neither as a write for
+// WATCH nor as a change.
 std::size_t Store::expire_fields(HashedKey key, Place& place, UnixMs now, std::size_t count_max,
                                  NamedFields named) {
   constexpr std::size_t kNamesAtOnce = 256;
   std::size_t count = std::min(FieldDeadlines(*place.entry).count_due(now), count_max);
   if (count == 0) return 0;
-  const std::string name(key.bytes);  // they may be in the entry, which moves
+  // Copy the name, because `key.bytes` may point into the entry, which may be reallocated.
+  const std::string name(key.bytes);
   key.bytes = name;
   const std::uint64_t changes = changes_;
   const KeyObserver::Topics observed = observed_;
@@ -77,7 +79,8 @@ void Store::record_field_deadline(const HashedKey& key, Entry& entry, UnixMs dea
   if (!entry.has_field_deadlines()) {
     entry.mark_grown();
     count_timed_hash(key, entry, 1);
-    // The HashEditor counts the hash as expiring when its whole change is done.
+    // Take the hash out of the count, because the HashEditor counts it as expiring once its whole change is
+    // done.
     if (FieldDeadlines(entry).first() != kNoDeadline) count_expiring_hash(key.slot, -1);
   }
   lower_earliest(key, deadline);

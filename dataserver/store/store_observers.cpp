@@ -1,4 +1,5 @@
-// What a Store does for a change only while a backup or a trial runs, or somebody observes it.
+// The extra work that a Store does for a change while a backup or a trial is running, or while it has
+// observers.
 #include <algorithm>
 
 #include "common/base/check.h"
@@ -71,7 +72,7 @@ void Store::report_change(const HashedKey& key, Entry& entry) {
   notify<&KeyObserver::on_write>(KeyObserver::kWrites, key);
 }
 
-// The value is changed in its place, so a backup has to look its entry up.
+// The value is edited in place and the caller has no entry, so look the entry up for a running backup.
 ValueEdits* Store::report_edit(const HashedKey& key, bool can_be_described) {
   refuse_if_on_trial();
   notify<&KeyObserver::on_write>(KeyObserver::kWrites, key);
@@ -79,7 +80,8 @@ ValueEdits* Store::report_edit(const HashedKey& key, bool can_be_described) {
     auto* bucket = slots_[key.slot.value].table.find(key.order, key.bytes);
     if (bucket != nullptr) set_aside(key, *EntryTable::entry_of(*bucket));
   }
-  // The first observer that asks for the description gets it. All others see a change of the whole value.
+  // Only the first observer that asks for the edits gets them. All other observers see a change of the whole
+  // value.
   ValueEdits* edits = nullptr;
   for (const Subscription& one : subscriptions_) {
     if ((one.topics & KeyObserver::kChanges) == 0) continue;

@@ -1,8 +1,10 @@
-// DeadlineRanges: cuts the hash order of each large slot into equal ranges of about a dozen keys, and keeps a
-// lower bound of the deadlines in each. The expiry sweep looks only at ranges whose bound has passed.
+// DeadlineRanges divides the hash order of each large slot into equal ranges of about a dozen keys, and keeps
+// a lower bound of the expiry times in each range. The expiry sweep examines only ranges whose bound has
+// passed.
 //
-// A slot is cut when it is swept; until then, and if it is small, it is one range whose bound is the store's.
-// The bounds take about a byte per key. They decide no result, and do not count as memory of the keys.
+// A slot is divided ("cut") when it is swept. A slot that is small or has not been swept yet is a single
+// range, whose bound the Store keeps. The bounds take about a byte per key. They never affect the result of a
+// command, and are not counted as memory of the keys.
 #pragma once
 
 #include <algorithm>
@@ -18,29 +20,29 @@ namespace ringhold {
 
 class DeadlineRanges {
  public:
-  // Call it before a sweep. Cuts the slot anew if its number of keys has changed much; all ranges then get
-  // the bound `earliest`.
+  // Must be called before a slot is swept. If its number of keys has changed considerably, the slot is
+  // divided again, and all its ranges get the bound `earliest`.
   void fit(Slot slot, std::size_t keys, UnixMs earliest);
   void forget(Slot slot) {
     if (is_cut(slot)) slots_[slot.value] = std::vector<UnixMs>();
   }
-  // The key at `order`, or one of its fields, gets this deadline.
+  // Records that the key at `order`, or one of its fields, now expires at `deadline`.
   void lower(Slot slot, HashOrder order, UnixMs deadline) {
     if (!is_cut(slot)) return;
     UnixMs& bound = slots_[slot.value][index_of(slot, order.tag())];
     bound = std::min(bound, deadline);
   }
-  // The range of `order` has been swept.
+  // Sets the bound of the range that contains `order`, after that range has been swept.
   void set(Slot slot, HashOrder order, UnixMs bound) {
     if (is_cut(slot)) slots_[slot.value][index_of(slot, order.tag())] = bound;
   }
 
-  // The first tag after the range of `order`.
+  // Returns the first tag after the range that contains `order`.
   std::uint64_t end_tag(Slot slot, HashOrder order) const;
-  // The start of the first due range from `tag` on, which begins or ends a range. Nullopt if the slot is not
-  // cut.
+  // Returns the start of the first range at or after `tag` whose bound has passed. `tag` must be on a
+  // boundary between ranges. Returns nullopt if the slot is not divided.
   std::optional<HashOrder> next_due(Slot slot, std::uint64_t tag, UnixMs now) const;
-  // The lowest bound. Nullopt if the slot is not cut.
+  // Returns the lowest bound in the slot, or nullopt if the slot is not divided.
   std::optional<UnixMs> earliest(Slot slot) const;
 
  private:
@@ -52,7 +54,8 @@ class DeadlineRanges {
     return index * kTags / slots_[slot.value].size();
   }
 
-  std::vector<std::vector<UnixMs>> slots_;  // the number of a slot's bounds is 0 or a power of two
+  // The bounds of each slot. Their number is 0 or a power of two.
+  std::vector<std::vector<UnixMs>> slots_;
 };
 
 }  // namespace ringhold

@@ -8,7 +8,8 @@ void DroppedTables::add(EntryTable table, const EntryTable::Bucket* unseen, std:
   bytes_ += bytes;
 }
 
-// Marked entries need no visit, and do not count: new ones cannot keep the backup from its end.
+// Marked entries are skipped without being counted, so that newly created keys cannot keep the backup from
+// finishing.
 std::size_t DroppedTables::visit_some(std::size_t count, FreeQueue& queue,
                                       const std::function<bool(const Entry&, Database)>& visit) {
   while (!tables_.empty() && count > 0) {

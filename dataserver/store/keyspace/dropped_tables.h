@@ -1,8 +1,8 @@
-// DroppedTables: the keys of slots that were flushed or dropped before a running backup has seen them. They
-// are gone for clients, and stay in memory unchanged until the backup has visited them; then they are freed.
-// So a flush neither stalls the loop nor makes the backup begin again.
+// DroppedTables holds the keys of slots that were flushed or dropped before a running backup had written
+// them. Clients no longer see these keys, but they stay in memory until the backup has visited them. So a
+// flush neither stalls the loop nor restarts the backup.
 //
-// Owned by the Store.
+// The Store owns the only instance.
 #pragma once
 
 #include <cstddef>
@@ -18,15 +18,16 @@ namespace ringhold {
 
 class DroppedTables {
  public:
-  // `unseen`: the first bucket that the backup has not passed, or null. `bytes`: of the table and its
-  // entries.
+  // Takes over a table. `unseen` is the first bucket that the backup has not visited, or null. `bytes` is the
+  // size of the table and its entries.
   void add(EntryTable table, const EntryTable::Bucket* unseen, std::uint64_t bytes, Database database);
   bool empty() const { return tables_.empty(); }
   std::uint64_t bytes() const { return bytes_; }
   std::uint64_t recount_bytes() const;
 
-  // Visits up to `count` entries that are not marked, until `visit` returns false. Tables that
-  // are done go to `queue`. Returns what is left of `count`, which is 0 unless all are done.
+  // Visits up to `count` unmarked entries, and stops early if `visit` returns false. Finished tables are
+  // passed to `queue` to be freed. Returns the unused part of `count`, which is 0 unless all tables are
+  // finished.
   std::size_t visit_some(std::size_t count, FreeQueue& queue,
                          const std::function<bool(const Entry&, Database)>& visit);
   void give_all_to(FreeQueue& queue);

@@ -15,7 +15,7 @@ EarlierDeadlines::~EarlierDeadlines() {
   store_.stop_observing(*this);
 }
 
-// The store calls it before the change.
+// The store calls this function before the change, so the entry still has its old expiry times.
 void EarlierDeadlines::on_write(const HashedKey& key) {
   if (is_full()) return;
   const std::uint64_t name = checksum(key.bytes, key.slot.value);

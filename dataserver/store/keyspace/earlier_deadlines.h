@@ -1,5 +1,6 @@
-// EarlierDeadlines: tells the deadlines that a store had when this object was made from those set since. A
-// cache has one after its clock has jumped ahead: if the jump is undone, only the new deadlines are wrong.
+// EarlierDeadlines distinguishes the expiry times that existed when this object was created from those that
+// were set later. A cache creates one after its clock has jumped ahead. If the jump is undone, only the later
+// expiry times have to be corrected.
 #pragma once
 
 #include <cstddef>
@@ -15,13 +16,14 @@ class Store;
 
 class EarlierDeadlines final : private KeyObserver {
  public:
-  // A written key takes one record, and one more for each deadline that it had.
+  // Each key that is written takes one record, plus one record for each expiry time that it had before.
   EarlierDeadlines(Store& store, std::size_t records_max);
   ~EarlierDeadlines() override;
   EarlierDeadlines(const EarlierDeadlines&) = delete;
   EarlierDeadlines& operator=(const EarlierDeadlines&) = delete;
 
-  // `deadline` is that of the key or of one of its fields. Also true if too many keys were written to tell.
+  // Returns true if `deadline`, which belongs to the key or to one of its fields, was set after this object
+  // was created. Also returns true if too many keys were written to know.
   bool is_new(const HashedKey& key, UnixMs deadline) const;
 
  private:
@@ -30,7 +32,9 @@ class EarlierDeadlines final : private KeyObserver {
 
   Store& store_;
   const std::size_t records_max_;
-  std::unordered_set<std::uint64_t> records_;  // checksums of keys, and their sums with deadlines
+  // Holds the checksum of each written key, and the sum of that checksum and each of the key's earlier expiry
+  // times.
+  std::unordered_set<std::uint64_t> records_;
 };
 
 }  // namespace ringhold

@@ -1,5 +1,6 @@
-// FlushWitness: is told of each FLUSHALL and FLUSHDB just before the keys go, also within a transaction or a
-// script. Keys that go for another reason, such as a restore or the removal of a tenant, are not its concern.
+// A FlushWitness is notified of each FLUSHALL and FLUSHDB just before the keys are removed, even within a
+// transaction or a script. It is not notified when keys are removed for another reason, such as a restore or
+// the deletion of a tenant.
 #pragma once
 
 #include <bitset>
@@ -12,7 +13,8 @@ namespace ringhold {
 
 class Store;
 
-// What FLUSHALL, or else FLUSHDB, clears for a client of the selected database.
+// Returns the databases that a flush clears for a client of the selected database. `is_all` is true for
+// FLUSHALL, and false for FLUSHDB.
 DatabaseSet flushed_databases(const Store& store, bool is_all);
 
 class FlushWitness {
@@ -22,8 +24,10 @@ class FlushWitness {
 
   // Set while a shard executes its part of a flush of several shards.
   struct Part {
-    std::uint64_t flush = 0;                          // the same at all shards
-    const std::bitset<kUnitCount>* spared = nullptr;  // units that an earlier part has flushed
+    // The id of the flush, which is the same at all shards.
+    std::uint64_t flush = 0;
+    // The units to skip, because an earlier part has flushed them.
+    const std::bitset<kUnitCount>* spared = nullptr;
   };
   Part part;
 };

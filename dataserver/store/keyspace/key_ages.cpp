@@ -1,4 +1,5 @@
-// When keys were last used: the forms of Entry::last_used, and the part of Store that keeps them valid.
+// Encodes the time at which a key was last used. The time has only 32 bits, so the Store converts the times
+// of long-idle keys to a coarse form before they wrap around.
 #include <algorithm>
 #include <cstdint>
 
@@ -16,9 +17,9 @@ constexpr std::uint32_t kCoarseUse = 1;
 constexpr std::int64_t kFineWheelMs = std::int64_t{1} << 32U;
 constexpr std::int64_t kCoarseWheelMs = kUsePeriodMs << (32U - kUseFormBits);
 constexpr std::int64_t kIdleMaxMs = Entry::kDayMs * 365 * 15;
-// A use that seems to be up to so far in the future was seen by a clock that is ahead.
+// A last use up to this far in the future is attributed to a clock that was ahead, and not to a wrap-around.
 constexpr std::int64_t kUseAheadMaxMs = Entry::kDayMs / 24;
-// For so long after a round over all keys has begun, no time of last use goes round.
+// After a sweep over all keys has begun, no time of last use can wrap around for this long.
 constexpr std::int64_t kAgesValidMs = 9 * Entry::kDayMs;
 static_assert(Entry::kFineIdleMaxMs + kAgesValidMs + kUseAheadMaxMs < kFineWheelMs);
 
@@ -47,7 +48,7 @@ void Entry::touch(UnixMs now, std::uint8_t frequency) {
 
 std::uint8_t Entry::frequency(UnixMs now) const {
   const std::int64_t count = (last_used_ & kHasFrequency) != 0 ? last_used_ >> 1U & 0xFFU : kFirstFrequency;
-  // Periods begin at fixed times, so that the count also falls for a key that is used in each of them.
+  // Periods begin at fixed times, so that the count decays even for a key that is used in every period.
   const std::int64_t periods = (last_used_ % kUsePeriodMs + idle_ms(now)) / kUsePeriodMs;
   return static_cast<std::uint8_t>(count - std::min(count, periods));
 }

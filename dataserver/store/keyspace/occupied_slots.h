@@ -1,5 +1,6 @@
-// OccupiedSlots: which slots of a store have keys, and how many keys lie before a slot. Without it, SCAN and
-// RANDOMKEY would look at 16,384 tables to find a few keys. Eviction draws its samples by these counts.
+// OccupiedSlots records which slots of a store have keys, and how many keys precede each slot. Without it,
+// SCAN and RANDOMKEY would examine 16,384 tables to find a few keys. Eviction uses the counts to draw its
+// samples.
 #pragma once
 
 #include <algorithm>
@@ -28,8 +29,8 @@ class OccupiedSlots {
     blocks_[slot.value / kBlockSlots] -= keys;
   }
 
-  // The first slot with keys from `slot` on, or `end` if there is none before it. Precondition: end <=
-  // kAllSlots.
+  // Returns the first slot in [slot, end) that has keys, or `end` if there is none. Precondition: `end` is at
+  // most kAllSlots.
   std::uint32_t next(std::uint32_t slot, std::uint32_t end) const {
     while (slot < end) {
       const std::uint64_t ahead = groups_[slot / kGroupSlots].occupied >> (slot % kGroupSlots);
@@ -39,8 +40,9 @@ class OccupiedSlots {
     return end;
   }
 
-  // The slot of the database's key number `index`, which becomes the key's number in that slot.
-  // `keys_in(slot)` counts a slot's keys. Precondition: the database has more than `index` keys.
+  // Returns the slot that contains the database's key number `index`, and changes `index` to the key's number
+  // within that slot. `keys_in(slot)` must return a slot's number of keys. Precondition: the database has
+  // more than `index` keys.
   template <typename KeysIn>
   std::uint32_t locate(Database database, std::uint64_t& index, KeysIn&& keys_in) const {
     std::uint32_t slot = first_slot(database);
@@ -53,7 +55,8 @@ class OccupiedSlots {
       index -= keys_in(one);
     }
   }
-  // The same among the keys of several databases, which are numbered one database after the other.
+  // Like the function above, for the keys of several databases, which are numbered one database after the
+  // other.
   template <typename KeysIn>
   std::uint32_t locate(DatabaseSet databases, std::uint64_t& index, KeysIn&& keys_in) const {
     for (std::uint64_t left = databases.bits();; left &= left - 1) {
@@ -66,9 +69,10 @@ class OccupiedSlots {
 
  private:
   static constexpr std::uint32_t kGroupSlots = 64;
-  static constexpr std::uint32_t kBlockSlots = kSlotsOfDatabase;  // so that each database begins with a block
+  // With this size, each database begins at a block boundary.
+  static constexpr std::uint32_t kBlockSlots = kSlotsOfDatabase;
   struct Group {
-    std::uint64_t occupied = 0;  // a bit for each slot
+    std::uint64_t occupied = 0;  // Has one bit for each slot.
     std::uint64_t keys = 0;
   };
   static std::uint64_t bit_of(Slot slot) { return std::uint64_t{1} << (slot.value % kGroupSlots); }
@@ -78,7 +82,8 @@ class OccupiedSlots {
   }
 
   std::array<Group, kAllSlots / kGroupSlots> groups_{};
-  std::array<std::uint64_t, kAllSlots / kBlockSlots> blocks_{};  // their numbers of keys
+  // The number of keys in each block.
+  std::array<std::uint64_t, kAllSlots / kBlockSlots> blocks_{};
 };
 
 }  // namespace ringhold

@@ -51,7 +51,8 @@ void step_group(CountedHeap& heap, StreamValue& stream, StreamGroup& group, cons
 void step_value(Store& store, Slot slot, Place place, const TimeStep& step, const EarlierDeadlines* earlier) {
   const bool is_stream = place.entry->type() == ValueType::kStream;
   if (!is_stream && first_deadline(*place.entry) == kNoDeadline) return;
-  const std::string name(place.entry->key());  // the entry may move
+  // Copy the name, because the entry may be reallocated.
+  const std::string name(place.entry->key());
   store.select(database_of(slot));
   const HashedKey key = store.hash(name);
   const auto is_wrong = [&](UnixMs deadline) {
@@ -61,7 +62,7 @@ void step_value(Store& store, Slot slot, Place place, const TimeStep& step, cons
     store.set_deadline(key, place, stepped(place.entry->deadline(), step));
   if (place.entry->has_field_deadlines()) return step_fields(store, key, place, step, is_wrong);
   if (!is_stream) return;
-  // At time 0, so that it does not expire in the middle of the walk.
+  // Open the stream at time 0, so that it does not expire in the middle of the walk.
   streams::Stream(store, name, 0, Use::kWrite).edit([&step](CountedHeap& heap, StreamValue& stream) {
     for (const auto& [group_name, group] : stream.groups()) step_group(heap, stream, *group, step);
   });
@@ -70,7 +71,7 @@ void step_value(Store& store, Slot slot, Place place, const TimeStep& step, cons
 }  // namespace
 
 void step_time(Store& store, const TimeStep& step, const EarlierDeadlines* earlier) {
-  // Under LFU, the time of a use is only good to this.
+  // Under LFU policies, the time of last use is only this precise.
   constexpr UnixMs kUseErrorMs = 512;
   store.age_keys(step.from);
   store.for_each_place([&](Slot slot, Place place) {

@@ -47,8 +47,8 @@ void ValueEdits::add(const ValueEdit& edit) {
   push({std::string(encoded.view())});
 }
 
-// A HyperLogLog is written as a whole again and again: that is sent once. A long write goes in several
-// pieces.
+// Repeated writes of the same range, as to a HyperLogLog, are sent only once. A long write is split into
+// several edits.
 void ValueEdits::add_write(std::size_t first, std::size_t count) {
   const std::size_t end = first + count;
   do {

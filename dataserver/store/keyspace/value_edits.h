@@ -1,10 +1,10 @@
-// ValueEdits: what has been done to one large value, in order. Whoever has a copy of the value as it was can
-// do the same to it (dataserver/backup/apply_edits.h), so a value that changes while it moves to another
-// shard need not be sent again.
+// ValueEdits records, in order, the changes to one large value. A shard that has an older copy of the value
+// can apply the same changes (dataserver/backup/apply_edits.h). So a value that changes during a slot
+// migration need not be sent again. An edit is encoded as:
 //
 //   edit   u8 kind | u8 count | count × varint number | bytes name | bytes value
 //
-// Numbers that are left out are 0. Edits speak of contents, never of the layout.
+// Omitted numbers are 0. Edits describe the contents of a value, and never its layout in memory.
 #pragma once
 
 #include <array>
@@ -23,44 +23,44 @@ namespace ringhold {
 class Entry;
 
 struct ValueEdit {
-  // Values are part of the log's format. Behind each: its numbers; its name; its value. An end of a list is 0
-  // for the front and 1 for the back. An ID is two numbers.
+  // These values are written to the log, so do not renumber them. Each comment lists the fields that the kind
+  // uses. The end of a list is 0 for the front and 1 for the back. A stream ID takes two numbers.
   enum Kind : std::uint8_t {
-    kDeadline = 1,  // deadline, or kNoDeadline
+    kDeadline = 1,  // numbers: expiry time or kNoDeadline
     // Strings
-    kWriteBytes = 2,  // first byte, size that the string has at least; ; bytes
+    kWriteBytes = 2,  // numbers: offset, minimum size of the string; value: bytes
     // Lists
-    kPush = 3,         // end; ; item
-    kSetItem = 4,      // index; ; item
-    kInsertItem = 5,   // index; ; item
-    kRemoveItems = 6,  // end, how many at most; ; item
-    kDropItems = 7,    // end, count
+    kPush = 3,         // numbers: end; value: item
+    kSetItem = 4,      // numbers: index; value: item
+    kInsertItem = 5,   // numbers: index; value: item
+    kRemoveItems = 6,  // numbers: end, maximum count; value: item
+    kDropItems = 7,    // numbers: end, count
     // Hashes, sets and sorted sets
-    kPutMember = 8,     // bits of its score; member or field; the field's value
-    kRemoveMember = 9,  // ; member or field
-    kRemoveRanks = 10,  // first, count
+    kPutMember = 8,     // numbers: bits of the score; name: member or field; value: the field's value
+    kRemoveMember = 9,  // name: member or field
+    kRemoveRanks = 10,  // numbers: first rank, count
     // Streams
-    kAddEntry = 11,     // ID; ; StreamFields
-    kRemoveEntry = 12,  // ID
-    kCutEntries = 13,   // count
-    kMarks = 14,        // last ID, largest ID deleted, entries ever added
-    // Their groups: the name is the group's
-    kPutGroup = 15,  // last ID given out, entries read
+    kAddEntry = 11,     // numbers: ID; value: StreamFields
+    kRemoveEntry = 12,  // numbers: ID
+    kCutEntries = 13,   // numbers: count
+    kMarks = 14,        // numbers: last ID, largest deleted ID, entries ever added
+    // Consumer groups. The name is always the group's name.
+    kPutGroup = 15,  // numbers: last delivered ID, entries read
     kRemoveGroup = 16,
-    kAddConsumer = 17,     // number, seen at; ; consumer
-    kConsumerSeen = 18,    // number, seen at
-    kRemoveConsumer = 19,  // ; ; consumer
-    kPutPending = 20,      // ID, consumer's number, delivered at, deliveries
-    kRemovePending = 21,   // ID
-    // Hashes, from kLevelOfFieldDeadlines on. kPutMember keeps a deadline.
-    kFieldDeadline = 22,  // deadline, or kNoDeadline; field
-    // Streams, from kLevelOfRedis88 on. kPutPending has the consumer 0 for a released entry.
-    kProducerMarks = 23,   // seconds, most of one producer, added, duplicates
-    kAddProduced = 24,     // ID; producer; idempotent ID
-    kRemoveProduced = 25,  // ; producer; idempotent ID
+    kAddConsumer = 17,     // numbers: consumer's number, time last seen; value: consumer's name
+    kConsumerSeen = 18,    // numbers: consumer's number, time last seen
+    kRemoveConsumer = 19,  // value: consumer's name
+    kPutPending = 20,      // numbers: ID, consumer's number, time of delivery, delivery count
+    kRemovePending = 21,   // numbers: ID
+    // Hashes, from kLevelOfFieldDeadlines on. kPutMember does not change a field's expiry time.
+    kFieldDeadline = 22,  // numbers: expiry time or kNoDeadline; name: field
+    // Streams, from kLevelOfRedis88 on. For a released entry, kPutPending has the consumer number 0.
+    kProducerMarks = 23,   // numbers: the four fields of ProducerMarks
+    kAddProduced = 24,     // numbers: ID; name: producer; value: idempotent ID
+    kRemoveProduced = 25,  // name: producer; value: idempotent ID
     kClearProduced = 26,
-    // Documents. One edit has all that a command does, so the text is valid between any two.
-    kSplice = 27,  // first byte, bytes removed, size before; ; bytes added
+    // JSON documents. One edit covers a whole command, so the text is valid JSON after every edit.
+    kSplice = 27,  // numbers: offset, bytes removed, previous size; value: bytes added
   };
 
   Kind kind = kDeadline;
@@ -69,39 +69,42 @@ struct ValueEdit {
   std::string_view value = {};
 };
 
-// The next edit, with views into the reader's bytes; nothing if they are malformed. Its kind may be unknown.
+// Reads the next edit, whose views point into the reader's bytes. Returns nullopt if the bytes are malformed.
+// The edit's kind is not validated.
 std::optional<ValueEdit> read_value_edit(WireReader& in);
 
 class ValueEdits {
  public:
-  // It adds its bytes to `total`, which outlives it.
+  // The size of the edits is also counted in `total`, which must outlive this object.
   explicit ValueEdits(std::size_t& total) : total_(total) {}
   ~ValueEdits() { total_ -= bytes_; }
   ValueEdits(const ValueEdits&) = delete;
   ValueEdits& operator=(const ValueEdits&) = delete;
 
   void add(const ValueEdit& edit);
-  // A string may grow, and these of its bytes are about to be written. They are read when the edit is taken:
-  // what has been written to them since is among the later edits anyway.
+  // Records that `count` bytes of a string, from offset `first`, are about to be written. The string may
+  // grow. The bytes are read only in take(). They may be newer by then, but the later edits contain those
+  // changes anyway.
   void add_write(std::size_t first, std::size_t count);
 
   bool empty() const { return edits_.empty(); }
-  // About what they take, here or when they are sent.
+  // Returns the approximate size of the edits, in memory or encoded.
   std::size_t bytes() const { return bytes_; }
-  // Moves the oldest edits to `out`: one, and more while that has fewer than `bytes_max` bytes. `entry` has
-  // the value as it is now. Precondition: !empty()
+  // Encodes the oldest edits into `out`, and removes them. Takes at least one edit, and continues while `out`
+  // has fewer than `bytes_max` bytes. `entry` is the value in its current state. Precondition: !empty().
   void take(const Entry& entry, std::size_t bytes_max, ByteBuffer& out);
 
  private:
   struct Waiting {
-    std::string encoded;    // empty: a write
-    std::size_t first = 0;  // of a write
+    std::string encoded;    // Empty for an edit from add_write().
+    std::size_t first = 0;  // The offset that was passed to add_write().
     std::size_t count = 0;
     std::size_t bytes() const { return sizeof(Waiting) + encoded.size() + count; }
   };
   void push(Waiting edit);
 
-  std::list<Waiting> edits_;  // takes no memory while it is empty
+  // A list allocates no memory while it is empty.
+  std::list<Waiting> edits_;
   std::size_t bytes_ = 0;
   std::size_t& total_;
 };

@@ -31,7 +31,8 @@ bool Compactor::compact_slot(Relocator& relocator) {
       __builtin_prefetch(EntryTable::entry_of(*ahead));
     if ((bucket == first || !relocator.is_spent()) && compact_key(relocator, bucket)) continue;
     const HashOrder order = EntryTable::order_of(*bucket, seed);
-    // There is no position between keys of equal order. Skip the rest of them, or the pass would never end.
+    // A position cannot point between keys with the same hash order. Skip the rest of these keys, because the
+    // pass would otherwise never end.
     order_ = bucket != first && order == order_ ? HashOrder{order.value + 1} : order;
     return false;
   }

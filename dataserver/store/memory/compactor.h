@@ -1,7 +1,8 @@
-// Compactor: walks a store in slices, and moves its blocks out of thin slabs, so that these become empty.
+// Compactor walks a store in slices, and moves memory blocks out of sparsely used ("thin") slabs, so that
+// those slabs become empty.
 //
-// It changes no key and tells no observer. Between slices it holds only a position, so the store may change
-// in any way. See README.md, "Compaction".
+// It changes no key and notifies no observer. Between slices it keeps only a position, so the store may
+// change in any way. See "Compaction" in the store's README.md.
 #pragma once
 
 #include <cstddef>
@@ -17,12 +18,12 @@ class Compactor {
   explicit Compactor(Store& store, const CompactionOptions& options = {})
       : store_(store), options_(options) {}
 
-  // Does about `steps` steps (see Relocator). False if that has ended a pass over all keys; the next call
-  // begins another. Like a write to every key, it invalidates all places and views.
+  // Does about `steps` steps of work (see Relocator). Returns false if a pass over all keys has ended, in
+  // which case the next call starts a new pass. The call invalidates all places and views into the store.
   bool slice(std::size_t steps);
 
   const CountedHeap& heap() const { return store_.heap_; }
-  // The sum, over all passes, of the values that stayed because they were being read.
+  // Returns the total size, over all passes, of the values that were not moved because they were being read.
   std::uint64_t skipped_bytes() const { return skipped_bytes_; }
 
  private:
@@ -32,8 +33,8 @@ class Compactor {
   Store& store_;
   CompactionOptions options_;
   std::uint32_t slot_ = 0;
-  HashOrder order_;     // of the slot's next key
-  ValueCursor cursor_;  // within that key
+  HashOrder order_;     // The position of the next key in `slot_`.
+  ValueCursor cursor_;  // The position within that key's value.
   std::uint64_t skipped_bytes_ = 0;
 };
 

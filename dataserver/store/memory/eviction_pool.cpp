@@ -16,7 +16,7 @@ void EvictionPool::add(const Candidate& candidate) {
     std::move_backward(at, end, end + 1);
     *at = candidate;
     ++size_;
-  } else {  // the lowest goes
+  } else {  // Drop the candidate with the lowest rank.
     std::move(begin + 1, at, begin);
     *(at - 1) = candidate;
   }

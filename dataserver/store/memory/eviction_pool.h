@@ -1,5 +1,5 @@
-// EvictionPool: the keys with the highest ranks among those that an EvictionSampler has met. It holds no
-// address, so keys may change, move or disappear while they are in it.
+// EvictionPool holds the keys with the highest eviction ranks that an EvictionSampler has seen. It stores no
+// pointers, so keys may change, move or disappear while they are in the pool.
 #pragma once
 
 #include <array>
@@ -14,20 +14,22 @@ class EvictionPool {
   static constexpr std::size_t kSize = 128;
 
   struct Candidate {
-    std::uint64_t rank = 0;  // when the key was met
+    std::uint64_t rank = 0;  // The key's rank when it was sampled.
     std::uint32_t slot = 0;
-    std::uint32_t tag = 0;  // of the key's hash: see TagTable
+    std::uint32_t tag = 0;  // The tag of the key's hash. See TagTable.
   };
 
-  // Whether there is room, or the rank is above the lowest in the pool.
+  // Returns true if the pool has room, or if `rank` is above the lowest rank in the pool.
   bool admits(std::uint64_t rank) const { return rank >= admitted_from_; }
   // Does nothing if the candidate is in the pool already. Precondition: admits(candidate.rank).
   [[gnu::noinline]] void add(const Candidate& candidate);
-  // Removes the candidate with the highest rank. Of equal ranks, it is the one that was added first.
+  // Removes and returns the candidate with the highest rank. Among equal ranks, the oldest candidate is
+  // chosen.
   std::optional<Candidate> take();
 
  private:
-  std::array<Candidate, kSize> candidates_;  // the first size_, by rank: the highest last
+  // The first `size_` elements are in use, sorted by ascending rank.
+  std::array<Candidate, kSize> candidates_;
   std::size_t size_ = 0;
   std::uint64_t admitted_from_ = 0;
 };

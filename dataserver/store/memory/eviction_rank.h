@@ -1,4 +1,4 @@
-// What each eviction policy means: which keys it may evict, and in which order.
+// Defines for each eviction policy which keys it may evict, and in which order.
 #pragma once
 
 #include <algorithm>
@@ -13,10 +13,12 @@ namespace ringhold {
 
 inline constexpr unsigned kEvictionRankBits = 52;
 inline constexpr std::uint64_t kEvictionRankMax = (std::uint64_t{1} << kEvictionRankBits) - 1;
-// In the rank of an LFU policy, the bits above these hold the frequency.
+// In the rank of an LFU policy, this many low bits hold the recency, and the bits above them hold the
+// frequency.
 inline constexpr unsigned kRecencyBits = kEvictionRankBits - 8;
 
-// Milliseconds from the key's last use to a fixed time in the year 2248.
+// Returns the milliseconds from the key's last use to a fixed time in the year 2248, so older keys rank
+// higher.
 inline std::uint64_t recency_rank(const Entry& entry, UnixMs now) {
   constexpr UnixMs kFarFuture = UnixMs{1} << (kRecencyBits - 1);
   return static_cast<std::uint64_t>(kFarFuture - now + entry.idle_ms(now));

@@ -9,15 +9,15 @@ namespace ringhold {
 
 namespace {
 
-// The length of one key on the line. So a slot with n keys has a length of n for each tag.
+// The length of one key on the line. In a slot with n keys, each tag therefore has the length n.
 constexpr std::uint64_t kKeyLength = std::uint64_t{1} << TagTable::kTagBits;
 
 // With 32 samples for each victim, idle keys are found fast enough as long as they are about 3% of all keys.
 // Finding a window costs as much as reading a dozen keys, so more and shorter windows would not pay.
 constexpr std::uint64_t kWindowKeys = 16;
 constexpr int kWindowsPerVictim = 2;
-// A victim gets no further window once this many keys were looked at. That happens only where most keys have
-// no deadline and the policy needs one.
+// Once this many keys have been examined for one victim, no further window is started. This happens only
+// under a volatile policy when most keys have no expiry.
 constexpr std::int64_t kLooksPerVictim = 128;
 // A window pauses after about this many keys of one slot, to check whether the slice is over.
 constexpr std::uint64_t kLooksAtOnce = 1024;
@@ -49,7 +49,7 @@ std::optional<EvictionSampler::Victim> EvictionSampler::next_victim(Slice& slice
   return std::nullopt;
 }
 
-// Takes the samples for one victim from a line of `keys` keys. False if the slice ends before.
+// Takes the samples for one victim from a line of `keys` keys. Returns false if the slice ends first.
 [[gnu::flatten]] bool EvictionSampler::take_samples(Slice& slice, std::uint64_t keys) {
   __extension__ using Wide = unsigned __int128;
   const std::uint64_t line = keys * kKeyLength;
@@ -66,7 +66,8 @@ std::optional<EvictionSampler::Victim> EvictionSampler::next_victim(Slice& slice
     while (length_left_ > 0) {
       if (slice.looks_left <= 0) return false;
       if (position_ >= line) position_ = 0;
-      // The default policy gets a copy of the loop that does not ask for the policy at each key.
+      // Passing a constant gives the default policy its own copy of the loop, which does not test the policy
+      // at each key.
       if (which_.policy == EvictionPolicy::kAllKeysLru) {
         walk_window(slice, EvictionPolicy::kAllKeysLru);
       } else {
@@ -77,7 +78,7 @@ std::optional<EvictionSampler::Victim> EvictionSampler::next_victim(Slice& slice
   return true;
 }
 
-// Goes on until the window, the slice or a database ends.
+// Samples keys until the window, the slice or a database ends.
 void EvictionSampler::walk_window(Slice& slice, EvictionPolicy policy) {
   const bool is_any = evicts_any_key(policy);
   const OccupiedSlots& slots = is_any ? store_.occupied_ : store_.slots_with_deadlines();
@@ -87,7 +88,8 @@ void EvictionSampler::walk_window(Slice& slice, EvictionPolicy policy) {
   std::uint64_t index = position_ / kKeyLength;
   std::uint32_t slot = slots.locate(databases(), index, keys_in);
   const std::uint32_t end = end_slot(database_of(Slot{static_cast<std::uint16_t>(slot)}));
-  std::uint64_t offset = index * kKeyLength + position_ % kKeyLength;  // within the slot
+  // The position within the slot's part of the line.
+  std::uint64_t offset = index * kKeyLength + position_ % kKeyLength;
   std::uint64_t left = length_left_;
   while (slot < end && left > 0 && slice.looks_left > 0) {
     const std::uint64_t keys = keys_in(slot);
@@ -95,7 +97,8 @@ void EvictionSampler::walk_window(Slice& slice, EvictionPolicy policy) {
     const std::uint64_t table_keys = store_.slots_[slot].table.count();
     std::uint64_t length = std::min(left, slot_length - offset);
     if (table_keys > kLooksAtOnce) length = std::min(length, slot_length * kLooksAtOnce / table_keys + 1);
-    const bool is_whole = length == slot_length;  // the usual case needs no division
+    // Sampling a whole slot is the usual case, and needs no division.
+    const bool is_whole = length == slot_length;
     const TagRange tags =
         is_whole ? TagRange{0, kKeyLength} : TagRange{offset / keys, (offset + length) / keys};
     sample_tags(slice, policy, slot, tags);
@@ -111,7 +114,7 @@ void EvictionSampler::walk_window(Slice& slice, EvictionPolicy policy) {
 
 void EvictionSampler::sample_tags(Slice& slice, EvictionPolicy policy, std::uint32_t slot, TagRange tags) {
   const UnixMs now = slice.now;
-  std::int64_t looks = 1;  // the table counts, too
+  std::int64_t looks = 1;  // Accessing the table counts as one look.
   for (const EntryTable::Bucket bucket : store_.slots_[slot].table.read_ahead_tags(tags)) {
     if (!EntryTable::occupied(bucket)) continue;
     ++looks;
@@ -124,7 +127,7 @@ void EvictionSampler::sample_tags(Slice& slice, EvictionPolicy policy, std::uint
   slice.looks_left -= looks;
 }
 
-// The candidate's key, unless it is gone, may not be evicted any more, or has a lower rank by now.
+// Returns the candidate's key, unless the key is gone, is no longer evictable, or has a lower rank by now.
 std::optional<EvictionSampler::Victim> EvictionSampler::confirm(const Slice& slice,
                                                                 const EvictionPool::Candidate& candidate) {
   const Slot slot{static_cast<std::uint16_t>(candidate.slot)};

@@ -1,5 +1,5 @@
-// EvictionSampler: finds the keys that a policy evicts next, so that it does not matter in which slot or
-// database a key is stored. The Store owns one for the shard, and one for each database with a quota.
+// EvictionSampler finds the keys that a policy evicts next, regardless of the slot or database in which they
+// are stored. The Store owns one sampler for the shard, and one for each database with a quota.
 //
 // Think of the keys that may be evicted as lying on a line. Each slot has a part of the line that is as long
 // as its number of such keys, and a key's hash gives its position within that part. A sample is a short
@@ -30,22 +30,23 @@ class EvictionSampler {
     Place place;
   };
 
-  // One slice of eviction.
+  // The state of one slice of eviction.
   struct Slice {
     UnixMs now = 0;
-    // How many more keys may be looked at. This bounds the slice's time, and never shortens a sample: an
-    // unfinished window goes on in the next slice.
+    // The number of keys that may still be examined. This limits the duration of the slice, but never
+    // shortens a sample, because an unfinished window continues in the next slice.
     std::int64_t looks_left = 0;
-    // Victims of this slice that are still in the store, and must not be found again. Null: there are none.
+    // The victims of this slice that are still in the store, and must not be chosen again. May be null.
     const std::set<const Entry*>* picked = nullptr;
   };
-  // Enough looks for a slice of that many victims, unless few of a slot's keys may be evicted.
+  // Returns a value of `looks_left` that suffices for this many victims, unless few keys of a slot are
+  // evictable.
   static std::int64_t looks_for(std::size_t victims);
 
   EvictionSampler(Store& store, Evictable which) : store_(store), which_(which) {}
   EvictionPolicy policy() const { return which_.policy; }
 
-  // Nullopt if no key may be evicted, or the slice has used up its looks.
+  // Returns the next key to evict, or nullopt if no key may be evicted or the slice has no looks left.
   std::optional<Victim> next_victim(Slice& slice);
 
  private:
@@ -61,7 +62,8 @@ class EvictionSampler {
   EvictionPool pool_;
   // The start of the latest window, as a fraction of the line in units of 2^-64.
   std::uint64_t phase_ = 0;
-  // Where that window goes on, and how much of it is left. Each key adds kKeyLength to the line.
+  // The position at which the latest window continues, and its remaining length. Each key adds kKeyLength to
+  // the line.
   std::uint64_t position_ = 0;
   std::uint64_t length_left_ = 0;
 };

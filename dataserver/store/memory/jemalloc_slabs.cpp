@@ -14,7 +14,7 @@ namespace ringhold::jemalloc {
 
 namespace {
 
-// 0 if there is no such value.
+// Returns 0 if jemalloc has no control with this name.
 template <typename Value>
 Value read_control(const std::string& name) {
   Value value = 0;
@@ -80,7 +80,8 @@ void limit_decay_time(std::optional<std::chrono::milliseconds> time) {
   const auto arenas = read_control<unsigned>("arenas.narenas");
   for (unsigned arena = 0; arena < arenas; ++arena) {
     const std::string name = std::string("arena.").append(std::to_string(arena)).append(".dirty_decay_ms");
-    // Writing restarts the decay. The arena of huge blocks has none, and stays so.
+    // Write only a changed value, because writing restarts the decay. The arena for huge blocks has no decay
+    // time, and must not get one.
     if (const auto old_ms = read_control<ssize_t>(name); old_ms > 0 && old_ms != time_ms)
       write_control(name, time_ms);
   }

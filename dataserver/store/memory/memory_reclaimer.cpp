@@ -14,18 +14,19 @@ namespace {
 constexpr int kTicksPerMeasurement = 5;
 constexpr std::uint64_t kMeasuredChurnMin = limits::kMiB;
 
-// Gaps of this size, plus this part of the store, are worth a pass. The part is larger than what slabs may
-// have free without being thin.
+// A pass starts when the gaps exceed kGapBytesMin plus 1/kGapPart of the store. That fraction is larger than
+// the free space that a slab may have without counting as thin.
 constexpr std::uint64_t kGapBytesMin = 4 * limits::kMiB;
 constexpr std::uint64_t kGapPart = 12;
 
-// Likewise for free pages, which a replica would otherwise keep for minutes.
+// Free pages are returned early when they exceed kDirtyBytesMin plus 1/kDirtyPart of the store. A replica
+// would otherwise keep them for minutes.
 constexpr std::uint64_t kDirtyBytesMin = 12 * limits::kMiB;
 constexpr std::uint64_t kDirtyPart = 16;
 constexpr std::chrono::milliseconds kFastDecayTime{5000};
 constexpr int kFastDecayTicks = 2 * kFastDecayTime / limits::kHousekeepingInterval;
 
-// About 0.1 ms.
+// This many steps take about 0.1 ms.
 constexpr std::size_t kCompactionSliceSteps = 256;
 
 }  // namespace
@@ -80,7 +81,8 @@ void MemoryReclaimer::compact(const std::function<bool()>& has_time) {
   } while (is_compacting_ && has_time());
   jemalloc::use_thread_cache(true);
   has_pass_ended_ = !is_compacting_;
-  // Trimming leaves new gaps. Mere moves are no churn, or each pass could cause the next.
+  // Trimming leaves new gaps, so it counts as churn. Merely moving blocks does not count, because each pass
+  // could otherwise trigger the next.
   if (compactor_.heap().used_bytes() >= used) churn_at_pass_ += compactor_.heap().released_bytes() - released;
 }
 

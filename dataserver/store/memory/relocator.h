@@ -1,8 +1,9 @@
-// Relocator: moves blocks during one slice of compaction, and counts the slice's steps.
+// Relocator moves memory blocks during one slice of compaction, and counts the steps of the slice.
 //
-// Each structure has a function compact(Relocator&), which offers its blocks and stores their new addresses
-// (value_compaction.cpp). One that returns a bool makes some progress in every call, and returns false if it
-// has stopped early; the cursor then says where.
+// Each data structure has a function compact(Relocator&), which offers its blocks to the Relocator and stores
+// their new addresses (value_compaction.cpp). A compact() that returns a bool makes some progress in every
+// call. It returns false if it has stopped early, and the cursor then holds the position at which to
+// continue.
 #pragma once
 
 #include <algorithm>
@@ -18,21 +19,23 @@
 namespace ringhold {
 
 struct CompactionOptions {
-  bool moves_all = false;  // for tests: also the blocks of full slabs
-  bool trims = true;       // shrinks sparse tables, list chunks and strings, and so the count of bytes
+  // If true, the blocks of full slabs are moved, too. Only tests set this.
+  bool moves_all = false;
+  // If true, sparse tables, list chunks and strings are shrunk, which lowers the store's byte count.
+  bool trims = true;
 };
 
-// A position within a value. It holds no address, so it is safe whatever happens to the value meanwhile.
+// A position within a value. It holds no pointer, so it stays safe however the value changes.
 struct ValueCursor {
-  std::uint32_t part = 0;            // see Relocator::part
-  std::uint64_t at = 0;              // a hash, a rank or an index
-  std::string outer;                 // a stream's group or producer
-  std::optional<std::string> inner;  // its consumer or idempotent ID
+  std::uint32_t part = 0;            // See Relocator::part.
+  std::uint64_t at = 0;              // A hash, a rank or an index, depending on the structure.
+  std::string outer;                 // The name of a stream's group or producer.
+  std::optional<std::string> inner;  // The name of a consumer, or an idempotent ID.
 };
 
 class Relocator {
  public:
-  // Larger blocks have pages of their own, and would take too long to copy.
+  // Larger blocks are not moved, because they have their own pages and would take too long to copy.
   static constexpr std::size_t kBlockBytesMax = std::size_t{256} * 1024;
 
   Relocator(CountedHeap& heap, const CompactionOptions& options, ValueCursor& cursor, std::size_t steps)
@@ -40,20 +43,21 @@ class Relocator {
 
   CountedHeap& heap() const { return heap_; }
   ValueCursor& cursor() const { return cursor_; }
-  // A step is one block that is looked at, or 512 bytes that are copied.
+  // Examining one block counts as one step, and so does copying 512 bytes.
   void spend(std::size_t steps) { steps_ -= std::min(steps, steps_); }
   bool is_spent() const { return steps_ == 0; }
   std::uint64_t moved_blocks() const { return moved_blocks_; }
   std::uint64_t skipped_bytes() const { return skipped_bytes_; }
 
-  // Whether to move a block from CountedHeap::allocate. If so, it counts as moved.
+  // Returns true if this block from CountedHeap::allocate should be moved, and then counts it as moved.
   bool selects(const void* block, std::size_t size);
-  // The same for a block from CountedHeap::allocate_apart, or a small object from `new`.
+  // Like selects(), for a block from CountedHeap::allocate_apart or a small object from `new`.
   bool selects_apart(const void* block, std::size_t size);
-  // Whether to replace a block by one of `needed` bytes.
+  // Returns true if a block of `size` bytes should be replaced by a block of `needed` bytes.
   bool trims(std::size_t size, std::size_t needed, std::size_t size_max = kBlockBytesMax);
 
-  // These return the block's address from now on. It holds plain bytes, or is null.
+  // These functions move the block if it is selected, and return its current address. The block must be null,
+  // or hold data that can be copied with memcpy.
   template <typename T>
   [[nodiscard]] T* move(T* block, std::size_t size) {
     return selects(block, size) ? static_cast<T*>(heap_.relocate(block, size)) : block;
@@ -62,7 +66,7 @@ class Relocator {
   [[nodiscard]] T* move_apart(T* block, std::size_t size) {
     return selects_apart(block, size) ? static_cast<T*>(CountedHeap::relocate_apart(block, size)) : block;
   }
-  // The same for an object from make_counted.
+  // Like move(), for an object from make_counted.
   template <typename T>
   [[nodiscard]] T* move_object(T* object) {
     if (!selects(object, size_class(sizeof(T)))) return object;
@@ -71,7 +75,8 @@ class Relocator {
     return moved;
   }
 
-  // The only way into a collection. Slow readers point to theirs, so it stays where it is.
+  // Compacts a collection. Every collection must be compacted through this function, because slow readers
+  // point to their collection, which therefore must not move while it is being read.
   template <typename T>
   bool compact(T*& owned) {
     Collection* collection = owned;
@@ -85,8 +90,8 @@ class Relocator {
     return collection->compact(*this);
   }
 
-  // Runs `compact_part()` for the value's next part, unless an earlier slice has finished that. Parts do not
-  // nest.
+  // Runs `compact_part()` for the next part of the current value, unless an earlier slice has finished that
+  // part. Calls must not be nested.
   template <typename Compact>
   bool part(Compact&& compact_part) {
     if (parts_++ < cursor_.part) return true;
@@ -107,7 +112,7 @@ class Relocator {
   CompactionOptions options_;
   ValueCursor& cursor_;
   std::size_t steps_;
-  std::uint32_t parts_ = 0;  // of the current value, so far
+  std::uint32_t parts_ = 0;  // The number of calls of part() for the current value.
   std::uint64_t moved_blocks_ = 0;
   std::uint64_t skipped_bytes_ = 0;
 };

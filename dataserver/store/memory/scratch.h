@@ -1,5 +1,5 @@
-// Scratch: the memory that a command may still take for its intermediate results. A function that builds one
-// stops when this is spent, and its caller then throws the result away.
+// Scratch tracks the memory that a command may still use for intermediate results. A function that builds
+// such a result stops when the budget is spent, and its caller then discards the result.
 #pragma once
 
 #include <cstddef>
@@ -11,13 +11,15 @@ class Scratch {
  public:
   explicit Scratch(std::uint64_t bytes = UINT64_MAX) : left_(bytes) {}
 
-  // Call it before the memory is allocated. False if it must not be, and from then on.
+  // Must be called before the memory is allocated. Returns false if the budget is exceeded, and keeps
+  // returning false from then on.
   bool take(std::uint64_t bytes) {
     is_spent_ = is_spent_ || bytes > left_;
     left_ -= is_spent_ ? left_ : bytes;
     return !is_spent_;
   }
-  // For one more item of a vector, which holds its old and its doubled memory while it grows.
+  // Accounts for one more item of a vector. The item counts three times, because a growing vector holds its
+  // old buffer and a buffer of twice that size.
   template <typename Item>
   bool take_item(std::size_t own_bytes = 0) {
     return take(3 * sizeof(Item) + own_bytes);

@@ -1,4 +1,4 @@
-// How a stream moves its blocks: see Relocator. A node of a standard container moves by being inserted anew.
+// The compaction of streams (see Relocator). A node of a standard container is moved by inserting a new node.
 #include "dataserver/store/memory/relocator.h"
 #include "dataserver/store/types/stream/stream_value.h"
 

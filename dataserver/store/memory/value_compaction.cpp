@@ -1,4 +1,4 @@
-// How each of the store's structures moves its blocks: see Relocator. Streams are in stream_compaction.cpp.
+// The compaction of the store's data structures (see Relocator). Streams are in stream_compaction.cpp.
 #include "dataserver/store/memory/relocator.h"
 #include "dataserver/store/types/list/chunked_list.h"
 #include "dataserver/store/types/member_collection.h"
@@ -31,7 +31,7 @@ bool Entry::compact(Relocator& relocator, Entry*& entry) {
 
 void TagTable::compact(Relocator& relocator) {
   const std::uint32_t needed = count_ + count_ / 3 + 1;
-  // A table that has only grown is fuller than this.
+  // A table that has never lost members is fuller than 60%, so it is not rebuilt.
   if (count_ < size_ / 5 * 3 && relocator.trims(bytes(), needed * sizeof(Bucket))) {
     rebuild(relocator.heap(), needed);
   } else {
@@ -141,7 +141,8 @@ Collection* ChunkedList::relocate(Relocator& relocator) {
   return relocator.move_object(this);
 }
 
-// The cursor counts as if all blocks were full. It is 0 again at the end, for a stream's next list.
+// The cursor numbers the chunks as if all blocks were full. It is reset to 0 at the end, because a stream
+// compacts several lists in a row.
 bool ChunkedList::compact(Relocator& relocator) {
   const GrowthCount growth(relocator.heap(), bytes_);
   const auto move_array = [&relocator](auto* data, std::size_t size) { return relocator.move(data, size); };

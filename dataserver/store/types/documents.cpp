@@ -12,7 +12,8 @@ void Document::set(std::string_view text) {
 }
 
 void Document::replace(std::size_t at, std::size_t removed, std::string_view added) {
-  // A document that moves is sent again once, however often most of it is replaced.
+  // Only small changes are described as edits. After large changes, a migrating document is sent again in
+  // full, which happens once however many of them there were.
   const bool is_small = added.size() < text().size() / 2;
   const Entry::Splice splice{at, removed, added.size()};
   copy_bytes(at + (is_small ? store_.splice_packed(key_, place_, splice, added)

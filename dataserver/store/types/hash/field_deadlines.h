@@ -1,7 +1,8 @@
-// FieldDeadlines: a view of the deadlines of a hash's fields, valid until the store changes.
+// FieldDeadlines is a view of the expiry times of a hash's fields. It is valid until the store changes.
 //
-// A packed hash has them behind its items, 8 bytes for each field, in the fields' order. A large one has a
-// SortedSet of the fields that have one. A deadline is kNoDeadline, or from 1 to limits::kFieldDeadlineMax.
+// A packed hash stores the times after its items, in the order of the fields, with 8 bytes for each field. A
+// large hash has a SortedSet of the fields that expire. A time is either kNoDeadline, or between 1 and
+// limits::kFieldDeadlineMax.
 #pragma once
 
 #include <cstddef>
@@ -23,22 +24,23 @@ class FieldDeadlines {
 
   // Precondition: the field exists.
   UnixMs of(std::string_view field) const;
-  // The earliest deadline that is later than `time`, or kNoDeadline.
+  // Returns the earliest expiry time after `time`, or kNoDeadline.
   UnixMs first_after(UnixMs time) const;
   UnixMs first() const { return first_after(0); }
-  // kNoDeadline if some field has none.
+  // Returns the latest expiry time, or kNoDeadline if some field never expires.
   UnixMs last() const;
   std::size_t count_due(UnixMs now) const;
   std::vector<std::string> due_fields(UnixMs now, std::size_t count_max) const;
 
   using Visit = std::function<void(std::string_view field, std::string_view value, UnixMs deadline)>;
-  // Visits all fields, also those that have no deadline or are due.
+  // Visits all fields, including expired fields and fields without an expiry.
   void for_each(const Visit& visit) const;
-  // Visits the fields that are not due, those of a large hash in any order. Many due ones do not slow it
-  // down.
+  // Visits the fields that have not expired. The order is unspecified for a large hash. The call stays fast
+  // even if many fields have expired.
   void for_each_live(UnixMs now, const Visit& visit) const;
 
-  // Where the field's deadline is in the payload. Precondition: the hash is packed, and the field exists.
+  // Returns the offset of the field's expiry time in the payload. Precondition: the hash is packed, and the
+  // field exists.
   std::size_t offset_of(std::string_view field) const;
 
  private:
@@ -46,11 +48,12 @@ class FieldDeadlines {
 
   const Entry& entry_;
   const SortedSet* large_ = nullptr;
-  std::string_view payload_;  // if it is packed
-  std::size_t begin_ = 0;     // of the deadlines in the payload
+  std::string_view payload_;  // Set only if the hash is packed.
+  std::size_t begin_ = 0;     // The offset of the expiry times in `payload_`.
 };
 
-// The earliest deadline of any key, or of one of its fields; kNoDeadline if there is none.
+// Returns the earliest expiry time of a key of any type or of one of its fields, or kNoDeadline if there is
+// none.
 inline UnixMs first_deadline(const Entry& entry) {
   return earlier_deadline(entry.deadline(),
                           entry.has_field_deadlines() ? FieldDeadlines(entry).first() : kNoDeadline);

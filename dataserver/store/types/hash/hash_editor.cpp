@@ -37,7 +37,8 @@ bool HashEditor::remove_with_deadline(std::string_view field) {
   return found;
 }
 
-// The entry is marked only after its first change, when observers have seen it as it was.
+// The entry is flagged as having expiry times only after its first change, so that observers see its previous
+// form.
 void HashEditor::write_deadline(std::string_view field, UnixMs deadline) {
   if (is_table()) {
     store_.edit(

@@ -1,4 +1,5 @@
-// HashEditor: one hash while a command changes it. Its fields: hashes.cpp; their deadlines: hash_editor.cpp.
+// HashEditor gives a command write access to one hash. The methods for fields are defined in hashes.cpp, and
+// the methods for their expiry times in hash_editor.cpp.
 #pragma once
 
 #include <cstddef>
@@ -13,21 +14,23 @@ class HashEditor {
  public:
   HashEditor(Store& store, std::string_view key, UnixMs now, Use use = Use::kWrite)
       : store_(store), place_(store.find(key, now, use, key_)), now_(now) {}
-  // For a command that uses only the `named` fields. Others may be due, and fields().size() counts them.
+  // Use this constructor if the command touches only the `named` fields. Other expired fields may remain in
+  // the hash, and fields().size() includes them.
   HashEditor(Store& store, std::string_view key, NamedFields named, UnixMs now, Use use = Use::kWrite)
       : store_(store), place_(store.find_lazily(key, now, use, key_, named)), now_(now), is_lazy_(true) {}
-  // For a hash that exists, with any fields that are due.
+  // Opens an existing hash as it is, without removing expired fields.
   HashEditor(Store& store, const HashedKey& key, Place place) : store_(store), key_(key), place_(place) {}
 
   bool is_other_type() const { return place_ && place_.entry->type() != ValueType::kHash; }
   Fields fields() const { return place_ ? Fields(*place_.entry) : Fields(); }
-  // The number of fields, without due ones that Store::find_lazily has left.
+  // Returns the number of fields, excluding the expired fields that Store::find_lazily has left in place.
   std::size_t size() const {
     return fields().size() - (is_lazy_ && place_ && has_deadlines() ? count_due() : 0);
   }
   Place place() const { return place_; }
 
-  // These two return whether the field is new. Only put() keeps its deadline.
+  // Both functions set a field, and return true if the field is new. put() keeps the field's expiry time, and
+  // replace() removes it.
   bool put(std::string_view field, std::string_view value);
   bool replace(std::string_view field, std::string_view value) {
     const bool is_new = put(field, value);
@@ -35,30 +38,30 @@ class HashEditor {
       persist(field);
     return is_new;
   }
-  // Field, value, field, value. Returns how many fields are new.
+  // Calls replace() for each pair of a field and a value. Returns the number of new fields.
   std::size_t replace_all(std::span<const std::string_view> pairs);
-  // Returns whether it was there. The hash is gone with its last field.
+  // Returns true if the field existed. Removing the last field deletes the key.
   bool remove(std::string_view field);
-  // Makes the hash, which exists, a table if `count` fields will need one. Packing them first takes quadratic
-  // time.
+  // Converts the hash to a table now if `count` fields will need one, because packing them first would take
+  // quadratic time. Precondition: the hash exists.
   void reserve(std::size_t count) {
     if (!is_table() && count > store_.options().encoding.hash_entries) unpack();
   }
 
-  // Precondition of these three: the field exists.
+  // These three functions require that the field exists.
   UnixMs deadline(std::string_view field) const;
   // Afterwards Entry::has_field_deadlines() is true, even if the deadline is kNoDeadline.
   void set_deadline(std::string_view field, UnixMs deadline);
   [[gnu::noinline]] void persist(std::string_view field);
 
  private:
-  // Precondition of these three: the hash exists.
+  // These three functions require that the hash exists.
   bool is_table() const { return !place_.entry->is_packed(); }
   bool has_deadlines() const { return place_.entry->has_field_deadlines(); }
   MemberCollection& large() const { return *static_cast<MemberCollection*>(place_.entry->collection()); }
 
   [[gnu::noinline]] std::size_t count_due() const;
-  // Whether some field has a deadline. The store counts such hashes.
+  // Returns true if some field has an expiry time. The store counts these hashes.
   bool is_expiring() const;
   void write_deadline(std::string_view field, UnixMs deadline);
   [[gnu::noinline]] bool remove_with_deadline(std::string_view field);

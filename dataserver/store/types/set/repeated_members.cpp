@@ -11,7 +11,7 @@ namespace ringhold::sets {
 
 namespace {
 
-// Every form of a set lists equal members next to each other.
+// Every encoding of a set lists equal members next to each other.
 std::vector<std::string> repeats_in(const SetMembers& set) {
   std::vector<std::string> repeats;
   std::optional<StringValue> last;
@@ -33,7 +33,7 @@ void remove_repeats_in(Store& store, Slot slot) {
   store.scan(ScanPosition::start_of(slot), std::numeric_limits<std::size_t>::max(), visit, slot.value + 1U);
   for (const auto& [key, repeats] : found) {
     store.select(database_of(slot));
-    // At time 0, so that no key expires.
+    // Use time 0, so that no key expires.
     remove(store, key, std::vector<std::string_view>(repeats.begin(), repeats.end()), 0);
   }
 }

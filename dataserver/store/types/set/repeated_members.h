@@ -1,9 +1,10 @@
-// Sets in logs before kLevelOfOneOrder.
+// Reproduces how sets behaved in logs before kLevelOfOneOrder.
 //
-// There, a packed set is ordered by the shard's seed and a table by its slot's, which differ once the slot
-// has moved. That decides what SPOP takes, and SUNIONSTORE may store a member twice. Clients were told these
-// results, and replicas of earlier releases come to them, so such entries are applied that way, and snapshots
-// keep the repeats. The entry that raises the level removes them.
+// At those levels, a packed set is ordered by the shard's seed, and a table by its slot's seed. The two seeds
+// differ once the slot has migrated. The order determines what SPOP takes, and the mismatch can make
+// SUNIONSTORE store a member twice. Clients have received these results, and replicas of earlier releases
+// compute them. So old entries are applied in the same way, and snapshots keep the duplicates. The entry that
+// raises the level removes the duplicates.
 #pragma once
 
 #include "dataserver/store/store.h"
@@ -11,10 +12,11 @@
 
 namespace ringhold::sets {
 
-// Orders the set as a command that writes has to see it at the store's level.
+// Gives the set the order in which a write command must see it at the store's level.
 void order_for_write(const Store& store, SetMembers& set);
 
-// Leaves each member of each set once. It reads all sets of slots that have come from other shards.
+// Removes duplicate members from all sets. It reads every set in the slots that have migrated from other
+// shards.
 void remove_repeated_members(Store& store);
 
 }  // namespace ringhold::sets

@@ -1,8 +1,8 @@
 // Looks up many IDs in an ItemsById at once.
 //
-// A single search scans a chunk, which costs as much as walking over dozens of items. So this walks from one
-// ID to the next, and searches only to jump over a long gap. The work is bounded by the smaller of the two
-// sides, and where they are dense, it is one step per item.
+// A single search scans a chunk, which costs as much as walking over dozens of items. So the look-up walks
+// from one ID to the next, and searches only to jump over a long gap. The work is proportional to the smaller
+// of the two collections. Where the IDs are dense, it takes one step for each item.
 #pragma once
 
 #include <algorithm>
@@ -14,7 +14,7 @@
 
 namespace ringhold {
 
-// The IDs of at most `count` items, from the one at `from` on.
+// Returns the IDs of at most `count` items, starting at index `from`.
 inline std::vector<StreamId> ids_of(const ItemsById& items, std::size_t from, std::size_t count) {
   std::vector<StreamId> ids;
   ids.reserve(std::min(count, items.size()));
@@ -25,7 +25,8 @@ inline std::vector<StreamId> ids_of(const ItemsById& items, std::size_t from, st
   return ids;
 }
 
-// Calls visit(index in `ids`, const ItemById&) for each of the ascending `ids` that is in `items`, in order.
+// Calls `visit(index, item)`, in order, for each ID that occurs in `items`. `index` is the ID's position in
+// `ids`, which must be sorted in ascending order.
 template <typename Visit>
 void visit_items_among(const ItemsById& items, std::span<const StreamId> ids, Visit&& visit) {
   constexpr int kMissesMax = 64;

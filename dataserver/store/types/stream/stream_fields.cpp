@@ -14,7 +14,8 @@ std::size_t plain_length_bytes(std::size_t length) {
   return length < 0x80 ? 1 : 2;
 }
 
-// Takes at most one byte more than the plain form, in which the name takes at least one.
+// A packed value takes at most one byte more than its plain form. The omitted name saves at least one byte,
+// so a packed entry is never larger.
 char* pack_stream_value(char* at, std::string_view text) {
   if (const StringValue value = StringValue::encode(text); value.is_integer()) {
     const bool is_negative = value.integer() < 0;
@@ -56,7 +57,8 @@ std::string_view StreamSchemas::pack(CountedHeap& heap, const ItemById& entry, c
     plain_bytes += plain_length_bytes(value.size()) + value.size();
   }
   const auto names_bytes = static_cast<std::size_t>(names_end - names);
-  // Padded varints would not come back as they were, and replicas compare the bytes.
+  // Do not pack an entry with padded varints. Unpacking would not reproduce its bytes, which replicas
+  // compare.
   const bool is_padded = plain_bytes + names_bytes != entry.rest.size();
   if (fields == 0 || is_padded || names_bytes > limits::kStreamSchemaBytesMax) return entry.rest;
   Schema* schema = find_or_add(heap, {names, names_bytes}, fields, entries);
@@ -67,8 +69,8 @@ std::string_view StreamSchemas::pack(CountedHeap& heap, const ItemById& entry, c
   return {buffer, static_cast<std::size_t>(end - buffer)};
 }
 
-// A new schema replaces one whose entries have been trimmed. Half of the places are reserved for names that
-// repeat, so that names which occur once cannot take them all.
+// A new schema replaces a schema whose entries have all been trimmed. The second half of the schemas is
+// reserved for names that occur twice in a row, so that one-off names cannot use up all schemas.
 StreamSchemas::Schema* StreamSchemas::find_or_add(CountedHeap& heap, std::string_view names,
                                                   std::size_t fields, const ItemsById& entries) {
   for (Schema& schema : schemas_) {

@@ -1,10 +1,11 @@
-// The fields of a stream's entry have two forms. Files, links and digests know only the plain one.
+// The fields of a stream entry have two encodings. Files, links and digests use only the plain form.
 //
 //   plain    | number of names and values, which is even | length | name | length | value | ...
 //   packed   | 2 * index of its schema + 1 | value | value | ...
 //
-// All numbers are varints. A schema is a list of field names, which the stream stores once. A packed value is
-// twice its length and its bytes or, for an integer, twice its zigzag code plus 1.
+// All numbers are varints. A schema is a list of field names, which the stream stores only once. A packed
+// string is its length times two, followed by its bytes. A packed integer is its zigzag code times two, plus
+// 1.
 #pragma once
 
 #include <cstddef>
@@ -20,13 +21,13 @@
 
 namespace ringhold {
 
-// The plain form.
+// Functions for the plain form.
 class StreamFields {
  public:
   static void encode(ByteBuffer& out, std::span<const std::string_view> fields);
-  // False: they are not well-formed.
+  // Returns true if `encoded` is a valid plain form.
   static bool check(std::string_view encoded);
-  // Gives them to `visit`, after their number to `begin`.
+  // Calls `begin` with the number of names and values, and then calls `visit` with each of them.
   template <typename Begin, typename Visit>
   static void visit(std::string_view encoded, Begin&& begin, Visit&& visit) {
     WireReader in(encoded);
@@ -35,31 +36,35 @@ class StreamFields {
   }
 };
 
-// The schemas of one stream. Which entries are packed depends on its history, and decides no result.
+// The schemas of one stream. Which entries are packed depends on the stream's history, but never affects the
+// result of a command.
 class StreamSchemas {
  public:
   using Buffer = char[limits::kStreamPackedBytesMax];
 
-  // Returns the form in which to store a plain entry that is about to join `entries`: packed into `buffer`,
-  // or unchanged. Tells `heap` how bytes() changes.
+  // Returns the form in which to store a plain entry that is about to be added to `entries`. The result is
+  // either packed into `buffer`, or is the unchanged plain form. Any change of bytes() is reported to `heap`.
   std::string_view pack(CountedHeap& heap, const ItemById& entry, const ItemsById& entries, Buffer& buffer);
-  // As StreamFields::visit, for either form. Each view is valid only during its call.
+  // Like StreamFields::visit, but accepts both forms. Each view is valid only during its call of `visit`.
   template <typename Begin, typename Visit>
   void visit(std::string_view stored, Begin&& begin, Visit&& visit) const;
-  // The plain form of either; it may be a view into `scratch`.
+  // Converts either form to the plain form. The result may be a view into `scratch`.
   std::string_view plain(std::string_view stored, ByteBuffer& scratch) const;
 
-  // The memory of the schemas, without this object.
+  // Returns the memory of the schemas, excluding this object itself.
   std::size_t bytes() const;
-  // An upper bound of the bytes of names that a stream with so many entries does not repeat.
+  // Returns an upper bound of the bytes that the field names would add if a stream with this many entries
+  // were converted to the plain form.
   std::size_t shared_bytes(std::size_t entries) const;
 
  private:
   struct Schema {
-    std::string names;  // each after its length
+    std::string names;  // Each name is preceded by its length.
     std::size_t fields = 0;
-    StreamId last_use = {};  // no entry with a greater ID uses it
-    std::size_t uses = 0;    // also by entries that have gone
+    // No entry with a greater ID uses this schema.
+    StreamId last_use = {};
+    // The number of entries that have ever used this schema, including removed entries.
+    std::size_t uses = 0;
   };
   static bool is_packed(std::string_view stored) { return (stored.front() & 1) != 0; }
   static StringValue read_value(WireReader& in) {
@@ -72,7 +77,8 @@ class StreamSchemas {
                       const ItemsById& entries);
 
   std::vector<Schema> schemas_;
-  std::uint64_t last_refused_ = 0;  // the hash of the last names that got no schema
+  // The hash of the last list of names that was refused a schema.
+  std::uint64_t last_refused_ = 0;
 };
 
 template <typename Begin, typename Visit>

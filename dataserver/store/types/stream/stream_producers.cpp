@@ -2,7 +2,7 @@
 
 namespace ringhold {
 
-// A node in each of the four containers, as if every entry had a producer of its own.
+// Estimates one node in each of the four containers, as if every entry had its own producer.
 std::size_t StreamProducers::bytes_of(const Names& names) {
   constexpr std::size_t kNodesBytes = 368;
   return kNodesBytes + 2 * names.first.size() + names.second.size();
@@ -47,7 +47,7 @@ void StreamProducers::for_each(const std::function<void(const ProducedEntry&)>& 
 bool StreamProducers::add(CountedHeap& heap, const ProducedEntry& entry) {
   const auto [place, is_new] = ids_.try_emplace({entry.producer, entry.name});
   if (!is_new) return false;
-  // The node keeps its address, and its key becomes views into its own bytes.
+  // Extracting the node keeps its address, so its key can be changed to point into the node's own bytes.
   auto node = ids_.extract(place);
   node.mapped() = {entry.id, std::string(entry.producer).append(entry.name)};
   const std::string_view bytes = node.mapped().bytes;

@@ -1,5 +1,5 @@
-// StreamProducers: what a stream remembers of the entries that were added with IDMP, so that a producer's
-// retry adds no second one.
+// StreamProducers remembers the entries that were added to a stream with IDMP, so that a producer's retry
+// does not add a second entry.
 #pragma once
 
 #include <cstddef>
@@ -19,17 +19,19 @@
 
 namespace ringhold {
 
-// An entry, by the names that its producer has given it.
+// Maps a producer and an idempotent ID to the ID of the stream entry.
 struct ProducedEntry {
   std::string_view producer;
-  std::string_view name;  // the idempotent ID
+  std::string_view name;  // The idempotent ID.
   StreamId id;
 };
 
-// The settings have Redis's defaults.
+// The settings and counters of a stream's producers. The defaults are the same as in Redis.
 struct ProducerMarks {
-  std::uint64_t seconds = 100;   // for how long an entry is remembered, from the time in its ID
-  std::uint64_t each_max = 100;  // how many of one producer
+  // How long an entry is remembered, counted from the time in its ID.
+  std::uint64_t seconds = 100;
+  // The most entries that are remembered for one producer.
+  std::uint64_t each_max = 100;
   std::uint64_t added = 0;
   std::uint64_t duplicates = 0;
 
@@ -39,7 +41,7 @@ struct ProducerMarks {
   }
 };
 
-// Views that it returns are valid until it changes.
+// The views that the methods return are valid until the object changes.
 class StreamProducers {
  public:
   ProducerMarks marks;
@@ -48,24 +50,24 @@ class StreamProducers {
   std::size_t recount_bytes() const;
   std::optional<StreamId> find(std::string_view producer, std::string_view name) const;
   std::size_t count_of(std::string_view producer) const;
-  // Precondition: there is one.
+  // Precondition for both functions: such an entry exists.
   ProducedEntry oldest() const { return entry_of(*by_age_.begin()); }
   ProducedEntry oldest_of(std::string_view producer) const;
-  // The numbers of producers and of entries that are not over.
+  // Returns the number of producers and the number of entries, ignoring entries that have expired.
   std::pair<std::size_t, std::size_t> count_remembered(UnixMs now) const;
-  // By producer, and then by age.
+  // Visits the entries, ordered by producer and then by age.
   void for_each(const std::function<void(const ProducedEntry&)>& visit) const;
 
-  // False: it has an entry with these names.
+  // Returns false if an entry with the same producer and idempotent ID already exists.
   bool add(CountedHeap& heap, const ProducedEntry& entry);
   bool remove(CountedHeap& heap, std::string_view producer, std::string_view name);
-  // As Collection::free_some.
+  // See Collection::free_some.
   bool free_some(CountedHeap& heap, std::size_t& steps);
   bool compact(Relocator& relocator);
 
  private:
   using Names = std::pair<std::string_view, std::string_view>;
-  // The views of all three containers are into `bytes`.
+  // The views in `ids_`, `by_age_` and `by_producer_` all point into `bytes`.
   struct Kept {
     StreamId id;
     std::string bytes;
@@ -77,7 +79,8 @@ class StreamProducers {
   std::map<Names, Kept> ids_;
   std::set<ByAge> by_age_;
   std::set<std::tuple<std::string_view, StreamId, std::string_view>> by_producer_;
-  std::map<std::string, std::size_t, std::less<>> counts_;  // by producer
+  // The number of entries of each producer.
+  std::map<std::string, std::size_t, std::less<>> counts_;
 };
 
 }  // namespace ringhold

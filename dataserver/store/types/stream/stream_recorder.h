@@ -1,6 +1,7 @@
-// StreamRecorder: describes one change of a stream as ValueEdits, for as long as it lives.
+// While a StreamRecorder exists, it records the changes of one stream as ValueEdits.
 //
-// The stream and its groups report what their methods do. Their public fields are compared at the end.
+// The methods of the stream and of its groups report their own changes. Changes of public fields are found by
+// comparison in the destructor.
 #pragma once
 
 #include <cstdint>
@@ -20,14 +21,14 @@ class StreamRecorder {
   StreamRecorder& operator=(const StreamRecorder&) = delete;
 
   void add(const ValueEdit& edit) { edits_.add(edit); }
-  // The edit gets the group's name.
+  // Adds the edit with its name set to the group's name.
   void add(const StreamGroup& group, ValueEdit edit);
-  // `name` is valid until the group is removed.
+  // `name` must stay valid until the group is removed.
   void on_group_added(std::string_view name, StreamGroup& group);
   void on_group_removed(StreamGroup& group);
 
  private:
-  // A group, and its fields as the edits so far leave them.
+  // A group, with the values that its public fields have according to the edits recorded so far.
   struct Group {
     StreamGroup* group;
     std::string_view name;

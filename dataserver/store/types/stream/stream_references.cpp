@@ -10,10 +10,10 @@ namespace ringhold::streams {
 
 namespace {
 
-// Entries are looked at so many at a time, so that a removal of millions takes little memory.
+// Entries are examined in groups of this size, so that removing millions of them takes little memory.
 constexpr std::size_t kIdsAtOnce = 4096;
 
-// Those of the ascending `ids` that are among `items`.
+// Returns the IDs in `ids` that occur in `items`. `ids` must be sorted in ascending order.
 std::vector<StreamId> ids_among(const ItemsById& items, std::span<const StreamId> ids) {
   std::vector<StreamId> found;
   visit_items_among(items, ids,
@@ -34,7 +34,7 @@ StreamId last_read_by_all(const StreamValue& stream) {
   return last;
 }
 
-// The number of entries at the front that come before everything pending.
+// Returns the number of entries that precede the first pending entry of any group.
 std::size_t count_before_pending(const StreamValue& stream) {
   std::size_t count = stream.size();
   for (const auto& [name, group] : stream.groups()) {
@@ -45,7 +45,7 @@ std::size_t count_before_pending(const StreamValue& stream) {
   return count;
 }
 
-// Appends those of the ascending `ids` that no group has pending.
+// Appends the IDs in `ids` that are not pending in any group. `ids` must be sorted in ascending order.
 void add_not_pending(const StreamValue& stream, const std::vector<StreamId>& ids,
                      std::vector<StreamId>& out) {
   std::vector<bool> is_pending(ids.size());
@@ -62,8 +62,8 @@ void add_not_pending(const StreamValue& stream, const std::vector<StreamId>& ids
   }
 }
 
-// Each round looks at as many entries as all rounds before it, so there are few. Counts cannot show that a
-// range of entries is pending, because deleted entries may be pending in between.
+// Each round examines as many entries as all earlier rounds together, so few rounds are needed. The IDs must
+// be checked one by one. Comparing counts is not enough, because deleted entries may still be pending.
 std::size_t remove_unneeded(Stream& stream, const CutRange& range) {
   std::size_t removed = 0;
   for (std::size_t seen = 0; seen < range.among_first && removed < range.count_max;) {
@@ -108,7 +108,7 @@ void forget_first_pending(Stream& stream, std::size_t count) {
     std::size_t at = pending.count_before(value.first_id());
     for (std::size_t left = pending.count_through(last) - at; left > 0;) {
       const std::vector<StreamId> ids = ids_of(pending, at, std::min(left, kIdsAtOnce));
-      // Entries that were deleted before stay pending.
+      // IDs whose entries were deleted earlier stay pending.
       const std::vector<StreamId> found = ids_among(value.entries(), ids);
       remove_from_group(stream, *group, found);
       left -= ids.size();

@@ -1,6 +1,7 @@
-// Which entries of a stream its groups still need, and removals that heed the groups.
+// Finds the entries of a stream that its consumer groups still need, and removes entries with regard to the
+// groups.
 //
-// The work is bounded by the number of IDs plus the size of the groups, never by their product.
+// The work is proportional to the number of IDs plus the size of the groups, and never to their product.
 #pragma once
 
 #include <cstddef>
@@ -12,13 +13,13 @@ namespace ringhold::streams {
 
 using IdSet = std::set<StreamId>;
 
-// Those of `ids` that some group has not read yet, or has not acknowledged.
+// Returns the IDs in `ids` that some group has not read or not acknowledged yet.
 IdSet still_needed(const StreamValue& stream, const IdSet& ids);
-// Afterwards no group has these IDs pending.
+// Removes these IDs from the pending entries of all groups.
 void forget_pending(Stream& stream, const IdSet& ids);
-// The same for the stream's first `count` entries.
+// Like forget_pending(), for the stream's first `count` entries.
 void forget_first_pending(Stream& stream, std::size_t count);
-// Removes those of the entries that exist, as XDEL does, and returns their IDs.
+// Removes the entries with these IDs, as XDEL does. Returns the IDs of the entries that existed.
 IdSet remove_entries(Stream& stream, IdSet ids);
 
 struct CutRange {

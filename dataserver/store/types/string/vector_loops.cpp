@@ -19,14 +19,15 @@ using hyperloglog::Registers;
 using Word = std::uint64_t;
 constexpr std::size_t kWordBytes = sizeof(Word);
 
-// Without the processor's own instruction, which not every x86-64 has: sums of bits side by side in each
-// byte, added up for as many words as a byte can count.
+// Not every x86-64 CPU has POPCNT. So this function counts the bits of all bytes of a word in parallel, and
+// accumulates the counts of several words before it adds up the bytes.
 std::uint64_t count_ones(std::string_view bytes) {
   constexpr Word kPairs = 0x5555555555555555U;
   constexpr Word kNibbles = 0x3333333333333333U;
   constexpr Word kBytes = 0x0F0F0F0F0F0F0F0FU;
   constexpr Word kEach = 0x0101010101010101U;
-  constexpr std::size_t kWordsAtOnce = 31;  // of at most 8 bits a byte
+  // Each word adds at most 8 to a byte of the sums, so 31 words cannot overflow it.
+  constexpr std::size_t kWordsAtOnce = 31;
   std::uint64_t count = 0;
   std::size_t at = 0;
   while (at + kWordBytes <= bytes.size()) {
@@ -59,7 +60,8 @@ void merge_registers(const char* packed, Registers& registers) {
   }
 }
 
-// Neighbours are often equal. With separate counters, one increment need not wait for the other.
+// Neighbouring registers are often equal. With separate counters, an increment need not wait for the previous
+// one.
 VectorLoops::Histogram histogram(const Registers& registers) {
   std::array<VectorLoops::Histogram, 4> parts{};
   for (std::size_t i = 0; i < kRegisters; i += parts.size()) {
@@ -92,7 +94,8 @@ constexpr std::size_t kWidth = sizeof(__m256i);
 
 // Looks up each half of a byte in a table (Mula, Kurz and Lemire, 2018).
 [[gnu::target("avx2")]] std::uint64_t count_ones(std::string_view bytes) {
-  constexpr std::size_t kVectorsAtOnce = 31;  // each adds up to 8 to a byte
+  // Each vector adds at most 8 to a byte of the sums, so 31 vectors cannot overflow it.
+  constexpr std::size_t kVectorsAtOnce = 31;
   const __m256i table =
       _mm256_broadcastsi128_si256(_mm_setr_epi8(0, 1, 1, 2, 1, 2, 2, 3, 1, 2, 2, 3, 2, 3, 3, 4));
   const __m256i low = _mm256_set1_epi8(0x0F);
@@ -127,9 +130,11 @@ constexpr std::size_t kWidth = sizeof(__m256i);
   }
 }
 
-// Registers have few different values, and low ones: it counts four values in a pass, until all are counted.
+// Registers usually have only a few distinct, low values. So each pass counts four values, until all
+// registers have been counted.
 [[gnu::target("avx2")]] VectorLoops::Histogram histogram(const Registers& registers) {
-  constexpr std::size_t kBlockBytes = 128 * kWidth;  // a byte can count that many vectors
+  // A counter of one byte cannot overflow within this many vectors.
+  constexpr std::size_t kBlockBytes = 128 * kWidth;
   constexpr std::size_t kValues = 4;
   VectorLoops::Histogram counts{};
   for (std::size_t block = 0; block < kRegisters; block += kBlockBytes) {

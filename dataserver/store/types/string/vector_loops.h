@@ -1,5 +1,5 @@
-// The inner loops of BITCOUNT and of HyperLogLogs, in portable code and with AVX2. They use integers only, so
-// all processors get the same results.
+// The inner loops of BITCOUNT and of HyperLogLogs, in a portable version and an AVX2 version. They use only
+// integers, so all CPUs get the same results.
 #pragma once
 
 #include <array>
@@ -14,14 +14,14 @@ struct VectorLoops {
   using Histogram = std::array<unsigned, 64>;
 
   std::uint64_t (*count_ones)(std::string_view bytes);
-  // Raises `registers` to those in `packed`, which has six bits for each.
+  // Sets each of `registers` to the maximum of its own value and the six-bit value in `packed`.
   void (*merge_registers)(const char* packed, hyperloglog::Registers& registers);
-  // How many registers have each value. Precondition: all are below 64.
+  // Counts how many registers have each value. Precondition: all values are below 64.
   Histogram (*histogram)(const hyperloglog::Registers& registers);
 };
 
 const VectorLoops& portable_loops();
-// The fastest that this processor can run.
+// Returns the fastest version that this CPU can run.
 const VectorLoops& fastest_loops();
 
 }  // namespace ringhold

@@ -1,5 +1,6 @@
-// The formulas of Geometry, for either kind of trigonometry. All arithmetic that a compiler could fuse is
-// inside the template, because its two instances are compiled with different options.
+// Implements Geometry as a template over the trigonometric functions (PortableMath or the C library). All
+// arithmetic that a compiler could fuse is inside the template, because its two instances are compiled with
+// different options.
 #pragma once
 
 #include <algorithm>
@@ -12,7 +13,7 @@
 
 namespace ringhold::geo {
 
-// Below kLevelOfPortableMath.
+// Returns the Geometry that is used below kLevelOfPortableMath.
 const Geometry& geometry_of_libm();
 
 template <typename Math>
@@ -67,7 +68,8 @@ class Formulas final : public Geometry {
     int steps = steps_for(reach_of(area, bounds), area.center.latitude);
     Square middle = Square::around(area.center, steps);
     if (steps > 1 && is_too_fine(middle, bounds)) middle = Square::around(area.center, --steps);
-    // Whether the area reaches beyond the middle. Of a grid this coarse, all squares are looked at.
+    // Find out in which directions the area extends beyond the middle square. In a very coarse grid, all
+    // squares are searched.
     const bool is_coarse = steps < 2;
     const bool north = is_coarse || middle.north() <= bounds.latitudes.max;
     const bool south = is_coarse || middle.south() >= bounds.latitudes.min;
@@ -100,8 +102,8 @@ class Formulas final : public Geometry {
   }
 
  private:
-  static constexpr double kEarthRadius = 6372797.560856;  // metres
-  static constexpr double kHalfEquator = 20037726.37;     // of Mercator's map, in metres
+  static constexpr double kEarthRadius = 6372797.560856;  // In metres.
+  static constexpr double kHalfEquator = 20037726.37;     // Half the width of the Mercator map, in metres.
 
   static double radians(double angle) { return angle * (std::numbers::pi / 180.0); }
 
@@ -123,8 +125,8 @@ class Formulas final : public Geometry {
               index_in(kLatitudes, position.latitude, steps), steps};
     }
     std::uint64_t bits() const { return spread(row) | spread(column) << 1U; }
-    // The grid has no end: beyond its last column comes the first one. Positions on the map's eastern and
-    // northern edges are in a column and a row of their own, though, and only a step aside leaves it.
+    // The grid wraps around, so the first column follows the last. Positions exactly on the map's eastern or
+    // northern edge are in an extra column or row, which is kept unless the step moves along that axis.
     Square next(int columns, int rows) const { return {moved(column, columns), moved(row, rows), steps}; }
     double west() const { return edge_in(kLongitudes, column, steps); }
     double east() const { return edge_in(kLongitudes, column + 1, steps); }
@@ -149,7 +151,7 @@ class Formulas final : public Geometry {
     return kEarthRadius * std::fabs(radians(to) - radians(from));
   }
 
-  // How fine the grid may be so that nine squares cover the area, as a rule.
+  // Returns the finest grid in which nine squares usually cover the area.
   static int steps_for(double metres, double latitude) {
     if (metres == 0) return kStepsMax;
     int steps = 1;
@@ -158,13 +160,13 @@ class Formulas final : public Geometry {
       ++steps;
     }
     steps -= 2;
-    // Squares are narrower there.
+    // Squares are narrower near the poles, so use a coarser grid there.
     if (std::fabs(latitude) > 66) --steps;
     if (std::fabs(latitude) > 80) --steps;
     return std::clamp(steps, 1, kStepsMax);
   }
 
-  // The box around an area.
+  // The bounding box of an area.
   struct Bounds {
     Span longitudes;
     Span latitudes;
@@ -180,14 +182,14 @@ class Formulas final : public Geometry {
     const double half_width = area.is_box ? area.width / 2 : area.radius;
     const Position& center = area.center;
     const double up = degrees(half_height / kEarthRadius);
-    // Where the circles of latitude are shortest.
+    // Use the latitude that is farthest from the equator, where a metre spans the most longitude.
     const double farthest = center.latitude < 0 ? center.latitude - up : center.latitude + up;
     const double aside = degrees(half_width / kEarthRadius / Math::cos(radians(farthest)));
     return {{center.longitude - aside, center.longitude + aside},
             {center.latitude - up, center.latitude + up}};
   }
 
-  // Whether the squares beside `middle` end before the area does.
+  // Returns true if the squares next to `middle` do not cover the area.
   static bool is_too_fine(const Square& middle, const Bounds& bounds) {
     return middle.next(0, 1).north() < bounds.latitudes.max ||
            middle.next(0, -1).south() > bounds.latitudes.min ||
@@ -195,7 +197,7 @@ class Formulas final : public Geometry {
            middle.next(-1, 0).west() > bounds.longitudes.min;
   }
 
-  // By how many sides a line from the position to the east crosses.
+  // Uses ray casting: the position is inside if a line from it to the east crosses an odd number of sides.
   static bool is_within(const std::vector<Position>& polygon, const Position& position) {
     bool is_inside = false;
     const Position* from = &polygon.back();
@@ -210,7 +212,7 @@ class Formulas final : public Geometry {
     return is_inside;
   }
 
-  // From the center to the farthest corner.
+  // Returns the distance from the area's center to its farthest corner.
   double reach_of(const Area& area, const Bounds& bounds) const {
     if (area.is_box)
       return std::sqrt(area.width / 2 * (area.width / 2) + area.height / 2 * (area.height / 2));

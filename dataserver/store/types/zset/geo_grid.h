@@ -1,4 +1,4 @@
-// The columns and rows of the map, and their bits in a score: see geo.h.
+// Converts between the columns and rows of the geohash grid and their interleaved bits in a score. See geo.h.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,7 @@ inline constexpr Span kLongitudes{-kLongitudeMax, kLongitudeMax};
 inline constexpr Span kLatitudes{-kLatitudeMax, kLatitudeMax};
 inline constexpr Span kAllLatitudes{-90, 90};
 
-// Puts a zero behind each bit.
+// Moves bit i to bit 2i, which leaves a zero between neighbouring bits.
 inline std::uint64_t spread(std::uint64_t bits) {
   bits = (bits | bits << 16U) & 0x0000FFFF0000FFFFU;
   bits = (bits | bits << 8U) & 0x00FF00FF00FF00FFU;
@@ -26,7 +26,7 @@ inline std::uint64_t spread(std::uint64_t bits) {
   return (bits | bits << 1U) & 0x5555555555555555U;
 }
 
-// Takes every second bit.
+// The inverse of spread(): moves bit 2i to bit i, and drops the odd bits.
 inline std::uint64_t gather(std::uint64_t bits) {
   bits &= 0x5555555555555555U;
   bits = (bits | bits >> 1U) & 0x3333333333333333U;

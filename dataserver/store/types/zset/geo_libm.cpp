@@ -1,5 +1,5 @@
-// Old log entries replay as they ran: with the C library's functions, and with whatever the compiler fuses by
-// default. No other code that applies entries may use either.
+// Old log entries must replay exactly as they ran, which was with the C library's trigonometry and with the
+// compiler's default fusing of floating-point operations. No other code that applies entries may use either.
 #include <cmath>
 
 #include "dataserver/store/types/zset/geo_formulas.h"

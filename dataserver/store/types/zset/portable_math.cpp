@@ -1,5 +1,5 @@
-// Each function goes from the nearest angle of a table to its argument by a short Taylor series. Leading
-// terms are kept as sums of two doubles (Dekker's technique).
+// Each function looks up the nearest angle in a table, and covers the remaining distance with a short Taylor
+// series. The leading terms are kept as sums of two doubles (Dekker's technique).
 #include "dataserver/store/types/zset/portable_math.h"
 
 #include <algorithm>
@@ -16,7 +16,7 @@ namespace {
 static_assert(std::numeric_limits<double>::is_iec559 && FLT_EVAL_METHOD == 0,
               "each operation must round to a double");
 
-// About 106 bits. `high` is the nearest double.
+// A number with about 106 bits of precision. `high` is the double that is nearest to it.
 struct DoubleDouble {
   double high = 0;
   double low = 0;
@@ -26,7 +26,7 @@ struct DoubleDouble {
     const double of_b = rounded - a;
     return {rounded, (a - (rounded - of_b)) + (b - of_b)};
   }
-  // Halves of 26 bits can be multiplied without rounding.
+  // Splits each factor into halves of 26 bits, which can be multiplied without rounding.
   static constexpr DoubleDouble product(double a, double b) {
     const auto upper_half = [](double x) {
       const double scaled = x * (0x1p27 + 1);
@@ -54,7 +54,7 @@ struct DoubleDouble {
   }
 };
 
-// Their sum is pi/2. The first two have 33 bits, so their multiples up to 2^20 are exact.
+// The three parts add up to pi/2. The first two have only 33 bits, so their multiples up to 2^20 are exact.
 constexpr std::array kRightAngleParts = {0x1.921fb54400000p+0, 0x1.0b4611a600000p-34, 0x1.3198a2e037073p-69};
 constexpr DoubleDouble kRightAngle =
     DoubleDouble::sum(kRightAngleParts[0], kRightAngleParts[1]) + DoubleDouble{kRightAngleParts[2]};
@@ -67,7 +67,7 @@ struct KnownAngle {
   DoubleDouble cosine;
 };
 
-// From 0 to a little more than pi/4.
+// The table covers the angles from 0 to a little more than pi/4.
 constexpr auto kKnownAngles = [] {
   std::array<KnownAngle, 52> angles{};
   for (std::size_t i = 0; i < angles.size(); ++i) {
@@ -83,12 +83,12 @@ constexpr auto kKnownAngles = [] {
   return angles;
 }();
 
-// Precondition: 0 <= x < 2^31.
+// Rounds to the nearest integer. Precondition: 0 <= x < 2^31.
 unsigned nearest_count(double x) {
   return (static_cast<unsigned>(2 * x) + 1) / 2;
 }
 
-// value * cos(step) + slope * sin(step), for half a kAngleStep at most.
+// Returns value * cos(step) + slope * sin(step). Precondition: `step` is at most half of kAngleStep.
 double follow_wave(const DoubleDouble& value, const DoubleDouble& slope, const DoubleDouble& step) {
   const double h = step.high;
   const double square = h * h;
@@ -100,7 +100,7 @@ double follow_wave(const DoubleDouble& value, const DoubleDouble& slope, const D
   return line.high + (lows + slope.high * of_sine + value.high * of_cosine);
 }
 
-// sin(x + right_angles * pi/2). Precondition: x is not negative.
+// Returns sin(x + right_angles * pi/2). Precondition: x is not negative.
 double sine_after(double x, unsigned right_angles) {
   if (std::isnan(x) || x > kRadiansMax) return std::numeric_limits<double>::quiet_NaN();
   const unsigned whole = nearest_count(x * (1 / kRightAngle.high));
@@ -116,9 +116,9 @@ double sine_after(double x, unsigned right_angles) {
   return (is_negative ? -sign : sign) * follow_wave(near.sine, near.cosine, step);
 }
 
-// Precondition: 0 <= y <= x, and x > 0.
+// Returns atan(y / x). Precondition: 0 <= y <= x, and x > 0.
 DoubleDouble flat_angle_of(const DoubleDouble& y, const DoubleDouble& x) {
-  // The guess is within 0.005. The point is turned back by a known angle near it.
+  // Estimate the angle to within 0.005, and rotate the point back by the nearest angle in the table.
   const double ratio = y.high / x.high;
   const KnownAngle& near = kKnownAngles[nearest_count(ratio / (1 + 0.28 * ratio * ratio) / kAngleStep)];
   const DoubleDouble tangent = (y * near.cosine - x * near.sine) / (x * near.cosine + y * near.sine);
@@ -127,7 +127,7 @@ DoubleDouble flat_angle_of(const DoubleDouble& y, const DoubleDouble& x) {
   return DoubleDouble::sum(near.radians, tangent.high * square * series) + tangent;
 }
 
-// Precondition: neither is negative, and one is positive.
+// Returns atan2(up, right). Precondition: neither argument is negative, and at least one is positive.
 DoubleDouble acute_angle_of(const DoubleDouble& up, const DoubleDouble& right) {
   return up.high <= right.high ? flat_angle_of(up, right) : kRightAngle - flat_angle_of(right, up);
 }
@@ -145,7 +145,7 @@ double PortableMath::cos(double x) {
 double PortableMath::asin(double x) {
   if (std::isnan(x)) return x;
   if (std::fabs(x) >= 1) return std::copysign(kRightAngle.high, x);
-  // Distances of up to 200 km.
+  // This short series covers distances of up to 200 km.
   if (std::fabs(x) < kAngleStep) {
     const double square = x * x;
     return x + x * square * (1.0 / 6 + square * (3.0 / 40 + square * (5.0 / 112 + square * (35.0 / 1152))));

@@ -1,20 +1,21 @@
-// Trigonometry that gives the same bits on every machine. The C library's differs by version and processor,
-// and replicas must agree. So does any other library's from one version to the next, unless it rounds
-// correctly, as MPFR does at many times the cost.
+// Trigonometric functions that return the same bits on every machine, which replicas need in order to agree.
+// The results of the C library differ between versions and CPUs. Other libraries also change between
+// versions, unless they round correctly, as MPFR does at many times the cost.
 //
-// It uses only operations that IEEE 754 defines exactly. Logs depend on each bit of the results: a change
-// needs a new level. Nearly all of them are correctly rounded, and the others are the next double.
+// These functions use only operations that IEEE 754 defines exactly. Replaying a log depends on every bit of
+// the results, so any change needs a new level. Nearly all results are correctly rounded, and the rest are
+// off by one unit in the last place.
 #pragma once
 
 namespace ringhold {
 
 struct PortableMath {
-  // These two return NaN beyond a million radians.
+  // sin() and cos() return NaN for arguments beyond a million radians.
   static double sin(double x);
   static double cos(double x);
-  // An argument beyond -1 or 1 counts as that.
+  // The argument is clamped to [-1, 1].
   static double asin(double x);
-  // Precondition: both are below 1e150. 0 if both are below 1e-150.
+  // Returns 0 if both magnitudes are below 1e-150. Precondition: both magnitudes are below 1e150.
   static double atan2(double y, double x);
 };
 
