@@ -30,7 +30,7 @@ Result<void> Connection::greet() {
   if (options_.version == RespVersion::k3) command = {"HELLO", "3"};
   if (options_.credentials) {
     command.emplace_back("AUTH");
-    // The form with a user is not known to servers before Redis 6; HELLO always wants it.
+    // Servers before Redis 6 do not accept a user name in AUTH, but HELLO always requires one.
     if (options_.version == RespVersion::k3 || options_.credentials->user != "default") {
       command.push_back(options_.credentials->user);
     }
@@ -80,7 +80,8 @@ void Connection::write(std::span<const std::string> args) {
 }
 
 Result<void> Connection::flush() {
-  // In pieces, so that a large value is not held twice more, and each piece has its time.
+  // Send in pieces, so that a large value is not copied twice more, and so that the timeout applies to each
+  // piece.
   constexpr std::size_t kPieceBytes = 256 * limits::kKiB;
   Result<void> sent;
   while (sent.ok() && !unsent_.empty()) {
@@ -119,7 +120,7 @@ Result<ReplyValue> Connection::receive_any() {
     }
     auto reply = decode_reply(input.view().substr(0, parser_.consumed()));
     input.consume(parser_.consumed());
-    // One large reply must not cost its memory for as long as the connection lives.
+    // Free a large buffer, so that one large reply does not hold its memory for the life of the connection.
     if (input.capacity() > limits::kMiB) input.release_if_empty();
     return reply;
   }

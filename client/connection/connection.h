@@ -1,8 +1,10 @@
-// One connection to a Ringhold server (or any Redis) over TLS: commands in, replies out, in order.
+// Connection: a TLS connection to a Ringhold server or any Redis. It sends commands, and receives their
+// replies in order.
 //
-// The heart of the C++ client library. Blocking; one thread. A reply that says -ERR is a reply: Result's
-// error means that the connection is lost, or was never made, and that nothing more can be done with it.
-// Whether commands whose replies are missing took effect is then unknown.
+// The C++ client library is built on this class. Its calls block, and it is not thread-safe. An error reply
+// such as -ERR is returned as a normal reply. An error in the Result means that the connection was lost or
+// never established, and cannot be used any more. It is then unknown whether the commands without a reply
+// took effect.
 #pragma once
 
 #include <atomic>
@@ -28,19 +30,19 @@ struct Credentials {
 
 struct ConnectionOptions {
   Address address;
-  // For connecting, and for a server that is silent while a reply is due; 0: for ever.
+  // The timeout for connecting, and for a server that is silent while a reply is due. 0 means no timeout.
   std::chrono::milliseconds timeout{0};
   RespVersion version = RespVersion::k2;
   std::optional<Credentials> credentials;
   std::uint32_t database = 0;
-  const std::atomic<bool>* interrupt = nullptr;  // while true, what waits gives up; may be null
-  std::string server_name = {};                  // as in TlsConnection::Options
+  const std::atomic<bool>* interrupt = nullptr;  // While this flag is true, every wait fails. May be null.
+  std::string server_name = {};                  // See TlsConnection::Options.
 };
 
 class Connection {
  public:
-  // Connects, chooses the protocol's version, authenticates and selects the database. What the server says
-  // against that is the error.
+  // Connects, negotiates the protocol version, authenticates and selects the database. If the server refuses
+  // any of these steps, its message is the error.
   static Result<std::unique_ptr<Connection>> open(const TlsContextPtr& context,
                                                   const ConnectionOptions& options);
 
@@ -50,27 +52,29 @@ class Connection {
   // Pipelining: queue commands, flush them, then receive as many replies.
   void queue(std::span<const std::string> args);
   Result<void> flush();
-  // SHUTDOWN has no reply: the server ends and says goodbye. That counts as OK. RESP3 pushes are dropped.
+  // Receives the next reply, and drops RESP3 pushes. SHUTDOWN has no reply, so a clean close of the
+  // connection after it is returned as OK.
   Result<ReplyValue> receive();
 
-  // For commands that have not one reply each, as SUBSCRIBE: sends one, then receives whatever comes, pushes
-  // included. Precondition: no reply is due.
+  // These two functions are for commands that do not have exactly one reply, such as SUBSCRIBE. receive_any()
+  // returns whatever arrives next, including pushes. Precondition: no reply is due.
   Result<void> send(std::span<const std::string> args);
   Result<ReplyValue> receive_any();
 
-  // Ends MULTI and WATCH, if there are any. Precondition: no reply is due.
+  // Cancels any open MULTI or WATCH. Precondition: no reply is due.
   Result<void> discard_transaction();
 
-  // Whether the connection still stands, as far as is known without sending anything.
+  // Returns true if the connection is still open, as far as can be known without sending anything.
   bool check();
 
-  // For the replies from now on; 0: for ever.
+  // Sets the timeout for all later replies. 0 means no timeout.
   void set_timeout(std::chrono::milliseconds timeout) { options_.timeout = timeout; }
   void set_timeout_error(const char* text) { transport_->set_timeout_error(text); }
-  // Nothing is waited for beyond it, not even the rest of a reply that is coming.
+  // Sets a time at which every wait ends, even the wait for the rest of a reply that is arriving.
   void set_deadline(Deadline deadline) { deadline_ = deadline; }
 
-  // For a caller that goes on with raw bytes. This object is of no more use. Precondition: no reply is due.
+  // Hands over the transport to a caller that continues with raw bytes. This object cannot be used
+  // afterwards. Precondition: no reply is due.
   std::unique_ptr<TlsConnection> release_transport() { return std::move(transport_); }
 
  private:
@@ -80,7 +84,7 @@ class Connection {
   void write(std::span<const std::string> args);
   Result<void> greet();
   Result<void> select();
-  // For what is waited for now.
+  // Returns the deadline for a wait that begins now.
   Deadline patience() const;
   Error describe(std::string_view what) const;
   bool has_ended_as_asked() const;
@@ -90,9 +94,9 @@ class Connection {
   Deadline deadline_;
   ByteBuffer unsent_;
   ReplyParser parser_;
-  std::uint64_t queued_ = 0;               // commands
-  std::uint64_t received_ = 0;             // replies
-  std::optional<std::uint64_t> shutdown_;  // which command was the last SHUTDOWN
+  std::uint64_t queued_ = 0;               // The number of commands queued so far.
+  std::uint64_t received_ = 0;             // The number of replies received so far.
+  std::optional<std::uint64_t> shutdown_;  // The number of the last SHUTDOWN among the commands.
 };
 
 }  // namespace ringhold::client

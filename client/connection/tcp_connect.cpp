@@ -17,7 +17,8 @@ namespace ringhold::client {
 
 namespace {
 
-// The interrupt may come just before poll() begins, so it never waits longer than this in one go.
+// The longest single poll(). An interrupt may arrive just before poll() begins, and would otherwise be
+// missed.
 constexpr std::chrono::milliseconds kPollSlice{200};
 
 Error describe_connect_failure(int code) {
@@ -26,7 +27,7 @@ Error describe_connect_failure(int code) {
   return Error{fmt::format("cannot connect: {}", std::strerror(code))};
 }
 
-// The outcome of a connect() that was under way: 0 or an errno.
+// Returns the result of an asynchronous connect(): 0 or an errno.
 int connect_outcome(int socket) {
   int code = 0;
   socklen_t size = sizeof(code);
@@ -45,8 +46,8 @@ Result<void> finish_connect(int socket, const addrinfo& target, Deadline deadlin
   return {};
 }
 
-// A client that only listens to messages sends nothing, so without this it would never notice that the
-// server's machine has gone.
+// Enables TCP keepalive. A client that only listens to messages sends nothing, and would otherwise never
+// notice that the server's machine is gone.
 void keep_alive(int socket) {
   constexpr int kOn = 1;
   constexpr int kIdleSeconds = 15;
@@ -78,7 +79,7 @@ Result<int> tcp_connect(const addrinfo& target, Deadline deadline, const std::at
     ::close(socket);
     return connected.error();
   }
-  const int on = 1;  // commands are sent in one piece; nothing is gained by holding them back
+  const int on = 1;  // Commands are sent in one piece, so Nagle's algorithm would only delay them.
   setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
   keep_alive(socket);
   return socket;

@@ -1,4 +1,4 @@
-// Reaching a server by TCP, within a deadline.
+// Connects to a server by TCP, within a deadline.
 #pragma once
 
 #include <netdb.h>
@@ -12,17 +12,17 @@
 
 namespace ringhold::client {
 
-// Errors are sentences without the address in front.
+// The errors of these functions do not include the address, so the caller should add it.
 
-// The addresses of the host, at least one, in the order in which they should be tried.
+// look_up() returns at least one address, in the order in which they should be tried.
 using AddressList = std::unique_ptr<addrinfo, decltype(&freeaddrinfo)>;
 Result<AddressList> look_up(const Address& address);
 
-// A connected, non-blocking socket, owned by the caller.
+// Returns a connected, non-blocking socket, which the caller owns.
 Result<int> tcp_connect(const addrinfo& target, Deadline deadline, const std::atomic<bool>* interrupt);
 
-// poll(2) on one socket until one of `events`, the deadline or the interrupt: the events, or 0 at the
-// deadline.
+// Waits with poll(2) for `events` on one socket. Returns the events that occurred, or 0 at the deadline.
+// Fails if `interrupt` becomes true.
 Result<short> poll_socket(int socket, short events, Deadline deadline, const std::atomic<bool>* interrupt);
 
 }  // namespace ringhold::client

@@ -21,7 +21,7 @@ Deadline deadline_after(std::chrono::milliseconds timeout) {
 
 namespace {
 
-// Of what is left until the deadline, what the first of these may use up.
+// Returns the deadline for the first of `targets`, which gets an equal share of the remaining time.
 Deadline first_share(Deadline deadline, const addrinfo* targets) {
   if (!deadline) return deadline;
   int count = 0;
@@ -49,7 +49,8 @@ Result<std::unique_ptr<TlsConnection>> TlsConnection::connect(const TlsContextPt
     std::unique_ptr<TlsConnection> connection(new TlsConnection(context, options));
     const auto opened = connection->open(*target, first_share(deadline, target));
     if (opened.ok()) return connection;
-    // What is wrong with a server tells more than that nobody listens at the next address.
+    // Prefer the error of a server that was reached, because it says more than a refused connection at the
+    // next address.
     if (!reached) why = opened.error();
     reached = reached || connection->socket_ >= 0;
   }
@@ -60,7 +61,8 @@ TlsConnection::~TlsConnection() {
   if (socket_ < 0) return;
   if (session_) {
     session_->goodbye(cipher_out_);
-    // A courtesy: if it does not fit into the socket's buffer, the server sees the end all the same.
+    // This is best effort. If the alert does not fit into the socket's buffer, the server still sees the
+    // close.
     (void)::send(socket_, cipher_out_.view().data(), cipher_out_.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
   }
   ::close(socket_);
@@ -79,13 +81,13 @@ Result<void> TlsConnection::shake_hands(Deadline deadline) {
   while (true) {
     session->feed(cipher_in_.view());
     auto status = session->handshake(cipher_out_);
-    // The server's first records may stand right behind its last handshake message.
+    // The server's first records may directly follow its last handshake message.
     if (status == TlsSession::Status::kOk &&
         session->read(input_, cipher_out_) == TlsSession::Status::kFailed) {
       status = TlsSession::Status::kFailed;
     }
     cipher_in_.clear();
-    // After a failure too: there may be an alert in it that tells the server why.
+    // Flush even after a failure, because the output may contain an alert that tells the server the reason.
     const auto flushed = flush(deadline);
     if (status == TlsSession::Status::kFailed) return describe(session->failure().message);
     if (!flushed) return flushed.error();
@@ -138,7 +140,7 @@ Result<void> TlsConnection::send_some() {
     }
     if (errno == EINTR) continue;
     if (errno == EAGAIN) break;
-    // The server is gone; what it said before it went tells more than "broken pipe".
+    // The server is gone. Its last words, such as a TLS alert, explain more than "broken pipe".
     const int code = errno;
     if (session_) {
       if (const auto arrived = take_arrived(); !arrived) return arrived.error();

@@ -1,8 +1,8 @@
-// A TLS connection that blocks, with deadlines: the client's own small world (it is not part of the simulated
-// one).
+// TlsConnection: a blocking TLS connection with deadlines. It uses sockets and the clock directly, so it does
+// not run in the simulator.
 //
-// It moves bytes; connection.h speaks RESP over it. Not thread-safe. Every error is one sentence that names
-// the address and says what to do; after an error the connection is of no more use.
+// It only transfers bytes; connection.h speaks RESP over it. It is not thread-safe. Every error is one
+// sentence that names the address and says what to do. After an error, the connection cannot be used.
 #pragma once
 
 #include <netdb.h>
@@ -21,51 +21,54 @@
 
 namespace ringhold::client {
 
-using Deadline = std::optional<std::chrono::steady_clock::time_point>;  // none: for ever
-Deadline deadline_after(std::chrono::milliseconds timeout);             // 0: for ever
+using Deadline = std::optional<std::chrono::steady_clock::time_point>;  // Nullopt means no deadline.
+Deadline deadline_after(std::chrono::milliseconds timeout);             // A timeout of 0 gives no deadline.
 
 class TlsConnection {
  public:
   struct Options {
     Address address;
-    std::chrono::milliseconds timeout{0};  // for TCP and the handshake together; 0: for ever
-    // While it is true, whatever waits gives up. May be set from a signal handler; may be null.
+    // The timeout for the TCP connect and the TLS handshake together. 0 means no timeout.
+    std::chrono::milliseconds timeout{0};
+    // While this flag is true, every wait fails. A signal handler may set it. May be null.
     const std::atomic<bool>* interrupt = nullptr;
-    std::string server_name = {};  // sent as SNI, and expected in the certificate; empty: the address's host
+    // The name that is sent as SNI and expected in the certificate. If it is empty, the address's host is
+    // used.
+    std::string server_name = {};
     Protocol protocol = Protocol::kRedis;
   };
 
-  // To the first of the host's addresses that answers. Each has its share of the time, so that one which is
-  // silent does not keep the others from being tried.
+  // Connects to the first of the host's addresses that answers. Each address gets a share of the timeout, so
+  // that a silent address does not keep the others from being tried.
   static Result<std::unique_ptr<TlsConnection>> connect(const TlsContextPtr& context, const Options& options);
-  // The same, once the addresses are known.
+  // Like the function above, for addresses that have already been resolved.
   static Result<std::unique_ptr<TlsConnection>> connect(const TlsContextPtr& context, const Options& options,
                                                         const addrinfo* targets, Deadline deadline);
   ~TlsConnection();
   TlsConnection(const TlsConnection&) = delete;
   TlsConnection& operator=(const TlsConnection&) = delete;
 
-  // Sends all of `bytes`, and holds them once more until then. What arrives meanwhile goes to input(), so
-  // that neither side waits for the other for ever.
+  // Sends all of `bytes`, and keeps an encrypted copy until they are sent. Data that arrives meanwhile is
+  // read into input(), so that the two sides cannot deadlock.
   Result<void> send(std::string_view bytes, Deadline deadline);
-  // Waits until there is more in input().
+  // Waits until more data has been added to input().
   Result<void> receive(Deadline deadline);
-  // Takes what has arrived already; an error if the server has closed the connection.
+  // Reads the data that has already arrived, without waiting. Fails if the server has closed the connection.
   Result<void> take_arrived();
   ByteBuffer& input() { return input_; }
-  // The server has closed the connection in good order: it did not crash, and nothing cut them off.
+  // Returns true if the server closed the connection cleanly, as opposed to a crash or a network failure.
   bool said_goodbye() const { return said_goodbye_; }
 
-  // For a caller that polls the socket itself. None of these waits.
+  // The following functions never wait. They are for a caller that polls the socket itself.
   int socket() const { return socket_; }
   Result<void> queue(std::string_view bytes);
   void queue_goodbye() { session_->goodbye(cipher_out_); }
   std::size_t unsent() const { return cipher_out_.size(); }
-  // Sends as much of what was queued as the socket takes.
+  // Sends as much of the queued data as the socket accepts.
   Result<void> send_some();
-  // Reads once, into input(). False if there was nothing.
+  // Reads once into input(). Returns false if no data was available.
   Result<bool> read_some();
-  // Sets what receive() says at its deadline. The text must outlive the connection.
+  // Sets the error message of receive() for a missed deadline. The text must outlive the connection.
   void set_timeout_error(const char* text) { timeout_error_ = text; }
 
  private:
@@ -74,11 +77,11 @@ class TlsConnection {
 
   Result<void> open(const addrinfo& target, Deadline deadline);
   Result<void> shake_hands(Deadline deadline);
-  // Sends what stands in cipher_out_.
+  // Sends the content of cipher_out_.
   Result<void> flush(Deadline deadline);
-  // Reads once, without waiting, into cipher_in_. False if there was nothing.
+  // Reads once into cipher_in_, without waiting. Returns false if no data was available.
   Result<bool> read_socket();
-  // Waits for `events` of poll(2).
+  // Waits for the poll(2) `events`. `what` is the error message for a missed deadline.
   Result<short> wait(short events, Deadline deadline, std::string_view what);
   Error describe(std::string_view what) const;
 
@@ -87,9 +90,9 @@ class TlsConnection {
   const char* timeout_error_ = "no reply within the time that --timeout gives";
   int socket_ = -1;
   std::unique_ptr<TlsSession> session_;
-  ByteBuffer input_;       // plaintext received
-  ByteBuffer cipher_in_;   // received, not decrypted yet
-  ByteBuffer cipher_out_;  // encrypted, not sent yet
+  ByteBuffer input_;       // Received plaintext.
+  ByteBuffer cipher_in_;   // Received, but not decrypted yet.
+  ByteBuffer cipher_out_;  // Encrypted, but not sent yet.
   bool said_goodbye_ = false;
 };
 

@@ -24,7 +24,7 @@ constexpr OwnWord kOwnWords[] = {
     {"clear", ""}, {"connect", "host:port"}, {"exit", ""}, {"help", "[command-name | @group]"}, {"quit", ""},
 };
 
-// Values that have names.
+// Arguments that take one of a fixed set of values.
 struct NamedValues {
   std::string_view value;
   std::vector<std::string_view> words;
@@ -44,31 +44,31 @@ bool begins_with(std::string_view name, std::string_view begun) {
   return name.size() >= begun.size() && equals_ignore_case(name.substr(0, begun.size()), begun);
 }
 
-// Whether a person writes in capitals, by the first letter there is.
+// Returns true if the first letter in `text` is upper case.
 bool is_upper(std::string_view text) {
   const auto letter =
       std::find_if(text.begin(), text.end(), [](char c) { return (c | 0x20) >= 'a' && (c | 0x20) <= 'z'; });
   return letter != text.end() && *letter <= 'Z';
 }
 
-// What was typed, as arguments. The last one is being typed; behind a blank it is empty.
+// The typed line, split into arguments. The last argument is the one being typed, and is empty after a space.
 struct Typed {
   std::string storage;
   Views words;
-  std::size_t typed = 0;  // bytes of the last one
+  std::size_t typed = 0;  // The length of the last argument in bytes.
   bool valid = false;
 };
 void read_line(std::string_view line, Typed& typed) {
   if (!split_arguments(line, typed.storage, typed.words)) return;
   if (line.empty() || line.back() == ' ' || line.back() == '\t') typed.words.emplace_back();
   typed.typed = typed.words.back().size();
-  // A quoted word is a value; what stands there is not what it means.
+  // A quoted word is a value, and is not completed, because its typed form differs from its content.
   typed.valid = line.ends_with(typed.words.back());
   if (typed.words.size() > 1 && parse_int64(typed.words[0])) typed.words.erase(typed.words.begin());
 }
 
-// The row whose arguments are being typed, and how many words are its name. Short forms count only for names
-// that have no other.
+// The command whose arguments are being typed, and the number of words in its name. A short form is chosen
+// only if no other row has that name.
 struct Named {
   const CommandRow* row = nullptr;
   std::size_t words = 0;
@@ -95,7 +95,7 @@ const OwnWord* find_own(std::string_view name) {
   return nullptr;
 }
 
-// Null for `cluster` and `restore`, which the command table describes.
+// Returns null for `cluster` and `restore`, because the command table describes those names.
 const Subcommand* find_own_subcommand(std::string_view name) {
   return find_row(name) == nullptr ? subcommand_named(to_lower(name)) : nullptr;
 }
@@ -117,7 +117,7 @@ void offer_groups(std::string_view begun, std::vector<std::string>& words) {
   }
 }
 
-// The subcommands, or the words of the options that may stand next.
+// Adds the subcommands or option keywords that may come next.
 void offer_arguments(const Views& all, std::vector<std::string>& words) {
   const Views before(all.begin(), all.end() - 1);
   const std::string_view begun = all.back();
@@ -165,7 +165,7 @@ std::string join_subcommands(const CommandRow& row) {
   return "<" + text + ">";
 }
 
-// What stands behind `words`, all of which are complete.
+// Returns the syntax that follows `words`, all of which are complete.
 std::string rest_behind(const Views& words) {
   if (const OwnWord* own = find_own(words[0])) return words.size() == 1 ? std::string(own->syntax) : "";
   if (const Subcommand* own = find_own_subcommand(words[0]))
@@ -199,7 +199,7 @@ Completion complete_command(std::string_view line) {
       if (words.size() == 2 && !word.empty() && begins_with(word, words[1]))
         completion.words.emplace_back(word);
     }
-    return completion;  // these exist only in lower case
+    return completion;  // Subcommands exist only in lower case.
   } else {
     offer_arguments(words, completion.words);
   }
@@ -220,7 +220,7 @@ std::string hint_for(std::string_view line) {
   const bool behind_blank = words.back().empty();
   if (behind_blank) words.pop_back();
   if (words.empty()) return "";
-  // The beginning of an option's word is not yet a value.
+  // Show no hint during a partly typed keyword, which would be mistaken for a value.
   if (!behind_blank && words.size() > 1) {
     const Completion completion = complete_command(line);
     const bool complete =

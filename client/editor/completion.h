@@ -1,5 +1,5 @@
-// What Tab offers and what a hint says, from the command table: names of commands and subcommands, the words
-// of their options, and what is still to be typed.
+// Tab completion and hints, based on the command table. Completion covers commands, subcommands and option
+// keywords. A hint shows the arguments that remain to be typed.
 #pragma once
 
 #include <cstddef>
@@ -10,16 +10,17 @@
 namespace ringhold::client {
 
 struct Completion {
-  std::size_t typed = 0;           // bytes of the word that is being typed
-  std::vector<std::string> words;  // what may stand in its place: sorted, in the case of what was typed
+  std::size_t typed = 0;  // The length in bytes of the word that is being typed.
+  // The possible replacements for that word, sorted, and in the letter case that the user typed.
+  std::vector<std::string> words;
 };
 
-// For the last word of `line`, which is empty behind a blank. None where a value stands, or a key
-// (key_completion.h).
+// Completes the last word of `line`, which is empty if the line ends with a space. It offers nothing in the
+// position of a value or a key. Keys are completed by key_completion.h.
 Completion complete_command(std::string_view line);
 
-// What may follow `line`, to be shown behind it: begins with a blank if the line does not end in one. Empty
-// as long as no command's name is complete, and for commands that the table does not have.
+// Returns the syntax that may follow `line`, for display after it. The hint begins with a space unless the
+// line ends with one. It is empty until a command's name is complete, and for unknown commands.
 std::string hint_for(std::string_view line);
 
 }  // namespace ringhold::client

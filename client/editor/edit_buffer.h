@@ -1,4 +1,4 @@
-// The line that is being edited: text, a cursor between two characters, and what was cut out last.
+// EditBuffer: the text that is being edited, a cursor between two characters, and the text that was last cut.
 #pragma once
 
 #include <cstddef>
@@ -17,7 +17,7 @@ class EditBuffer {
   void set(std::string text);
   void clear() { set({}); }
   void insert(std::string_view text);
-  // Puts `text` in place of the `bytes` before the cursor.
+  // Replaces the `bytes` bytes before the cursor with `text`.
   void replace_before(std::size_t bytes, std::string_view text);
 
   void left();
@@ -27,7 +27,7 @@ class EditBuffer {
   void home() { cursor_ = 0; }
   void end() { cursor_ = text_.size(); }
 
-  // False if there is nothing to erase.
+  // These two functions return false if there is nothing to erase.
   bool erase_before();
   bool erase_at();
   void cut_to_end() { cut(cursor_, text_.size()); }
@@ -39,9 +39,9 @@ class EditBuffer {
   void transpose();
 
  private:
-  std::size_t word_begin() const;  // of letters and digits
+  std::size_t word_begin() const;  // Here a word consists of letters and digits.
   std::size_t word_end() const;
-  std::size_t blank_word_begin() const;  // of anything but blanks
+  std::size_t blank_word_begin() const;  // Here a word consists of anything but spaces.
   void cut(std::size_t begin, std::size_t end);
 
   std::string text_;

@@ -12,7 +12,7 @@ namespace {
 
 using Action = EditedLine::Action;
 
-// What replaces the word; empty if the candidates add nothing to it.
+// Returns the replacement for the word, or an empty string if the candidates add nothing to it.
 std::string common_prefix(const std::vector<std::string>& candidates, std::size_t typed) {
   std::string prefix = candidates.front();
   for (const std::string& candidate : candidates) {
@@ -24,7 +24,7 @@ std::string common_prefix(const std::vector<std::string>& candidates, std::size_
   return prefix.size() > typed ? prefix : "";
 }
 
-// Some keys of Emacs mean the same as a key of the keyboard.
+// Maps Emacs key bindings to the equivalent cursor keys.
 KeyKind meaning_of(const Key& key) {
   constexpr std::pair<char, KeyKind> kControl[] = {{'A', KeyKind::kHome}, {'B', KeyKind::kLeft},
                                                    {'E', KeyKind::kEnd},  {'F', KeyKind::kRight},

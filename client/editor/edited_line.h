@@ -1,5 +1,6 @@
-// EditedLine: what each key does to the line that is being typed, with recall and search of the history, and
-// completion. Pure: LineEditor reads the keys, draws the line and carries out the actions.
+// EditedLine: applies key presses to the line that is being typed, including history recall, history search
+// and completion. It does no I/O. LineEditor reads the keys, draws the line and performs the returned
+// actions.
 #pragma once
 
 #include <cstddef>
@@ -20,11 +21,12 @@ class EditedLine {
  public:
   // The words that may replace the last word of the text before the cursor.
   struct Candidates {
-    std::size_t typed = 0;  // bytes of that word
+    std::size_t typed = 0;  // The length of that word in bytes.
     std::vector<std::string> words;
-    // If set, it replaces the word instead of the common prefix of `words`; if it is empty, they are listed.
+    // If set, this text replaces the word instead of the common prefix of `words`. If it is set but empty,
+    // `words` are listed instead.
     std::optional<std::string> replacement;
-    std::string note;  // a sentence below the list
+    std::string note;  // A sentence to show below the list.
   };
   using Completer = std::function<Candidates(std::string_view line)>;
   enum class Action {
@@ -39,7 +41,7 @@ class EditedLine {
     kEnd
   };
 
-  // `history` outlives this object. `completer` may be empty.
+  // `history` must outlive this object. `completer` may be empty.
   EditedLine(const History& history, Completer completer)
       : history_(history), completer_(std::move(completer)) {}
 
@@ -50,11 +52,11 @@ class EditedLine {
   void finish();
 
   const EditBuffer& buffer() const { return buffer_; }
-  // Whether text was left out because the line was too long.
+  // Returns true if text was dropped because the line was too long.
   bool is_cut() const { return is_cut_; }
-  // Replaces the prompt during a search.
+  // Returns the text that replaces the prompt during a history search.
   std::optional<std::string> search_prompt() const;
-  // Valid after kListCandidates.
+  // These two are valid after handle() has returned kListCandidates.
   const std::vector<std::string>& candidates() const { return candidates_.words; }
   const std::string& candidates_note() const { return candidates_.note; }
 
@@ -63,12 +65,12 @@ class EditedLine {
     std::string text;
     std::size_t at = 0;
     bool failed = false;
-    std::string before;  // the line to go back to
+    std::string before;  // The line to restore if the search is cancelled.
   };
 
   Action handle_control(char letter);
   void move_cursor(KeyKind kind);
-  // None: the key has ended the search, and applies to the line.
+  // Returns nullopt if the key has ended the search and should also be applied to the line.
   std::optional<Action> handle_in_search(const Key& key);
   Action search(bool back, bool further);
   Action recall(bool back);
@@ -78,8 +80,9 @@ class EditedLine {
   Completer completer_;
   EditBuffer buffer_;
   bool is_cut_ = false;
-  std::size_t recalled_ = 0;  // an index into the history; its size stands for the line that is being typed
-  std::string typed_;         // that line, while an entry of the history is shown
+  // The index of the displayed history entry, or the history's size for the line that is being typed.
+  std::size_t recalled_ = 0;
+  std::string typed_;  // The line that is being typed, saved while a history entry is displayed.
   std::optional<Search> search_;
   Candidates candidates_;
 };

@@ -26,7 +26,7 @@ class File {
   File(const std::string& path, int flags) : fd_(::open(path.c_str(), flags | O_CLOEXEC, kOwnerOnly)) {
     struct stat status {};
     if (fd_ < 0) return;
-    // A directory, a pipe or a device is no history. One that is open to everybody was left so by a umask.
+    // Only a regular file can hold the history. If other users can access the file, tighten its mode.
     if (fstat(fd_, &status) != 0 || !S_ISREG(status.st_mode) ||
         ((status.st_mode & S_IRWXO) != 0 && fchmod(fd_, kOwnerOnly) != 0))
       close();
@@ -36,7 +36,7 @@ class File {
   File& operator=(const File&) = delete;
   bool ok() const { return fd_ >= 0; }
 
-  // The last `bytes_max` bytes.
+  // Returns the complete lines within the last `bytes_max` bytes.
   std::string read_end(std::size_t bytes_max) {
     const off_t size = lseek(fd_, 0, SEEK_END);
     const off_t begin = size > static_cast<off_t>(bytes_max) ? size - static_cast<off_t>(bytes_max) : 0;
@@ -50,7 +50,7 @@ class File {
       got += static_cast<std::size_t>(now);
     }
     content.resize(got);
-    if (begin > 0) content.erase(0, content.find('\n') + 1);  // the line that was cut off
+    if (begin > 0) content.erase(0, content.find('\n') + 1);  // Drop the partial first line.
     return content;
   }
   bool write(std::string_view bytes) {
@@ -71,7 +71,8 @@ class File {
   int fd_;
 };
 
-// A carriage return, a zero byte or a byte-order mark would be read as something else, or spoil other lines.
+// Returns false for a line with a carriage return, a zero byte or a byte-order mark, which would be read back
+// differently or corrupt other lines.
 bool fits_into_file(std::string_view line) {
   const std::string written = std::string(line) + '\n';
   const Result<TextFile> again = read_text(written);
@@ -121,7 +122,8 @@ void History::load() {
   File file(file_, O_RDWR);
   if (!file.ok()) return;
   const std::string content = file.read_end(limits::kHistoryFileBytesMax);
-  // Somebody may have edited it. Lines that are added are in UTF-8, so the others have to be, too.
+  // An editor may have saved the file in another encoding. New lines are appended in UTF-8, so the file is
+  // then rewritten.
   const auto text = read_text(content);
   const bool is_utf16 = text && text->form.encoding != TextEncoding::kUtf8;
   std::string_view rest = text ? text->text : content;
@@ -145,7 +147,7 @@ void History::append_to_file(std::string_view line) {
   }
 }
 
-// Written aside and renamed, so that a program that ends meanwhile leaves one or the other.
+// Writes a temporary file and renames it, so that a crash leaves either the old or the new history.
 void History::shorten_file() {
   const std::string target = follow_links(file_);
   const std::string aside = target + ".new";

@@ -1,7 +1,7 @@
-// The lines that a person has typed, and the file in which they outlive the program.
+// History: the lines that the user has typed, and the file that keeps them between runs.
 //
-// The file has mode 0600 and one line per entry, newest last. Programs that run at the same time add to it in
-// turn; none overwrites what another has added.
+// The file has mode 0600 and one line for each entry, newest last. Programs that run at the same time append
+// to it, so they do not overwrite each other's entries.
 #pragma once
 
 #include <cstddef>
@@ -14,19 +14,19 @@ namespace ringhold::client {
 
 class History {
  public:
-  // `file` empty: lives as long as the program. A file that cannot be read or written is done without.
+  // If `file` is empty, or cannot be read or written, the history is kept only in memory.
   explicit History(std::string file);
 
-  // Adds it, unless it is empty, repeats the last one, or is longer than limits allow. A line that could not
-  // be read again is not written to the file.
+  // Adds a line, unless it is empty, repeats the last line, or is too long. A line that could not be read
+  // back correctly is not written to the file.
   void add(std::string_view line);
 
   std::size_t size() const { return lines_.size(); }
-  const std::string& at(std::size_t index) const { return lines_[index]; }  // 0: the oldest
+  const std::string& at(std::size_t index) const { return lines_[index]; }  // Index 0 is the oldest entry.
 
-  // The newest entry below `before` that contains `text`, in capitals or not.
+  // Returns the index of the newest entry below `before` that contains `text`, ignoring case.
   std::optional<std::size_t> search_back(std::string_view text, std::size_t before) const;
-  // The oldest one from `from` on.
+  // Returns the index of the oldest entry from `from` on that contains `text`, ignoring case.
   std::optional<std::size_t> search_forward(std::string_view text, std::size_t from) const;
 
  private:

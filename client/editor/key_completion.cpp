@@ -14,11 +14,11 @@ namespace ringhold::client {
 
 namespace {
 
-// Nobody types more of a name, and finding the start of a quoted word takes a pass for each of its blanks.
+// Nobody types a longer prefix, and finding the start of a quoted word takes one pass for each space in it.
 constexpr std::size_t kKeyPrefixBytesMax = limits::kKiB;
 constexpr int kListedColumnsMax = 200;
 
-// The word that the prompt reads as `name`. Unless it `is_whole`, its quote stays open.
+// Returns `name` quoted as the prompt needs it. If `is_whole` is false, the quote is left open.
 std::string word_for_key(std::string_view name, bool is_whole, bool unicode) {
   std::string word = quoted(name, unicode);
   if (!name.empty() && word.size() == name.size() + 2 && name.find_first_of(" '") == std::string_view::npos)
@@ -27,7 +27,7 @@ std::string word_for_key(std::string_view name, bool is_whole, bool unicode) {
   return word;
 }
 
-// The last word starts after the last blank that has whole words before it.
+// The last word starts after the last space that is not inside quotes.
 std::size_t start_of_last_word(std::string_view line) {
   std::string storage;
   std::vector<std::string_view> words;
@@ -49,14 +49,16 @@ std::optional<BegunKey> find_begun_key(std::string_view line) {
              !split_arguments(std::string(line) + '\'', storage, words)) {
     return std::nullopt;
   }
-  if (words.size() > 1 && parse_int64(words[0])) words.erase(words.begin());  // 5 incr n
+  // Skip a repeat count, as in "5 incr n".
+  if (words.size() > 1 && parse_int64(words[0])) words.erase(words.begin());
   const std::size_t last = words.size() - 1;
   const auto is_key = [&words, last] {
     const std::vector<std::uint32_t> keys = key_positions_so_far(words);
     return std::count(keys.begin(), keys.end(), last) > 0;
   };
   if (words[last].size() > kKeyPrefixBytesMax) return std::nullopt;
-  if (!is_key()) words.emplace_back("0");  // in "blpop a b", b is a key if the timeout is still to come
+  // In "blpop a b", b is a key if the timeout has not been typed yet.
+  if (!is_key()) words.emplace_back("0");
   if (!is_key()) return std::nullopt;
   return BegunKey{std::string(words[last]), line.size() - start_of_last_word(line)};
 }
@@ -91,7 +93,7 @@ EditedLine::Candidates KeyMatches::candidates(const BegunKey& begun, bool are_al
     offered.note = "Not all keys were searched yet; Tab goes on.";
   }
   if (!are_all || first_.empty()) return offered;
-  // The names may differ within a character.
+  // The common prefix may end inside a multi-byte character, so cut it at a character boundary.
   const std::string_view name = *first_.begin();
   std::size_t common = 0;
   while (common < common_.size() && common + first_code_point(name.substr(common)).bytes <= common_.size())

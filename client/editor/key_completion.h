@@ -1,5 +1,5 @@
-// Completion of key names: which key is being typed, and what Tab makes of the names that begin like it.
-// Pure: modes/key_completer.h asks the server.
+// Completion of key names: finds the key that is being typed, and builds the completion from the matching
+// names. This code does no I/O; modes/key_completer.h queries the server.
 #pragma once
 
 #include <cstdint>
@@ -13,30 +13,31 @@
 namespace ringhold::client {
 
 struct BegunKey {
-  std::string prefix;     // the first bytes of its name
-  std::size_t typed = 0;  // the bytes that stand for them in the line, with quotes and escapes
+  std::string prefix;     // The part of the key's name that has been typed.
+  std::size_t typed = 0;  // The length of that part in the line, including quotes and escapes.
 };
-// Set if the last word of `line` stands where its command has a key. Its quote may still be open.
+// Returns a value if the last word of `line` is in a key position of its command. The word may have an
+// unclosed quote.
 std::optional<BegunKey> find_begun_key(std::string_view line);
 
-// The glob pattern for all names with this prefix.
+// Returns the glob pattern for all names with this prefix.
 std::string prefix_pattern(std::string_view prefix);
 
-// The names found so far, in bounded memory.
+// Collects the matching names, in bounded memory.
 class KeyMatches {
  public:
-  // As many as fit on a screen, in columns.
+  // This many names fit on a screen in columns.
   static constexpr std::size_t kListedMax = 48;
 
   void add(std::string name);
   std::uint64_t count() const { return count_; }
-  // The word is extended only if these are all matches: a key that was not seen may go on differently.
-  // `unicode`: as for quoted().
+  // The word is extended only if `are_all` says that the search was complete, because an unseen key might
+  // continue differently. `unicode` is passed to quoted().
   EditedLine::Candidates candidates(const BegunKey& begun, bool are_all, bool unicode) const;
 
  private:
-  std::set<std::string> first_;  // in alphabetical order; one more than is listed
-  std::string common_;           // the prefix of all
+  std::set<std::string> first_;  // The alphabetically first names. It keeps one more than is listed.
+  std::string common_;           // The common prefix of all names.
   std::uint64_t count_ = 0;
 };
 

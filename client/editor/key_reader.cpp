@@ -10,11 +10,11 @@ namespace {
 
 constexpr std::string_view kPasteBegin = "\x1b[200~";
 constexpr std::string_view kPasteEnd = "\x1b[201~";
-// No terminal sends longer ones; what goes on is not a sequence.
+// No terminal sends longer escape sequences.
 constexpr std::size_t kSequenceBytesMax = 32;
 
 struct Meaning {
-  std::string_view bytes;  // behind the Escape
+  std::string_view bytes;  // The bytes after the Escape.
   KeyKind kind;
 };
 constexpr Meaning kMeanings[] = {
@@ -120,7 +120,7 @@ std::optional<Key> KeyReader::pasted() {
     if (kPasteEnd.starts_with(bytes)) return std::nullopt;
     return take_as(1, {KeyKind::kText, "\x1b", true});
   }
-  // All up to what needs a look: a large paste is not taken letter by letter.
+  // Take everything up to the next special byte, so that a large paste is not processed letter by letter.
   const std::size_t end = std::min(bytes.find_first_of("\r\n\x1b"), bytes.size());
   return take_as(end, {KeyKind::kText, std::string(bytes.substr(0, end)), true});
 }
@@ -141,7 +141,8 @@ std::optional<Key> KeyReader::escape(bool no_more) {
   }
   const char second = rest()[1];
   if (second == '[' || second == 'O') return sequence(no_more);
-  if (second == '\x1b') return take_as(1, {KeyKind::kEscape, {}});  // Escape twice, or Alt with an arrow
+  // This is Escape pressed twice, or Alt with an arrow key.
+  if (second == '\x1b') return take_as(1, {KeyKind::kEscape, {}});
   if (second == '\x7f' || second == '\b') return take_as(2, {KeyKind::kControl, "W"});
   if (static_cast<unsigned char>(second) < 0x20 || static_cast<unsigned char>(second) >= 0x7f)
     return take_as(2, {});
@@ -151,7 +152,7 @@ std::optional<Key> KeyReader::escape(bool no_more) {
 std::optional<Key> KeyReader::sequence(bool no_more) {
   const std::string_view behind = rest().substr(1);
   std::size_t size = 1;
-  // CSI: parameters, then a byte from @ to ~. SS3 ('O'): one byte.
+  // A CSI sequence has parameters and then a byte from @ to ~. An SS3 sequence ('O') has one byte.
   if (behind[0] == '[') {
     while (size < behind.size() && (behind[size] < '@' || behind[size] > '~') && size < kSequenceBytesMax)
       ++size;

@@ -1,6 +1,7 @@
-// Bytes of a terminal to keys: characters, control keys, the sequences of arrow keys, and bracketed pastes.
+// KeyReader: decodes a terminal's bytes into keys: characters, control keys, escape sequences and bracketed
+// pastes.
 //
-// Pure: no terminal, no clock. What comes may be split anywhere.
+// It uses neither the terminal nor the clock. The input may be split at any byte.
 #pragma once
 
 #include <cstdint>
@@ -11,9 +12,9 @@
 namespace ringhold::client {
 
 enum class KeyKind : std::uint8_t {
-  kText,     // a character, or bytes that are none
-  kControl,  // `text` holds the letter: "A" is Ctrl-A
-  kAlt,      // `text` holds the letter: "b" is Alt-B
+  kText,     // A character, or bytes that are not a valid character.
+  kControl,  // `text` holds the letter, so "A" is Ctrl-A.
+  kAlt,      // `text` holds the letter, so "b" is Alt-B.
   kEnter,
   kTab,
   kBackTab,
@@ -28,27 +29,28 @@ enum class KeyKind : std::uint8_t {
   kEnd,
   kWordLeft,
   kWordRight,
-  kUnknown,  // a sequence without a meaning here
+  kUnknown,  // An escape sequence that is not supported.
 };
 
 struct Key {
   KeyKind kind = KeyKind::kUnknown;
   std::string text;
-  bool pasted = false;  // within a bracketed paste, where every byte but a newline is text
+  bool pasted = false;  // True inside a bracketed paste, where every byte except a newline is text.
 };
 
 class KeyReader {
  public:
   void feed(std::string_view bytes);
-  // Nothing: more bytes are needed. With `no_more` an Escape that nothing follows is the Escape key.
+  // Returns the next key, or nullopt if more bytes are needed. If `no_more` is true, a lone Escape byte is
+  // the Escape key.
   std::optional<Key> next(bool no_more);
-  // Whether an unfinished sequence is waiting.
+  // Returns true if an unfinished sequence is pending.
   bool waits() const { return at_ < pending_.size(); }
   std::size_t pending_bytes() const { return rest().size(); }
-  // Whether a bracketed paste has begun whose end has not been fed yet.
+  // Returns true if a bracketed paste has begun and its end has not been fed yet.
   bool awaits_paste_end() const { return awaits_paste_end_; }
-  // Drops what is pending, and the rest of such a paste when it arrives. Ctrl-C ends that, should its end be
-  // lost.
+  // Drops the pending input, and also the rest of an unfinished paste when it arrives. Ctrl-C stops that, in
+  // case the end of the paste is lost.
   void drop();
   // If the pending input contains Ctrl-C, drops everything up to it. Call this before acting on earlier
   // input.
@@ -57,7 +59,7 @@ class KeyReader {
  private:
   std::string_view rest() const { return std::string_view(pending_).substr(at_); }
   void take(std::size_t bytes);
-  // Takes the bytes that stand for `key`, and returns it.
+  // Consumes `bytes` bytes, and returns `key`.
   Key take_as(std::size_t bytes, Key key);
   std::optional<Key> escape(bool no_more);
   std::optional<Key> sequence(bool no_more);
@@ -67,11 +69,11 @@ class KeyReader {
 
   std::string pending_;
   std::size_t at_ = 0;
-  std::string last_fed_;  // its last bytes, since a mark may be split
+  std::string last_fed_;  // The last few bytes fed, because a paste marker may be split between calls.
   bool awaits_paste_end_ = false;
   bool skips_paste_ = false;
   bool in_paste_ = false;
-  bool after_return_ = false;  // "\r\n" is one Enter
+  bool after_return_ = false;  // Makes "\r\n" count as one Enter.
 };
 
 }  // namespace ringhold::client

@@ -15,10 +15,10 @@ namespace {
 
 constexpr std::string_view kPasteMarksOn = "\x1b[?2004h";
 constexpr std::string_view kPasteMarksOff = "\x1b[?2004l";
-// An Escape that nothing follows within this time was pressed by a finger; over a slow line, a sequence may
-// be torn apart by less.
+// An Escape that is followed by nothing within this time is the Escape key. A shorter timeout could split an
+// escape sequence on a slow connection.
 constexpr std::chrono::milliseconds kEscapeTimeout{100};
-// More of a paste stays in the terminal until it is needed.
+// Any further part of a paste stays in the terminal until it is needed.
 constexpr std::size_t kPasteAheadBytesMax = limits::kTypedLineBytesMax;
 
 }  // namespace
@@ -35,7 +35,8 @@ LineEditor::Outcome LineEditor::read(std::string_view prompt, std::string& line)
   line_.begin();
   view_.forget();
   terminal_.set(Terminal::Mode::kKeys);
-  Terminal::write(kPasteMarksOn);  // each time: after Ctrl-Z in a command, the shell has switched them off
+  // Send this each time, because after Ctrl-Z during a command, the shell has turned the markers off.
+  Terminal::write(kPasteMarksOn);
   std::optional<Outcome> outcome;
   bool no_more = false;
   bool drawn = false;
@@ -46,7 +47,7 @@ LineEditor::Outcome LineEditor::read(std::string_view prompt, std::string& line)
       drawn = false;
       continue;
     }
-    // Drawn once all that has come is taken in: a paste of a megabyte is drawn once.
+    // Draw only after all available input is processed, so that a large paste is drawn once.
     auto event =
         Terminal::wait(keys_.awaits_paste_end() ? Terminal::kBurstPause : std::chrono::milliseconds{0});
     if (event == Terminal::Event::kTimeout && !drawn) {
@@ -57,7 +58,7 @@ LineEditor::Outcome LineEditor::read(std::string_view prompt, std::string& line)
       event = Terminal::wait(keys_.waits() ? kEscapeTimeout : std::chrono::milliseconds{-1});
     }
     no_more = event == Terminal::Event::kTimeout;
-    drawn &= event != Terminal::Event::kInterrupted;  // perhaps by a new size
+    drawn &= event != Terminal::Event::kInterrupted;  // The signal may have been a resize.
     std::string bytes;
     if (event == Terminal::Event::kInput) event = Terminal::read(bytes);
     if (event == Terminal::Event::kEnd) outcome = Outcome::kEnd;
@@ -112,20 +113,21 @@ bool LineEditor::take_input(std::chrono::milliseconds timeout) {
   return !bytes.empty();
 }
 
-// While a command runs, the terminal would make signals of pasted bytes, and a subcommand could read them.
+// Reads the rest of a paste now. While a command runs, the terminal would turn pasted bytes into signals, and
+// a subcommand could read them.
 void LineEditor::take_rest_of_paste() {
   while (keys_.awaits_paste_end() && keys_.pending_bytes() < kPasteAheadBytesMax &&
          take_input(Terminal::kBurstPause))
     continue;
 }
 
-// Ctrl-C that came with the line, before the terminal was told to make a signal of it.
+// Handles a Ctrl-C that arrived together with the line, before the terminal was set to raise SIGINT.
 void LineEditor::take_early_interrupt() {
   if (keys_.pending_bytes() < kPasteAheadBytesMax) take_input(std::chrono::milliseconds{0});
   if (keys_.take_interrupt()) raise(SIGINT);
 }
 
-// For terminals that only scroll: the kernel's own editing.
+// Reads a line with the kernel's line editing, for terminals that cannot move the cursor.
 LineEditor::Outcome LineEditor::read_plainly(std::string_view prompt, std::string& line) {
   Terminal::write(prompt);
   line.clear();
@@ -176,7 +178,7 @@ void LineEditor::clear_screen() {
 
 bool LineEditor::drop_input(bool expects_more) {
   bool has_dropped = false;
-  // Without brackets, only a pause shows where a paste ends.
+  // Without bracketed paste, only a pause shows where a paste ends.
   const auto pause = [&] {
     return !was_pasted_ && (has_dropped || expects_more) ? Terminal::kBurstPause
                                                          : std::chrono::milliseconds{0};
@@ -185,7 +187,8 @@ bool LineEditor::drop_input(bool expects_more) {
     has_dropped = has_dropped || keys_.awaits_paste_end() || keys_.next(/*no_more=*/true);
     keys_.drop();
   } while (take_input(pause()));
-  if (!Terminal::can_edit() && has_dropped) Terminal::drop_burst();  // an unfinished line cannot be read
+  // An unfinished line cannot be read in this mode, so flush it.
+  if (!Terminal::can_edit() && has_dropped) Terminal::drop_burst();
   return has_dropped;
 }
 
@@ -198,7 +201,7 @@ void LineEditor::lend_terminal(const std::function<void()>& use) {
   Terminal::write(kPasteMarksOn);
 }
 
-// Below the line that is being edited, which is drawn anew afterwards.
+// Lists the words below the line that is being edited. The line is redrawn afterwards.
 void LineEditor::list(const std::vector<std::string>& words, const std::string& note) {
   const int columns = Terminal::size().columns;
   int width = 1;

@@ -1,11 +1,11 @@
-// LineEditor: reads a line from the terminal. It passes the keys to an EditedLine and draws that, with hints,
-// pastes of many lines, and text in all scripts.
+// LineEditor: reads a line from the terminal. It passes keys to an EditedLine and draws the result. It
+// supports hints, multi-line pastes and Unicode text.
 //
-// Debian's libedit has no hints and no bracketed paste, and counts a column for every accent; libraries that
-// do better are not packaged for Debian 12, or not free for this licence.
+// No library is used. Debian's libedit has no hints and no bracketed paste, and counts a column for every
+// combining accent. Better libraries are not packaged for Debian 12, or have an incompatible licence.
 //
-// Between two lines the terminal echoes nothing: what is typed or pasted meanwhile waits, and is edited and
-// run line by line like everything else.
+// Between two lines the terminal does not echo. Text that is typed or pasted meanwhile waits, and is then
+// edited and run line by line as usual.
 #pragma once
 
 #include <functional>
@@ -25,9 +25,10 @@ namespace ringhold::client {
 class LineEditor {
  public:
   struct Options {
-    std::string history_file;  // empty: history lives as long as the program
+    std::string history_file;  // If empty, the history is kept only in memory.
     EditedLine::Completer complete;
-    std::function<std::string(std::string_view line)> hint;  // what may follow the line; may be empty
+    // Returns the hint to show after the line. May be empty.
+    std::function<std::string(std::string_view line)> hint;
     bool colours = false;
   };
 
@@ -37,30 +38,31 @@ class LineEditor {
   LineEditor(const LineEditor&) = delete;
   LineEditor& operator=(const LineEditor&) = delete;
 
-  // Shows the prompt and reads one line, without its newline. kInterrupted: Ctrl-C, the line is gone. kEnd:
-  // Ctrl-D on an empty line, or the terminal is gone. kTooLong: `line` is only its beginning. From here on
-  // Ctrl-C is a SIGINT.
+  // Shows the prompt and reads one line, without its newline. kInterrupted means that Ctrl-C discarded the
+  // line. kEnd means Ctrl-D on an empty line, or that the terminal is gone. With kTooLong, `line` holds only
+  // the beginning. After the call, Ctrl-C raises SIGINT.
   Outcome read(std::string_view prompt, std::string& line);
 
   void remember(std::string_view line) { history_.add(line); }
   void clear_screen();
-  // Forgets what was typed or pasted and not read yet, with the part of a paste that is still on its way.
-  // False if there was nothing. With `expects_more`, it waits a moment even then.
+  // Discards input that was typed or pasted but not read yet, including the part of a paste that has not
+  // arrived. Returns false if there was none. With `expects_more`, it waits briefly for input even if none is
+  // pending.
   bool drop_input(bool expects_more = false);
-  // Gives the terminal back as it was found while `use` runs, for another program.
+  // Restores the terminal's original mode while `use` runs, so that another program can use it.
   void lend_terminal(const std::function<void()>& use);
 
  private:
   Outcome read_plainly(std::string_view prompt, std::string& line);
-  // False if nothing has come in that time.
+  // Returns false if no input arrived within the timeout.
   bool take_input(std::chrono::milliseconds timeout);
   void take_rest_of_paste();
   void take_early_interrupt();
-  // None: the line is still being edited.
+  // Returns nullopt if the line is still being edited.
   std::optional<Outcome> carry_out(EditedLine::Action action);
   void list(const std::vector<std::string>& words, const std::string& note);
   void draw(bool with_hint);
-  void finish_picture(std::string_view mark);  // `mark` is shown after the line
+  void finish_picture(std::string_view mark);  // `mark` is shown after the line.
 
   Options options_;
   Terminal terminal_;
@@ -69,8 +71,8 @@ class LineEditor {
   LineView view_;
   EditedLine line_{history_, options_.complete};
   std::string prompt_;
-  bool was_pasted_ = false;  // the last key, within brackets
-  bool beep_ = false;        // with the next picture
+  bool was_pasted_ = false;  // True if the last key was part of a bracketed paste.
+  bool beep_ = false;        // True if the next redraw should beep.
 };
 
 }  // namespace ringhold::client

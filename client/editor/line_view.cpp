@@ -11,7 +11,7 @@ namespace ringhold::client {
 
 namespace {
 
-// Text cut into rows of the screen. The last row is never full, so that the cursor has a place behind it.
+// Text wrapped into screen rows. The last row is never full, so that the cursor has room after the text.
 class Rows {
  public:
   Rows(int columns, bool colours) : columns_(columns), colours_(colours) {}
@@ -32,11 +32,11 @@ class Rows {
     cursor_column_ = column_;
   }
   int room() const { return columns_ - column_; }
-  // Beyond what counts: nothing of it moves the cursor.
+  // The hint is cut to fit the row, and does not affect the cursor's position.
   void add_hint(std::string_view hint) {
     const std::string_view fitting = cut_to_columns(hint, room() - 1);
     if (fitting.empty()) return;
-    // Without colours it is faint: it must not look like what was typed.
+    // Without colours the hint is faint, so that it does not look like typed text.
     rows_.back() += fmt::format("\x1b[{}m{}\x1b[0m", colours_ ? 90 : 2, fitting);
   }
 
@@ -45,7 +45,8 @@ class Rows {
   int cursor_column() const { return cursor_column_; }
 
  private:
-  // What has no picture stands out from the same bytes as text.
+  // The replacement for an unprintable character is shown in reverse video, to distinguish it from typed
+  // text.
   void add_stand_in(const std::string& text) {
     for (std::size_t i = 0; i < text.size(); ++i) {
       std::string cell(1, text[i]);
@@ -53,7 +54,7 @@ class Rows {
     }
   }
   void place(std::string_view shown, int width) {
-    if (column_ + width > columns_) {  // a wide character at the edge
+    if (column_ + width > columns_) {  // A wide character does not fit at the edge.
       rows_.back().append(static_cast<std::size_t>(std::max(room(), 0)), ' ');
       next_row();
     }
@@ -87,7 +88,7 @@ std::string LineView::draw(const LinePicture& picture, ScreenSize size) {
   const int count = static_cast<int>(rows.rows().size());
   const int shown = std::min(count, std::max(size.rows, 1));
   const int first = std::clamp(rows.cursor_row() - shown + 1, 0, count - shown);
-  // Terminals wrap anew what they show when their width changes.
+  // Terminals rewrap their content when their width changes.
   if (columns_ > 0 && size.columns != columns_) {
     cursor_row_ = (cursor_row_ * columns_ + cursor_column_) / std::max(size.columns, 2);
   }
@@ -96,7 +97,8 @@ std::string LineView::draw(const LinePicture& picture, ScreenSize size) {
   if (cursor_row_ > 0) out += fmt::format("\x1b[{}A", cursor_row_);
   for (int row = first; row < first + shown; ++row) {
     const std::string& text = rows.rows()[static_cast<std::size_t>(row)];
-    // A full row wraps by itself when the next one begins; an empty one has nothing that would.
+    // A full row wraps automatically when the next character is written. An empty row has no character, so it
+    // needs a newline.
     if (row > first && text.empty()) out += "\r\n";
     out += text;
   }

@@ -1,7 +1,7 @@
-// Draws a line that is being edited over its previous picture: prompt, text, hint and cursor.
+// LineView: redraws the line that is being edited: its prompt, text, hint and cursor.
 //
-// Pure: it gives the bytes for the terminal. Long lines are wrapped; of one that is higher than the screen
-// the rows around the cursor are shown.
+// It does no I/O, and only returns the bytes to send to the terminal. Long lines are wrapped. If a line is
+// taller than the screen, the rows around the cursor are shown.
 #pragma once
 
 #include <cstddef>
@@ -18,22 +18,23 @@ struct ScreenSize {
 struct LinePicture {
   std::string_view prompt;
   std::string_view text;
-  std::size_t cursor = 0;  // a byte of `text`, between two characters
-  std::string_view hint;   // dim, behind the text, as far as the row has room
-  bool colours = false;    // of the hint: grey, else faint
+  std::size_t cursor = 0;  // A byte offset in `text`, at a character boundary.
+  std::string_view hint;   // Shown dimmed after the text, as far as the row has room.
+  bool colours = false;    // If true the hint is grey, and otherwise it is faint.
 };
 
 class LineView {
  public:
-  // From where the cursor stands when nothing has been drawn yet, the beginning of a row.
+  // Returns the bytes that replace the previous drawing. Before the first drawing, the cursor must be at the
+  // start of a row.
   std::string draw(const LinePicture& picture, ScreenSize size);
-  // Leaves the picture as it is: from here on a new one begins.
+  // Leaves the previous drawing on the screen. The next draw() starts a new one.
   void forget() { cursor_row_ = cursor_column_ = 0; }
 
  private:
-  int cursor_row_ = 0;  // rows between the picture's first and the cursor's
+  int cursor_row_ = 0;  // The cursor's row, counted from the drawing's first row.
   int cursor_column_ = 0;
-  int columns_ = 0;  // of the screen then
+  int columns_ = 0;  // The screen's width at the last drawing.
 };
 
 }  // namespace ringhold::client

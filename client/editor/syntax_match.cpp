@@ -28,7 +28,7 @@ std::string render_all(std::span<const SyntaxNode> nodes) {
   return text;
 }
 
-// Without its token, its brackets and its repetition.
+// Renders a node without its token, brackets and repetition.
 std::string render_body(const SyntaxNode& node) {
   switch (node.kind) {
     case NodeKind::kValue:
@@ -50,11 +50,11 @@ std::string render(const SyntaxNode& node) {
   std::string body = render_body(node);
   if (node.kind == NodeKind::kOneOf && (!node.optional || !text.empty())) body = fmt::format("<{}>", body);
   append_word(text, body);
-  if (node.multiple) text += fmt::format(" [{} ...]", body);  // its token is written once
+  if (node.multiple) text += fmt::format(" [{} ...]", body);  // The token is not repeated.
   return node.optional ? fmt::format("[{}]", text) : text;
 }
 
-// What may stand first in a node.
+// Adds the keywords and the value with which a node can begin.
 void collect_starts(const SyntaxNode& node, SyntaxRest& rest) {
   if (!node.token.empty()) {
     rest.tokens.push_back(node.token);
@@ -85,7 +85,8 @@ class Matcher {
  public:
   explicit Matcher(std::span<const std::string_view> args) : args_(args) {}
 
-  // kNo: nothing was taken. kEnd: the arguments ended within it, and rest() says with what left.
+  // kNo means that the node does not match. kEnd means that the arguments ended inside the node, and rest_
+  // describes what remains.
   enum class Fit { kNo, kYes, kEnd };
 
   Fit sequence(std::span<const SyntaxNode> nodes) {
@@ -121,7 +122,7 @@ class Matcher {
  private:
   bool at_token(std::string_view token) const { return !at_end() && equals_ignore_case(args_[at_], token); }
 
-  // A run of options, each at most once, in any order.
+  // Matches a run of optional nodes, each at most once and in any order.
   Fit options(std::span<const SyntaxNode> run, std::span<const SyntaxNode> behind) {
     std::vector<bool> used(run.size(), false);
     while (!at_end()) {
@@ -140,7 +141,7 @@ class Matcher {
     return Fit::kEnd;
   }
 
-  // Those with a word of their own before those that take any value.
+  // Tries options that begin with a keyword before options that accept any value.
   Fit next_option(std::span<const SyntaxNode> run, std::span<const SyntaxNode> behind,
                   std::vector<bool>& used) {
     for (const bool by_word : {true, false}) {
@@ -211,7 +212,7 @@ class Matcher {
     return open_end(node, expected ? std::span<const SyntaxNode>() : behind, !expected);
   }
 
-  // All arguments are taken, and more of the same may follow.
+  // Handles a repeated node when all arguments are consumed and more repetitions may follow.
   Fit open_end(const SyntaxNode& node, std::span<const SyntaxNode> behind, bool may_end) {
     rest_.text = fmt::format("[{} ...]", render_body(node));
     collect_body_starts(node, rest_);
@@ -220,7 +221,7 @@ class Matcher {
     return Fit::kEnd;
   }
 
-  // Where something repeats: whether the next argument is rather the word of another option.
+  // During a repetition, returns true if the next argument is the keyword of another option.
   bool stops_here(std::span<const SyntaxNode> behind) const {
     for (const std::string_view token : others_) {
       if (at_token(token)) return true;
@@ -270,8 +271,8 @@ class Matcher {
 
   std::span<const std::string_view> args_;
   std::size_t at_ = 0;
-  std::optional<std::size_t> count_;      // what the last numkeys said
-  std::vector<std::string_view> others_;  // the words of the other options that may stand here
+  std::optional<std::size_t> count_;      // The value of the last numkeys argument.
+  std::vector<std::string_view> others_;  // The keywords of the other options that may appear here.
   bool open_ended_ = false;
   SyntaxRest rest_;
 };

@@ -1,4 +1,5 @@
-// What may follow the arguments that were typed, by the syntax of a command: for hints and for completion.
+// Matches typed arguments against a command's syntax, to find what may follow them. Hints and completion use
+// this.
 #pragma once
 
 #include <span>
@@ -11,13 +12,13 @@
 namespace ringhold::client {
 
 struct SyntaxRest {
-  std::string text;                      // in the grammar of the table: "value [NX | XX]"
-  std::vector<std::string_view> tokens;  // which of them may stand next; views into the nodes
-  std::string_view value;                // the value that may stand next ("key"); empty: none
+  std::string text;  // The remaining syntax in the command table's notation, such as "value [NX | XX]".
+  std::vector<std::string_view> tokens;  // The keywords that may come next, as views into the nodes.
+  std::string_view value;                // The name of the value that may come next, such as "key", or empty.
 };
 
-// Options that may be left out are taken in any order, as the servers take them. Arguments that do not fit
-// leave nothing to say.
+// Optional arguments are accepted in any order, as the servers accept them. If the arguments do not match the
+// syntax, the result is empty.
 SyntaxRest rest_of_syntax(const std::vector<SyntaxNode>& nodes, std::span<const std::string_view> args);
 
 }  // namespace ringhold::client

@@ -17,13 +17,13 @@ namespace ringhold::client {
 
 namespace {
 
-// What a signal handler needs to put the terminal right; written before the handler is installed, or with the
-// signals held back.
+// The state that a signal handler needs to restore the terminal. It is modified only before the handler is
+// installed, or while the signals are blocked.
 struct Restore {
   termios found{};
   bool valid = false;
   Terminal::Mode mode = Terminal::Mode::kLines;
-  char reset_sequence[128] = {};  // the innermost Terminal's comes last
+  char reset_sequence[128] = {};  // The innermost Terminal's sequence comes last.
   std::size_t reset_bytes = 0;
   int depth = 0;
 };
@@ -43,7 +43,7 @@ void on_end(int signal) {
   raise(signal);
 }
 
-void on_resize(int /*signal*/) {}  // only so that a wait ends
+void on_resize(int /*signal*/) {}  // The handler exists only to interrupt a wait.
 
 void handle(int signal, void (*handler)(int)) {
   struct sigaction action {};
@@ -51,7 +51,7 @@ void handle(int signal, void (*handler)(int)) {
   sigaction(signal, &action, nullptr);
 }
 
-// Holds back what on_end() reacts to.
+// Blocks the signals that on_end() handles, for the lifetime of the object.
 class SignalsHeld {
  public:
   SignalsHeld() {
@@ -109,7 +109,7 @@ void Terminal::set(Mode mode) {
   tcsetattr(STDIN_FILENO, TCSADRAIN, &now);
 }
 
-// Says the one before, if there is one.
+// If this object already has a sequence, that sequence is written first.
 void Terminal::set_reset_sequence(std::string_view bytes) {
   const SignalsHeld held;
   char* const own = g_restore.reset_sequence + g_restore.reset_bytes - reset_bytes_;
@@ -157,7 +157,7 @@ bool Terminal::write(std::string_view bytes, const std::atomic<bool>* stop) {
     if (sent >= 0) {
       bytes.remove_prefix(static_cast<std::size_t>(sent));
     } else if (errno == EAGAIN) {
-      // Whoever shares the terminal has made it non-blocking.
+      // Another program that shares the terminal has made it non-blocking.
       pollfd descriptor{.fd = STDOUT_FILENO, .events = POLLOUT, .revents = 0};
       (void)::poll(&descriptor, 1, 100);
     } else if (errno != EINTR) {

@@ -1,5 +1,5 @@
-// The terminal on stdin and stdout: its modes, its size, and that it is left as it was found, however the
-// program ends.
+// Terminal: controls the mode of the terminal on stdin and stdout, and reports its size. The original mode is
+// restored however the program ends.
 #pragma once
 
 #include <atomic>
@@ -12,24 +12,24 @@
 
 namespace ringhold::client {
 
-// One may live within another's life: at its end it goes back to the outer one's mode. Only one thread has
-// any.
+// Terminal objects may be nested. Destroying the inner object restores the outer object's mode. All objects
+// must be used by one thread.
 class Terminal {
  public:
   enum class Mode : std::uint8_t {
-    kLines,  // as it was found: lines with echo, for the next program
-    kKeys,   // every key at once, Ctrl-C too
-    kQuiet,  // nothing is echoed and nothing waits for Enter, but Ctrl-C is a signal
+    kLines,  // The original mode, with line input and echo.
+    kKeys,   // Every key is delivered immediately, including Ctrl-C.
+    kQuiet,  // No echo and no line buffering, but Ctrl-C raises a signal.
   };
 
   // In Mode::kLines, Linux silently cuts a line to this length (termios(3)).
   static constexpr std::size_t kCutLineBytes = 4095;
-  // Input with shorter pauses than this is taken for one paste.
+  // Input with shorter pauses than this is treated as one paste.
   static constexpr std::chrono::milliseconds kBurstPause{200};
 
-  // What the terminal can do; false on those that cannot move their cursor.
+  // Returns false for a terminal that cannot move its cursor.
   static bool can_edit();
-  // The size of the terminal at stdout.
+  // Returns the size of the terminal at stdout.
   static ScreenSize size();
 
   Terminal();
@@ -38,21 +38,23 @@ class Terminal {
   Terminal& operator=(const Terminal&) = delete;
 
   void set(Mode mode);
-  // An escape sequence that is written when this object or the program ends, to undo what restoring the mode
-  // does not. At most 40 bytes.
+  // Sets an escape sequence of at most 40 bytes that is written when this object or the program ends. Use it
+  // to undo settings that restoring the mode does not undo.
   void set_reset_sequence(std::string_view bytes);
-  // Gives the terminal back and stops the program until it is continued (Ctrl-Z).
+  // Restores the terminal and stops the program until it is continued (Ctrl-Z).
   void suspend();
 
   enum class Event { kInput, kTimeout, kInterrupted, kEnd };
-  // Waits for keys; kInterrupted: a signal came, perhaps of a changed size. No timeout: for ever.
+  // Waits for input. kInterrupted means that a signal arrived, possibly for a resize. A negative timeout
+  // waits forever.
   static Event wait(std::chrono::milliseconds timeout = std::chrono::milliseconds{-1});
-  // Appends what was typed.
+  // Appends the available input to `bytes`.
   static Event read(std::string& bytes);
-  // Forgets what was typed and not read, and what arrives before the next pause.
+  // Discards unread input, and all input that arrives before the next pause.
   static void drop_burst();
 
-  // All of it, also to a terminal that is slow; false if `stop` becomes true or it is gone.
+  // Writes all of `bytes`, even to a slow terminal. Returns false if `stop` becomes true or the terminal is
+  // gone.
   static bool write(std::string_view bytes, const std::atomic<bool>* stop = nullptr);
 
  private:

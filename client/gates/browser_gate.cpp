@@ -13,12 +13,13 @@ namespace ringhold::client {
 
 namespace {
 
-// Referer has the secret, and cookies belong to other local services. The gate writes the others anew.
+// These headers are not forwarded. Referer contains the secret, and cookies belong to other local services.
+// The gate writes its own versions of the others.
 constexpr std::string_view kWithheldFields[] = {"authorization", "connection", "cookie",
                                                 "host",          "origin",     "referer"};
 
-// Any other name may be a website's that now resolves to loopback (DNS rebinding). The port is not checked,
-// because `ssh -L` may change it.
+// Any other host name may belong to a website that now resolves to loopback (DNS rebinding). The port is not
+// checked, because `ssh -L` may change it.
 bool names_loopback(std::string_view host) {
   const std::string_view name = host.ends_with(']') ? host : host.substr(0, host.rfind(':'));
   return name == "127.0.0.1" || name == "[::1]" || equals_ignore_case(name, "localhost");
@@ -85,7 +86,8 @@ std::string BrowserGate::forwarded_head(const HttpRequest& request, std::string_
   return head + "\r\n";
 }
 
-// A connection that was used before just ends. The browser then asks on a new one, and gets the response.
+// Only a new connection gets the error response. A reused connection is just closed; the browser then retries
+// on a new connection, and gets the response there.
 Error BrowserGate::refuse(int status, const std::string& why, GateBuffers& buffers,
                           std::string_view fields) const {
   if (!has_admitted()) buffers.to_program.append(closing_response(status, why, fields));

@@ -1,8 +1,8 @@
 // BrowserGate: forwards HTTP requests for /SECRET/PATH as requests for /PATH, with the client's credentials.
 //
-// The secret is in the path, since a browser would send a cookie to every port of the host. Each request is
-// checked, since a browser shares its connections among pages. The server's Referrer-Policy keeps the path
-// from other origins.
+// The secret is in the path, because a browser would send a cookie to every port of the host. Every request
+// is checked, because a browser shares its connections among pages. The server's Referrer-Policy keeps the
+// path from leaking to other origins.
 #pragma once
 
 #include <optional>

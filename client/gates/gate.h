@@ -1,7 +1,8 @@
-// Gate: decides which bytes of a local plaintext connection reach the server. Each connection has its own.
+// Gate: decides which bytes from a local program's plaintext connection are forwarded to the server. Each
+// connection has its own Gate.
 //
-// A gate answers by itself only until it has admitted the program. From then on all replies are the server's,
-// so the relay copies them without parsing, and they cannot get out of order.
+// A gate sends its own replies only until it has admitted the program. After that, all replies come from the
+// server, so the relay can copy them without parsing, and they cannot get out of order.
 #pragma once
 
 #include <string>
@@ -22,17 +23,18 @@ class Gate {
  public:
   virtual ~Gate() = default;
 
-  // Consumes as much of `from_program` as it can judge. An error is final: the connection ends when the other
-  // two buffers and the server's replies have been delivered.
+  // Consumes as much of `from_program` as it can decide on. An error is final: the connection ends once the
+  // other two buffers and the server's replies have been delivered.
   virtual Result<void> filter(GateBuffers& buffers) = 0;
-  // Whether the relay may connect to the server. It stays true.
+  // Returns true once the relay may connect to the server. It never becomes false again.
   bool has_admitted() const { return has_admitted_; }
-  // What an admitted program gets once the relay has connected, before the server's replies.
+  // Returns the bytes to send to an admitted program once the relay has connected, before the server's
+  // replies.
   virtual std::string_view greeting() const { return {}; }
-  // Not empty once the gate has forwarded a logout: the server's reply to that. The input after it is left
-  // for a new gate, and a new connection to the server.
+  // After the gate has forwarded a logout, returns the server's expected reply to it. Otherwise returns an
+  // empty string. The input after a logout is left for a new gate and a new connection to the server.
   virtual std::string_view logout_reply() const { return {}; }
-  // The answer for a program that cannot be served. By default it is a RESP error.
+  // Returns the response for a program that cannot be served. By default it is a RESP error.
   virtual std::string unavailable(const Error& why) const;
 
  protected:
@@ -42,13 +44,13 @@ class Gate {
   bool has_admitted_ = false;
 };
 
-// Admits every program but a browser, and changes nothing.
+// Admits every program except a browser, and forwards its input unchanged.
 class OpenGate final : public Gate {
  public:
   Result<void> filter(GateBuffers& buffers) override;
 };
 
-// Moves all input on unchanged.
+// Forwards all input unchanged.
 void forward_all(GateBuffers& buffers);
 
 // Compares in constant time.

@@ -9,11 +9,11 @@ namespace ringhold::client {
 
 namespace {
 
-// The words "AUTH [user] password" of an AUTH or a HELLO; empty if there are none.
+// Returns the words "AUTH [user] password" within an AUTH or HELLO command, or an empty span.
 RequestParser::Arguments login_within(RequestParser::Arguments words) {
   if (equals_ignore_case(words[0], "auth") && (words.size() == 2 || words.size() == 3)) return words;
   if (!equals_ignore_case(words[0], "hello")) return {};
-  for (std::size_t at = 2; at + 2 < words.size(); at += 2) {  // SETNAME and its value may come first
+  for (std::size_t at = 2; at + 2 < words.size(); at += 2) {  // SETNAME and its value may come first.
     if (equals_ignore_case(words[at], "auth")) return words.subspan(at, 3);
   }
   return {};
@@ -57,7 +57,8 @@ void PasswordGate::authenticate(Words words, GateBuffers& buffers) {
 
 void PasswordGate::forward(Words words, GateBuffers& buffers) {
   const Words login = login_within(words);
-  // Without credentials the tunnel cannot undo the program's own login, so the server judges the attempt.
+  // Without credentials the tunnel cannot undo the program's own login, so the attempt is forwarded to the
+  // server.
   if (is_secret(login) && (credentials_ || identity_ == Identity::kTunnel)) {
     replace_login(words, login, buffers.to_server);
     identity_ = Identity::kTunnel;
@@ -75,13 +76,14 @@ void PasswordGate::replace_login(Words words, Words login, ByteBuffer& out) cons
   std::vector<std::string_view> command(words.data(), login.data());
   if (credentials_) command.insert(command.end(), {"AUTH", credentials_->user, credentials_->password});
   command.insert(command.end(), login.data() + login.size(), words.data() + words.size());
-  if (command.empty()) command = {"CLIENT", "CAPA", "tunnel"};  // replies OK, and has no effect
+  if (command.empty()) command = {"CLIENT", "CAPA", "tunnel"};  // This command replies OK, and has no effect.
   ReplyWriter writer(out, RespVersion::k2);
   writer.array(command.size());
   for (const std::string_view word : command) writer.bulk(word);
 }
 
-// The server finds the same mistake, and reports it after its earlier replies.
+// For an admitted program, the input is forwarded. The server then finds the same error, and reports it after
+// its earlier replies.
 Error PasswordGate::refuse_malformed(GateBuffers& buffers) const {
   if (!has_admitted()) {
     ReplyWriter(buffers.to_program, RespVersion::k2).error(parser_.error());

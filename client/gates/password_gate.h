@@ -1,10 +1,10 @@
 // PasswordGate: admits a program that logs in with the tunnel's secret, by AUTH or HELLO AUTH.
 //
 // The relay's connection has already logged in with `credentials`, if there are any. The gate answers the
-// first AUTH itself. Every other login with the secret becomes one command that has the same reply.
+// first AUTH itself. It replaces every other login with the secret by one command that has the same reply.
 //
-// RESET undoes the credentials, so nothing may follow it on that connection: if the next login failed, a
-// tenant's commands would run as the certificate's user.
+// RESET logs the connection out, so no command may follow it on that connection. Otherwise, if the next login
+// failed, a tenant's commands would run as the certificate's user.
 #pragma once
 
 #include <optional>
@@ -32,8 +32,8 @@ class PasswordGate final : public Gate {
   // The identity that this connection has at the server.
   enum class Identity {
     kTunnel,
-    kProgram,    // the program has sent a password of its own
-    kLoggedOut,  // RESET has undone `credentials_`
+    kProgram,    // The program has logged in with its own password.
+    kLoggedOut,  // RESET has undone the login with `credentials_`.
   };
   using Words = RequestParser::Arguments;
 

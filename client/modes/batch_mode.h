@@ -1,4 +1,4 @@
-// One command from the command line, and what that shares with pipes.
+// Runs one command from the command line. Some helpers here are shared with pipe mode.
 #pragma once
 
 #include <functional>
@@ -11,16 +11,17 @@
 
 namespace ringhold::client {
 
-// `ringhold COMMAND ARG...`: the exit code, which is 1 if any reply was an error. `explain`, if there is one,
-// gets each error after it was printed.
+// Runs `ringhold COMMAND ARG...`. Returns the exit code, which is 1 if any reply was an error. If `explain`
+// is set, it is called with each error after that error has been printed.
 int run_one_shot(const Session& session, const std::vector<std::string>& args, const Repetition& repetition,
                  const std::function<void(std::string_view)>& explain = {});
 
-// --timeout is for replies that nobody waits for: at a terminal there is Ctrl-C.
+// Connects for batch use. If stdout is a terminal, --timeout does not apply to replies, because the user can
+// press Ctrl-C.
 Result<std::unique_ptr<Connection>> connect_for_batch(const Session& session);
 
-// Messages have no other end than Ctrl-C, which `show` must catch from the first one on. Any other is an
-// error.
+// Shows messages until Ctrl-C. Any other end is an error. `show` must call catch_interrupts() from the first
+// message on.
 Result<void> listen_until_interrupted(Connection& connection, const MessageSink& show);
 
 }  // namespace ringhold::client

@@ -1,9 +1,9 @@
-// Each page of keys takes two round trips: one for the types and the memory of its keys, and for the next
-// page's names; one for the lengths, since each type has a command of its own for that.
+// Each page of keys takes two round trips. The first gets the keys' types and memory, and the next page's
+// names. The second gets the lengths, because the command for the length depends on the type.
 //
-// The server has one page's commands at a time, and serves its other clients between them. Asking for a
-// length is a use of the key, by which an LRU cache is misled; CLIENT NO-TOUCH prevents that on servers that
-// heed it, which Redis does from 7.2 on, and Ringhold does not.
+// Only one page's commands are in flight at a time, so the server serves its other clients in between. Asking
+// for a length counts as an access to the key, which misleads LRU eviction. CLIENT NO-TOUCH prevents that in
+// Redis 7.2 and later, but has no effect in Ringhold.
 #include "client/modes/bigkeys_mode.h"
 
 #include <fmt/format.h>
@@ -38,7 +38,7 @@ class BigKeys {
     auto total = begin();
     if (!total) return total.error();
     ScanProgress progress(*total);
-    std::vector<std::string> page;  // empty before the first
+    std::vector<std::string> page;  // Empty before the first page.
     while (true) {
       const bool more = !scan_.done();
       for (const std::string& name : page) {
@@ -68,14 +68,14 @@ class BigKeys {
  private:
   void queue(const std::vector<std::string>& args) { connection_.queue(args); }
 
-  // About how many keys there are.
+  // Prepares the connection, and returns the approximate number of keys.
   Result<std::uint64_t> begin() {
     const auto untouched = connection_.call(std::vector<std::string>{"CLIENT", "NO-TOUCH", "ON"});
     if (!untouched) return untouched.error();
     return count_keys(connection_);
   }
 
-  // The next reply; that of a key which became another type is none.
+  // Returns the next reply. If the key has changed its type meanwhile, returns a null reply.
   Result<ReplyValue> receive(std::string_view command) {
     auto reply = connection_.receive();
     if (!reply || !reply->is_error()) return reply;
@@ -89,7 +89,7 @@ class BigKeys {
     return scan_.take(std::move(*reply));
   }
 
-  // Without those that are gone by now.
+  // Keys that no longer exist are left out.
   Result<std::vector<TypedKey>> receive_types(std::vector<std::string> names) {
     if (const auto flushed = connection_.flush(); !flushed) return flushed.error();
     std::vector<TypedKey> keys;

@@ -1,4 +1,5 @@
-// `ringhold --bigkeys`: the largest keys of each type. `ringhold --memkeys`: those with the most memory.
+// `ringhold --bigkeys` finds the largest keys of each type. `ringhold --memkeys` finds the keys that use the
+// most memory.
 #pragma once
 
 #include <chrono>
@@ -13,13 +14,14 @@ namespace ringhold::client {
 struct BigKeysOptions {
   KeyScan::Options scan;
   std::chrono::milliseconds pause{0};
-  bool only_memory = false;              // --memkeys: it asks for no lengths, so no key counts as used
-  std::uint32_t top = 0;                 // ... how many keys it lists
-  std::optional<std::uint64_t> samples;  // for MEMORY USAGE
+  // True for --memkeys. It does not ask for lengths, so it does not count as an access to the keys.
+  bool only_memory = false;
+  std::uint32_t top = 0;                 // The number of keys that --memkeys lists.
+  std::optional<std::uint64_t> samples;  // The SAMPLES argument of MEMORY USAGE.
 };
 
-// Looks at every key, a page at a time, with a pause between two pages, and sums up; after Ctrl-C what was
-// seen until then. The exit code is 1 if not all were seen.
+// Scans all keys page by page, with a pause between pages, and prints a summary. After Ctrl-C, the summary
+// covers the keys seen so far. The exit code is 1 if not all keys were seen.
 int run_bigkeys(const Session& session, const BigKeysOptions& options);
 
 }  // namespace ringhold::client

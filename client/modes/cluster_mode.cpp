@@ -35,8 +35,8 @@ Result<std::string> read_file(const std::string& path) {
   return text;
 }
 
-// One line that is drawn over. Where nobody looks, only what has been waited for during some looks is told,
-// once.
+// A status line on stderr that is redrawn in place. If stderr is not a terminal, a reason for waiting is
+// printed once, after it has lasted for several polls.
 class StandLine {
  public:
   ~StandLine() {
@@ -74,8 +74,8 @@ std::string why_waiting(const Json& status) {
                                                 : printable(waits[0].get<std::string>(), kSentenceBytesMax);
 }
 
-// The first shard, or replicas of one, that the topology no longer lists and that are still needed; else
-// empty. `is_strict`: a shard that cannot say so may have such replicas.
+// Describes the first shard or replicas that the topology no longer lists but still needs, or returns an
+// empty string. With `is_strict`, a shard that cannot report its replicas is assumed to have such replicas.
 std::string removed_but_needed(const Json& status, bool is_strict) {
   for (const Json& shard : list_of(status, "shards")) {
     const std::optional<double> unlisted = number_of(shard, "unlisted_replicas");
@@ -88,7 +88,8 @@ std::string removed_but_needed(const Json& status, bool is_strict) {
   return {};
 }
 
-// An address that the topology has and the long form `file` lacks, because another edit has won; else empty.
+// Returns an address that the topology has but `file`, which is in the long form, lacks. That happens if
+// another edit has won. Otherwise returns an empty string.
 std::string kept_against(const Json& file, const Json& status) {
   std::set<std::string> listed;
   for (const Json& shard : list_of(file, "servers")) {
@@ -105,7 +106,8 @@ std::string kept_against(const Json& file, const Json& status) {
   return {};
 }
 
-// Asks the proxy that took the change for as long as that one lives: behind the same address may be others.
+// Keeps asking the proxy that accepted the change for as long as it lives, because other proxies may share
+// its address.
 Result<Json> status_at(const Session& session, std::unique_ptr<Connection>& connection) {
   const std::vector<std::string> command = {"CLUSTER", "STATUS"};
   auto reply = connection->call(command);
@@ -121,8 +123,8 @@ Result<Json> status_at(const Session& session, std::unique_ptr<Connection>& conn
   return status;
 }
 
-// Until the file is in force, what is waited for is over, and the proxy has had the time to hear how many
-// keys each shard has now. `file`: what was applied; null for other commands.
+// Waits until the file is in effect, the condition `wait` is met, and the proxy has had time to learn each
+// shard's new key count. `file` is the file that was applied, or null for other commands.
 int wait_for_change(const Session& session, std::unique_ptr<Connection> connection, ClusterWait wait,
                     const Json& file) {
   const double revision = number_of(file, "revision").value_or(0);
@@ -131,7 +133,7 @@ int wait_for_change(const Session& session, std::unique_ptr<Connection> connecti
   double all = 0;
   int calm_looks = 0;
   for (int looks = 0; !interrupted(); ++looks) {
-    // The proxy has just read the file.
+    // The first poll needs no pause, because the proxy has just read the file.
     if (looks > 0) (void)::poll(nullptr, 0, kLookPauseMs);
     const Result<Json> asked = status_at(session, connection);
     if (!asked) return report(asked.error());
@@ -209,7 +211,7 @@ int change_cluster(const Session& session, std::unique_ptr<Connection> connectio
   return kExitOk;
 }
 
-// `reply` is that of CLUSTER BALANCE. The file goes to stdout, and the plan to stderr.
+// `reply` is the reply to CLUSTER BALANCE. The new file is printed to stdout, and the plan to stderr.
 int finish_balance(const Session& session, std::unique_ptr<Connection> connection, const std::string& reply,
                    ClusterWait wait, bool applies) {
   const Json balance = parse_document(reply);
@@ -242,7 +244,7 @@ int run_cluster(const Session& session, std::vector<std::string> words, ClusterW
   if ((forecasts || verb == "apply") && words.size() >= 3) {
     Result<std::string> text = read_file(words[2]);
     if (!text) return report(text.error());
-    // The proxy would balance the running list instead.
+    // Given an empty file, the proxy would balance the running configuration instead.
     if (verb == "balance" && text->empty()) return report(Error{fmt::format("'{}' is empty", words[2])});
     words[2] = std::move(*text);
   }

@@ -1,5 +1,5 @@
-// `ringhold cluster plan|balance|apply|add|remove|pause|resume|forget|show|drain|undrain`: what a
-// servers.json would do, and doing it.
+// `ringhold cluster plan|balance|apply|add|remove|pause|resume|forget|show|drain|undrain`: shows what a
+// servers.json would change, and changes the cluster.
 #pragma once
 
 #include <cstdint>
@@ -10,14 +10,14 @@
 
 namespace ringhold::client {
 
-// When the command returns.
+// Says how long the command waits before it returns.
 enum class ClusterWait : std::uint8_t {
   kNone,
-  kRemoved,  // the servers that are no longer listed may be stopped
-  kAll,      // the cluster has become what was asked for, and nothing moves any more
+  kRemoved,  // Until the servers that are no longer listed may be stopped.
+  kAll,      // Until the cluster matches the request and no slots are moving.
 };
 
-// `words` begin with "cluster". `applies` is --apply. Returns the exit code.
+// `words` begins with "cluster". `applies` is true for --apply. Returns the exit code.
 int run_cluster(const Session& session, std::vector<std::string> words, ClusterWait wait, bool applies);
 
 }  // namespace ringhold::client

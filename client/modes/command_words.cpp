@@ -45,7 +45,7 @@ constexpr std::string_view kFlags[] = {"-h",
 bool is_option(const std::string& word) {
   return word.size() > 1 && word[0] == '-' && word != "--";
 }
-// "--watch" may stand alone; what follows it belongs to it if it is a number.
+// The value of "--watch" is optional. The next word is its value only if that word begins with a digit.
 bool begins_with_digit(std::string_view word) {
   return !word.empty() && word.front() >= '0' && word.front() <= '9';
 }
@@ -59,7 +59,7 @@ std::vector<std::string> with_watch_values(std::vector<std::string> words) {
   return words;
 }
 
-// "-h" alone asks for help; before a word it is redis-cli's, and names a host.
+// "-h" alone asks for help. Followed by a word, it names a host, as in redis-cli.
 bool names_host(std::string_view option, std::string_view next) {
   return option == "-h" && !next.starts_with('-');
 }
@@ -75,7 +75,8 @@ bool takes_value(const std::string& option) {
   return !flag && option.find('=') == std::string::npos;
 }
 
-// `line` begins with the verb. An option such as --database must not be lost because it stands before that.
+// `line` begins with the subcommand. An option such as --database before the subcommand is recorded as
+// misplaced, so that it is not silently ignored.
 void take_transfer(const std::vector<std::string>& line, CommandWords& words) {
   const std::vector<std::string> others = sort_transfer_words(words.options).passed;
   if (!others.empty()) words.misplaced = others.front().substr(0, others.front().find('='));
@@ -153,7 +154,7 @@ CommandWords sort_words(int argc, const char* const* argv) {
 
 std::string asked_subcommand_help(const CommandWords& words) {
   const std::vector<std::string>& command = words.command;
-  // Without one of the client's verbs, `cluster` begins a command for the server.
+  // Without one of the client's own verbs, `cluster` begins a command for the server.
   const bool is_bare_cluster = words.subcommand == nullptr && command.size() == 2 &&
                                equals_ignore_case(command[0], "cluster") &&
                                !find_last_option(words.options, {"--eval"});

@@ -1,5 +1,5 @@
-// Sorts the words of the command line into the client's options and a command or subcommand. A command's own
-// words never count as options: LRANGE k 0 -1.
+// Splits the command line into the client's options and a command or subcommand. A command's own arguments
+// never count as options, so LRANGE k 0 -1 works.
 #pragma once
 
 #include <initializer_list>
@@ -14,30 +14,32 @@ namespace ringhold::client {
 
 struct CommandWords {
   std::vector<std::string> options;
-  // With --eval, its keys and arguments. Empty for `status`; for `tunnel` and `dashboard`, --socket or --port
-  // and the value.
+  // The command and its arguments. With --eval, it holds the script's keys and arguments. For `status` it is
+  // empty. For `tunnel` and `dashboard` it holds --socket or --port and the value.
   std::vector<std::string> command;
-  std::optional<std::vector<std::string>> program;  // what follows "--" after `tunnel`
+  std::optional<std::vector<std::string>> program;  // The words after "--" in `tunnel -- COMMAND`.
   const Subcommand* subcommand = nullptr;
   bool transfer_help = false;
-  std::string misplaced;  // an option before the verb of a transfer that does not say how to connect
-  std::string absent;     // the first option that only redis-cli has
+  // An option before a transfer subcommand that is not a connection option, and so belongs after it.
+  std::string misplaced;
+  std::string absent;  // The first option that only redis-cli supports.
 
   bool is(SubcommandKind kind) const { return subcommand != nullptr && subcommand->kind == kind; }
   bool listens() const { return is(SubcommandKind::kTunnel) || is(SubcommandKind::kDashboard); }
-  // A tunnel without a program of its own has no secret, so it lends no password.
+  // Returns true for a tunnel that runs no program. It has no secret, so it must not log in on its clients'
+  // behalf.
   bool is_open_tunnel() const { return is(SubcommandKind::kTunnel) && !program; }
 };
 
 CommandWords sort_words(int argc, const char* const* argv);
 
-// The subcommand's own help if the words ask for it with --help or -h. Otherwise it is empty.
+// Returns the subcommand's help if the words contain --help or -h, and otherwise an empty string.
 std::string asked_subcommand_help(const CommandWords& words);
 
-// The position of the last option with one of these names. None is less than any position.
+// Returns the position of the last option with one of these names. Nullopt compares less than any position.
 std::optional<std::size_t> find_last_option(const std::vector<std::string>& options,
                                             std::initializer_list<std::string_view> names);
-// Whether a URL stands where an error would quote it, with its password.
+// Returns true if a URL is in a position where an error message would print it, including its password.
 bool has_stray_url(const CommandWords& words);
 
 }  // namespace ringhold::client

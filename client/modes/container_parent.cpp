@@ -22,8 +22,8 @@ namespace {
 
 constexpr int kExitOfSignal = 128;
 
-// systemd outlives its services, and expects the program to keep the process ID. sd_booted(3) names this
-// folder.
+// Under systemd this is false: systemd outlives its services, and expects the program to keep the process ID.
+// sd_booted(3) documents the directory that is tested.
 bool container_ends_with_this_process() {
   return ::getpid() == 1 || (::getppid() == 1 && ::access("/run/systemd/system", F_OK) != 0);
 }
@@ -47,8 +47,8 @@ int forward_signals_until_exit(pid_t program, const sigset_t& signals) {
   }
 }
 
-// The sidecar holds the only write end of this pipe. It has a deadline of its own; this later one is for a
-// sidecar that hangs.
+// The sidecar holds the only write end of this pipe. The sidecar has its own timeout, so this longer timeout
+// matters only if it hangs.
 void wait_for_sidecar(int read_end) {
   pollfd polled{read_end, POLLIN, 0};
   const std::chrono::milliseconds timeout = 2 * limits::kTunnelDrainTimeout;
@@ -75,7 +75,7 @@ std::optional<int> stay_as_parent_in_container() {
   const pid_t child = ::fork();
   if (child < 0) return report_failed_start();
   if (child == 0) {
-    ::prctl(PR_SET_PDEATHSIG, SIGKILL);  // SIGKILL cannot be forwarded
+    ::prctl(PR_SET_PDEATHSIG, SIGKILL);  // SIGKILL cannot be forwarded.
     ::close(pipe_ends[0]);
     std::signal(SIGCHLD, sigchld_before);
     ::pthread_sigmask(SIG_SETMASK, &mask_before, nullptr);

@@ -15,7 +15,8 @@ namespace ringhold::client {
 
 namespace {
 
-// For a typographic quote or a no-break space, Lua says only "user_script:3: unexpected symbol".
+// Points out a typographic quote or a no-break space, for which Lua only says "user_script:3: unexpected
+// symbol".
 void explain_lookalike(const std::string& path, std::string_view script, std::string_view error) {
   if (kind_of_error(error) != ErrorKind::kScriptInvalid) return;
   for (std::size_t number = 1; !script.empty(); ++number) {

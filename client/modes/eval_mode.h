@@ -1,4 +1,4 @@
-// `ringhold --eval FILE KEY... , ARG...`: a Lua script from a file, as in redis-cli.
+// `ringhold --eval FILE KEY... , ARG...` runs a Lua script from a file, as in redis-cli.
 #pragma once
 
 #include <string>
@@ -8,8 +8,8 @@
 
 namespace ringhold::client {
 
-// The first of `words` that is a comma separates the keys from the arguments. The file may be in any form
-// that read_text knows; "-" is the standard input. Returns the exit code.
+// The first word that is a comma separates the keys from the arguments. The file may be in any encoding that
+// read_text() supports, and "-" means standard input. Returns the exit code.
 int run_eval(const Session& session, const std::string& path, std::vector<std::string> words,
              const Repetition& repetition);
 

@@ -94,7 +94,8 @@ class EventsPrinter {
                              printable(reply->text, kSentenceBytesMax))};
   }
 
-  // Prints those of the newest `count` that are new, or have been repeated. False if the output is closed.
+  // Of the newest `count` events, prints those that are new or have been repeated. Returns false if the
+  // output is closed.
   bool print_new(const Json& document, std::size_t count) {
     const std::vector<Json>& events = list_of(document, "events");
     std::map<std::string, double> before = std::exchange(counts_, {});
@@ -141,7 +142,7 @@ class EventsPrinter {
   Session session_;
   EventsOptions options_;
   std::unique_ptr<Connection> connection_;
-  std::map<std::string, double> counts_;  // by id, as of the last reply
+  std::map<std::string, double> counts_;  // Each event's repeat count in the last reply, by id.
 };
 
 }  // namespace

@@ -1,4 +1,4 @@
-// `ringhold events`.
+// `ringhold events` prints the cluster's event log.
 #pragma once
 
 #include <cstdint>
@@ -9,10 +9,12 @@
 
 namespace ringhold::client {
 
-// Returns the words that run_events() takes, and adds the others, which say how to connect, to `options`.
+// Returns the words that run_events() takes, and appends the remaining words, which are connection options,
+// to `options`.
 std::vector<std::string> sort_events_words(const std::vector<std::string>& line,
                                            std::vector<std::string>& options);
-// Prints the events, oldest first, a line for each. `count`: of a --count before the verb; 0: none.
+// Prints one line for each event, oldest first. `count` is the value of a --count before the subcommand, or
+// 0.
 int run_events(const Session& session, const std::vector<std::string>& words, std::uint32_t count);
 
 }  // namespace ringhold::client

@@ -17,11 +17,11 @@ namespace ringhold::client {
 
 namespace {
 
-// MONITOR slows the servers, so it does not run until Ctrl-C.
+// MONITOR slows down the servers, so by default it runs only this long.
 constexpr std::chrono::milliseconds kMonitorTime{5000};
 
-// Each method returns an error if the connection fails. If the server refuses the method, its result has
-// the server's words.
+// Each search method returns an error if the connection fails. If the server refuses a method, the result
+// contains the server's message.
 class HotKeySearch {
  public:
   HotKeySearch(const Session& session, const HotKeysOptions& options) : session_(session), options_(options) {
@@ -129,7 +129,7 @@ class HotKeySearch {
     return Attempt{.hot = std::move(hot)};
   }
 
-  // Returns the seconds that it has watched.
+  // Returns the number of seconds for which it watched.
   Result<double> count_uses(Connection& connection, KeyUses& uses) const {
     const std::chrono::milliseconds duration = options_.duration.value_or(kMonitorTime);
     if (isatty(STDERR_FILENO) == 1)

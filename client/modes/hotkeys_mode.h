@@ -1,8 +1,8 @@
-// `ringhold --hotkeys`: the keys that are used most, by the best method that the server allows.
+// `ringhold --hotkeys` finds the most used keys. It uses the first of these methods that the server allows:
 //
-//   OBJECT FREQ       of every key; only under an LFU policy
-//   MONITOR           for some seconds; needs the role admin, and clients that are at work
-//   OBJECT IDLETIME   of every key: which were used last
+//   OBJECT FREQ       Asks for every key's access frequency. It works only under an LFU policy.
+//   MONITOR           Watches commands for a few seconds. It needs the role admin and active clients.
+//   OBJECT IDLETIME   Asks for every key's idle time, and lists the most recently used keys.
 #pragma once
 
 #include <chrono>
@@ -16,13 +16,13 @@ namespace ringhold::client {
 
 struct HotKeysOptions {
   KeyScan::Options scan;
-  std::chrono::milliseconds pause{0};  // between two SCANs
-  std::uint32_t top = 0;               // how many keys are listed
-  // If set, only MONITOR is used, for this time.
+  std::chrono::milliseconds pause{0};  // The pause between two SCANs.
+  std::uint32_t top = 0;               // The number of keys to list.
+  // If set, only MONITOR is used, and it runs for this duration.
   std::optional<std::chrono::milliseconds> duration;
 };
 
-// Returns the exit code. Ctrl-C shows what was found until then.
+// Returns the exit code. After Ctrl-C, it prints the results so far.
 int run_hotkeys(const Session& session, const HotKeysOptions& options);
 
 }  // namespace ringhold::client

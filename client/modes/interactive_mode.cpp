@@ -29,7 +29,8 @@ namespace ringhold::client {
 
 namespace {
 
-// $RINGHOLD_HISTORY (empty: none), else ~/.ringhold_history.
+// Returns $RINGHOLD_HISTORY if it is set, and otherwise ~/.ringhold_history. An empty value disables the
+// file.
 std::string history_file() {
   if (const char* named = std::getenv("RINGHOLD_HISTORY")) return named;
   const char* home = std::getenv("HOME");
@@ -82,7 +83,7 @@ class Interactive {
     say("Tab completes, \"help\" explains a command, \"status\" shows the cluster, Ctrl-D ends.");
   }
 
-  // False: it was the last.
+  // Returns false when the user has ended the session.
   bool take_next_line() {
     interrupted() = false;
     has_failed_ = false;
@@ -199,7 +200,8 @@ class Interactive {
     return false;
   }
 
-  // If the command was pasted, the lines after it count on it, and are dropped with it.
+  // Asks for confirmation. If the user declines a pasted command, the rest of the paste is dropped too,
+  // because it may depend on that command.
   bool ask(std::string_view warning, const std::string& question) {
     tell(warning, Colour::kYellow);
     std::string answer;
@@ -238,7 +240,7 @@ class Interactive {
       say(fmt::format("Did you mean '{}'?", meant));
   }
 
-  // False if the rest of what was asked for is of no use.
+  // Returns false if the remaining repetitions of the command should be skipped.
   bool execute(const std::vector<std::string>& args) {
     const std::optional<ReplyValue> withheld = connection_.withhold(args);
     show_notice();
@@ -275,7 +277,7 @@ class Interactive {
                        [](std::string_view piece) { return Terminal::write(piece, &interrupted()); });
   }
 
-  // SUBSCRIBE and its kin. Ctrl-C ends the connection, and all subscriptions with it.
+  // Runs SUBSCRIBE and similar commands. Ctrl-C closes the connection, which ends all subscriptions.
   bool ask_about_channels(const std::vector<std::string>& args) {
     bool listens = false;
     const auto failure = connection_.ask_about_channels(args, [&](const ReplyValue& message) {
@@ -316,7 +318,7 @@ class Interactive {
     connect_anew();
   }
 
-  // What nobody waits for any more would come on the old connection.
+  // Reconnects after Ctrl-C, because the abandoned reply would still arrive on the old connection.
   void connect_anew() {
     interrupted() = false;
     (void)connection_.connect();
@@ -346,7 +348,7 @@ class Interactive {
   ReplyPairs pairs_;
   OutputStyle output_;
   bool colours_;
-  bool has_failed_ = false;  // the line that is being run
+  bool has_failed_ = false;  // True if the current line has failed.
   LineEditor editor_;
 };
 

@@ -1,4 +1,4 @@
-// The client with a person in front of it.
+// The client's interactive prompt.
 #pragma once
 
 #include "client/modes/options.h"
@@ -6,8 +6,8 @@
 
 namespace ringhold::client {
 
-// Reads commands with line editing until quit, exit or Ctrl-D. A lost connection is made again at the next
-// command. Error replies are shown and do not matter for the exit code.
+// Reads commands with line editing until quit, exit or Ctrl-D. A lost connection is reopened for the next
+// command. Error replies are shown, but do not affect the exit code.
 int run_interactive(const Session& session, const ClientOptions& options);
 
 }  // namespace ringhold::client

@@ -23,7 +23,8 @@ std::atomic<bool>& interrupted() {
 void catch_interrupts() {
   struct sigaction action {};
   action.sa_handler = &on_interrupt;
-  sigaction(SIGINT, &action, nullptr);  // without SA_RESTART: a write to a slow terminal ends, too
+  // SA_RESTART is not set, so that Ctrl-C also interrupts a write to a slow terminal.
+  sigaction(SIGINT, &action, nullptr);
 }
 
 void end_line_of_interrupt() {

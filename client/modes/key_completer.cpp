@@ -9,13 +9,13 @@ namespace ringhold::client {
 
 namespace {
 
-// No further SCAN is sent after this time, which a person still takes for an answer to the key.
+// No further SCAN is sent after this time, so that Tab still feels responsive.
 constexpr std::chrono::milliseconds kKeySearchTime{400};
-// For a silent server. Ctrl-C cannot end this wait, since it is a key of the editor.
+// The timeout for a silent server. Ctrl-C cannot end this wait, because the editor reads it as a key.
 constexpr std::chrono::milliseconds kKeySearchTimeout{2000};
 // One step keeps a shard busy for about a millisecond.
 constexpr std::uint32_t kKeySearchStep = 10'000;
-// With more matches than this, the search stops early: their names would only be thrown away.
+// The search stops early after this many matches, because further names would only be discarded.
 constexpr std::uint64_t kKeyMatchesMax = 20'000;
 
 }  // namespace

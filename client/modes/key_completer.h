@@ -1,7 +1,7 @@
-// Looks for the key names that Tab offers, with SCAN, for a bounded time.
+// KeyCompleter: finds key names for Tab completion by running SCAN for a limited time.
 //
-// Each Tab has a connection of its own, so that the search joins no open MULTI, and a slow server does not
-// cost the prompt its connection. A search that has run out of time goes on at the next Tab.
+// Each Tab opens its own connection, so that the search does not join an open MULTI, and a slow server does
+// not break the prompt's connection. A search that runs out of time continues at the next Tab.
 #pragma once
 
 #include <optional>
@@ -16,7 +16,8 @@ namespace ringhold::client {
 class KeyCompleter {
  public:
   EditedLine::Candidates complete(const Session& session, const BegunKey& begun);
-  // Call it for every new line: the last one may have changed the keys, the database or the server.
+  // Call this for every new line, because the previous line may have changed the keys, the database or the
+  // server.
   void forget() { search_.reset(); }
 
  private:

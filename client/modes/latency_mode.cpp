@@ -41,11 +41,12 @@ std::string as_json(const LatencyHistogram& seen, const std::string& address) {
                      ms(seen.percentile(0.99)), ms(seen.max()));
 }
 
-// One line that is drawn over itself.
+// A line that is redrawn in place.
 class Line {
  public:
   explicit Line(bool live) : live_(live) {
-    if (isatty(STDIN_FILENO) == 1 && live_) terminal_.set(Terminal::Mode::kQuiet);  // no "^C" within the line
+    // Turn off echo, so that no "^C" appears within the line.
+    if (isatty(STDIN_FILENO) == 1 && live_) terminal_.set(Terminal::Mode::kQuiet);
   }
   void draw(const LatencyHistogram& seen, bool last) {
     if (!live_ || (!last && Clock::now() - drawn_ < kRedrawLineAfter)) return;
@@ -99,7 +100,7 @@ int run_latency(const Session& session, const Repetition& repetition) {
     line.draw(seen, true);
   }
   if (json) print(as_json(seen, to.address.text()) + "\n");
-  if (csv)  // the columns of redis-cli
+  if (csv)  // These are the same columns as in redis-cli.
     print(fmt::format("{:.3f},{:.3f},{:.3f},{}\n", ms(seen.min()), ms(seen.max()), ms(seen.average()),
                       seen.count()));
   if (!json && !csv && !live) print(describe(seen) + "\n");

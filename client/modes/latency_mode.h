@@ -1,13 +1,13 @@
-// `ringhold --latency`: how long PING takes, as this client sees it.
+// `ringhold --latency` measures the round-trip time of PING.
 #pragma once
 
 #include "client/modes/session.h"
 
 namespace ringhold::client {
 
-// One PING at a time; on a terminal the figures so far stand in one line that is drawn anew, at the end in a
-// last one. With kJson the end's alone, as a document. The exit code is 1 if the connection was lost.
-// Without a count: until Ctrl-C, or 100 where the output is no terminal.
+// Sends one PING at a time. On a terminal, the statistics are shown in one line that is redrawn. With JSON
+// output, only the final statistics are printed. Without a count, it runs until Ctrl-C, or sends 100 PINGs if
+// the output is not a terminal. The exit code is 1 if the connection was lost.
 int run_latency(const Session& session, const Repetition& repetition);
 
 }  // namespace ringhold::client

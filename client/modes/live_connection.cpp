@@ -15,12 +15,13 @@ Result<void> LiveConnection::connect() {
   if (const auto agreed = agree_again(**opened); !agreed) return agreed.error();
   connection_ = std::move(*opened);
   queued_database_.reset();
-  connection_->set_timeout(std::chrono::milliseconds{0});  // a person can press Ctrl-C
+  connection_->set_timeout(std::chrono::milliseconds{0});  // The user can press Ctrl-C instead.
   return {};
 }
 
 Result<void> LiveConnection::connect_to(const ConnectionOptions& to) {
-  transaction_.abort();  // also if this fails: the next lines were meant for the other server
+  // Abort even if connecting fails, because the next lines were meant for the other server.
+  transaction_.abort();
   auto before = std::exchange(connection_, nullptr);
   const ConnectionOptions old = std::exchange(session_.connection, to);
   auto connected = connect();
@@ -32,7 +33,7 @@ Result<void> LiveConnection::connect_to(const ConnectionOptions& to) {
 }
 
 Result<void> LiveConnection::agree_again(Connection& connection) const {
-  // The server's opinion of our certificate comes with its first answer only (TLS 1.3), whatever that is.
+  // In TLS 1.3, a refusal of the client's certificate arrives only with the first reply, so send a PING.
   if (const auto pong = connection.call(std::vector<std::string>{"PING"}); !pong) return pong.error();
   if (name_.empty()) return {};
   const auto reply = connection.call(std::vector<std::string>{"CLIENT", "SETNAME", name_});
@@ -47,7 +48,8 @@ void LiveConnection::drop() {
   transaction_.abort();
 }
 
-// This is the only check of the connection: after a second one, an admitted command could go to a new one.
+// The connection is checked only here. After a second check, a command that was admitted to a transaction
+// could be sent on a new connection.
 std::optional<ReplyValue> LiveConnection::withhold(std::span<const std::string> args) {
   was_closed_ = connection_ && !connection_->check();
   if (was_closed_) drop();
@@ -131,7 +133,7 @@ void LiveConnection::note(std::span<const std::string> args, const ReplyValue& r
     options.credentials = at_start_.credentials;
     options.database = at_start_.database;
     name_.clear();
-    drop();  // the next one begins as the first did
+    drop();  // The next connection starts with the original options.
   }
 }
 

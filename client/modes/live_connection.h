@@ -1,6 +1,6 @@
-// The connection of a person at a terminal: it is made when it is needed, and when it was lost it is made
-// anew with all that was agreed on by hand (AUTH, HELLO, SELECT, CLIENT SETNAME). A transaction does not
-// outlive it.
+// LiveConnection: the connection of the interactive prompt. It connects on demand. After the connection is
+// lost, it reconnects and restores the state that the user has set with AUTH, HELLO, SELECT and CLIENT
+// SETNAME. An open transaction is not restored.
 #pragma once
 
 #include <memory>
@@ -19,30 +19,30 @@ class LiveConnection {
  public:
   explicit LiveConnection(const Session& session) : session_(session), at_start_(session.connection) {}
 
-  // Why a call has no reply.
+  // The reason why a call got no reply.
   struct Failure {
     std::string message;
-    bool sent = false;  // the command may have taken effect
+    bool sent = false;  // If true, the command may have taken effect.
   };
 
   Result<void> connect();
-  // To another server from now on; the old connection is given up only if the new one stands.
+  // Switches to another server. The old connection is kept if the new one cannot be opened.
   Result<void> connect_to(const ConnectionOptions& to);
-  // Call it before each command. If it returns a reply, show that and send nothing.
+  // Call this before each command. If it returns a reply, show that reply and do not send the command.
   std::optional<ReplyValue> withhold(std::span<const std::string> args);
-  // Connects if need be. `reply` is set if nothing is returned.
+  // Sends a command, and connects first if needed. On success, returns nullopt and sets `reply`.
   std::optional<Failure> call(std::span<const std::string> args, ReplyValue& reply);
 
-  // The same for SUBSCRIBE and its kin, with all that they bring: nothing is returned once the command is
-  // done. Messages have no such end: they are shown until Ctrl-C, or until the connection is lost.
+  // Like call(), for SUBSCRIBE and similar commands. Returns nullopt once the command is complete. If the
+  // command subscribes, messages are shown until Ctrl-C or until the connection is lost.
   std::optional<Failure> ask_about_channels(std::span<const std::string> args, const MessageSink& show);
 
   bool connected() const { return connection_ != nullptr; }
-  // Whether call() found the connection closed, and made a new one; asking resets it.
+  // Returns true if call() found the connection closed and opened a new one, and clears that flag.
   bool take_renewed() { return std::exchange(renewed_, false); }
   const Address& address() const { return session_.connection.address; }
   std::uint32_t database() const { return session_.connection.database; }
-  // The database of the next command: within MULTI, a queued SELECT counts.
+  // Returns the database of the next command, which takes a SELECT that is queued in MULTI into account.
   std::uint32_t next_database() const { return queued_database_.value_or(database()); }
   const Session& session() const { return session_; }
   TransactionGuard& transaction() { return transaction_; }
@@ -56,10 +56,10 @@ class LiveConnection {
   Session session_;
   ConnectionOptions at_start_;
   std::string name_;
-  std::optional<std::uint32_t> queued_database_;  // by a SELECT within MULTI
-  std::unique_ptr<Connection> connection_;        // null: not connected
+  std::optional<std::uint32_t> queued_database_;  // Set by a SELECT within MULTI.
+  std::unique_ptr<Connection> connection_;        // Null if not connected.
   TransactionGuard transaction_;
-  bool was_closed_ = false;  // by the server, since the last command
+  bool was_closed_ = false;  // True if the server has closed the connection since the last command.
   bool renewed_ = false;
 };
 

@@ -18,7 +18,8 @@ bool is_one_of(std::span<const std::string_view> names, std::span<const std::str
   });
 }
 
-// ["subscribe", "news", 1], and not -ERR, or +QUEUED within MULTI.
+// Returns true for an answer such as ["subscribe", "news", 1], and false for an error or for +QUEUED within
+// MULTI.
 bool confirms(const ReplyValue& answer, const std::string& command) {
   if (equals_ignore_case(command, "monitor")) return answer.text == "OK";
   return !answer.elements.empty() && equals_ignore_case(answer.elements[0].text, command);
@@ -38,14 +39,15 @@ Result<bool> ask_about_channels(Connection& connection, std::span<const std::str
                                 const MessageSink& show) {
   if (const auto sent = connection.send(args); !sent) return sent.error();
   const bool listens = is_one_of(kSubscribing, args);
-  // Without a channel, UNSUBSCRIBE has one answer if there is nothing to end. Those to SUBSCRIBE may have
-  // messages between them: the first one is enough.
+  // UNSUBSCRIBE without a channel has one answer if there are no subscriptions. For SUBSCRIBE, only the first
+  // answer is awaited, because messages may arrive between the answers.
   std::size_t missing = listens ? 1 : std::max<std::size_t>(args.size() - 1, 1);
   while (missing > 0) {
     const auto answer = connection.receive_any();
     if (!answer) return answer.error();
     const bool confirmed = confirms(*answer, args[0]);
-    if (!confirmed && answer->kind == ReplyValue::Kind::kPush) continue;  // of CLIENT TRACKING
+    // Skip invalidations from CLIENT TRACKING.
+    if (!confirmed && answer->kind == ReplyValue::Kind::kPush) continue;
     const bool wanted = show(*answer);
     if (!confirmed) return false;
     if (!wanted) return listens;
@@ -55,7 +57,7 @@ Result<bool> ask_about_channels(Connection& connection, std::span<const std::str
 }
 
 Result<void> listen(Connection& connection, const MessageSink& show) {
-  connection.set_timeout(std::chrono::milliseconds{0});  // silence is no failure
+  connection.set_timeout(std::chrono::milliseconds{0});  // A long silence is normal here.
   while (true) {
     const auto message = connection.receive_any();
     if (!message) return message.error();

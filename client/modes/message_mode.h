@@ -1,9 +1,9 @@
-// SUBSCRIBE, UNSUBSCRIBE and their kin: commands with one answer for each channel, and the messages that come
-// after them until somebody presses Ctrl-C.
+// Handles SUBSCRIBE, UNSUBSCRIBE and similar commands, which have one answer for each channel, and the
+// messages that follow them until Ctrl-C.
 //
-// Neither are replies that Connection::call() could wait for: in RESP3 they are pushes, in RESP2 they would
-// pass for the replies to later commands. At a terminal and in batch mode alike, a client that has subscribed
-// only listens from then on; the end of the connection is the end of its subscriptions.
+// Connection::call() cannot wait for these answers and messages. In RESP3 they are pushes, and in RESP2 they
+// would be mistaken for replies to later commands. Both at the prompt and in batch mode, a client that has
+// subscribed only listens from then on. Its subscriptions end when the connection closes.
 #pragma once
 
 #include <functional>
@@ -15,19 +15,19 @@
 namespace ringhold::client {
 
 bool is_about_channels(std::span<const std::string> args);
-// Whether the server says by `answer` that messages may come from now on.
+// Returns true if `answer` confirms a subscription, so that messages may follow.
 bool confirms_subscription(std::span<const std::string> args, const ReplyValue& answer);
 
-// Takes each answer and each message; false: no more is wanted.
+// Receives each answer and each message. It returns false to stop.
 using MessageSink = std::function<bool(const ReplyValue&)>;
 
-// Sends one such command and shows what the server says to it. True: messages may come from now on, and
-// listen() is all that the connection is good for. Precondition: nothing was subscribed to before.
+// Sends a command for which is_about_channels() is true, and shows the server's answers. Returns true if
+// messages may follow; the connection can then only be used for listen(). Precondition: the connection has no
+// subscriptions yet.
 Result<bool> ask_about_channels(Connection& connection, std::span<const std::string> args,
                                 const MessageSink& show);
 
-// Shows what comes until `show` wants no more; otherwise it ends with an error only: the connection was lost,
-// or interrupted.
+// Shows messages until `show` returns false. Fails if the connection is lost or the wait is interrupted.
 Result<void> listen(Connection& connection, const MessageSink& show);
 
 }  // namespace ringhold::client

@@ -11,7 +11,7 @@ namespace ringhold::client {
 
 namespace {
 
-// What the client is about to do, as far as that decides which options it reads.
+// The properties of the chosen mode that decide which options the client reads.
 struct ClientMode {
   explicit ClientMode(const ClientOptions& options)
       : looks_at_keys(options.scan || options.bigkeys || options.memkeys || options.hotkeys),
@@ -24,8 +24,8 @@ struct ClientMode {
 
   bool looks_at_keys;
   bool measures;
-  bool sends_commands;  // the user's own, from the command line or from standard input
-  bool has_command;     // on the command line
+  bool sends_commands;  // True if it sends the user's commands, from the command line or standard input.
+  bool has_command;     // True if a command is on the command line.
   bool subscribes;
   bool prints_replies;
 };
@@ -71,9 +71,9 @@ std::vector<OptionUse> option_uses(const ClientOptions& options) {
                                !has_verb(options, SubcommandKind::kCluster, "plan");
   std::vector<OptionUse> uses = {
       {"addr url host port cert key ca sni user pass resp timeout"},
-      // The manual says that these two are accepted only for the sake of redis-cli's command lines.
+      // The manual says that these two are accepted only for compatibility with redis-cli.
       {"tls no-auth-warning"},
-      // These choose the mode, or are refused in the wrong one before this table is read.
+      // These options choose the mode, or are refused in the wrong mode before this table is read.
       {"latency scan bigkeys memkeys memkeys-samples hotkeys eval stat pipe"},
       {"watch apply check type duration top pipe-timeout stdin-tag"},
       {"password-file", !options.password, "because -a or -u gives a password"},

@@ -8,7 +8,8 @@
 
 namespace ringhold::client {
 
-// The table for CommandLine::check_use(). `options` must have its subcommand and its command.
+// Returns the table for CommandLine::check_use(). The subcommand and command in `options` must already be
+// set.
 std::vector<OptionUse> option_uses(const ClientOptions& options);
 
 }  // namespace ringhold::client

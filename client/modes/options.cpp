@@ -90,14 +90,14 @@ Result<TunnelOptions> tunnel_options(const CommandWords& words) {
                        .program = words.program.value_or(std::vector<std::string>())};
 }
 
-// Options that are made into something else when all have been read.
+// Options that are kept as text, and converted after all options have been read.
 struct Texts {
-  std::string watch;  // durations that have no default to show
+  std::string watch;  // These durations are text so that --help shows no default for them.
   std::string interval;
   std::string duration;
   std::string samples;
   std::string url;
-  std::string host;  // parts of the address
+  std::string host;  // The two parts of the address.
   std::string port;
   std::string password;
   bool tls = true;
@@ -195,12 +195,13 @@ bool has_default_certificate(const ClientOptions& options, const Settings& setti
   return options.cert_file == settings.cert_file() && options.key_file == settings.key_file();
 }
 
-// Who has a password may do without a certificate: then the default one need not exist, or be readable.
+// A client with a password does not need a certificate, so the default certificate is dropped if it is
+// missing or unusable.
 void drop_missing_certificate(ClientOptions& options, const Settings& settings) {
   if (!has_default_certificate(options, settings)) return;
   const bool missing =
       access(settings.cert_file().c_str(), F_OK) != 0 && access(settings.key_file().c_str(), F_OK) != 0;
-  // The local cluster's certificate would only be refused by a cluster with another CA.
+  // A cluster with another CA would refuse the local cluster's certificate.
   std::error_code unreadable;
   const bool is_foreign = settings.local_certs && !options.names_certificate &&
                           !std::filesystem::equivalent(options.ca_file, settings.ca_file(), unreadable);
@@ -209,13 +210,13 @@ void drop_missing_certificate(ClientOptions& options, const Settings& settings) 
   options.key_file.clear();
 }
 
-// Decides which certificate is shown, if the command line names none. An error if that one cannot be used.
+// Chooses the certificate if the command line names none. Fails if the chosen certificate cannot be used.
 Result<void> choose_certificate(ClientOptions& options, const Settings& settings, const CommandWords& words) {
   const std::string& folder = settings.named_certs.empty() ? settings.certs : settings.named_certs;
   options.names_certificate = find_last_option(words.options, {"--cert", "--key"}) ||
                               options.cert_file != folder + "/client.crt" ||
                               options.key_file != folder + "/client.key";
-  // After the loss of all machines there may be an archive, and no certificates yet.
+  // After all machines were lost, there may be an archive but no certificates yet.
   if (words.is(SubcommandKind::kTransfer) && reads_only_archive(words.command)) return {};
   const bool needs_admin = words.subcommand != nullptr && words.subcommand->needs_admin;
   if (options.wants_password()) {
@@ -233,7 +234,8 @@ Result<void> choose_certificate(ClientOptions& options, const Settings& settings
   return {};
 }
 
-// Each part of the URL counts like its option at the place of -u. `all` are the options in their order.
+// Each part of the URL acts like the corresponding option given at the position of -u. `all` holds all
+// options in order.
 Result<void> take_url(const std::vector<std::string>& all, const CommandWords& words, Texts& texts,
                       ClientOptions& options) {
   if (texts.url.empty()) return {};
@@ -261,7 +263,7 @@ Result<void> take_url(const std::vector<std::string>& all, const CommandWords& w
   return {};
 }
 
-// -h and -p, each of which may be given alone.
+// Applies -h and -p, either of which may be given alone.
 Result<void> take_address(const Texts& texts, Address& address) {
   if (texts.host.empty() && texts.port.empty()) return {};
   const std::string host = texts.host.empty() ? address.host : texts.host;
@@ -303,7 +305,8 @@ Result<void> take_texts(const Texts& texts, ClientOptions& options) {
   return {};
 }
 
-// `given`, behind what the surroundings say: the last one counts.
+// Returns the options from the environment and the configuration file, followed by `given`. The last
+// occurrence of an option wins.
 std::vector<std::string> with_settings(const std::vector<std::string>& given, const Settings& settings) {
   std::vector<std::string> all = settings.arguments;
   if (!settings.config_file.empty() && !find_last_option(given, {"--config"}))
@@ -316,7 +319,8 @@ std::vector<std::string> with_settings(const std::vector<std::string>& given, co
   return all;
 }
 
-// `ringhold --complete LINE`, for the completion of shells: the words that may stand at the end of LINE.
+// Implements `ringhold --complete LINE` for shell completion. It prints the candidates for the last word of
+// LINE.
 int print_completion(std::string_view line) {
   const bool first = line.find(' ') == std::string_view::npos;
   for (const std::string& word : complete_command(line).words) {
@@ -324,13 +328,13 @@ int print_completion(std::string_view line) {
     const bool known = std::any_of(rows.begin(), rows.end(), [&word](const CommandRow& row) {
       return equals_ignore_case(row.name, word);
     });
-    // The prompt has words of its own.
+    // Leave out the words that only the prompt understands.
     if (!first || known || subcommand_named(word) != nullptr) fmt::print("{}\n", word);
   }
   return 0;
 }
 
-// The options that say what to do, in place of a command.
+// Returns the given options that select a mode instead of a command.
 std::vector<std::string> modes_of(const ClientOptions& options) {
   std::vector<std::string> modes;
   if (options.latency) modes.emplace_back("--latency");
@@ -344,7 +348,7 @@ std::vector<std::string> modes_of(const ClientOptions& options) {
   return modes;
 }
 
-// What is of no use together; empty if there is nothing.
+// Returns an error message for options that cannot be combined, or an empty string.
 std::string describe_misuse(const ClientOptions& options, const CommandWords& words) {
   if (words.is(SubcommandKind::kTransfer)) {
     if (words.misplaced.empty()) return "";
@@ -399,7 +403,8 @@ std::string describe_misuse(const ClientOptions& options, const CommandWords& wo
   return "";
 }
 
-// Warns of what the environment or the file of options asks for in vain. `given` is the command line.
+// Warns about settings in the environment or the configuration file that have no effect. `given` is the
+// command line.
 void warn_of_ignored_settings(const ClientOptions& options, const Texts& texts,
                               const std::vector<std::string>& given) {
   const auto warn_if_empty = [&given](const char* variable, std::initializer_list<std::string_view> rivals) {

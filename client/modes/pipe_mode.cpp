@@ -18,7 +18,8 @@ namespace ringhold::client {
 
 namespace {
 
-// Goes on to the next line that is not blank, as far as there is any by now.
+// Consumes lines up to the next non-blank line, without waiting for input. Returns true if there is such a
+// line.
 bool skip_blank_lines(LineReader& lines) {
   for (bool more = true;;) {
     std::string_view line;
@@ -31,14 +32,15 @@ bool skip_blank_lines(LineReader& lines) {
   }
 }
 
-// The commands before a fault of the input are run, and their replies shown.
+// Finishes the commands that came before an error in the input and shows their replies, then returns the
+// error.
 Error stop_at(Error fault, PipedCommands& commands) {
   const auto drained = commands.drain();
   if (!drained) return drained.error();
   return fault;
 }
 
-// False: it was the last line to be run.
+// Returns false if no further line should be run.
 Result<bool> run_line(std::string_view line, const LineReader& lines, bool is_terminal,
                       PipedCommands& commands) {
   const std::uint64_t number = lines.lines();
@@ -64,7 +66,7 @@ Result<bool> run_line(std::string_view line, const LineReader& lines, bool is_te
   return !commands.listens();
 }
 
-// `run_arrived` runs the whole commands that `reader` has, and returns false after the last one.
+// `run_arrived` runs the complete commands that `reader` has buffered, and returns false to end the run.
 template <typename Reader, typename Run>
 Result<void> run_input(int input, Reader& reader, PipedCommands& commands, const Run& run_arrived) {
   for (bool more = true; more;) {
@@ -91,7 +93,7 @@ Result<void> run_lines(int input, PipedCommands& commands) {
     }
     return true;
   });
-  // The shell would run the rest of a paste.
+  // Otherwise the shell would run the rest of a paste.
   if ((!done || commands.has_stopped()) && is_terminal) Terminal::drop_burst();
   if (!done || !commands.listens()) return done;
   if (const std::uint64_t last = lines.lines(); skip_blank_lines(lines))
@@ -106,7 +108,7 @@ Result<bool> run_requests(ProtocolReader& reader, PipedCommands& commands) {
     if (!found) return stop_at(found.error(), commands);
     if (!*found) return true;
     if (is_quit(args)) return false;
-    // No reply is printed anyway, and without replies errors would go unnoticed.
+    // Skip CLIENT REPLY. No reply is printed anyway, and without replies errors would go unnoticed.
     if (args.size() == 3 && equals_ignore_case(args[0], "client") && equals_ignore_case(args[1], "reply"))
       continue;
     const auto taken = is_about_channels(args)
@@ -121,7 +123,7 @@ std::string counted(std::uint64_t number, std::string_view what) {
   return fmt::format("{} {}{}", count_text(static_cast<double>(number)), what, number == 1 ? "" : "s");
 }
 
-// For people who watched, and for everybody whose commands have failed.
+// Prints a summary if progress was shown, or if any command has failed.
 void sum_up(const ProgressFigures& figures, const Progress& progress) {
   const double seconds = std::max(progress.elapsed().count(), 1e-3);
   if (figures.errors > kErrorsReportedMax) {
@@ -163,7 +165,7 @@ int run_protocol(const Session& session, int input, std::chrono::seconds timeout
   ProtocolReader reader(input);
   auto done = run_input(input, reader, commands, [&] { return run_requests(reader, commands); });
   const int code = conclude(done, commands, progress);
-  // Scripts look for this line of redis-cli.
+  // Scripts look for this line, which redis-cli prints.
   const ProgressFigures& figures = commands.figures();
   return print(fmt::format("errors: {}, replies: {}\n", figures.errors + (done ? 0 : 1), figures.commands))
              ? code

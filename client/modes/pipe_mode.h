@@ -1,9 +1,9 @@
-// Many commands from the file descriptor `input`. They are sent ahead of their replies as long as input is
-// there, so a slow writer gets each reply at once and a fast one full speed.
+// Runs many commands from the file descriptor `input`. Commands are pipelined while input is available. If
+// the input arrives slowly, each reply is printed as soon as it comes.
 //
-// Both modes end at the input's end, at `quit`, and where it is not certain how far a command reaches. Errors
-// go to stderr with their place, and make the exit code 1. With --stop-at-error, the first error ends the
-// run.
+// Both modes stop at the end of the input, at `quit`, and wherever it is unclear where a command ends. Errors
+// are printed to stderr with their position, and make the exit code 1. With --stop-at-error, the first error
+// ends the run.
 #pragma once
 
 #include <chrono>
@@ -12,10 +12,10 @@
 
 namespace ringhold::client {
 
-// One command per line, quoted as in redis-cli.
+// Reads one command from each line, quoted as in redis-cli.
 int run_piped(const Session& session, int input);
 
-// --pipe: commands in Redis's protocol. `timeout` is for a silent server; 0: none.
+// Implements --pipe, which reads commands in RESP. `timeout` applies to a silent server, and 0 disables it.
 int run_protocol(const Session& session, int input, std::chrono::seconds timeout);
 
 }  // namespace ringhold::client

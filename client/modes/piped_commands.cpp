@@ -16,10 +16,10 @@ namespace ringhold::client {
 
 namespace {
 
-// Commands are sent ahead of their replies up to these bounds; the servers' own are of this order.
+// Commands are pipelined up to these limits, which match the servers' own limits.
 const std::size_t kAheadCommandsMax = limits::kInFlightCommandsMax;
 constexpr std::size_t kAheadBytesMax = limits::kInFlightBytesMax;
-// What is sent in one go.
+// Commands are flushed in batches of about this size.
 constexpr std::size_t kSendBytes = 32 * limits::kKiB;
 // Replies are printed in pieces of about this size.
 constexpr std::size_t kPrintBytes = 64 * limits::kKiB;
@@ -33,7 +33,8 @@ bool may_change_rights(std::string_view name) {
 
 Result<void> PipedCommands::add(const std::vector<std::string>& args, std::uint64_t number) {
   last_number_ = number;
-  // Otherwise the user could not be told that a transaction on a lost connection has done nothing.
+  // Check the connection first. Otherwise the user could not be told that a transaction on a lost connection
+  // has done nothing.
   if (transaction_.is_open() && sent_.empty() && !connection_.check())
     return Error{
         fmt::format("the connection was lost; {} {} was not sent, nor what follows", unit(), number)};
@@ -50,8 +51,9 @@ Result<void> PipedCommands::add(const std::vector<std::string>& args, std::uint6
   return send(args, number);
 }
 
-// After a refused MULTI, the server would run the next commands one by one, so they wait for its reply. That
-// is done once for a run of transactions: otherwise each would cost a round trip, and a commit of its own.
+// After a refused MULTI, the server would run the next commands individually, so they wait for the reply to
+// MULTI. In a series of transactions only the first waits. Otherwise each transaction would cost a round trip
+// and its own commit.
 Result<void> PipedCommands::open_transaction(const std::vector<std::string>& args, std::uint64_t number) {
   if (auto sent = send(args, number); !sent) return sent;
   if (accepts_multi_ && args.size() == 1 && equals_ignore_case(args[0], "multi")) return {};
@@ -62,7 +64,7 @@ Result<void> PipedCommands::open_transaction(const std::vector<std::string>& arg
 }
 
 Result<void> PipedCommands::send(const std::vector<std::string>& args, std::uint64_t number) {
-  constexpr std::size_t kArgumentOverhead = 16;  // "$12\r\n...\r\n"
+  constexpr std::size_t kArgumentOverhead = 16;  // For "$12\r\n" and the final "\r\n".
   connection_.queue(args);
   std::size_t bytes = 0;
   for (const std::string& arg : args) bytes += arg.size() + kArgumentOverhead;
@@ -80,7 +82,7 @@ Result<void> PipedCommands::send(const std::vector<std::string>& args, std::uint
 }
 
 Result<void> PipedCommands::drain() {
-  accepts_multi_ = false;  // the input may pause now, for any time
+  accepts_multi_ = false;  // The input may now pause, and the user's rights may change meanwhile.
   if (auto received = receive_until(0, 0); !received) return received;
   return print_pending();
 }
@@ -94,7 +96,8 @@ Result<void> PipedCommands::refuse(std::string_view line, const std::string& why
   return {};
 }
 
-// These have one answer for each channel, so they cannot be counted like other replies.
+// SUBSCRIBE and similar commands have one answer for each channel, so they cannot be counted like other
+// replies.
 Result<void> PipedCommands::ask_about_channels(const std::vector<std::string>& args, std::uint64_t number) {
   if (auto drained = drain(); !drained) return drained;
   progress_.hide();
@@ -176,7 +179,7 @@ void PipedCommands::show(const ReplyValue& reply, const Sent& command) {
   report_error(reply.text, command.number);
 }
 
-// After what is printed already, for those who see both on one terminal.
+// Prints the pending replies first, so that replies and errors appear in order on a terminal.
 void PipedCommands::report_error(const std::string& why, std::uint64_t number) {
   constexpr std::size_t kErrorBytesMax = 300;
   if (figures_.errors++ >= kErrorsReportedMax) return;

@@ -1,8 +1,8 @@
-// PipedCommands: sends commands ahead of their replies, and prints the replies in order.
+// PipedCommands: pipelines commands, and prints their replies in order.
 //
-// With --stop-at-error it sends nothing ahead: each command waits for the reply to the one before it.
+// With --stop-at-error there is no pipelining: each command waits for the previous reply.
 //
-// An error of any function means that the connection or the output is of no more use.
+// If any function returns an error, the connection or the output can no longer be used.
 #pragma once
 
 #include <deque>
@@ -18,8 +18,8 @@ namespace ringhold::client {
 class PipedCommands {
  public:
   enum class Input {
-    kLines,     // numbered by line; replies are printed
-    kProtocol,  // numbered by command; replies are only counted
+    kLines,     // Commands are numbered by line, and replies are printed.
+    kProtocol,  // Commands are numbered in sequence, and replies are only counted.
   };
   PipedCommands(Connection& connection, const Session& session, Progress& progress, Input input)
       : connection_(connection),
@@ -29,21 +29,21 @@ class PipedCommands {
         stops_at_error_(session.stops_at_error) {}
 
   Result<void> add(const std::vector<std::string>& args, std::uint64_t number);
-  // A line that is not sent: `why` stands in place of its reply.
+  // Records a line that is not sent, and reports `why` in place of its reply.
   Result<void> refuse(std::string_view line, const std::string& why, std::uint64_t number);
-  // Sends what was added and prints all replies.
+  // Sends all added commands, and prints all replies.
   Result<void> drain();
 
-  // With --stop-at-error, whether a command has failed. The caller must then add no more.
+  // With --stop-at-error, returns true if a command has failed. The caller must then add no more commands.
   bool has_stopped() const { return stops_at_error_ && figures_.errors > 0; }
 
-  // After a subscription, listen() is all that is left to do. It lasts until Ctrl-C.
+  // After a subscription, listens() is true, and the caller may only call listen(), which runs until Ctrl-C.
   bool listens() const { return listens_; }
   Result<void> listen();
 
   // Counts a failure that has no reply.
   void count_error(const std::string& why, std::uint64_t number);
-  // Call it last: a transaction without its EXEC is an error.
+  // Call this last. It reports a transaction without an EXEC as an error.
   void finish();
   void record_bytes(std::uint64_t bytes);
   const ProgressFigures& figures() const { return figures_; }
@@ -52,7 +52,8 @@ class PipedCommands {
   struct Sent {
     std::uint64_t number;
     std::size_t bytes;
-    std::vector<std::string> args;  // only of commands whose replies are printed or judged by their name
+    // Kept only if the reply is printed, or if its meaning depends on the command.
+    std::vector<std::string> args;
   };
 
   Result<void> send(const std::vector<std::string>& args, std::uint64_t number);
@@ -72,8 +73,8 @@ class PipedCommands {
   bool stops_at_error_;
   TransactionGuard transaction_;
   std::uint64_t last_number_ = 0;
-  bool accepts_multi_ = false;  // the server has just done so, for this user
-  bool was_error_ = false;      // the last reply
+  bool accepts_multi_ = false;  // True if the server has recently accepted MULTI from this user.
+  bool was_error_ = false;      // True if the last reply was an error.
   bool listens_ = false;
   std::deque<Sent> sent_;
   std::size_t unsent_bytes_ = 0;
@@ -82,7 +83,8 @@ class PipedCommands {
   ProgressFigures figures_;
 };
 
-// Errors that are reported one by one; of a file that is wrong everywhere, more would help nobody.
+// The number of errors that are reported individually. More would not help with a file that is wrong
+// throughout.
 inline constexpr std::uint64_t kErrorsReportedMax = 20;
 
 }  // namespace ringhold::client

@@ -17,7 +17,8 @@ namespace ringhold::client {
 
 namespace {
 
-// The server's CLUSTER PLAN, BALANCE and APPLY take a file's content where the subcommand takes its name.
+// Returns true for the server's CLUSTER PLAN, BALANCE or APPLY. These take a file's content, whereas the
+// subcommands take its name.
 bool has_inline_topology(const std::vector<std::string>& words) {
   return words.size() == 3 &&
          (equals_ignore_case(words[1], "plan") || equals_ignore_case(words[1], "apply") ||
@@ -25,7 +26,7 @@ bool has_inline_topology(const std::vector<std::string>& words) {
          (words[2] == "-" || words[2].find_first_of("{[") != std::string::npos);
 }
 
-// No file of options is read again: it could undo `connect` or AUTH.
+// The child reads no configuration file, because that could undo the effect of `connect` or AUTH.
 std::vector<std::string> child_words(const TypedSubcommand& typed, const Session& session,
                                      const ClientOptions& options) {
   std::vector<std::string> words = {
@@ -52,7 +53,7 @@ std::vector<std::string> child_words(const TypedSubcommand& typed, const Session
   return words;
 }
 
-// The password travels here, since everybody on the machine can read a command line.
+// The password is passed in the environment, because every user of the machine can read a command line.
 std::vector<std::string> child_environment(const Session& session) {
   const std::string password = fmt::format("{}=", kPasswordVariable);
   std::vector<std::string> variables;
@@ -76,7 +77,8 @@ std::vector<char*> as_c_list(std::vector<std::string>& strings) {
 
 std::optional<TypedSubcommand> find_typed_subcommand(std::vector<std::string> words) {
   if (words.size() > 1 && words[0] == "ringhold") words.erase(words.begin());
-  if (find_row(words[0]) == nullptr) words[0] = to_lower(words[0]);  // RESTORE stays Redis's
+  // Upper-case RESTORE remains the Redis command.
+  if (find_row(words[0]) == nullptr) words[0] = to_lower(words[0]);
   const Subcommand* found = find_subcommand(words);
   if (found == nullptr || (found->kind == SubcommandKind::kCluster && has_inline_topology(words)))
     return std::nullopt;
@@ -93,7 +95,7 @@ Result<bool> run_as_child(const TypedSubcommand& typed, const Session& session,
                                 as_c_list(variables).data());
   if (error != 0)
     return Error{fmt::format("cannot start {}: {}", typed.subcommand->name, std::strerror(error))};
-  // Ctrl-C reaches the child, too, which decides when to end.
+  // Ctrl-C also reaches the child, which decides when to exit.
   int status = 0;
   while (waitpid(child, &status, 0) < 0 && errno == EINTR) continue;
   if (WIFSIGNALED(status)) end_line_of_interrupt();

@@ -10,7 +10,7 @@ int run_scan(const Session& session, KeyScan::Options options, std::chrono::mill
   const auto connection = Connection::open(session.tls, session.connection);
   if (!connection) return report(connection.error());
   OutputStyle output = session.output;
-  if (output.format == OutputFormat::kCsv) output.format = OutputFormat::kRaw;  // as in redis-cli
+  if (output.format == OutputFormat::kCsv) output.format = OutputFormat::kRaw;  // redis-cli does the same.
   KeyScan scan(std::move(options));
   while (true) {
     auto reply = (*connection)->call(scan.command());

@@ -1,4 +1,4 @@
-// `ringhold --scan`: the names of all keys.
+// `ringhold --scan` prints the names of all keys.
 #pragma once
 
 #include <chrono>
@@ -8,8 +8,8 @@
 
 namespace ringhold::client {
 
-// One key a line, as its bytes, quoted at a terminal, or as JSON; with a pause between two SCANs. The exit
-// code is 1 if not all were seen.
+// Prints one key on each line: raw, quoted on a terminal, or as JSON. It pauses between SCANs. The exit code
+// is 1 if not all keys were seen.
 int run_scan(const Session& session, KeyScan::Options options, std::chrono::milliseconds pause);
 
 }  // namespace ringhold::client

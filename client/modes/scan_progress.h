@@ -1,4 +1,4 @@
-// How far a look at all keys has come.
+// Shows the progress of a scan over all keys.
 #pragma once
 
 #include <fmt/format.h>
@@ -16,14 +16,14 @@
 
 namespace ringhold::client {
 
-// The total for a ScanProgress; 0 if the server does not tell.
+// Returns the total for a ScanProgress, or 0 if the server does not report it.
 inline Result<std::uint64_t> count_keys(Connection& connection) {
   const auto total = connection.call(std::vector<std::string>{"DBSIZE"});
   if (!total) return total.error();
   return static_cast<std::uint64_t>(std::max<std::int64_t>(total->integer, 0));
 }
 
-// One line on stderr, if that is a terminal, that is drawn over itself.
+// A progress line on stderr that is redrawn in place. It is shown only if stderr is a terminal.
 class ScanProgress {
  public:
   explicit ScanProgress(std::uint64_t total) : total_(total) {}

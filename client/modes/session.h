@@ -1,4 +1,4 @@
-// What all ways of running the client share: where to connect, and how to show what comes back.
+// The settings that all modes of the client share: where to connect, and how to show replies.
 #pragma once
 
 #include <string>
@@ -10,9 +10,9 @@
 
 namespace ringhold::client {
 
-// Exit codes, as all of Ringhold's programs have them.
+// All Ringhold programs use these exit codes.
 inline constexpr int kExitOk = 0;
-inline constexpr int kExitFailed = 1;  // an error reply, a lost connection
+inline constexpr int kExitFailed = 1;  // An error reply or a lost connection.
 inline constexpr int kExitUsage = 2;
 
 struct Session {
@@ -21,10 +21,10 @@ struct Session {
   OutputStyle output;
   bool colours_on_stderr = false;
   bool stops_at_error = false;  // -e
-  std::string certs_folder;     // that of the CA's certificate, for advice
+  std::string certs_folder;     // The folder of the CA certificate, which access_advice() mentions.
 };
 
-// How often a mode asks, and the pause between two times. 0: the mode's default.
+// How many times a mode repeats, and the pause between repetitions. 0 selects the mode's default.
 struct Repetition {
   std::uint32_t count = 0;
   std::chrono::milliseconds interval{0};
@@ -34,13 +34,13 @@ struct Repetition {
   }
 };
 
-// One line on stderr: "ringhold: <why>". Returns kExitFailed.
+// Prints "ringhold: <why>" to stderr, and returns kExitFailed.
 int report(const Error& why);
 
-// Which options to type if `error` says that the connection lacks a certificate, a login or the role admin.
-// Otherwise it is empty.
+// If `error` says that the connection lacks a certificate, a login or the role admin, returns advice on which
+// options to use. Otherwise returns an empty string.
 std::string access_advice(const Session& session, std::string_view error);
-// Like report(), and the line ends with that advice.
+// Like report(), but appends the result of access_advice().
 int report(const Session& session, const Error& why);
 
 }  // namespace ringhold::client

@@ -16,7 +16,6 @@ namespace ringhold::client {
 
 namespace {
 
-// Empty counts as not set, as it does for $XDG_CONFIG_HOME.
 bool exists(const std::string& path) {
   return access(path.c_str(), F_OK) == 0;
 }
@@ -28,9 +27,9 @@ std::string own_config_file() {
   return home.empty() ? "" : home + "/.config/ringhold.toml";
 }
 
-// Where cluster/up has made certificates for the program at ROOT/bin, ROOT/build/bin or
-// ROOT/build/PRESET/bin; empty if it has not. A third user's folder does not count, since anybody can create
-// one in /tmp.
+// Returns the folder in which cluster/up has created certificates for a program in ROOT/bin, ROOT/build/bin
+// or ROOT/build/PRESET/bin, or an empty string. The folder must belong to the current user or to the
+// program's owner, because anybody can create one in /tmp.
 std::string local_certs_of(const std::string& program) {
   constexpr int kLevels = 3;
   struct stat own {};
@@ -50,7 +49,7 @@ std::string local_certs_of(const std::string& program) {
 
 void read_environment(Settings& settings) {
   if (const std::string address = environment("RINGHOLD_ADDR"); !address.empty()) {
-    if (is_server_url(address)) {  // the error below would quote its password
+    if (is_server_url(address)) {  // The error below would print a URL's password.
       settings.wrong = "RINGHOLD_ADDR is HOST:PORT; a URL goes after -u";
     } else if (const auto parsed = parse_address(address); !parsed) {
       settings.wrong = "RINGHOLD_ADDR: " + parsed.error().message;
@@ -77,7 +76,7 @@ std::string this_program() {
 
 std::string installed_folder(const std::string& program) {
   const std::filesystem::path prefix = std::filesystem::path(program).parent_path().parent_path();
-  // What belongs to /usr has its settings in /etc.
+  // A program in /usr has its settings in /etc.
   return ((prefix.filename() == "usr" ? prefix.parent_path() : prefix) / "etc" / "ringhold").string();
 }
 
@@ -92,7 +91,7 @@ Settings find_settings() {
     settings.certs = local;
     settings.local_certs = true;
   }
-  // Who stands in the installed folder means that one, too.
+  // If the working directory is the installed folder, its certs/ counts as installed too.
   std::error_code other;
   const bool within = std::filesystem::equivalent(settings.certs, installed + "/certs", other);
   if (within || (!exists(settings.ca_file()) && exists(installed))) {

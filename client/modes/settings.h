@@ -1,4 +1,4 @@
-// Where the client finds what its command line does not say.
+// Finds the client's settings that the command line does not give.
 //
 //   command line ─▶ environment ─▶ file of options ─▶ defaults; the first that has an option decides
 //
@@ -6,8 +6,8 @@
 //   file          ~/.config/ringhold.toml ($XDG_CONFIG_HOME), else ETC/client.toml
 //   certificates  certs/ in the working directory, else in the checkout or tarball of the client, else in ETC
 //
-// ETC is the folder of an installed client: /etc/ringhold for /usr/bin/ringhold, DIR/etc/ringhold for
-// DIR/bin/ringhold. A client that runs where it was built has none.
+// ETC is the configuration folder of an installed client: /etc/ringhold for /usr/bin/ringhold, and
+// DIR/etc/ringhold for DIR/bin/ringhold. A client that runs from its build tree has none.
 #pragma once
 
 #include <optional>
@@ -19,33 +19,34 @@
 namespace ringhold::client {
 
 struct Settings {
-  std::string config_file;  // empty: there is none
+  std::string config_file;  // Empty if there is no configuration file.
   std::string certs = "certs";
-  bool installed_certs = false;  // `certs` is the one of ETC
-  bool local_certs = false;      // `certs` is the one of the client's checkout or tarball
-  std::string named_certs;       // RINGHOLD_CERTS
+  bool installed_certs = false;  // True if `certs` is in ETC.
+  bool local_certs = false;      // True if `certs` is in the client's checkout or tarball.
+  std::string named_certs;       // The value of RINGHOLD_CERTS.
   std::optional<std::string> password;
-  std::vector<std::string> arguments;  // what the environment says, as options
-  std::string wrong;                   // which variable cannot be used, and why; empty: all can
+  std::vector<std::string> arguments;  // The environment's settings, as command-line options.
+  std::string wrong;                   // An error message for an invalid variable, or empty.
 
   std::string ca_file() const { return certs + "/ca.crt"; }
   std::string cert_file() const { return certs + "/client.crt"; }
   std::string key_file() const { return certs + "/client.key"; }
 };
 
-// The path of the running program.
+// Returns the path of the running program.
 std::string this_program();
 
-// ETC, for the program at this path; it need not exist.
+// Returns ETC for the program at this path. The folder need not exist.
 std::string installed_folder(const std::string& program);
 
 Settings find_settings();
 
-// Why the installed certificates cannot be used by this user, and what to do; empty if they can.
+// If this user cannot use the installed certificates, returns the reason and what to do. Otherwise returns an
+// empty string.
 std::string describe_unusable(const Settings& settings);
 
-// For what needs the role admin: replaces the default certificate and key by admin.crt and admin.key of the
-// same folder, if they are there. An error if this user may not read them.
+// For operations that need the role admin, replaces the default certificate and key with admin.crt and
+// admin.key from the same folder, if those exist. Fails if this user cannot read them.
 Result<void> prefer_admin_certificate(const Settings& settings, std::string& cert_file,
                                       std::string& key_file);
 

@@ -25,8 +25,8 @@ int report_system_error(const std::string& what, int error) {
   return report(Error{fmt::format("{}: {}", what, std::strerror(error))});
 }
 
-// Returns only in a grandchild of the program. A service manager signals all processes of a service, and the
-// program still needs the sidecar while it shuts down.
+// Forks again, and returns only in the grandchild. That process ignores stop signals, because a service
+// manager signals all processes of a service, and the program still needs the sidecar while it shuts down.
 void detach_sidecar() {
   ::setsid();
   for (const int number : {SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2}) std::signal(number, SIG_IGN);
@@ -37,7 +37,7 @@ void detach_sidecar() {
   if (sidecar != 0) std::_Exit(sidecar < 0 ? errno : 0);
 }
 
-// The errno of the child's fork, or 0.
+// Returns the errno of the child's fork(), or 0 on success.
 int wait_until_detached(pid_t child) {
   int status = 0;
   while (::waitpid(child, &status, 0) < 0 && errno == EINTR) continue;

@@ -2,7 +2,7 @@
 //
 // The program keeps the process ID, so signals, job control, the terminal and the exit status need no
 // forwarding. The sidecar is not the program's child, so a program that waits for all its children does not
-// hang. In a container, container_parent.h keeps both promises.
+// hang. Containers need extra care; see container_parent.h.
 #pragma once
 
 #include <functional>
@@ -11,9 +11,10 @@
 
 namespace ringhold::client {
 
-// The sidecar calls `serve` with a descriptor that becomes readable when the program has exited, and then
-// returns 0. The original process returns only after it has reported a failure: as in a shell, with 127 if
-// the program was not found, and 126 if it cannot be run. Precondition: the process has one thread.
+// In the sidecar, this function calls `serve` with a descriptor that becomes readable when the program has
+// exited, and then returns 0. In the original process, it returns only after reporting a failure. As in a
+// shell, the result is then 127 if the program was not found, and 126 if it cannot be run. Precondition: the
+// process has one thread.
 int exec_with_sidecar(std::vector<std::string> program, const std::function<void(int program_exit)>& serve);
 
 }  // namespace ringhold::client

@@ -19,19 +19,19 @@ namespace ringhold::client {
 
 namespace {
 
-using Figure = std::optional<std::uint64_t>;  // none: the server does not tell
+using Figure = std::optional<std::uint64_t>;  // Nullopt if the server does not report the value.
 
 struct InfoFigures {
   Figure keys, memory_bytes, clients, blocked, requests, connections;
 };
 
-// The number behind "name:".
+// Returns the number in a line of the form "name:number".
 Figure figure(std::string_view line, std::string_view name) {
   if (!line.starts_with(name) || line.substr(name.size(), 1) != ":") return std::nullopt;
   return parse_uint64(line.substr(name.size() + 1));
 }
 
-// "db0:keys=12,expires=0,avg_ttl=0"
+// Returns the key count in a line such as "db0:keys=12,expires=0,avg_ttl=0".
 std::uint64_t keys_of_database(std::string_view line) {
   constexpr std::string_view kBefore = ":keys=";
   const std::size_t at = line.find(kBefore);
@@ -46,7 +46,7 @@ InfoFigures read_info(std::string_view text) {
     std::string_view line = text.substr(0, text.find('\n'));
     text.remove_prefix(std::min(line.size() + 1, text.size()));
     if (line.ends_with('\r')) line.remove_suffix(1);
-    if (line == "# Keyspace") figures.keys = 0;  // without keys nothing stands below
+    if (line == "# Keyspace") figures.keys = 0;  // The section is empty if there are no keys.
     if (figures.keys) *figures.keys += keys_of_database(line);
     const auto take = [line](Figure& target, std::string_view name) {
       if (const Figure found = figure(line, name)) target = found;
@@ -95,7 +95,7 @@ class Stat {
     session_.connection.interrupt = &interrupted();
   }
 
-  // False: there is no use in going on.
+  // Returns false if the loop should stop.
   bool print_line() {
     const auto figures = ask();
     if (interrupted()) return false;
@@ -110,7 +110,7 @@ class Stat {
     if (session_.output.format == OutputFormat::kJson) {
       text = render_json(*figures);
     } else {
-      // Again where the first titles have left the screen.
+      // Repeat the column titles when they have scrolled off the screen.
       constexpr std::uint64_t kLinesOfScreen = 20;
       if (lines_ == 0 || (isatty(STDOUT_FILENO) == 1 && lines_ % kLinesOfScreen == 0)) text = render_titles();
       text += render(*figures, requests_before_);
@@ -136,7 +136,7 @@ class Stat {
   }
 
   Session session_;
-  std::unique_ptr<Connection> connection_;  // null: not connected
+  std::unique_ptr<Connection> connection_;  // Null if not connected.
   Figure requests_before_;
   std::uint64_t lines_ = 0;
   bool failed_ = false;

@@ -1,12 +1,12 @@
-// `ringhold --stat`: a server's figures, a line at a time.
+// `ringhold --stat` prints a line of a server's statistics at regular intervals.
 #pragma once
 
 #include "client/modes/session.h"
 
 namespace ringhold::client {
 
-// From INFO, of the server that is asked. One that no longer answers is asked again, on a new connection; the
-// exit code is 1 if it did not answer at the beginning, or at the end. Without a count: until Ctrl-C.
+// The statistics come from INFO. If the server stops answering, it is asked again on a new connection. The
+// exit code is 1 if the first or the last request failed. Without a count, it runs until Ctrl-C.
 int run_stat(const Session& session, const Repetition& repetition);
 
 }  // namespace ringhold::client

@@ -43,7 +43,7 @@ Result<std::string> render(const Session& session, const std::string& document) 
   return table;
 }
 
-// Asks on one connection as long as it lasts.
+// Requests the status, and reuses its connection for as long as that works.
 class Asker {
  public:
   explicit Asker(const Session& session) : session_(session) {
@@ -65,7 +65,7 @@ class Asker {
   std::unique_ptr<Connection> connection_;
 };
 
-// A screen of its own, which leaves the terminal's content as it was.
+// The terminal's alternate screen, which leaves the normal screen's content untouched.
 class Screen {
  public:
   Screen() {
@@ -74,7 +74,7 @@ class Screen {
     terminal_.set(Terminal::Mode::kQuiet);
   }
 
-  // Each line is drawn over the old one: nothing flickers.
+  // Each line overwrites the old line, which avoids flicker.
   static void draw(std::string_view text) {
     const ScreenSize size = Terminal::size();
     std::string out = "\x1b[H";
@@ -171,7 +171,7 @@ class Watch {
     if (!failure_.empty()) report(Error{failure_});
   }
 
-  // Looks at the keys meanwhile, and draws anew when the size has changed.
+  // While waiting, it handles keys, and redraws if the terminal is resized.
   void wait_until(std::chrono::steady_clock::time_point end) {
     while (!interrupted() && !quit_) {
       const auto left = std::chrono::ceil<std::chrono::milliseconds>(end - std::chrono::steady_clock::now());
@@ -196,8 +196,8 @@ class Watch {
   bool keys_;
   bool live_;
   bool quit_ = false;
-  std::string document_;  // the last one
-  std::string failure_;   // why there is no newer one
+  std::string document_;  // The last status that was received.
+  std::string failure_;   // The error of the last request, or empty.
   std::time_t asked_ = 0;
 };
 

@@ -1,4 +1,4 @@
-// `ringhold status`.
+// `ringhold status` shows the state of the cluster.
 #pragma once
 
 #include <chrono>
@@ -7,15 +7,16 @@
 
 namespace ringhold::client {
 
-// Asks the server for CLUSTER STATUS and prints it: with kJson the document as it came, else a table. The
-// exit code is 0 if the server answered, whatever the answer says: scripts that care read --json.
+// Requests CLUSTER STATUS, and prints it as a table or as unchanged JSON. The exit code is 0 if the server
+// answered, whatever the status is.
 int run_status(const Session& session);
 
-// The same again and again until Ctrl-C (or q): on a terminal in place, on a screen of its own that leaves
-// the last picture behind; elsewhere one after the other. A server that does not answer is asked again.
+// Prints the status repeatedly until Ctrl-C or q. On a terminal it redraws the alternate screen, and prints
+// the last status on exit. Otherwise it prints one status after another. A server that does not answer is
+// asked again.
 int watch_status(const Session& session, std::chrono::milliseconds interval);
 
-// Prints the warnings alone, or as JSON the whole status; kExitFailed if there are any.
+// Prints only the warnings, or the whole status for JSON output. Returns kExitFailed if there are warnings.
 int check_status(const Session& session);
 
 }  // namespace ringhold::client

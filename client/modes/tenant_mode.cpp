@@ -30,7 +30,7 @@ Result<std::vector<std::string>> tenant_settings_of(std::span<const std::string>
   return settings;
 }
 
-// Whether a line of ACL LIST has the rule.
+// Returns true if a line of ACL LIST contains the rule.
 bool has_rule(const std::string& line, const std::string& rule) {
   return line.find(" " + rule + " ") != std::string::npos;
 }
@@ -43,7 +43,8 @@ std::string shell_word(const std::string& word) {
   return text + "'";
 }
 
-// Command lines that use the URL. They name the client's certificate, never the administrator's.
+// Returns example command lines that use the URL. They name the client's certificate, never the
+// administrator's.
 std::string tenant_examples(const std::string& url, const std::string& name, const ClientOptions& options) {
   const std::filesystem::path folder = std::filesystem::path(options.ca_file).parent_path();
   std::error_code unreadable;
@@ -62,7 +63,7 @@ std::string tenant_examples(const std::string& url, const std::string& name, con
       options.names_certificate || !has_client ? files : "");
 }
 
-// Each method returns what to print.
+// Each public method returns the text to print.
 class TenantCommands {
  public:
   TenantCommands(Connection& connection, std::string name, std::vector<std::string> settings)

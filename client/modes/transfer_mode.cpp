@@ -32,7 +32,7 @@ void wait_for_build(const std::string& log_path) {
   flock(file.get(), LOCK_SH);
 }
 
-// The program beside the client is of the same release, so it goes before one on the PATH.
+// The program next to the client is preferred to one on the PATH, because it is from the same release.
 int become_transfer(std::vector<std::string> words) {
   const std::filesystem::path folder = std::filesystem::path(this_program()).parent_path();
   const std::string beside = (folder / kTransferProgram).string();

@@ -1,8 +1,9 @@
-// `ringhold backup`, restore, import, export and verify: the client becomes the program ringhold-transfer.
+// For `ringhold backup`, restore, import, export and verify, the client replaces itself with
+// ringhold-transfer:
 //
 //   ringhold-transfer VERB --addr A --ca F --cert F --key F [--user U] [--json] REST...
 //
-// The password is in RINGHOLD_PASSWORD, since everybody on the machine can read a command line.
+// The password is passed in RINGHOLD_PASSWORD, because every user of the machine can read a command line.
 #pragma once
 
 #include <optional>
@@ -13,7 +14,7 @@
 
 namespace ringhold::client {
 
-// These return only if the program cannot be started, with the exit code.
+// These functions return an exit code only if ringhold-transfer cannot be started.
 int run_transfer(const ClientOptions& options, const std::optional<Credentials>& credentials);
 int run_transfer_help(const std::string& verb);
 

@@ -74,7 +74,8 @@ bool Tunnel::accept() {
   Result<Descriptor> program = listener_.accept();
   if (!program) {
     complain(program.error());
-    std::this_thread::sleep_for(std::chrono::milliseconds(100));  // descriptors may become free
+    // Descriptors may become free in the meantime.
+    std::this_thread::sleep_for(std::chrono::milliseconds(100));
     return true;
   }
   if (program->get() < 0) return false;
@@ -115,7 +116,8 @@ Result<std::unique_ptr<TlsConnection>> Tunnel::connect(const TlsContextPtr& tls)
                                         .server_name = options_.server_name,
                                         .protocol = Protocol::kHttp});
   }
-  // This waits for the login. If that failed, pipelined commands would run as the certificate's user.
+  // This waits for the login to succeed. Otherwise, after a failed login, pipelined commands would run as the
+  // certificate's user.
   const auto connection = Connection::open(tls, connection_options());
   if (!connection) return connection.error();
   return (*connection)->release_transport();
@@ -130,7 +132,7 @@ void Tunnel::serve(Descriptor program, const TlsContextPtr& tls) {
   if (const Result<void> outcome = relay_connection(ends); !outcome) complain(outcome.error());
 }
 
-// A program that reconnects all the time causes one line a minute.
+// Reports the same error at most once a minute, because a program may reconnect constantly.
 void Tunnel::complain(const Error& why) {
   const std::scoped_lock lock(complaint_mutex_);
   const auto now = std::chrono::steady_clock::now();

@@ -1,5 +1,4 @@
-// Tunnel: accepts plaintext connections on this machine, and relays each to the server on a thread of its
-// own.
+// Tunnel: accepts plaintext connections on this machine, and relays each to the server on its own thread.
 #pragma once
 
 #include <atomic>
@@ -26,29 +25,30 @@ class Tunnel {
   struct Policy {
     Protocol protocol = Protocol::kRedis;
     std::optional<Credentials> credentials;
-    std::chrono::milliseconds admission_timeout{0};  // 0: none
-    std::chrono::milliseconds drain_timeout{0};      // how long connections may go on when the tunnel ends
+    // The time that a program has to be admitted by the gate. 0 means no limit.
+    std::chrono::milliseconds admission_timeout{0};
+    std::chrono::milliseconds drain_timeout{0};  // How long connections may continue after the tunnel ends.
     std::function<std::unique_ptr<Gate>()> make_gate;
   };
 
-  // Precondition: options.tunnel
+  // Precondition: options.tunnel is set.
   Tunnel(const ClientOptions& options, Policy policy);
 
   // After an error, the previous certificate stays in use.
   Result<void> load_certificate() { return tls_.load(); }
-  // Whether the server is there, and accepts the certificate, the credentials and the database.
+  // Checks that the server is reachable, and accepts the certificate, the credentials and the database.
   Result<void> check_server() const;
   Result<void> listen();
   const std::string& name() const { return listener_.name(); }
-  // Serves until the descriptor becomes readable. Only this function starts threads.
+  // Serves until the descriptor `end` becomes readable. Only this function starts threads.
   void serve_until(int end);
 
  private:
   Result<void> check_role(const TlsContext& context) const;
-  // False if no program was waiting.
+  // Returns false if no connection was waiting.
   bool accept();
   void drain();
-  // The rest may run on any thread.
+  // The following functions may run on any thread.
   ConnectionOptions connection_options() const;
   Result<std::unique_ptr<TlsConnection>> connect(const TlsContextPtr& tls) const;
   void serve(Descriptor program, const TlsContextPtr& tls);
@@ -56,14 +56,15 @@ class Tunnel {
 
   const ClientOptions& options_;
   const Policy policy_;
-  Descriptor stop_{-1};  // nobody reads it, so it stays readable for all threads
+  Descriptor stop_{-1};  // An eventfd that is never read, so it stays readable for all threads.
   TunnelListener listener_;
   CertificateFiles tls_;
   std::atomic<bool> is_stopping_ = false;
   std::mutex complaint_mutex_;
   std::string complaint_;
   std::chrono::steady_clock::time_point complained_at_;
-  std::list<std::future<void>> relays_;  // last, since destroying them waits for their threads
+  // This is the last member, because destroying it waits for the threads.
+  std::list<std::future<void>> relays_;
 };
 
 }  // namespace ringhold::client

@@ -60,7 +60,7 @@ Result<void> TunnelListener::listen_on_loopback(std::uint16_t port) {
   socket_ = open_local_socket(AF_INET);
   const int on = 1;
   ::setsockopt(socket(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-  ::setsockopt(socket(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);  // accepted sockets inherit it
+  ::setsockopt(socket(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);  // Accepted sockets inherit this option.
   auto* general = reinterpret_cast<sockaddr*>(&address);
   socklen_t size = sizeof address;
   if (::bind(socket(), general, size) != 0 || ::listen(socket(), SOMAXCONN) != 0 ||

@@ -1,4 +1,4 @@
-// TunnelListener: where `ringhold tunnel` takes plaintext, on a Unix socket or on a port of 127.0.0.1.
+// TunnelListener: the Unix socket or loopback port on which `ringhold tunnel` accepts plaintext connections.
 #pragma once
 
 #include <cstdint>
@@ -12,18 +12,19 @@ namespace ringhold::client {
 class TunnelListener {
  public:
   TunnelListener() = default;
-  ~TunnelListener();  // removes the socket's file
+  ~TunnelListener();  // Removes the socket's file.
   TunnelListener(const TunnelListener&) = delete;
   TunnelListener& operator=(const TunnelListener&) = delete;
 
-  // The file gets mode 0600. It replaces only a socket that nobody listens on. No other thread may run yet.
+  // The socket file gets mode 0600. An existing file is replaced only if it is a socket on which nobody
+  // listens. Call this before other threads start, because it changes the umask.
   Result<void> listen_at_path(const std::string& path);
-  // Port 0 is any free one.
+  // Port 0 selects any free port.
   Result<void> listen_on_loopback(std::uint16_t port);
 
   const std::string& name() const { return name_; }
   int socket() const { return socket_.get(); }
-  // A non-blocking socket; none if no client waits.
+  // Returns a non-blocking socket, or an invalid descriptor if no client is waiting.
   Result<Descriptor> accept() const;
 
  private:

@@ -1,5 +1,5 @@
-// `ringhold tunnel` and `ringhold dashboard`: they take plaintext on this machine, and pass it on over TLS.
-// Each function returns the exit code. Precondition: options.tunnel
+// `ringhold tunnel` and `ringhold dashboard` accept plaintext connections on this machine, and forward them
+// over TLS. Each function returns the exit code, and requires that options.tunnel is set.
 #pragma once
 
 #include <optional>
@@ -9,7 +9,7 @@
 
 namespace ringhold::client {
 
-// These run until SIGINT or SIGTERM.
+// These two functions run until SIGINT or SIGTERM.
 int run_tunnel(const ClientOptions& options);
 int run_dashboard(const ClientOptions& options, const std::optional<Credentials>& credentials);
 

@@ -1,6 +1,6 @@
-// The life of a relay: it reads until the gate admits the program, connects, and copies. When one side
-// ends, the other still gets all that was sent. It starts over only after a logout that the server has
-// answered, so no command is executed twice, and no reply is skipped.
+// A relay reads until the gate admits the program, then connects to the server and copies bytes. When one
+// side closes, the other side still receives everything that was sent. The relay reconnects only after a
+// logout that the server has answered, so no command is executed twice and no reply is skipped.
 #include "client/modes/tunnel_relay.h"
 
 #include <poll.h>
@@ -22,7 +22,7 @@ namespace ringhold::client {
 
 namespace {
 
-// A socket that nothing is wanted of is left out, or its hang-up would end every poll.
+// A socket with no events of interest is left out, because its hang-up would end every poll().
 pollfd interest_in(int socket, bool reads, bool writes) {
   return {reads || writes ? socket : -1, static_cast<short>((reads ? POLLIN : 0) | (writes ? POLLOUT : 0)),
           0};
@@ -36,7 +36,8 @@ class TunnelRelay {
     Result<void> outcome = serve_login();
     while (std::exchange(is_logout_answered_, false)) {
       gate_ = ends_.make_gate();
-      ends_.admit_by.reset();  // the program has shown the secret, and may keep the connection in a pool
+      // The program has presented the secret, and may now keep the connection idle in a pool.
+      ends_.admit_by.reset();
       has_said_goodbye_ = false;
       filter();
       outcome = serve_login();
@@ -65,7 +66,7 @@ class TunnelRelay {
     return verdict_ ? outcome : verdict_;
   }
 
-  // Nothing is read meanwhile, so the replies to one read are all that is ever held.
+  // Sends the gate's own replies. Nothing is read meanwhile, so at most the replies to one read are buffered.
   bool deliver_own_replies() {
     while (!buffers_.to_program.empty()) {
       if (!wait_for_program(false, true)) return false;
@@ -95,7 +96,7 @@ class TunnelRelay {
     return server.said_goodbye() || has_said_goodbye_ ? Result<void>() : outcome;
   }
 
-  // Keeps in `tail` as many of the server's last bytes as the reply to a logout has.
+  // During a logout, keeps the server's last bytes in `tail`, to compare them with the expected reply.
   Result<void> read_server(TlsConnection& server, std::string& tail) const {
     const std::size_t before = server.input().size();
     if (const auto got = server.read_some(); !got) return got.error();
@@ -105,7 +106,8 @@ class TunnelRelay {
     return {};
   }
 
-  // The server must hear at once that the program has gone, so that it takes no element for it.
+  // Forwards commands. If the program has gone, the server is told immediately, so that it pops no element
+  // for a blocked command.
   Result<void> pass_on(TlsConnection& server) {
     if (ByteBuffer& commands = buffers_.to_server; !commands.empty()) {
       if (const auto queued = server.queue(commands.view()); !queued) return queued.error();
@@ -119,7 +121,8 @@ class TunnelRelay {
     return server.send_some();
   }
 
-  // The program may read only when it has written everything, so what it still writes is dropped.
+  // Delivers the remaining replies. Further input is read and dropped, because the program may not read until
+  // it has written everything.
   void deliver_rest(ByteBuffer& replies) {
     while (!replies.empty() && wait_for_program(expects_input(), true)) {
       read_program();
@@ -148,7 +151,7 @@ class TunnelRelay {
     program_sends_ = verdict_.ok();
   }
 
-  // Replies to a program that has gone are dropped, while its last commands are still passed on.
+  // Replies to a program that has gone are dropped, but its last commands are still forwarded.
   void write_program(ByteBuffer& replies) const {
     if (replies.empty()) return;
     const ssize_t sent = ::send(ends_.program, replies.view().data(), replies.size(), MSG_NOSIGNAL);
@@ -160,7 +163,8 @@ class TunnelRelay {
     return wait(interest_in(ends_.program, reads, writes), {-1, 0, 0});
   }
 
-  // False if the tunnel ends, the program is not admitted in time, or a goodbye or a logout stalls.
+  // Returns false if the tunnel ends, if the program is not admitted in time, or if a close or a logout times
+  // out.
   bool wait(const pollfd& program, const pollfd& server) {
     polled_ = {program, server, interest_in(ends_.stop, true, false)};
     std::chrono::milliseconds timeout{-1};
@@ -177,7 +181,7 @@ class TunnelRelay {
   RelayEnds ends_;
   std::unique_ptr<Gate> gate_ = ends_.make_gate();
   GateBuffers buffers_;
-  Result<void> verdict_;  // of the gate
+  Result<void> verdict_;  // The gate's last result.
   std::array<pollfd, 3> polled_{};
   bool program_sends_ = true;
   bool has_said_goodbye_ = false;

@@ -1,4 +1,5 @@
-// One connection through `ringhold tunnel` or `ringhold dashboard`. It blocks, on a thread of its own.
+// Relays one connection of `ringhold tunnel` or `ringhold dashboard`. The relay blocks, so it runs on its own
+// thread.
 #pragma once
 
 #include <functional>
@@ -11,14 +12,14 @@
 namespace ringhold::client {
 
 struct RelayEnds {
-  int program = -1;   // a non-blocking socket
-  int stop = -1;      // becomes readable when the tunnel ends
-  Deadline admit_by;  // the connection is closed unless the gate has admitted it by then
+  int program = -1;   // The non-blocking socket of the local program.
+  int stop = -1;      // A descriptor that becomes readable when the tunnel ends.
+  Deadline admit_by;  // The connection is closed unless the gate has admitted it by this time.
   std::function<Result<std::unique_ptr<TlsConnection>>()> connect;
   std::function<std::unique_ptr<Gate>()> make_gate;
 };
 
-// Copies bytes both ways until the connection is over. An error is worth a line on stderr.
+// Copies bytes in both directions until the connection ends. The caller should print any error.
 Result<void> relay_connection(const RelayEnds& ends);
 
 }  // namespace ringhold::client

@@ -1,4 +1,4 @@
-// `ringhold -x`, `ringhold cluster apply FILE`: an argument that is read rather than typed.
+// Reads an argument from standard input or a file, as for `ringhold -x` and `ringhold cluster apply FILE`.
 #pragma once
 
 #include <string>
@@ -7,10 +7,10 @@
 
 namespace ringhold::client {
 
-// All bytes of a file descriptor, as they are: the newline at the end, too. More than a server could take as
-// one argument is an error.
+// Returns all bytes of a file descriptor unchanged, including a final newline. Fails if the input is larger
+// than a server accepts as one argument.
 Result<std::string> read_whole_input(int input);
-// The same of a file, which may be a pipe.
+// Like the function above, for a file, which may be a named pipe.
 Result<std::string> read_whole_input(const std::string& path);
 
 }  // namespace ringhold::client

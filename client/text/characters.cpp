@@ -10,13 +10,13 @@ namespace ringhold::client {
 
 namespace {
 
-constexpr char32_t kJoiner = 0x200d;  // between the emojis that are one
+constexpr char32_t kJoiner = 0x200d;  // The zero-width joiner, which combines emojis.
 
 bool continues(char byte) {
   return (static_cast<unsigned char>(byte) & 0xc0U) == 0x80U;
 }
 
-// Marks on the letter before them, and what chooses its form.
+// Returns true for combining marks and modifiers that belong to the preceding character.
 bool extends(char32_t c) {
   if (c == kJoiner || (c >= 0xfe00 && c <= 0xfe0f) || (c >= 0x1f3fb && c <= 0x1f3ff)) return true;
   return c >= 0x300 && is_shown(c) && ::wcwidth(static_cast<wchar_t>(c)) == 0;
@@ -25,7 +25,7 @@ bool extends(char32_t c) {
 struct Lead {
   std::size_t bytes;
   char32_t bits;
-  char32_t least;  // what takes fewer bytes is overlong
+  char32_t least;  // A smaller value would be an overlong encoding.
 };
 Lead lead_of(unsigned char byte) {
   if (byte < 0x80) return {1, byte, 0};
@@ -54,7 +54,7 @@ CodePoint first_code_point(std::string_view text) {
 bool is_shown(char32_t c) {
   if (c < 0x7f) return c >= 0x20;
   if (c == kJoiner) return true;
-  // Of no width, but with an effect: blanks, directions, fillers, tags.
+  // These have no width, but affect the display: zero-width spaces, direction marks, fillers and tags.
   const bool format = (c >= 0x200b && c <= 0x200f) || (c >= 0x2028 && c <= 0x202e) ||
                       (c >= 0x2060 && c <= 0x206f) || c == 0xad || c == 0x61c || c == 0xfeff ||
                       (c >= 0xfff9 && c <= 0xfffb) || (c >= 0xe0000 && c <= 0xe00ff);
@@ -77,7 +77,7 @@ Character first_character(std::string_view text) {
     const CodePoint next = first_code_point(text.substr(end));
     if (!next.valid || !(extends(next.value) || (joined && is_shown(next.value) && next.value >= 0x2190)))
       break;
-    // As an emoji, a sign is wide.
+    // The emoji variation selector makes a symbol two columns wide.
     if (next.value == 0xfe0f && first.value >= 0x2190) columns = std::max(columns, 2);
     joined = next.value == kJoiner;
     end += next.bytes;
@@ -95,9 +95,9 @@ std::string stand_in(std::string_view bytes) {
 }
 
 std::size_t character_before(std::string_view text, std::size_t at) {
-  // ASCII between ASCII, which is nearly everything, needs no look at what stands before.
+  // An ASCII byte is always a whole character, which is the common case.
   if (at == 1 || (static_cast<unsigned char>(text[at - 1]) < 0x80)) return at - 1;
-  // Back to a byte that surely begins a character, then forward.
+  // Go back to a byte that certainly begins a character, and then scan forward.
   std::size_t begin = at - 1;
   while (begin > 0 && (static_cast<unsigned char>(text[begin]) >= 0x80)) --begin;
   while (true) {

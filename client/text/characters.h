@@ -1,7 +1,7 @@
-// Characters as a terminal shows them: where one ends, and how many columns it takes.
+// Finds where characters end, and how many columns they take on a terminal.
 //
-// Text is UTF-8 here, whatever the locale says; bytes that are none, and what has no picture, are shown by
-// what stands for them, so that no text can move the cursor or change the terminal's colours.
+// Text is treated as UTF-8, whatever the locale is. Invalid bytes and unprintable characters are replaced
+// with a visible stand-in, so that no text can move the cursor or change the terminal's colours.
 #pragma once
 
 #include <cstddef>
@@ -10,7 +10,7 @@
 
 namespace ringhold::client {
 
-// One code point; of bytes that are not UTF-8 the first one.
+// One code point, or the first byte of an invalid UTF-8 sequence.
 struct CodePoint {
   char32_t value = 0;
   std::size_t bytes = 1;
@@ -19,26 +19,27 @@ struct CodePoint {
 // Precondition: `text` is not empty.
 CodePoint first_code_point(std::string_view text);
 
-// Whether a terminal may be sent this as it is: no control, no mark that changes the direction of writing.
+// Returns true if the code point is safe to send to a terminal. Control characters and marks that change the
+// writing direction are not.
 bool is_shown(char32_t code_point);
 
-// What a person sees as one character: a letter with its accents, an emoji with its colour of skin.
+// One character as a user perceives it, such as a letter with its accents, or an emoji with its skin tone.
 struct Character {
   std::size_t bytes = 0;
   int columns = 0;
-  std::string_view text;  // these bytes; not what is shown
-  bool shown = true;      // false: stand_in() is shown instead
+  std::string_view text;  // The character's original bytes.
+  bool shown = true;      // If false, stand_in() is displayed instead.
 };
 // Precondition: `text` is not empty.
 Character first_character(std::string_view text);
-// "^A", "\xff": takes as many columns as it has bytes.
+// Returns a visible replacement such as "^A" or "\xff". The result takes one column for each of its bytes.
 std::string stand_in(std::string_view bytes);
 
-// Where the character before `at` begins. Precondition: at > 0.
+// Returns the offset of the character before `at`. Precondition: at > 0.
 std::size_t character_before(std::string_view text, std::size_t at);
 
 int columns_of(std::string_view text);
-// As much of the front of `text` as fits.
+// Returns the longest prefix of `text` that fits into `columns`.
 std::string_view cut_to_columns(std::string_view text, int columns);
 
 }  // namespace ringhold::client

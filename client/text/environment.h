@@ -8,7 +8,7 @@ namespace ringhold::client {
 
 inline constexpr const char* kPasswordVariable = "RINGHOLD_PASSWORD";
 
-// Empty if the variable is not set.
+// Returns an empty string if the variable is not set.
 inline std::string environment(const char* name) {
   const char* value = std::getenv(name);
   return value == nullptr ? "" : value;

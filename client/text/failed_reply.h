@@ -1,4 +1,4 @@
-// Decides whether a reply means that its command has failed, for --stop-at-error. Pure.
+// Decides whether a reply means that its command has failed, for --stop-at-error.
 #pragma once
 
 #include <algorithm>
@@ -11,8 +11,8 @@
 
 namespace ringhold::client {
 
-// Why the command `name` has failed; nullopt if it has not. EXEC can fail without an error reply: a command
-// within the transaction fails, or WATCH keeps the transaction from running.
+// Returns the reason why the command `name` failed, or nullopt if it succeeded. EXEC can fail without an
+// error reply: a command within the transaction may fail, or WATCH may prevent the transaction from running.
 inline std::optional<std::string> failure_of(std::string_view name, const ReplyValue& reply) {
   if (reply.is_error()) return reply.text;
   if (!equals_ignore_case(name, "exec")) return std::nullopt;

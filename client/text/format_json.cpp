@@ -15,7 +15,7 @@ using Kind = ReplyValue::Kind;
 
 void append_double(std::string& out, const ReplyValue& reply) {
   if (std::isfinite(reply.number)) {
-    out += fmt::format("{}", reply.number);  // the shortest text that reads back the same
+    out += fmt::format("{}", reply.number);  // This is the shortest text that parses to the same value.
   } else {
     append_json_text(out, reply.text);
   }
@@ -27,7 +27,7 @@ bool is_text(const ReplyValue& reply) {
   return string && is_utf8(reply.text);
 }
 
-// Whether the map can be a JSON object without losing anything.
+// Returns true if the map can be a JSON object without losing information.
 bool has_object_keys(const ReplyValue& map) {
   std::set<std::string_view> keys;
   for (std::size_t i = 0; i + 1 < map.elements.size(); i += 2) {

@@ -1,4 +1,4 @@
-// Replies as JSON, one document each, for scripts.
+// Formats replies as JSON for scripts, with one document for each reply.
 #pragma once
 
 #include <string>
@@ -7,10 +7,12 @@
 
 namespace ringhold::client {
 
-// One line, without a newline. Nothing is lost:
-//   nil → null; bytes that are not UTF-8 → {"base64": "..."}; an error → {"error": "..."}; inf and nan, and
-//   numbers of more than 64 bits, → strings; a map whose keys are not all texts, or not all different →
-//   [[key, value], ...].
+// Returns one line without a newline. No information is lost:
+// - Nil becomes null.
+// - Bytes that are not UTF-8 become {"base64": "..."}.
+// - An error becomes {"error": "..."}.
+// - Infinity, NaN and numbers of more than 64 bits become strings.
+// - A map whose keys are not all distinct strings becomes [[key, value], ...].
 std::string format_json(const ReplyValue& reply);
 
 }  // namespace ringhold::client

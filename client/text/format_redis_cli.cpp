@@ -36,7 +36,7 @@ char index_mark(Kind kind) {
 
 constexpr std::size_t kPieceBytes = 32 * limits::kKiB;
 
-// Writes one reply. Pieces are handed out between the elements of the outermost list.
+// Writes one reply. Output is passed to the sink only between elements of the outermost list.
 class Writer {
  public:
   Writer(Style style, const Sink& sink) : style_(style), sink_(sink) {}
@@ -53,7 +53,7 @@ class Writer {
     return !stopped_;
   }
 
-  // Of one reply, and of the number in front of it.
+  // Returns the colour of a reply and of the index before it.
   Colour colour_of(const ReplyValue& reply) const {
     if (!style_.colours) return Colour::kNone;
     switch (reply.kind) {
@@ -98,7 +98,7 @@ class Writer {
            reply.kind == Kind::kPush;
   }
 
-  // `prefix` is what stands in front of every line but the first, `number` what stands in front of that.
+  // `number` precedes the first line, and `prefix` precedes every other line.
   void append(const ReplyValue& reply, const std::string& prefix, const std::string& number = "") {
     if (is_aggregate(reply)) {
       out_ += number;
@@ -125,14 +125,14 @@ class Writer {
       const std::string number = fmt::format("{:>{}}{} ", i / step + 1, width, index_mark(reply.kind));
       append(reply.elements[i], inner, number);
       if (reply.kind != Kind::kMap) continue;
-      out_.pop_back();  // the newline behind the key
+      out_.pop_back();  // Remove the newline after the key.
       out_ += " => ";
       append_map_value(reply.elements[i + 1], inner);
     }
     --depth_;
   }
 
-  // An aggregate of several lines begins below its key.
+  // A value that takes several lines begins on the line below its key.
   void append_map_value(const ReplyValue& value, const std::string& prefix) {
     const std::size_t begin = out_.size();
     append(value, prefix);
@@ -176,17 +176,17 @@ void append_raw(std::string& out, const ReplyValue& reply, std::string_view deli
   }
 }
 
-// The bytes of the character at the front if a terminal may have it as it is, else 0.
+// Returns the length of the first character if it is safe to print, and otherwise 0.
 std::size_t shown_bytes(std::string_view bytes) {
   const CodePoint first = first_code_point(bytes);
   return first.valid && is_shown(first.value) ? first.bytes : 0;
 }
 
-// The commands, or their beginnings, whose replies redis-cli prints as they are; then Ringhold's own.
+// The commands whose replies redis-cli prints raw, followed by Ringhold's own.
 struct TextCommand {
   std::string_view command;
-  std::string_view subcommand;  // empty: any arguments
-  std::size_t args;             // 0: any number
+  std::string_view subcommand;  // Empty matches any arguments.
+  std::size_t args;             // The number of words, or 0 for any number.
 };
 constexpr TextCommand kTextCommands[] = {
     {"info", "", 0},          {"lolwut", "", 0},       {"debug", "htstats", 0}, {"debug", "htstats-key", 0},

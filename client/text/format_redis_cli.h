@@ -1,5 +1,5 @@
-// Replies as redis-cli 7.0 prints them: scripts and eyes are used to it. Byte for byte, unless the style asks
-// for colours or for text in all scripts.
+// Formats replies as redis-cli 7.0 does, because scripts and users expect that format. The output is
+// identical unless the style asks for colours or Unicode.
 #pragma once
 
 #include <functional>
@@ -12,26 +12,28 @@
 
 namespace ringhold::client {
 
-// Takes the next piece of a text; false: no more is wanted.
+// Receives the next piece of a text. It returns false to stop.
 using Sink = std::function<bool(std::string_view)>;
 
-// For people: (integer) 1, "quoted", 1) "a", (nil), (error) ERR ...; ends with a newline.
+// Returns the format for terminals, such as (integer) 1, "quoted" or (nil). The text ends with a newline.
 std::string format_for_terminal(const ReplyValue& reply, Style style = {});
-// The same in pieces, so that a long list begins to appear at once, and can be stopped. False if it was.
+// Like format_for_terminal(), but writes in pieces, so that a long list begins to appear immediately and can
+// be stopped. Returns false if it was stopped.
 bool write_for_terminal(const ReplyValue& reply, Style style, const Sink& sink);
 
-// For pipes: the bytes alone, one element per line; without the newline that stands behind each reply.
+// Returns the format for pipes: the raw bytes, with `delimiter` between elements and no final newline.
 std::string format_raw(const ReplyValue& reply, std::string_view delimiter = "\n");
 
-// For --csv: all elements on one line, texts as by quoted(), NULL for nil; without a newline.
+// Returns the format for --csv: all elements on one line without a newline, strings as by quoted(), and NULL
+// for nil.
 std::string format_csv(const ReplyValue& reply);
 
-// Whether this command's reply is a text for people already (INFO, CLIENT LIST, ...), which a terminal gets
-// raw.
+// Returns true if the command's reply is already readable text, as for INFO and CLIENT LIST. Such a reply is
+// printed raw on a terminal.
 bool replies_with_text(std::span<const std::string> args);
 
-// `bytes` in double quotes; what is not printable as \n or \xNN. With `unicode` the characters of all scripts
-// are printable, but none that a terminal would obey.
+// Returns `bytes` in double quotes, with unprintable bytes escaped as \n or \xNN. With `unicode`, printable
+// Unicode characters are kept, but characters that would control a terminal are still escaped.
 std::string quoted(std::string_view bytes, bool unicode = false);
 
 }  // namespace ringhold::client

@@ -30,7 +30,7 @@ std::string intro(int columns) {
   return out;
 }
 
-// "config|get" → "CONFIG GET"
+// Turns "config|get" into "CONFIG GET".
 std::string shown_name(const CommandRow& row) {
   std::string name = to_upper(row.name);
   std::replace(name.begin(), name.end(), '|', ' ');
@@ -58,7 +58,7 @@ std::string explain(const CommandRow& row, const HelpStyle& style) {
   return out;
 }
 
-// The command itself, its subcommands, and its short forms.
+// Returns true if `row` is the named command, or one of its subcommands or short forms.
 bool belongs_to(const CommandRow& row, std::string_view name) {
   if (row.name == name) return true;
   return row.name.size() > name.size() && row.name.starts_with(name) && row.name[name.size()] == '|';

@@ -1,4 +1,4 @@
-// HELP in the interactive client, from the command table: no server is needed for it.
+// Renders HELP for the interactive prompt from the command table, without asking a server.
 #pragma once
 
 #include <span>
@@ -8,10 +8,10 @@ namespace ringhold::client {
 
 struct HelpStyle {
   bool colours = false;
-  int columns = 0;  // that a line may take; 0: any number
+  int columns = 0;  // The maximum line width, or 0 for no limit.
 };
 
-// `topic`: nothing, a command ("set"), a command with its subcommand ("config get"), or a group ("@string").
+// `topic` is empty, a command ("set"), a command with its subcommand ("config get"), or a group ("@string").
 std::string render_help(std::span<const std::string> topic, const HelpStyle& style);
 
 }  // namespace ringhold::client

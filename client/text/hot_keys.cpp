@@ -13,8 +13,8 @@ namespace ringhold::client {
 namespace {
 
 struct MethodWords {
-  std::string_view name;    // in JSON
-  std::string_view figure;  // in JSON
+  std::string_view name;    // The method's name in JSON.
+  std::string_view figure;  // The score's name in JSON.
   std::string_view column;
 };
 

@@ -1,4 +1,5 @@
-// SCAN from its beginning to its end, a page of keys at a time. Pure: the caller sends the commands.
+// KeyScan: the state of a full SCAN, which yields one page of keys at a time. It does no I/O; the caller
+// sends the commands.
 #pragma once
 
 #include <cstdint>
@@ -14,20 +15,21 @@ class KeyScan {
  public:
   struct Options {
     std::string pattern = "*";
-    std::string type;            // empty: all
-    std::uint32_t count = 1000;  // of keys that the server looks at for one page
+    std::string type;            // Empty means all types.
+    std::uint32_t count = 1000;  // The number of keys that the server examines for one page.
   };
   explicit KeyScan(Options options) : options_(std::move(options)) {}
 
   bool done() const { return cursor_.empty(); }
-  // What to send for the next page. Precondition: not done().
+  // Returns the command for the next page. Precondition: !done().
   std::vector<std::string> command() const;
-  // The keys of that page; perhaps none, though more follow. An error is what the server said.
+  // Takes the reply to command(), and returns the page's keys. A page may be empty although more follow. An
+  // error contains the server's message.
   Result<std::vector<std::string>> take(ReplyValue reply);
 
  private:
   Options options_;
-  std::string cursor_ = "0";  // empty: that was the last page
+  std::string cursor_ = "0";  // Empty after the last page.
 };
 
 }  // namespace ringhold::client

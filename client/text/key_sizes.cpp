@@ -26,7 +26,7 @@ void append_key(std::string& out, std::string_view name, std::string_view unit, 
   out += fmt::format(R"(,"{}":{}}})", unit, key.size);
 }
 
-// The table by memory, and the sum.
+// Returns the table of memory by type, and the total.
 std::string render_memory_of_types(const KeySizes& sizes, Style style) {
   TextTable table(
       {{"type"}, {"keys", true}, {"memory", true}, {"average", true}, {"largest", true}, {"its key"}});

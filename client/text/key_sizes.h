@@ -1,4 +1,4 @@
-// What `ringhold --bigkeys` and --memkeys have found: of each type how much there is, and the largest.
+// The results of `ringhold --bigkeys` and --memkeys: the totals and the largest keys of each type.
 #pragma once
 
 #include <cstdint>
@@ -18,27 +18,28 @@ struct SizedKey {
 
 struct TypeSizes {
   std::uint64_t keys = 0;
-  std::uint64_t length = 0;  // of all together
+  std::uint64_t length = 0;  // The total length of all keys of the type.
   std::uint64_t bytes = 0;
-  SizedKey longest;  // by length
-  SizedKey largest;  // by bytes of memory
+  SizedKey longest;  // The key with the greatest length.
+  SizedKey largest;  // The key that uses the most memory.
 
   void add(const std::string& key, std::uint64_t length, std::uint64_t bytes);
 };
 
-// By the names that TYPE gives.
+// The map's keys are the type names that TYPE returns.
 using KeySizes = std::map<std::string, TypeSizes>;
 
-// The command that tells the length of a value of that type; empty: none is known.
+// Returns the command that gives the length of a value of that type, or an empty string if there is none.
 std::string_view length_command(std::string_view type);
 
-// Two tables, by length (bytes of a string, items of all else) and by memory.
+// Returns two tables, one by length and one by memory. The length is in bytes for a string, and in items for
+// other types.
 std::string render_key_sizes(const KeySizes& sizes, Style style);
-// One document, in a line; `complete`: all keys were looked at.
+// Returns one JSON document on one line. `complete` is true if all keys were examined.
 std::string render_key_sizes_json(const KeySizes& sizes, bool complete);
 
-// For --memkeys: the `largest` keys, whose scores are bytes, and the memory of each type. CSV has only the
-// keys.
+// Returns the output of --memkeys: the `largest` keys, whose scores are bytes, and the memory of each type.
+// CSV output has only the keys.
 std::string render_key_memory(const KeySizes& sizes, const TopKeys& largest, bool complete,
                               OutputStyle output);
 

@@ -15,18 +15,19 @@ namespace ringhold::client {
 
 class KeyUses {
  public:
-  // For about 200,000 short names. At this bound the less used half is forgotten.
+  // This is enough for about 200,000 short names. At this limit, the less used half of the keys is forgotten.
   static constexpr std::size_t kCountedBytesMax = 16 * limits::kMiB;
 
   KeyUses(std::uint32_t database, Glob pattern) : database_(database), pattern_(std::move(pattern)) {}
 
-  // 1767047400.123000 [0 127.0.0.1:5] "GET" "key". What cannot be read is left out.
+  // Takes a line such as `1767047400.123000 [0 127.0.0.1:5] "GET" "key"`. A line that cannot be parsed is
+  // ignored.
   void add_line(std::string_view line);
 
   std::vector<ScoredKey> top(std::size_t size) const;
-  std::uint64_t uses() const { return uses_; }                              // of all keys
-  std::uint64_t commands_elsewhere() const { return commands_elsewhere_; }  // in other databases
-  // False if the server has dropped lines, or keys were forgotten: the counts may be too low then.
+  std::uint64_t uses() const { return uses_; }                              // The total for all keys.
+  std::uint64_t commands_elsewhere() const { return commands_elsewhere_; }  // Commands in other databases.
+  // Returns false if the server dropped lines or keys were forgotten. The counts may then be too low.
   bool is_exact() const { return is_exact_; }
 
  private:

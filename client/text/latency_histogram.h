@@ -1,4 +1,5 @@
-// Durations, counted in buckets: percentiles within 1.6%, in bounded memory however many there are.
+// LatencyHistogram: counts durations in buckets. It gives percentiles within 1.6%, and uses a fixed amount of
+// memory.
 #pragma once
 
 #include <array>
@@ -16,11 +17,12 @@ class LatencyHistogram {
   Duration min() const { return min_; }
   Duration max() const { return max_; }
   Duration average() const;
-  // The least duration that `part` (0..1) of all are not above; 0 of none.
+  // Returns the smallest duration that the fraction `part` (0 to 1) of all samples do not exceed, or 0 if
+  // there are no samples.
   Duration percentile(double part) const;
 
  private:
-  // Each power of two has 64 buckets, and what is below 64 ns one for each.
+  // Each power of two has 64 buckets. Below 64 ns, each nanosecond has its own bucket.
   static constexpr unsigned kSubBits = 6;
   static constexpr std::size_t kBuckets = (64 - kSubBits + 1) << kSubBits;
   static std::size_t bucket_of(std::uint64_t ns);

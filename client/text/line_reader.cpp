@@ -17,8 +17,8 @@ namespace {
 
 constexpr std::string_view kMark = "\xEF\xBB\xBF";
 
-// Where the first command of a stretch ends: at a '\r' outside of quotes with something behind it, else at
-// the stretch's end. Quotes are those of split_arguments.
+// Returns the end of the first command in `stretch`: the first '\r' outside quotes that is not the last byte,
+// or else the end of `stretch`. The quoting rules are those of split_arguments().
 std::size_t end_of_command(std::string_view stretch) {
   std::size_t at = stretch.find('\r');
   if (at == std::string_view::npos || at + 1 >= stretch.size()) return stretch.size();
@@ -56,7 +56,7 @@ Result<bool> LineReader::fill() {
   }
 }
 
-// The bytes stand behind pending_, where they belong if they need no decoding.
+// The new bytes were read into the free space of pending_, so they need no copy unless they must be decoded.
 Result<void> LineReader::take(std::size_t bytes) {
   bytes_ += bytes;
   if (decoder_.passes_through()) {
@@ -103,7 +103,7 @@ bool LineReader::next(std::string_view& line) {
   taken_ += taken;
   stretch_ -= taken;
   ++lines_;
-  // Where files were put together, there is one at the beginning of each.
+  // If files were concatenated, each may begin with a byte-order mark.
   if (line.starts_with(kMark)) line.remove_prefix(kMark.size());
   return true;
 }

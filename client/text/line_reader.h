@@ -1,8 +1,8 @@
-// Lines of a file descriptor, in bounded memory: one line, and what one read brings.
+// LineReader: reads lines from a file descriptor. It buffers only one line and the data of one read.
 //
-// They may come from any editor or shell: UTF-16 becomes UTF-8, byte-order marks go, and a '\r' that stands
-// for a line's end is one. Within quotes it is data, as all other bytes are: what is not UTF-8 stays as it
-// is.
+// The input may come from any editor or shell. UTF-16 is converted to UTF-8, byte-order marks are removed,
+// and a lone '\r' ends a line. Inside quotes, a '\r' is data. Bytes that are not valid UTF-8 are kept
+// unchanged.
 #pragma once
 
 #include <cstdint>
@@ -14,25 +14,26 @@
 
 namespace ringhold::client {
 
-// Whether reading the descriptor would have to wait.
+// Returns true if reading the descriptor would block.
 bool would_wait(int input);
 
 class LineReader {
  public:
   explicit LineReader(int input) : input_(input) {}
 
-  // Reads once more, waiting for it. False at the end of the input; an unfinished last line then counts as
-  // one. Views that next() gave are no longer valid.
+  // Reads once, and blocks if necessary. Returns false at the end of the input, where an unterminated last
+  // line counts as a line. It invalidates the views that next() has returned.
   Result<bool> fill();
-  // Whether fill() would have to wait.
+  // Returns true if fill() would block.
   bool would_wait() const { return client::would_wait(input_); }
-  // False if no whole line is left.
+  // Gets the next line. Returns false if no complete line is buffered.
   bool next(std::string_view& line);
-  // Whether that line ended at a '\r' although others end with '\n', so that it may be the half of a value.
+  // Returns true if the last line ended at a '\r' although other lines end with '\n'. That line may be only
+  // the first half of a value.
   bool has_doubtful_end() const { return has_doubtful_end_; }
 
-  std::uint64_t lines() const { return lines_; }  // that were given out
-  std::uint64_t bytes() const { return bytes_; }  // that were read
+  std::uint64_t lines() const { return lines_; }  // The number of lines returned so far.
+  std::uint64_t bytes() const { return bytes_; }  // The number of bytes read so far.
 
  private:
   Result<void> take(std::size_t bytes);
@@ -41,10 +42,11 @@ class LineReader {
   int input_;
   TextDecoder decoder_;
   ByteBuffer pending_;
-  std::size_t taken_ = 0;  // bytes of pending_ that were given out as lines
-  std::size_t stretch_ =
-      0;  // bytes behind them, up to a '\n' or the end: a line, or several that end with '\r'
-  std::size_t searched_ = 0;  // of the unfinished line, to look at no byte twice
+  std::size_t taken_ = 0;  // The bytes of pending_ that have been returned as lines.
+  // The size of the text after taken_, up to the next '\n' or the end of the input. It is one line, or
+  // several lines that end with '\r'.
+  std::size_t stretch_ = 0;
+  std::size_t searched_ = 0;  // The bytes of the unfinished line that have already been searched for '\n'.
   std::uint64_t lines_ = 0;
   std::uint64_t bytes_ = 0;
   bool has_newlines_ = false;

@@ -32,7 +32,7 @@ std::string ways_text(const Json& object) {
   return table.render(/*colours=*/false) + databases;
 }
 
-// "49.0 MB (77%)"
+// Returns a text such as "49.0 MB (77%)".
 std::string shard_fill_text(const Json& shard, const char* name) {
   const std::optional<double> bytes = number_of(shard, name);
   const double room = number_of(shard, "room_bytes").value_or(0);

@@ -1,4 +1,4 @@
-// How slots that move, or would move, look to people: pure text.
+// Formats current and planned slot migrations as text.
 #pragma once
 
 #include <string>
@@ -7,13 +7,13 @@
 
 namespace ringhold::client {
 
-// "5,461 slots have yet to move" and a table of the ways; empty if nothing is to move. The arguments are
-// fields of CLUSTER STATUS.
+// Returns a line such as "5,461 slots have yet to move" and a table of sources and destinations, or an empty
+// string if nothing has to move. The arguments of these functions are fields of CLUSTER STATUS.
 std::string moves_text(const Json& migration);
 std::string left_text(const Json& left, const Json& given_up);
-// For an item of `left`; empty if that shard has no keys of a flush.
+// Describes the flushed keys that a shard in the list `left` still holds, or returns an empty string.
 std::string kept_flush_text(const Json& left_shard);
-// What CLUSTER PLAN has answered.
+// Formats the reply to CLUSTER PLAN.
 std::string plan_text(const Json& plan);
 
 }  // namespace ringhold::client

@@ -17,7 +17,7 @@ bool gets_document(std::span<const std::string> args) {
   return !args.empty() && equals_ignore_case(args[0], "json.get");
 }
 
-// The reply to JSON.GET in lines, for a person.
+// Pretty-prints the reply to JSON.GET.
 std::optional<std::string> indented_document(const ReplyValue& reply) {
   if (reply.kind != ReplyValue::Kind::kBulk) return std::nullopt;
   const Result<json::Canonical> document = json::Canonical::of(reply.text);
@@ -59,7 +59,7 @@ std::string render_reply(const ReplyValue& reply, std::span<const std::string> a
   }
   if (replies_with_text(args)) {
     std::string text = format_raw(reply);
-    // Redis's texts end their last line themselves; whichever does not is helped.
+    // Redis's texts usually end with a newline. Add one if it is missing.
     if (!text.empty() && text.back() != '\n') text += output.reply_delimiter;
     return text;
   }

@@ -1,4 +1,4 @@
-// How replies are shown, and where.
+// Chooses the format for replies, and prints them.
 #pragma once
 
 #include <cstdint>
@@ -12,27 +12,27 @@
 namespace ringhold::client {
 
 enum class OutputFormat : std::uint8_t {
-  kTerminal,  // for people, as redis-cli shows it on a terminal
-  kRaw,       // the bytes, as redis-cli writes them into a pipe
-  kCsv,       // one line per reply, as redis-cli --csv writes it
-  kJson,      // one document per line
+  kTerminal,  // As redis-cli prints to a terminal.
+  kRaw,       // The raw bytes, as redis-cli writes to a pipe.
+  kCsv,       // One line for each reply, as with redis-cli --csv.
+  kJson,      // One JSON document on each line.
 };
 
 struct OutputStyle {
   OutputFormat format = OutputFormat::kTerminal;
   Style style;
-  // For kRaw; views into the options.
+  // The delimiters for kRaw. They are views into the options.
   std::string_view element_delimiter = "\n";
   std::string_view reply_delimiter = "\n";
 };
 
-// All that is to be printed for the reply to `args`.
+// Returns the complete output for the reply to the command `args`.
 std::string render_reply(const ReplyValue& reply, std::span<const std::string> args, OutputStyle output);
-// The same in pieces; false if the sink wanted no more.
+// Like render_reply(), but writes in pieces. Returns false if the sink stopped it.
 bool write_reply(const ReplyValue& reply, std::span<const std::string> args, OutputStyle output,
                  const Sink& sink);
 
-// Writes to stdout. False if it is closed.
+// Writes to stdout. Returns false if stdout is closed.
 bool print(const std::string& text);
 
 }  // namespace ringhold::client

@@ -18,7 +18,7 @@ namespace {
 constexpr auto kFirstAfter = std::chrono::milliseconds(300);
 constexpr auto kRedrawProgressAfter = std::chrono::milliseconds(100);
 
-// What is left of a file; 0 for what has no size.
+// Returns the unread size of a regular file, or 0 for any other descriptor.
 std::uint64_t bytes_left(int input) {
   struct stat status {};
   if (fstat(input, &status) != 0 || !S_ISREG(status.st_mode)) return 0;

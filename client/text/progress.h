@@ -1,4 +1,4 @@
-// How far a long input has come: one line on stderr, if that is a terminal.
+// Shows the progress through a long input as one line on stderr, if stderr is a terminal.
 #pragma once
 
 #include <chrono>
@@ -8,28 +8,29 @@
 namespace ringhold::client {
 
 struct ProgressFigures {
-  std::uint64_t bytes = 0;  // of the input, that were taken
+  std::uint64_t bytes = 0;  // The bytes of input consumed.
   std::uint64_t commands = 0;
   std::uint64_t errors = 0;
 };
 
-// The line; `bytes_total` 0: not known, so there is no bar. Not longer than `columns`.
+// Returns the progress line, cut to `columns`. If `bytes_total` is 0, the size is unknown and no bar is
+// drawn.
 std::string render_progress(const ProgressFigures& figures, std::uint64_t bytes_total,
                             std::chrono::duration<double> elapsed, int columns, bool unicode, bool colours);
 
 class Progress {
  public:
-  // `input` is asked for its size.
+  // The total is the remaining size of `input`, if that is a regular file.
   Progress(int input, bool unicode, bool colours);
   ~Progress() { hide(); }
   Progress(const Progress&) = delete;
   Progress& operator=(const Progress&) = delete;
 
-  // Draws the line if it is time: not for short inputs, and not too often.
+  // Redraws the line at a limited rate. Nothing is drawn for inputs that finish quickly.
   void update(const ProgressFigures& figures);
-  // Before anything else is written to the terminal.
+  // Erases the line. Call this before writing anything else to the terminal.
   void hide();
-  // The same if stdout is a terminal, too.
+  // Erases the line only if stdout is also a terminal.
   void hide_if_shared() {
     if (shared_) hide();
   }

@@ -1,7 +1,8 @@
-// ProtocolReader: the commands of a file in Redis's protocol, arrays or inline, for --pipe. It holds one
-// command, and what one read brings.
+// ProtocolReader: reads commands in RESP, as arrays or inline, for --pipe. It buffers only one command and
+// the data of one read.
 //
-// It is stricter than a server: after a wrong length or count, a server would run a value as a command.
+// It is stricter than a server, because after a wrong length or count a server would run a value as a
+// command.
 #pragma once
 
 #include <cstdint>
@@ -18,16 +19,16 @@ class ProtocolReader {
  public:
   explicit ProtocolReader(int input) : input_(input) {}
 
-  // Reads once more, waiting for it. False at the end of the input.
+  // Reads once, and blocks if necessary. Returns false at the end of the input.
   Result<bool> fill();
-  // False if no whole command is left. An error is final.
+  // Gets the next command. Returns false if no complete command is buffered. An error is final.
   Result<bool> next(std::vector<std::string>& args);
 
-  std::uint64_t commands() const { return commands_; }  // that were given out
-  std::uint64_t bytes() const { return bytes_; }        // that were read
+  std::uint64_t commands() const { return commands_; }  // The number of commands returned so far.
+  std::uint64_t bytes() const { return bytes_; }        // The number of bytes read so far.
 
  private:
-  // Says what is wrong with the framing of the request that was just parsed; empty if nothing is.
+  // Describes a framing error in the request that was just parsed, or returns an empty string.
   std::string_view describe_damage() const;
   Error refuse(std::string_view why) const;
 
@@ -36,7 +37,7 @@ class ProtocolReader {
   RequestParser parser_;
   std::uint64_t commands_ = 0;
   std::uint64_t bytes_ = 0;
-  std::uint64_t offset_ = 0;  // of the next command
+  std::uint64_t offset_ = 0;  // The position of the next command in the input.
   bool at_end_ = false;
 };
 

@@ -5,7 +5,7 @@
 
 namespace ringhold::client {
 
-// What to use instead of `option`; empty if it is not one of them.
+// Returns advice on what to use instead of `option`, or an empty string if the option is not in that list.
 std::string_view replacement_of(std::string_view option);
 
 }  // namespace ringhold::client

@@ -27,7 +27,7 @@ ReplyPairs::Place ReplyPairs::place_of(std::span<const std::string> args) {
       (is_at(0, "config") && is_at(1, "get")))
     return Place::kWhole;
   if (!is_at(0, "hscan")) return Place::kNowhere;
-  // The other options have a value each.
+  // Every other option is followed by a value.
   for (std::size_t at = 3; at < args.size(); at += 2) {
     if (is_at(at, "novalues")) return Place::kNowhere;
   }

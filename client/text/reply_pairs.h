@@ -1,4 +1,4 @@
-// Shows the fields of a hash beside their values, at the prompt. RESP2 sends them as one flat list.
+// Shows each field of a hash next to its value at the prompt. RESP2 sends fields and values as one flat list.
 #pragma once
 
 #include <cstdint>
@@ -10,10 +10,10 @@
 
 namespace ringhold::client {
 
-// Sees every command of a connection, because the replies of a transaction come with its EXEC.
+// It must see every command of a connection, because the replies of a transaction arrive with its EXEC.
 class ReplyPairs {
  public:
-  // Turns such lists in the reply to `args` into maps.
+  // Converts the flat lists of pairs in the reply to `args` into maps.
   void apply(std::span<const std::string> args, ReplyValue& reply);
 
  private:
@@ -21,7 +21,7 @@ class ReplyPairs {
   static Place place_of(std::span<const std::string> args);
   static void make_map(Place place, ReplyValue& reply);
 
-  std::vector<Place> queued_;  // one for each command since MULTI
+  std::vector<Place> queued_;  // One entry for each command since MULTI.
 };
 
 }  // namespace ringhold::client

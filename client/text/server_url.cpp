@@ -62,7 +62,7 @@ Result<ServerUrl> parse_server_url(std::string_view text) {
   if (!is_server_url(text)) return Error{"the URL must begin with rediss:// or redis://"};
   text.remove_prefix(text.find("://") + 3);
   ServerUrl url;
-  // The last one, because people write passwords with @ and / as they are.
+  // Use the last '@', because people write passwords with unescaped @ and /.
   if (const std::size_t at = text.rfind('@'); at != std::string_view::npos) {
     if (const auto login = read_login(text.substr(0, at), url); !login) return login.error();
     text.remove_prefix(at + 1);

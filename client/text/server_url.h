@@ -15,7 +15,7 @@ namespace ringhold::client {
 struct ServerUrl {
   std::string user;
   std::optional<std::string> password;
-  std::string host;  // without brackets
+  std::string host;  // An IPv6 address has no brackets here.
   std::optional<std::uint16_t> port;
   std::optional<std::uint32_t> database;
 
@@ -24,9 +24,10 @@ struct ServerUrl {
   }
 };
 
-// Whether it begins with redis://, rediss://, valkey:// or valkeys://. The client uses TLS for all of them.
+// Returns true if `text` begins with redis://, rediss://, valkey:// or valkeys://. The client uses TLS for
+// all of them.
 bool is_server_url(std::string_view text);
-// Errors quote nothing: in a wrong URL, any part may be the password.
+// An error never quotes the URL, because in a malformed URL any part may be the password.
 Result<ServerUrl> parse_server_url(std::string_view text);
 
 }  // namespace ringhold::client

@@ -80,7 +80,7 @@ std::vector<Json> servers_of(const Json& shard) {
 }
 
 std::string time_text(double unix_ms) {
-  constexpr double kLastMs = 253'402'300'799'000;  // of the year 9999
+  constexpr double kLastMs = 253'402'300'799'000;  // The end of the year 9999.
   return fmt::format("{:%Y-%m-%d %H:%M:%S} UTC",
                      fmt::gmtime(static_cast<std::time_t>(std::clamp(unix_ms, 0.0, kLastMs) / 1000)));
 }

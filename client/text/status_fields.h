@@ -1,5 +1,5 @@
-// Reading the document of CLUSTER STATUS, which somebody else made: whatever is missing, or of another type,
-// is just not there.
+// Tolerant accessors for the JSON document of CLUSTER STATUS, which may come from another release. A field
+// that is missing or has the wrong type is treated as absent.
 #pragma once
 
 #include <nlohmann/json.hpp>
@@ -14,27 +14,29 @@ namespace ringhold::client {
 
 using Json = nlohmann::json;
 
-// What a server says in words may be a few sentences long.
+// The limit for a message from a server, which may be a few sentences long.
 inline constexpr std::size_t kSentenceBytesMax = 500;
 
-Json parse_document(std::string_view text);  // not an object if the text is no JSON
+Json parse_document(std::string_view text);  // The result is not an object if the text is invalid JSON.
 
-const Json& field(const Json& object, const char* name);    // null if it is not there
-std::string text_of(const Json& object, const char* name);  // printable; empty if it is not there
+const Json& field(const Json& object, const char* name);  // Returns null if the field is absent.
+// Returns the field escaped for printing, or an empty string.
+std::string text_of(const Json& object, const char* name);
 std::optional<double> number_of(const Json& object, const char* name);
-const std::vector<Json>& items_of(const Json& list);  // empty if it is no array
+const std::vector<Json>& items_of(const Json& list);  // Returns an empty list if `list` is not an array.
 const std::vector<Json>& list_of(const Json& object, const char* name);
 
-// A replica's "up", "down", "connecting"; a reason may follow: "down: connection refused".
+// A replica's state, such as "up", "down" or "connecting", and an optional reason, as in "down: connection
+// refused".
 struct ReplicaState {
   std::string word;
   std::string reason;
 };
 ReplicaState state_of(const Json& replica);
-// The shard's replicas, and then the members that are leaving it.
+// Returns the shard's replicas, followed by the members that are leaving it.
 std::vector<Json> servers_of(const Json& shard);
 
-// Numbers for people; "-" for none.
+// These functions format numbers for display. A missing number is shown as "-".
 std::string count_text(std::optional<double> number);  // 1,234,567
 std::string bytes_text(std::optional<double> bytes);   // 1.5 KB
 std::string duration_text(double seconds);             // 12 s, 3 min, 5 h, 2 days

@@ -14,9 +14,9 @@ namespace {
 
 constexpr int kBarCells = 20;
 
-// What is shown, from all that there is to what fits on a phone.
+// The columns to show. make_narrower() drops them step by step.
 struct Layout {
-  int bar = kBarCells;  // cells; 0: none
+  int bar = kBarCells;  // The width of the bar, or 0 for no bar.
   bool hits = true;
   bool role = true;
   bool slots = true;
@@ -33,7 +33,7 @@ void make_narrower(Layout& layout, int step) {
       layout.bar = kBarCells / 2;
       break;
     case 1:
-      // The role of a replica that is alone says nothing.
+      // The role is of no interest if every shard has only one replica.
       if (layout.stop) layout.bar = 0;
       layout.role = layout.role && layout.stop;
       break;
@@ -91,7 +91,7 @@ std::string hits_text(std::optional<double> hits, std::optional<double> misses) 
   return all > 0 ? fmt::format("{:.1f}%", hits.value_or(0) * 100 / all) : "-";
 }
 
-// How much of its leader's log a replica has yet to get: "12.0 MB", and "0" as soon as it has all of it.
+// Returns how much of its leader's log a replica still lacks, such as "12.0 MB", or "0" if it has caught up.
 std::string lag_text(const Json& replica, bool is_led) {
   const auto bytes = number_of(replica, "lag_bytes");
   if (bytes.value_or(0) > 0) return bytes_text(bytes);
@@ -115,10 +115,10 @@ Cell stop_cell(const Json& replica) {
   return is_safe == true ? Cell{"yes"} : Cell{"no", Colour::kYellow};
 }
 
-// The figures of one shard, or of all.
+// The statistics of one shard, or the totals of all shards.
 struct Figures {
   std::optional<double> slots, share, keys, bytes, hits, misses, ops;
-  bool lacks_some = false;  // of a shard whose figures are not known
+  bool lacks_some = false;  // True if the totals omit a shard whose statistics are unknown.
 
   static void add(std::optional<double>& sum, std::optional<double> part) {
     if (part) sum = sum.value_or(0) + *part;
@@ -150,7 +150,8 @@ class Builder {
     ++shards_;
     std::vector<Json> replicas = servers_of(shard);
     if (replicas.empty()) replicas.emplace_back();
-    // The first row has the shard's name and figures, and must not suggest that a serving shard is down.
+    // The first row has the shard's name and statistics. Put a running replica there, so that a serving shard
+    // does not look down.
     const auto up =
         std::ranges::find_if(replicas, [](const Json& one) { return state_of(one).word == "up"; });
     if (up != replicas.end()) std::rotate(replicas.begin(), up, up + 1);
@@ -170,7 +171,7 @@ class Builder {
       table_.add(std::move(row));
     }
   }
-  // Of one shard it would say the same again.
+  // With only one shard, the totals would repeat its row.
   void add_total() {
     if (shards_ < 2) return;
     std::vector<Cell> row = {{"total", Colour::kDim}};
@@ -234,7 +235,7 @@ Layout full_layout(const std::vector<Json>& shards) {
   layout.hits = std::any_of(shards.begin(), shards.end(), [](const Json& shard) {
     return number_of(shard, "hits").value_or(0) + number_of(shard, "misses").value_or(0) > 0;
   });
-  // A zone that is not set is the host in the address.
+  // Show zones only if one is set explicitly. The default zone is the host in the address.
   for (const Json& shard : shards) {
     for (const Json& replica : servers_of(shard)) {
       layout.stop = layout.stop || (layout.lag && field(replica, "safe_to_stop").is_boolean());

@@ -1,4 +1,4 @@
-// The table of `ringhold status`: a row per replica, and one for all shards together.
+// The table of `ringhold status`. It has one row for each replica, and one row of totals.
 #pragma once
 
 #include <string>
@@ -9,7 +9,7 @@
 
 namespace ringhold::client {
 
-// As many columns as there is room for; the least important go first.
+// Shows as many columns as fit. The least important columns are dropped first.
 std::string render_shards(const std::vector<Json>& shards, const StatusStyle& style);
 
 }  // namespace ringhold::client

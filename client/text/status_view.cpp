@@ -23,7 +23,7 @@ std::string fitted(std::string_view text, int columns) {
   return wrapped(text, {.columns = columns, .columns_of = &columns_of});
 }
 
-// How well the memory is used, over all shards that say so.
+// Reports the hit rate, expirations and evictions of all shards that provide them.
 std::string use_text(const std::vector<Json>& shards, int columns) {
   double hits = 0;
   double misses = 0;
@@ -42,7 +42,7 @@ std::string use_text(const std::vector<Json>& shards, int columns) {
   return "\n" + fitted(text, columns) + "\n";
 }
 
-// How full the fullest shard is: keys of one database, or of one tag, do not spread.
+// Reports the fullest shard, because the keys of one database or one hash tag are not spread over shards.
 std::string fullest_text(const std::vector<Json>& shards, int columns) {
   const Json* fullest = nullptr;
   double part = 0;
@@ -62,7 +62,7 @@ std::string fullest_text(const std::vector<Json>& shards, int columns) {
          "\n";
 }
 
-// Databases that lie on one shard each, in the order of their numbers.
+// Lists the unsharded databases in numerical order.
 std::string databases_text(const std::vector<Json>& shards) {
   std::map<std::pair<std::size_t, std::string>, std::vector<Cell>> rows;
   for (const Json& shard : shards) {
@@ -80,7 +80,7 @@ std::string databases_text(const std::vector<Json>& shards) {
   return "\n" + table.render(/*colours=*/false);
 }
 
-// A line for each database of each tenant.
+// Lists each database of each tenant.
 std::string tenants_text(const std::vector<Json>& tenants) {
   if (tenants.empty()) return "";
   TextTable table({{"tenant"},
@@ -110,7 +110,7 @@ std::string tenants_text(const std::vector<Json>& tenants) {
   return "\n" + table.render(/*colours=*/false);
 }
 
-// Which shards the total lacks.
+// Names the shards that are missing from the totals.
 std::string lacking_text(const std::vector<Json>& shards, int columns) {
   constexpr std::size_t kNamed = 5;
   std::vector<std::string> names;
@@ -140,7 +140,7 @@ ReplicaCount count_replicas(const std::vector<Json>& shards) {
   return count;
 }
 
-// The parts of the first line; where there is no room for them, of the first lines.
+// Returns the summary line, wrapped between its parts if it is too wide.
 std::string headline(const Json& status, const std::vector<Json>& shards, const ReplicaCount& count,
                      const StatusStyle& style) {
   std::string id = text_of(status, "cluster");
@@ -165,7 +165,7 @@ std::string headline(const Json& status, const std::vector<Json>& shards, const 
   return text + "\n";
 }
 
-// The last time that another replica took over, of each shard where that has happened.
+// Reports the last failover of each shard that has had one.
 std::string failovers_text(const std::vector<Json>& shards, const StatusStyle& style) {
   std::string text;
   for (const Json& shard : shards) {
@@ -182,7 +182,7 @@ std::string failovers_text(const std::vector<Json>& shards, const StatusStyle& s
   return text.empty() ? "" : "\n" + text;
 }
 
-// Shards whose keys expire by a time that is ahead.
+// Reports the shards whose clock for expiry is ahead of the real time.
 std::string times_text(const std::vector<Json>& shards, const StatusStyle& style) {
   std::string text;
   for (const Json& shard : shards) {
@@ -197,7 +197,7 @@ std::string times_text(const std::vector<Json>& shards, const StatusStyle& style
   return text.empty() ? "" : "\n" + text;
 }
 
-// Replicas whose keys differ from the others', or did.
+// Reports the replicas whose keys differ, or once differed, from those of other replicas.
 std::string differences_text(const std::vector<Json>& shards, const StatusStyle& style) {
   std::string text;
   for (const Json& shard : shards) {
@@ -215,7 +215,7 @@ std::string differences_text(const std::vector<Json>& shards, const StatusStyle&
   return text.empty() ? "" : "\n" + text;
 }
 
-// Why servers are not up, as far as the document says, one line each.
+// Reports the known reasons why servers are not up, one on each line.
 std::string reasons_text(const std::vector<Json>& shards, const StatusStyle& style) {
   std::string text;
   for (const Json& shard : shards) {
@@ -231,9 +231,9 @@ std::string reasons_text(const std::vector<Json>& shards, const StatusStyle& sty
   return text.empty() ? "" : "\n" + text;
 }
 
-// The newest backup. Only if all shards answer is it known that there is none.
+// Reports the newest backup. It says that there is none only if all shards have answered.
 std::string backup_text(const Json& backup, const std::vector<Json>& shards, const StatusStyle& style) {
-  constexpr double kStaleMs = 60'000;  // an archive that follows is a few seconds behind
+  constexpr double kStaleMs = 60'000;  // A continuous backup is normally only a few seconds behind.
   const auto age_ms = number_of(backup, "age_ms");
   const bool follows = field(backup, "follows") == true;
   const auto is_known = [](const Json& shard) { return number_of(shard, "keys").has_value(); };
@@ -274,7 +274,7 @@ std::string flushes_text(const Json& flushes, const StatusStyle& style) {
   return text.empty() ? "" : "\n" + text;
 }
 
-// A restore or import that is open.
+// Describes an unfinished restore or import.
 std::string job_text(const Json& job, const StatusStyle& style) {
   if (!job.is_object()) return "";
   const std::string error = text_of(job, "error");
@@ -298,7 +298,7 @@ std::string job_text(const Json& job, const StatusStyle& style) {
          "\n";
 }
 
-// The warnings that no other part shows.
+// Lists the warnings that no other part of the output shows.
 std::string warnings_text(const Json& status, const StatusStyle& style) {
   constexpr std::string_view kKinds[] = {"directory",   "disk",       "draining", "zone",   "replicas",
                                          "behind",      "users",      "quota",    "copies", "wait",
@@ -314,13 +314,13 @@ std::string warnings_text(const Json& status, const StatusStyle& style) {
   return text.empty() ? "" : "\n" + text;
 }
 
-// What servers.json asks for and the cluster does not do (yet), in words.
+// Describes an edit of servers.json that the cluster has not applied.
 std::string pending_text(const Json& pending, const StatusStyle& style) {
   if (!pending.is_object()) return "";
   const std::string file = text_of(pending, "file");
   const std::string error = text_of(pending, "error");
   std::string text = dash_if_empty(error.empty() ? text_of(pending, "note") : error);
-  // Errors about a file usually say themselves which and where.
+  // Most errors about a file already name the file and the line.
   if (!text.starts_with(file)) {
     const auto line = number_of(pending, "line");
     text = (line && *line > 0 ? fmt::format("{}, line {:.0f}: ", file, *line) : file + ": ") + text;

@@ -1,4 +1,4 @@
-// `ringhold status`: what CLUSTER STATUS says, as a table for people.
+// Formats the reply to CLUSTER STATUS for `ringhold status`.
 #pragma once
 
 #include <string>
@@ -10,11 +10,12 @@ namespace ringhold::client {
 
 struct StatusStyle {
   bool colours = false;
-  bool unicode = false;  // bars of block characters, else of '#'
-  int columns = 0;       // what there is room for: less important columns go first; 0: any number
+  bool unicode = false;  // If true, bars use block characters instead of '#'.
+  int columns = 0;       // The available width, or 0 for no limit.
 };
 
-// `document` is the JSON text of CLUSTER STATUS; fields that it lacks are shown as "-". Ends with a newline.
+// `document` is the JSON text of CLUSTER STATUS. Missing fields are shown as "-". The result ends with a
+// newline.
 Result<std::string> render_status(std::string_view document, const StatusStyle& style);
 
 }  // namespace ringhold::client

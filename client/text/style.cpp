@@ -12,11 +12,11 @@ namespace ringhold::client {
 
 namespace {
 
-bool g_utf8_locale = false;  // written once, at the start
+bool g_utf8_locale = false;  // Written once at start-up.
 
 bool may_colour(ColourChoice choice, int descriptor) {
   if (choice != ColourChoice::kAuto) return choice == ColourChoice::kAlways;
-  // https://no-color.org: any value but the empty one.
+  // Any non-empty value of NO_COLOR disables colours (https://no-color.org).
   return isatty(descriptor) == 1 && environment("NO_COLOR").empty() && !environment("TERM").empty() &&
          environment("TERM") != "dumb";
 }
@@ -38,8 +38,8 @@ void set_up_characters() {
   g_utf8_locale = std::string_view(nl_langinfo(CODESET)) == "UTF-8";
   if (g_utf8_locale) return;
   std::setlocale(LC_CTYPE, "C.UTF-8");
-  // Where nobody has chosen a locale (a container, a bare ssh), the terminal is one of today's all the same;
-  // who chose "C" meant ASCII.
+  // If no locale is set, as in a container or a bare ssh session, assume that the terminal supports UTF-8. A
+  // user who explicitly chose "C" wants ASCII.
   g_utf8_locale =
       environment("LC_ALL").empty() && environment("LC_CTYPE").empty() && environment("LANG").empty();
 }

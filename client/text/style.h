@@ -1,4 +1,4 @@
-// How output may look: colours, and characters beyond ASCII.
+// Decides whether output uses colours and non-ASCII characters.
 #pragma once
 
 #include <cstdint>
@@ -9,17 +9,18 @@ enum class ColourChoice : std::uint8_t { kAuto, kAlways, kNever };
 
 struct Style {
   bool colours = false;
-  bool unicode = false;         // in what the client draws: bars
-  bool unicode_values = false;  // in quoted values; without it they are as redis-cli's, for scripts
+  bool unicode = false;  // Use Unicode in graphics such as bars.
+  // Use Unicode in quoted values. If false, values are escaped as by redis-cli, which scripts expect.
+  bool unicode_values = false;
 };
 
-// For what goes to stdout. kAuto: colours on a terminal that has them, unless NO_COLOR is set.
+// Returns the style for stdout. kAuto uses colours on a terminal that supports them, unless NO_COLOR is set.
 Style style_of_stdout(ColourChoice choice);
-// The same rule for stderr.
+// Applies the same rule for colours to stderr.
 bool colours_on_stderr(ColourChoice choice);
 
-// Sets the locale's characters; whatever the locale is, widths of characters are those of Unicode. Called
-// once, by main.
+// Sets up the locale so that character widths follow Unicode, whatever locale the user has. main() calls it
+// once.
 void set_up_characters();
 
 }  // namespace ringhold::client

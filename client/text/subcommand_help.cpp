@@ -263,8 +263,8 @@ const HelpTopic* find_help_topic(std::string_view name) {
   return found == std::end(kHelpTopics) ? nullptr : found;
 }
 
-// The most similar of the client's `own` words. Empty if a command of the server is more similar; `prefix` is
-// the beginning of their names, such as "cluster|".
+// Returns the word in `own` that is most similar to `word`, or an empty string if a server command is more
+// similar. Only server commands that begin with `prefix`, such as "cluster|", are compared.
 std::string nearest_own_word(const std::string& word, const std::vector<std::string>& own,
                              const std::string& prefix) {
   std::vector<std::string> known = own;

@@ -1,5 +1,5 @@
-// What `ringhold SUBCOMMAND --help` prints, and the suggestion for a mistyped subcommand. The subcommands
-// that ringhold-transfer carries out have their help in that program.
+// The text of `ringhold SUBCOMMAND --help`, and suggestions for mistyped subcommands. The subcommands that
+// ringhold-transfer implements have their help in that program.
 #pragma once
 
 #include <span>
@@ -8,12 +8,13 @@
 
 namespace ringhold::client {
 
-// The help of "ringhold SUBCOMMAND VERB", or of the subcommand if the verb has no help of its own. Empty if
-// the subcommand has none either.
+// Returns the help of "ringhold SUBCOMMAND VERB", or of the subcommand if the verb has no help of its own.
+// Returns an empty string if neither has help.
 std::string subcommand_help(std::string_view subcommand, std::string_view verb = {});
 
-// The subcommand that these words most likely mean: "status" for `staus`, and "cluster add" for `cluster ad`.
-// Empty if the words begin with a known command, or are more similar to a command than to a subcommand.
+// Returns the subcommand that these words most likely mean, such as "status" for `staus` and "cluster add"
+// for `cluster ad`. Returns an empty string if the words begin with a known command, or are closer to a
+// command than to a subcommand.
 std::string suggest_subcommand(std::span<const std::string> words);
 
 }  // namespace ringhold::client

@@ -86,7 +86,7 @@ std::string TextTable::render(bool colours) const {
   const std::vector<std::size_t> widths = this->widths();
   std::string out;
   const auto append_line = [&](const std::vector<Cell>& row) {
-    std::size_t owed = 0;  // blanks that only count if something follows
+    std::size_t owed = 0;  // Spaces that are written only if more text follows.
     for (std::size_t i = 0; i < row.size(); ++i) {
       const std::size_t padding = widths[i] - width_of(row[i].text);
       if (columns_[i].right) owed += padding;

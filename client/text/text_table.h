@@ -1,4 +1,4 @@
-// Columns of text, aligned; cells may hold UTF-8 and colours.
+// TextTable: formats text in aligned columns. Cells may contain UTF-8, and may be coloured.
 #pragma once
 
 #include <cstdint>
@@ -10,10 +10,10 @@ namespace ringhold::client {
 
 enum class Colour : std::uint8_t { kNone, kGreen, kYellow, kRed, kCyan, kDim, kBold };
 
-// `text` wrapped in the terminal's codes for `colour`.
+// Returns `text` wrapped in the terminal's escape codes for `colour`.
 std::string coloured(std::string_view text, Colour colour);
 
-// As much of a line as fits, where the codes of colours take no room.
+// Returns the part of a line that fits into `columns`. Colour codes take no columns.
 std::string cut_coloured(std::string_view line, int columns);
 
 struct Cell {
@@ -23,17 +23,17 @@ struct Cell {
 
 struct Column {
   std::string title;
-  bool right = false;  // aligned to the right, as numbers are
+  bool right = false;  // If true, the column is right-aligned.
 };
 
 class TextTable {
  public:
   explicit TextTable(std::vector<Column> columns) : columns_(std::move(columns)) {}
 
-  // Missing cells at the end are empty. Precondition: not more cells than columns.
+  // Missing cells at the end are empty. Precondition: the row has no more cells than the table has columns.
   void add(std::vector<Cell> row);
-  int columns() const;  // of the terminal, that its lines take
-  // All lines, each with a newline and without blanks at its end.
+  int columns() const;  // Returns the table's width in terminal columns.
+  // Returns all lines. Each ends with a newline and has no trailing spaces.
   std::string render(bool colours) const;
 
  private:

@@ -1,4 +1,4 @@
-// The keys with the highest scores among any number, in bounded memory.
+// TopKeys: keeps the keys with the highest scores, in bounded memory.
 #pragma once
 
 #include <algorithm>
@@ -11,14 +11,14 @@ namespace ringhold::client {
 struct ScoredKey {
   std::string key;
   std::int64_t score = 0;
-  std::string type;  // empty if it was not asked for
+  std::string type;  // Empty if the type was not requested.
 };
 
 class TopKeys {
  public:
   explicit TopKeys(std::size_t size) : size_(size) {}
 
-  // SCAN may return a key twice; it is listed once.
+  // A key that SCAN returns twice is listed only once.
   void add(ScoredKey added) {
     const auto is_before = [&added](const ScoredKey& listed) { return listed.score >= added.score; };
     const auto place = std::partition_point(keys_.begin(), keys_.end(), is_before);
@@ -28,7 +28,7 @@ class TopKeys {
     keys_.insert(place, std::move(added));
     if (keys_.size() > size_) keys_.pop_back();
   }
-  const std::vector<ScoredKey>& keys() const { return keys_; }  // the highest first
+  const std::vector<ScoredKey>& keys() const { return keys_; }  // Highest score first.
 
  private:
   std::size_t size_;

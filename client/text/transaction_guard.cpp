@@ -6,7 +6,8 @@ namespace ringhold::client {
 
 namespace {
 
-// The first run of letters, whatever damage surrounds it. Zero bytes are those of UTF-16.
+// Returns the first run of letters, ignoring any garbage around it. Zero bytes are skipped, because they come
+// from UTF-16.
 std::string intended_name(std::string_view line) {
   constexpr std::size_t kSearchedBytesMax = 1024;
   std::string name;
@@ -38,7 +39,8 @@ std::optional<TransactionGuard::Withheld> TransactionGuard::admit(std::span<cons
   }
   has_lines_ = is_open_;
   watches_ = watches_ || (!is_open_ && named("watch"));
-  // "MULTI;" is refused by the server, and so aborts what follows.
+  // A typo such as "MULTI;" also opens a transaction. The server refuses it, which aborts the commands that
+  // follow.
   is_open_ = is_open_ || intended_name(args[0]) == "multi";
   if (!is_open_ || !is_aborted_) return std::nullopt;
   return Withheld{{.kind = ReplyValue::Kind::kError,

@@ -1,8 +1,9 @@
-// TransactionGuard: follows the transaction that a user types, from WATCH or MULTI to EXEC, for the prompt
-// and for pipes. Pure.
+// TransactionGuard: tracks the transaction that a user enters at the prompt or through a pipe, from WATCH or
+// MULTI to EXEC. It does no I/O.
 //
-// A server aborts a transaction only for the errors that it sees. If a line or the connection is lost, the
-// guard aborts it instead, and keeps the remaining lines from running one by one.
+// A server aborts a transaction only for errors that it sees. If the client drops a line or loses the
+// connection, the guard aborts the transaction instead, and keeps the remaining lines from running as
+// separate commands.
 #pragma once
 
 #include <optional>
@@ -18,26 +19,27 @@ namespace ringhold::client {
 class TransactionGuard {
  public:
   struct Withheld {
-    ReplyValue reply;   // shown in place of the server's
-    bool ends = false;  // the server's part of the transaction must be discarded now
+    ReplyValue reply;   // The reply to show instead of sending the command.
+    bool ends = false;  // If true, the caller must now discard the transaction at the server.
   };
-  // Takes each command before it is sent. None: send it.
+  // Call this before each command is sent. Returns nullopt if the command should be sent.
   std::optional<Withheld> admit(std::span<const std::string> args);
-  // Takes a line that the client refuses. It may have been meant as WATCH or MULTI.
+  // Call this for a line that the client refuses. The line may have been meant as WATCH or MULTI.
   void skip(std::string_view line);
-  // A command was not sent, the connection is gone, or MULTI was refused. No effect outside of a transaction.
+  // Call this if a command was not sent, the connection was lost, or MULTI was refused. It has no effect
+  // outside a transaction.
   void abort();
 
   bool is_open() const { return is_open_; }
-  // Whether the last command was the MULTI that opened it.
+  // Returns true if the last command was the MULTI that opened the transaction.
   bool has_just_opened() const { return is_open_ && !has_lines_; }
-  // What to tell the user, once after each abort; else empty.
+  // Returns a message for the user once after each abort, and otherwise an empty string.
   std::string_view take_notice() { return std::exchange(notice_, {}); }
 
  private:
   bool watches_ = false;
   bool is_open_ = false;
-  bool has_lines_ = false;  // after MULTI
+  bool has_lines_ = false;  // True if a line has followed MULTI.
   bool is_aborted_ = false;
   std::string_view notice_;
 };

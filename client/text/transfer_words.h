@@ -1,4 +1,5 @@
-// The words of a command line that are for ringhold-transfer: `ringhold backup DIR` and its like.
+// Handles the command-line words of the subcommands that ringhold-transfer implements, such as `ringhold
+// backup DIR`.
 #pragma once
 
 #include <span>
@@ -8,19 +9,20 @@
 
 namespace ringhold::client {
 
-// Whether the words are Redis's command `restore KEY TTL PAYLOAD`, and not the subcommand `restore`.
-// `lacks_last_word`: one more will be read from standard input (-x).
+// Returns true if the words are the Redis command `restore KEY TTL PAYLOAD`, and not the subcommand
+// `restore`. `lacks_last_word` is true if one more word will be read from standard input (-x).
 bool is_restore_of_redis(std::span<const std::string> words, bool lacks_last_word);
 
-// `backup list`, `backup check` and `export --from` read only an archive. `words` begin with the verb.
+// Returns true for `backup list`, `backup check` and `export --from`, which read only an archive. `words`
+// begins with the subcommand.
 bool reads_only_archive(std::span<const std::string> words);
 
 struct TransferWords {
-  std::vector<std::string> own;     // the client's options that say how to connect, with their values
-  std::vector<std::string> passed;  // all other words, in their order
+  std::vector<std::string> own;     // The client's connection options, with their values.
+  std::vector<std::string> passed;  // All other words, in their original order.
   bool asks_for_help = false;
 };
-// Behind "--", all words are passed.
+// Separates the client's options from the words for ringhold-transfer. All words after "--" are passed on.
 TransferWords sort_transfer_words(std::span<const std::string> words);
 
 }  // namespace ringhold::client

@@ -26,7 +26,7 @@ bool has_url_with_password(std::string_view text) {
   return scheme != std::string_view::npos && text.find('@', scheme) != std::string_view::npos;
 }
 
-// "backup DIR -a secret", or a command line for the shell.
+// Returns true for a line such as "backup DIR -a secret", or for a shell command with a password option.
 bool has_password_option(std::span<const std::string> args) {
   const bool takes_options = subcommand_named(to_lower(args[0])) != nullptr || is(args[0], "ringhold") ||
                              is(args[0], "redis-cli") || args[0].starts_with('-');
@@ -35,15 +35,15 @@ bool has_password_option(std::span<const std::string> args) {
          });
 }
 
-// Commands have names in ASCII. What stands in one of a file that was saved or copied in an odd way; empty if
-// nothing does.
+// Command names are ASCII. If the name contains a character that comes from a wrong encoding or from copying
+// formatted text, describes that character. Otherwise returns an empty string.
 std::string describe_bad_name(std::string_view name) {
   if (name.find('\0') != std::string_view::npos) {
     return "a zero byte in the command's name: this line is in another encoding than the first; save the "
            "file as "
            "UTF-8";
   }
-  constexpr std::size_t kNameBytesMax = 64;  // behind that, it is data
+  constexpr std::size_t kNameBytesMax = 64;  // Anything longer is data, not a name.
   for (std::size_t at = 0; at < std::min(name.size(), kNameBytesMax); ++at) {
     if (const std::string_view what = describe_lookalike(name.substr(at)); !what.empty())
       return fmt::format("in the command's name is {}", what);
@@ -51,7 +51,7 @@ std::string describe_bad_name(std::string_view name) {
   return "";
 }
 
-// "*3" or "$5".
+// Returns true for a RESP header such as "*3" or "$5".
 bool is_protocol_header(std::span<const std::string_view> words) {
   return words.size() == 1 && (words[0].starts_with('*') || words[0].starts_with('$')) &&
          parse_int64(words[0].substr(1));
@@ -62,7 +62,8 @@ bool is_protocol_header(std::span<const std::string_view> words) {
 Result<TypedCommand> parse_typed_command(std::string_view line) {
   std::string storage;
   std::vector<std::string_view> words;
-  if (!split_arguments(line, storage, words)) return Error{"Invalid argument(s)"};  // redis-cli's words
+  // This is redis-cli's message.
+  if (!split_arguments(line, storage, words)) return Error{"Invalid argument(s)"};
   if (is_protocol_header(words)) return Error{"this is Redis's protocol: load it with ringhold --pipe"};
   TypedCommand command;
   if (words.size() > 1) {
@@ -94,7 +95,7 @@ std::vector<std::uint32_t> key_positions_so_far(std::span<const std::string_view
   constexpr std::size_t kMissingArgumentsMax = 16;
   std::vector<std::uint32_t> positions;
   std::vector<std::string_view> whole(args.begin(), args.end());
-  // The table knows only whole commands, so arguments are added until this is one.
+  // The command table works only on complete commands, so add dummy arguments until the command is complete.
   for (; !args.empty() && whole.size() <= args.size() + kMissingArgumentsMax; whole.emplace_back("0")) {
     const CommandRow* row = find_command_row(whole);
     if (row == nullptr || !key_positions(*row, whole, positions)) continue;
@@ -140,7 +141,7 @@ bool may_bear_password(std::string_view line) {
 
 void hide_echoed_url(ReplyValue& reply) {
   if (!has_kind(reply, ErrorKind::kUnknownCommand)) return;
-  // The server shortens long arguments, so the '@' behind a password may be missing.
+  // The server truncates long arguments, so the '@' after a password may be missing.
   const std::size_t scheme = reply.text.find("://");
   if (scheme != std::string::npos) reply.text.replace(scheme, std::string::npos, "://...'");
 }

@@ -1,4 +1,4 @@
-// What a person typed, or a pipe sent, on one line.
+// Parses one line that was typed at the prompt or read from a pipe.
 #pragma once
 
 #include <cstdint>
@@ -13,33 +13,34 @@
 namespace ringhold::client {
 
 struct TypedCommand {
-  std::vector<std::string> args;  // empty: nothing was typed
-  std::uint32_t repeat = 1;       // "5 incr x"
+  std::vector<std::string> args;  // Empty for a blank line.
+  std::uint32_t repeat = 1;       // The repeat count, as in "5 incr x".
 };
 
-// Splits a line as redis-cli does. Unbalanced quotes, a repeat prefix out of range, a name that is not plain
-// text, and a header of the protocol are errors.
+// Splits a line as redis-cli does. Fails on unbalanced quotes, a repeat count out of range, a command name
+// that is not plain text, and a RESP header.
 Result<TypedCommand> parse_typed_command(std::string_view line);
-// For a line with an error: whether the next lines may be a part of its values, and so must not be run.
+// For a line that failed to parse, returns true if the next lines may be part of its values, and so must not
+// be run.
 bool may_continue(std::string_view line);
 bool is_quit(std::span<const std::string> args);
 
-// The positions of the keys among the first arguments of a command, which need not be whole yet; ascending.
+// Returns the positions of the keys in a command that may still be incomplete, in ascending order.
 std::vector<std::uint32_t> key_positions_so_far(std::span<const std::string_view> args);
 
-// Whether a command takes as long as it takes, longer than any time-out: it waits on purpose (BLPOP), or
-// until all keys are on the disk (SAVE).
+// Returns true if no timeout should apply to a command, because it blocks on purpose (BLPOP) or waits until
+// all keys are on disk (SAVE).
 bool may_block(std::span<const std::string> args);
 
-// Whether a command bears a password, and so must not be remembered: AUTH, HELLO ... AUTH, CONFIG SET of a
-// password, ACL SETUSER, MIGRATE ... AUTH, a subcommand with -a or --pass, and any command with a URL like
-// redis://user:password@host.
+// Returns true if a command contains a password, and so must not be saved in the history. This covers AUTH,
+// HELLO ... AUTH, CONFIG SET of a password, ACL SETUSER, MIGRATE ... AUTH, a subcommand with -a or --pass,
+// and any command with a URL like redis://user:password@host.
 bool bears_password(std::span<const std::string> args);
-// The same for a line that could not be split: any trace of one counts.
+// Like bears_password(), for a line that could not be split. Any hint of a password counts.
 bool may_bear_password(std::string_view line);
 
-// A server's error for an unknown command repeats the arguments. This cuts them off at a URL, which may have
-// a password: after a mistyped `import`, for one.
+// A server's error for an unknown command repeats the arguments, for example after a mistyped `import`. This
+// function truncates the error at a URL, which may contain a password.
 void hide_echoed_url(ReplyValue& reply);
 
 }  // namespace ringhold::client

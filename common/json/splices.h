@@ -33,7 +33,7 @@ class Splices {
   // Like replace(), but copies `added`.
   void replace_by_copy(std::size_t at, std::size_t end, std::string_view added);
   // Removes values together with their names and commas. Returns the number of removed values, not counting
-  // those that are nested in other removed values. The root is never removed.
+  // those that are nested in other removed values. If the first value is the root, nothing is removed.
   std::size_t remove(Matches values);
 
   bool empty() const { return splices_.empty(); }

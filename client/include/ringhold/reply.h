@@ -5,13 +5,18 @@
 //   client.call("GET", key).as<std::optional<std::string>>()
 //   client.call("HGETALL", key).as<std::map<std::string, std::string>>()
 //
-//   as<...>                       takes
-//   std::string                   strings, statuses, numbers (their digits)
-//   integers                      integers, and strings that hold one in decimal; what does not fit is a
-//   failure double, float                 doubles, integers, and strings that hold one bool booleans, and the
-//   integers 0 and 1 std::optional<T>              null, or what T takes std::vector<T>, std::set<T>   arrays
-//   and sets std::map<K, V>, std::vector<std::pair<K, V>>   maps, arrays of pairs, arrays of key, value, key,
-//   value std::pair<A, B>               arrays of two Reply                         anything
+//   as<...>                        takes
+//   std::string                    strings, statuses, numbers (their digits)
+//   integers                       integers, and strings that hold one in decimal; a value that does not fit
+//                                  is a failure
+//   double, float                  doubles, integers, and strings that hold one
+//   bool                           booleans, and the integers 0 and 1
+//   std::optional<T>               null, or what T takes
+//   std::vector<T>, std::set<T>    arrays and sets
+//   std::map<K, V>,                maps, arrays of pairs, and arrays of key, value, key, value
+//   std::vector<std::pair<K, V>>
+//   std::pair<A, B>                arrays of two elements
+//   Reply                          anything
 //
 // (Also std::unordered_map and std::unordered_set.) Null is a failure, except for std::optional and Reply.
 #pragma once

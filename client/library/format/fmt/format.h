@@ -22,7 +22,7 @@ struct Field {
   int base = 10;
 };
 
-// Is not constexpr, so the compiler names it when it checks a format that reaches it.
+// This function is not constexpr, so an unsupported format causes a compile error that shows its name.
 inline void this_format_is_not_supported_in_the_client_library() {}
 
 // Removes the text before the next field, and passes each character to `put`. {{ and }} stand for a brace.
