@@ -44,7 +44,7 @@ struct UpstreamReport {
   void add(const UpstreamReport& other);
 };
 
-class Router {
+class Router final : public ShardUpstreamHandler {
  public:
   Router(World world, RouterOptions options, TopologyHolder& topology);
   Router(const Router&) = delete;
@@ -76,8 +76,7 @@ class Router {
   TrackedKeys& tracked_keys() { return tracked_keys_; }
   World world() const { return world_; }
   AbandonedWaits& abandoned_waits() { return abandoned_waits_; }
-  // Logs and counts that what a blocking command has taken may be neither at its client nor in its key.
-  void report_lost_elements(std::string_view key, std::string_view why);
+  void report_lost_elements(std::string_view key, std::string_view why) override;
 
   // --- for senders and their stand-ins ---
 
@@ -96,9 +95,7 @@ class Router {
   // Frees a request whose parts, or whose run, are counted in its place. `arguments` gets its own.
   void replace(UpstreamRequest& request, ByteBuffer* arguments = nullptr);
   void route(UpstreamRequest& request);
-  // Asks next_step(), and carries the step out; kPassError, kSplit and kAskOutcome are left to the caller.
-  // `reason` is for the client, if the request fails.
-  NextStep handle(UpstreamRequest& request, DeliveryEvent event, std::string_view reason = {});
+  NextStep handle(UpstreamRequest& request, DeliveryEvent event, std::string_view reason = {}) override;
   // Ends a request with an error that is not its shard's.
   void fail(UpstreamRequest& request, std::string_view error,
             CommandOutcome outcome = CommandOutcome::kNotExecuted, ErrorKind kind = ErrorKind::kOther);
@@ -118,33 +115,23 @@ class Router {
   const RouteState& route_state() const { return route_; }
   std::uint64_t random_session() { return world_.rng.next() | 1U; }
 
-  // --- for the pools; these may submit new requests, also to the calling pool ---
-
-  // After ReplyStatus::kWaits, the request stays with its pool.
-  void on_request_replied(UpstreamRequest& request, ReplyStatus status, const TypedReply& reply);
-  // The commands of a run from the one at `first` on were executed.
-  void on_run_replied(UpstreamRequest& request, std::size_t first, std::span<const std::string_view> replies);
-  // Frees the run, and returns a request in flight for each of its unanswered commands. Calls no client.
-  std::vector<UpstreamRequest*> split_run(UpstreamRequest& request);
-  // Returns a parked request, because an earlier one must be retried first. Calls no client.
-  void requeue(UpstreamRequest& request);
-  // The link broke under these requests, in the order in which they were sent. `unexecuted`: none of them has
-  // taken effect or will; else each may or may not have.
+ private:
+  void on_request_replied(UpstreamRequest& request, ReplyStatus status, const TypedReply& reply) override;
+  void on_run_replied(UpstreamRequest& request, std::size_t first,
+                      std::span<const std::string_view> replies) override;
+  std::vector<UpstreamRequest*> split_run(UpstreamRequest& request) override;
+  void requeue(UpstreamRequest& request) override;
   void on_requests_lost(const ShardUpstream& upstream, std::span<UpstreamRequest* const> requests,
-                        bool unexecuted, const std::string& reason);
-  // The request could not be written at once; and later: it has been written, or will be refused or
-  // forgotten.
-  void on_request_parked(UpstreamRequest& request);
-  void on_request_unparked(UpstreamRequest& request);
-  // The leader or its term has changed: new requests must not overtake those that were sent before.
-  void on_leader_changed() {
+                        bool unexecuted, const std::string& reason) override;
+  void on_request_parked(UpstreamRequest& request) override;
+  void on_request_unparked(UpstreamRequest& request) override;
+  void on_leader_changed() override {
     ++route_.changes;
     route_.retries_writes = true;
   }
-  // A connection that had tracked reads is gone.
-  void on_tracking_lost(const ShardUpstream& upstream);
+  void on_invalidations(std::string_view text) override { tracked_keys_.on_invalidations(text); }
+  void on_tracking_lost(const ShardUpstream& upstream) override;
 
- private:
   // A request without a deadline, which is not counted.
   UpstreamRequest& take_free();
   UpstreamRequest& split_off(const UpstreamRequest& request, std::size_t index);

@@ -7,7 +7,6 @@
 
 #include "cluster/upstream/lagging_shards.h"
 #include "cluster/upstream/limits.h"
-#include "cluster/upstream/router.h"
 #include "cluster/upstream/script_texts.h"
 #include "common/base/bug.h"
 #include "common/base/check.h"
@@ -61,14 +60,14 @@ bool is_retried_if_late(const UpstreamRequest& request, bool is_durable) {
 }  // namespace
 
 ShardUpstream::ShardUpstream(World world, const Shard& shard, const RouterOptions& options, bool has_clients,
-                             TopologyHolder& topology, Stamps& stamps, Router& router)
+                             TopologyHolder& topology, Stamps& stamps, ShardUpstreamHandler& handler)
     : world_(world),
       shard_(shard),
       options_(options),
       has_clients_(has_clients),
       topology_(topology),
       stamps_(stamps),
-      router_(router),
+      handler_(handler),
       leader_(shard_.replicas.front()) {
   INVARIANT(options_.conns > 0);
   lanes_.resize(options_.conns);
@@ -296,7 +295,7 @@ bool ShardUpstream::refuse_if_unfit(const Lane& lane, UpstreamRequest& request) 
   if (!runs_scripts(*request.row) || !is_open(lane)) return false;
   const char* why = request.delivery.script.why_held_back(lane.link->leadership().term);
   if (why == nullptr) return false;
-  router_.handle(
+  handler_.handle(
       request, DeliveryEvent::kSuspectScript,
       fmt::format("the script is not sent to shard '{}' again, since it may stop the next leader too: {}",
                   shard_.name, why));
@@ -304,8 +303,8 @@ bool ShardUpstream::refuse_if_unfit(const Lane& lane, UpstreamRequest& request) 
 }
 
 void ShardUpstream::refuse(UpstreamRequest& request, std::string_view why) {
-  router_.handle(request, DeliveryEvent::kUnreachable,
-                 fmt::format("{} is unreachable ({})", describe(), why));
+  handler_.handle(request, DeliveryEvent::kUnreachable,
+                  fmt::format("{} is unreachable ({})", describe(), why));
 }
 
 void ShardUpstream::attach(UpstreamRequest& request) {
@@ -335,7 +334,7 @@ void ShardUpstream::send(UpstreamRequest& request) {
   if (may_write(lane, request)) return write(lane, request);
   attach(request);
   lane.parked.push_back(&request);
-  router_.on_request_parked(request);
+  handler_.on_request_parked(request);
   refuse_if_long_closed(lane);
 }
 
@@ -363,7 +362,7 @@ UpstreamRequest& ShardUpstream::take_parked(Lane& lane, std::size_t index) {
   lane.parked.erase(place);
   lane.patient = std::min(lane.patient, index);
   detach(request);
-  router_.on_request_unparked(request);
+  handler_.on_request_unparked(request);
   return request;
 }
 
@@ -488,8 +487,8 @@ void ShardUpstream::stamp_take(const Lane& lane, UpstreamRequest& request, Comma
                        world_.clock.turn_time() <= delivery.reply_kept_until;
   if (delivery.reply_kept_until == MonoTime() || is_kept) return;
   delivery.reply_kept_until = {};
-  router_.report_lost_elements(first_key_of(request),
-                               "a reply was lost with its connection, and the shard cannot repeat it");
+  handler_.report_lost_elements(first_key_of(request),
+                                "a reply was lost with its connection, and the shard cannot repeat it");
 }
 
 // The server may have been restarted since a client has sent them.
@@ -528,7 +527,7 @@ void ShardUpstream::return_parked() {
 }
 
 void ShardUpstream::return_parked(Lane& lane) {
-  while (!lane.parked.empty()) router_.requeue(take_parked(lane));
+  while (!lane.parked.empty()) handler_.requeue(take_parked(lane));
 }
 
 void ShardUpstream::forget(UpstreamRequest& request) {
@@ -587,7 +586,7 @@ void ShardUpstream::on_link_down(PeerLink& link) {
 void ShardUpstream::lose(Lane& lane, bool unexecuted, const std::string& reason) {
   lane.scripts.clear();
   if ((std::exchange(lane.tracking, 0) & kTracksReads) != 0 && !broken(Bug::kLostLinkSilent))
-    router_.on_tracking_lost(*this);
+    handler_.on_tracking_lost(*this);
   std::vector<UpstreamRequest*> lost;
   for (const auto& [number, request] : lane.waiting) lost.push_back(request);
   lane.waiting.clear();
@@ -601,7 +600,7 @@ void ShardUpstream::lose(Lane& lane, bool unexecuted, const std::string& reason)
   lane.window.advance_to(lane.first_number);
   if (lost.empty()) return;
   return_parked(lane);
-  router_.on_requests_lost(*this, lost, unexecuted, reason);
+  handler_.on_requests_lost(*this, lost, unexecuted, reason);
 }
 
 UpstreamRequest* ShardUpstream::in_flight_at(const Lane& lane, std::uint64_t number) {
@@ -628,11 +627,11 @@ void ShardUpstream::take_late_reply(Lane& lane, const ReplyMessage& message) {
   if (message.status == ReplyStatus::kWaits) return;
   UpstreamRequest& request = *lane.waiting.extract(found).mapped();
   detach(request);
-  router_.on_request_replied(request, message.status, classify_reply(message.reply, request.row->name));
+  handler_.on_request_replied(request, message.status, classify_reply(message.reply, request.row->name));
 }
 
 void ShardUpstream::on_link_event(PeerLink& link, const EventMessage& event) {
-  if (event.requests.empty()) return router_.tracked_keys().on_invalidations(event.text);
+  if (event.requests.empty()) return handler_.on_invalidations(event.text);
   const Lane& lane = *lane_of(link);
   for (const std::uint64_t number : event.requests) {
     // Clients may go meanwhile.
@@ -642,7 +641,7 @@ void ShardUpstream::on_link_event(PeerLink& link, const EventMessage& event) {
 }
 
 void ShardUpstream::on_link_event_skipped(PeerLink& link, std::span<const std::uint64_t> requests) {
-  if (requests.empty()) return router_.tracked_keys().on_invalidations({});
+  if (requests.empty()) return handler_.on_invalidations({});
   const Lane& lane = *lane_of(link);
   for (const std::uint64_t number : requests) {
     if (const auto found = lane.waiting.find(number); found != lane.waiting.end())
@@ -677,7 +676,7 @@ void ShardUpstream::on_link_reply(PeerLink& link, const ReplyMessage& message) {
   drop_answered(lane);
   if (message.status == ReplyStatus::kWaits) {
     lane.waiting.emplace(request->attempt.number, request);
-    return router_.on_request_replied(*request, message.status, {message.reply});
+    return handler_.on_request_replied(*request, message.status, {message.reply});
   }
   detach(*request);
   const TypedReply reply = classify_reply(message.reply, request->row->name);
@@ -691,7 +690,7 @@ void ShardUpstream::on_link_reply(PeerLink& link, const ReplyMessage& message) {
   if (is_late) record_late_attempt(lane, *request);
   // It is sent again, and so is what its client has sent after it: in their order.
   if (message.status == ReplyStatus::kNotLeader || is_late) return_parked(lane);
-  router_.on_request_replied(*request, message.status, reply);
+  handler_.on_request_replied(*request, message.status, reply);
 }
 
 }  // namespace ringhold

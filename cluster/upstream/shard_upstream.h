@@ -24,6 +24,7 @@
 #include <vector>
 
 #include "cluster/topology/shard_health.h"
+#include "cluster/upstream/next_step.h"
 #include "cluster/upstream/peer_link.h"
 #include "cluster/upstream/request.h"
 #include "cluster/upstream/send_window.h"
@@ -34,8 +35,8 @@
 namespace ringhold {
 
 class LaggingShards;
-class Router;
 class ScriptTexts;
+class ShardUpstream;
 class WaitReport;
 
 // What a shard refuses at the moment: see PongMessage.
@@ -76,12 +77,47 @@ struct RouterOptions {
   LaggingShards* lagging_shards = nullptr;  // outlives the router; null: the process has only this loop
 };
 
+// The owner of the requests, which a ShardUpstream tells what happens to them. Unless a method says otherwise,
+// it may submit new requests, also to the calling ShardUpstream.
+class ShardUpstreamHandler {
+ public:
+  virtual ~ShardUpstreamHandler() = default;
+  // Asks next_step() what follows from the event, and carries that step out. kPassError, kSplit and
+  // kAskOutcome are left to the caller. If the request fails, its client is told `reason`.
+  virtual NextStep handle(UpstreamRequest& request, DeliveryEvent event, std::string_view reason) = 0;
+  // After ReplyStatus::kWaits, the request stays with the ShardUpstream.
+  virtual void on_request_replied(UpstreamRequest& request, ReplyStatus status, const TypedReply& reply) = 0;
+  // The commands of a run were executed, beginning with the command at index `first`.
+  virtual void on_run_replied(UpstreamRequest& request, std::size_t first,
+                              std::span<const std::string_view> replies) = 0;
+  // Frees the run, and returns a request in flight for each of its unanswered commands. It calls no client.
+  virtual std::vector<UpstreamRequest*> split_run(UpstreamRequest& request) = 0;
+  // Takes a parked request back, because an earlier request must be retried first. It calls no client.
+  virtual void requeue(UpstreamRequest& request) = 0;
+  // The link broke while these requests, in this order, were in flight. If `unexecuted` is true, none of them
+  // has taken effect or ever will. Otherwise the outcome of each is unknown.
+  virtual void on_requests_lost(const ShardUpstream& upstream, std::span<UpstreamRequest* const> requests,
+                                bool unexecuted, const std::string& reason) = 0;
+  // The request could not be written at once.
+  virtual void on_request_parked(UpstreamRequest& request) = 0;
+  // A parked request has been written, or is about to be refused or forgotten.
+  virtual void on_request_unparked(UpstreamRequest& request) = 0;
+  // The leader or its term has changed, so new requests must not overtake the requests sent before.
+  virtual void on_leader_changed() = 0;
+  // The shard has sent invalidations for client-side caching. An empty text invalidates all keys.
+  virtual void on_invalidations(std::string_view text) = 0;
+  // A connection that had tracked reads is gone.
+  virtual void on_tracking_lost(const ShardUpstream& upstream) = 0;
+  // Logs and counts that the elements which a blocking command took may be neither at its client nor in `key`.
+  virtual void report_lost_elements(std::string_view key, std::string_view why) = 0;
+};
+
 class ShardUpstream final : private PeerLinkHandler {
  public:
   // `stamps` numbers this loop's writes to the shard, and outlives its requests. The first replica is assumed
   // to be the leader until one reports it. `has_clients`: the loop is serving clients already.
   ShardUpstream(World world, const Shard& shard, const RouterOptions& options, bool has_clients,
-                TopologyHolder& topology, Stamps& stamps, Router& router);
+                TopologyHolder& topology, Stamps& stamps, ShardUpstreamHandler& handler);
 
   const std::string& shard() const { return shard_.name; }
   // Sets the shard's new replicas.
@@ -247,7 +283,7 @@ class ShardUpstream final : private PeerLinkHandler {
   bool has_clients_;
   TopologyHolder& topology_;
   Stamps& stamps_;
-  Router& router_;
+  ShardUpstreamHandler& handler_;
   Address leader_;              // where the lanes are connected to,
   std::optional<Address> via_;  // relayed by this replica, if set
   std::uint64_t term_ = 0;      // the latest term with a known leader; 0: a cache, or nothing reported yet

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "cluster/topology/server_address.h"
-#include "cluster/upstream/router.h"
 #include "common/base/limits.h"
 #include "common/base/log.h"
 
@@ -72,7 +71,7 @@ void ShardUpstream::hear_leader(const LeaderMessage& leadership) {
   if (leadership.term == term_ && (is_listed(leader_) || !is_listed(*leader))) return;
   has_new_leader_ = has_new_leader_ || (term_ > 0 && *leader != leader_);
   term_ = leadership.term;
-  router_.on_leader_changed();
+  handler_.on_leader_changed();
   if (*leader == leader_) return;
   leader_ = *leader;
   if (watchers_.empty()) watch_replicas();

@@ -1,7 +1,6 @@
 // The part of ShardUpstream that handles runs, which are requests with several commands (run.h).
 #include "cluster/upstream/shard_upstream.h"
 
-#include "cluster/upstream/router.h"
 #include "common/base/limits.h"
 
 namespace ringhold {
@@ -35,7 +34,7 @@ UpstreamRequest* ShardUpstream::open_run(std::uint32_t lane_number, const Comman
 void ShardUpstream::take_apart(UpstreamRequest& request) {
   Lane& lane = lanes_[request.attempt.lane];
   lane.last_frame = {};
-  for (UpstreamRequest* part : router_.split_run(request))
+  for (UpstreamRequest* part : handler_.split_run(request))
     lane.in_flight[part->attempt.number - lane.first_number] = part;
 }
 
@@ -54,7 +53,7 @@ std::size_t ShardUpstream::take_run_replies(UpstreamRequest& request, std::uint6
   pending_ -= count;
   latency_.record(static_cast<std::uint64_t>((world_.clock.turn_time() - request.attempt.sent_at).count()),
                   count);
-  router_.on_run_replied(request, first, replies.first(count));
+  handler_.on_run_replied(request, first, replies.first(count));
   return count;
 }
 
