@@ -189,6 +189,12 @@ inline constinit Knob kInFlightCommandsMax = 1024;
 inline constexpr std::size_t kInFlightBytesMax = 8 * kMiB;  // unless a single command is larger
 // The assumed size of a new client's replies, which keeps its first burst of commands small.
 inline constexpr std::size_t kReplyBytesExpected = kMiB;
+// Finished replies wait in the output buffer for the rest of their pipeline, up to this size. More than this
+// needs several TLS records anyway.
+inline constexpr std::size_t kGatheredRepliesBytesMax = 16 * kKiB;
+// They wait for at most this time, which is long enough for a commit on a fast disk, and negligible compared
+// with a commit on a slow disk.
+inline constexpr std::chrono::milliseconds kGatheredRepliesTimeMax{2};
 
 // --- The C++ client library ---
 // A pipeline holds its commands, and then their replies, in the memory of the program: so many that the round
@@ -664,6 +670,12 @@ inline constexpr std::uint64_t kArchiveLogBytesMax = 2 * kGiB;
 inline constexpr std::chrono::milliseconds kKeepFlushedTime = std::chrono::hours(24);
 
 // --- A replica's state ---
+// The largest command and the largest reply of a trial (dataserver/commands/trial.h). The reply may have to be
+// kept for a retry.
+inline constexpr std::size_t kTrialBytesMax = 64 * kKiB;
+// When one link holds more than this in large replies to writes that changed nothing, its further writes go
+// through the log (RefusedWrites). That is room for 16 of the largest replies of trials.
+inline constexpr std::size_t kRefusedWritesBytesMax = kMiB;
 // The payload of one log entry; larger ones are split. Small enough that other commands do not wait long for
 // one.
 inline constinit Knob kEntryPayloadBytes = 512 * kKiB;

@@ -1,8 +1,8 @@
 // ReplyGathering: sends the replies to all commands from one socket read in a single write, as Redis does.
 //
 // A client that has sent several commands at once, and nothing since, is waiting for all their replies. So
-// the first replies stay in the output buffer while others are outstanding, within the two limits below. A
-// RespSession owns the object.
+// the first replies stay in the output buffer while others are outstanding, up to a size and a time
+// (limits::kGatheredRepliesBytesMax and kGatheredRepliesTimeMax). A RespSession owns the object.
 #pragma once
 
 #include <chrono>
@@ -15,13 +15,6 @@
 #include "common/reactor/world.h"
 
 namespace ringhold {
-
-namespace limits {
-// More than this needs several TLS records anyway.
-inline constexpr std::size_t kGatheredRepliesBytesMax = 16 * kKiB;
-// This is long enough for a commit on a fast disk, and negligible compared with a commit on a slow disk.
-inline constexpr std::chrono::milliseconds kGatheredRepliesTimeMax{2};
-}  // namespace limits
 
 class ReplyGathering {
  public:

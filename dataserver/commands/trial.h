@@ -10,11 +10,6 @@
 
 namespace ringhold {
 
-namespace limits {
-// The largest command and the largest reply of a trial. The reply may have to be kept for a retry.
-inline constexpr std::size_t kTrialBytesMax = 64 * kKiB;
-}  // namespace limits
-
 // Returns true if a script may call this command during a trial. A command on all keys is excluded, because
 // it does not look up each key, so the store would not notice an expired key. A costly write is excluded,
 // because it does all its work before its first change.

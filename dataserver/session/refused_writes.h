@@ -16,6 +16,7 @@
 #include <string>
 #include <string_view>
 
+#include "common/base/limits.h"
 #include "dataserver/shard/local_shard.h"
 
 namespace ringhold {
@@ -31,7 +32,7 @@ class RefusedWrites final : private ReplicaClient {
   // nothing, `idle` points to the command.
   void add(const Stamp& stamp, std::string_view reply, const Call* idle = nullptr);
   // Returns true if so many large replies are held that no further write should be answered like a read.
-  bool is_full() const { return large_bytes_ > limits::kMiB; }
+  bool is_full() const { return large_bytes_ > limits::kRefusedWritesBytesMax; }
   bool empty() const { return refusals_.empty(); }
   // Submits the recorded refusals to the log. Must be called before `next` is submitted or starts to block.
   void log_before(const Call& next);
