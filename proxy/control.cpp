@@ -135,7 +135,7 @@ void Control::on_topology_changed() {
   }
   // From a link's callback: an edit may be sent on that very link, but only after this message has been
   // handled.
-  world_.scheduler.defer([this] { take(control::Tick{}); });
+  world_.scheduler.defer(guard_.wrap([this] { take(control::Tick{}); }));
 }
 
 // The first topology may come from a replica that is behind, and lack a revocation. So clients wait until a
@@ -331,9 +331,9 @@ void Control::sync_links() {
     const bool is_listed = reconciler_.servers().contains(address);
     // The reconciler has forgotten what this link has reported.
     if (std::exchange(server.is_only_member, !is_listed) && is_listed) {
-      world_.scheduler.defer([this, address] {
+      world_.scheduler.defer(guard_.wrap([this, address] {
         if (const auto found = servers_.find(address); found != servers_.end()) tell(*found->second.link);
-      });
+      }));
     }
     if (server.link != nullptr) continue;
     server.link =

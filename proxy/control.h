@@ -20,6 +20,7 @@
 #include "cluster/peer/topology_holder.h"
 #include "cluster/upstream/peer_link.h"
 #include "cluster/users/user_keeper.h"
+#include "common/base/guard.h"
 #include "common/process/server_commands.h"
 #include "common/reactor/wait_report.h"
 #include "common/reactor/world.h"
@@ -209,6 +210,7 @@ class Control final : private PeerLinkHandler {
   std::vector<GivenUpShard> given_up_;                    // likewise
   std::uint64_t asked_ = 0;                               // the request that a client waits for; 0: none
   ChangeDone asked_done_;
+  Guard guard_;
 };
 
 }  // namespace ringhold
