@@ -17,8 +17,6 @@ namespace {
 
 using Kind = MetricsWriter::Kind;
 
-// Replicas without a leader serve nothing.
-
 std::string why_not_up(const ShardStatus& shard) {
   if (shard.replicas.empty()) return "without replicas";
   const bool some_are = std::any_of(shard.replicas.begin(), shard.replicas.end(),

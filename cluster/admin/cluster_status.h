@@ -60,6 +60,7 @@ struct ReplicaStatus {
   bool is_leaving = false;      // servers.json no longer lists it, but it is still a member
   bool has_other_data = false;  // the server at this address does not have the member's data directory
 
+  bool is_down() const { return state.starts_with("down"); }
   // Whether it votes, and has so much of the log that it could take over at once.
   bool is_fit_to_lead() const {
     return state == "up" && (role == "leader" || role == "follower") && !differs &&

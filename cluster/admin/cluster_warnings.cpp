@@ -37,8 +37,7 @@ void warn_of_leader(const ShardStatus& shard, Warnings& out) {
   // A leader that is no longer listed gets no commands. So it counts only if it can hand over to a listed
   // replica.
   const auto leads = [&shard](const ReplicaStatus* one) {
-    return one->role == "leader" && !one->state.starts_with("down") &&
-           (!one->is_leaving || has_live_leader(shard));
+    return one->role == "leader" && !one->is_down() && (!one->is_leaving || has_live_leader(shard));
   };
   const auto is_known = [](const ReplicaStatus* one) { return one->state != "unknown"; };
   if (std::ranges::any_of(servers, leads) || std::ranges::none_of(servers, is_known)) return;
@@ -53,7 +52,7 @@ void warn_of_members(const ShardStatus& shard, Warnings& out) {
   for (const ReplicaStatus* replica : shard.servers()) {
     if (!replica->is_leaving) continue;
     has_leaving = true;
-    const bool is_gone = replica->state.starts_with("down") || replica->has_other_data;
+    const bool is_gone = replica->is_down() || replica->has_other_data;
     out.push_back(
         {"leaving",
          fmt::format("{} is no longer in servers.json, but is still a member of shard {}: {}", replica->addr,

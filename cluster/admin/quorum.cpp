@@ -21,7 +21,7 @@ struct VoterStates {
         without_data.push_back(one->addr);
       } else if (one->state == "up") {
         running.push_back(one->addr);
-      } else if (one->state.starts_with("down")) {
+      } else if (one->is_down()) {
         stopped.push_back(one->addr);
       }
       has_unknown = has_unknown || one->state == "unknown";
@@ -32,10 +32,6 @@ struct VoterStates {
   std::vector<std::string_view> all, running, stopped, without_data;
   bool has_unknown = false;
 };
-
-bool is_down(const ReplicaStatus& replica) {
-  return replica.state.starts_with("down");
-}
 
 // Returns text such as "a", "a or b" or "a, b or c".
 std::string address_list(const std::vector<std::string_view>& addresses, std::string_view last_word) {
@@ -48,7 +44,8 @@ std::string address_list(const std::vector<std::string_view>& addresses, std::st
 
 bool has_live_leader(const ShardStatus& shard) {
   const auto leads = [](const ReplicaStatus* one) { return one->role == "leader" && one->state == "up"; };
-  return std::ranges::any_of(shard.servers(), leads) && !std::ranges::all_of(shard.replicas, is_down);
+  return std::ranges::any_of(shard.servers(), leads) &&
+         !std::ranges::all_of(shard.replicas, &ReplicaStatus::is_down);
 }
 
 std::optional<bool> is_safe_to_stop(const ShardStatus& shard, const ReplicaStatus& replica) {
@@ -72,7 +69,8 @@ std::string cure_for_shard(const ShardStatus& shard) {
   const VoterStates voters(shard);
   if (voters.has_unknown)
     return fmt::format("{} of {} must run", voters.quorum(), address_list(voters.all, "and"));
-  if (voters.running.size() >= voters.quorum() && std::ranges::all_of(shard.replicas, is_down)) {
+  if (voters.running.size() >= voters.quorum() &&
+      std::ranges::all_of(shard.replicas, &ReplicaStatus::is_down)) {
     std::vector<std::string_view> listed;
     for (const ReplicaStatus& one : shard.replicas) listed.push_back(one.addr);
     return "only servers that are no longer in servers.json are up; start " + address_list(listed, "or");

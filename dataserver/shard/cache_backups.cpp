@@ -14,6 +14,16 @@ namespace ringhold {
 
 namespace {
 
+BackupHeader make_header(std::string_view shard_name, std::string state, const TopologyPtr& topology) {
+  BackupHeader header;
+  header.shard = shard_name;
+  header.snapshot = std::move(state);
+  if (topology == nullptr) return header;
+  header.cluster = topology->cluster;
+  header.topology = encode_topology(*topology);
+  return header;
+}
+
 // Returns the topology in a backup's header, or null if the header has none.
 Result<TopologyPtr> topology_in(const BackupHeader& header) {
   if (header.topology.empty()) return TopologyPtr();
@@ -224,27 +234,18 @@ void CacheBackups::close() {
 BackupHeader CacheBackups::header_of_file() {
   SlotMoves& moves = shard_.state().moves();
   if (moves.hidden_bytes() > limits::kArrivingBytesInBackupMax) moves.give_up_incomplete();
-  BackupHeader header;
-  header.shard = options_.name;
-  header.snapshot = shard_.state().encode_cache_state(shard_.log_time());
-  if (const TopologyPtr& topology = identity_.topology(); topology != nullptr) {
+  std::string name = options_.name;
+  const TopologyPtr& topology = identity_.topology();
+  if (topology != nullptr) {
     const Shard* own = topology->find_shard(identity_.shard());
-    header.shard = own != nullptr ? own->name : std::string();
-    header.cluster = topology->cluster;
-    header.topology = encode_topology(*topology);
+    name = own != nullptr ? own->name : std::string();
   }
-  return header;
+  return make_header(name, shard_.state().encode_cache_state(shard_.log_time()), topology);
 }
 
 BackupHeader cache_backup_header(LocalShard& shard) {
-  BackupHeader header;
-  header.shard = shard.placement().shard_name();
-  header.snapshot = shard.state().encode_cache_state();
-  if (const TopologyPtr& topology = shard.placement().topology().newest(); topology != nullptr) {
-    header.cluster = topology->cluster;
-    header.topology = encode_topology(*topology);
-  }
-  return header;
+  return make_header(shard.placement().shard_name(), shard.state().encode_cache_state(),
+                     shard.placement().topology().newest());
 }
 
 BackupState CacheBackups::state() const {

@@ -15,7 +15,7 @@
 
 namespace ringhold {
 
-// Returns the header for a backup of the cache. The header holds the shard's state other than its keys.
+// Returns the header for an archive's copy of the cache, which holds the shard's state other than its keys.
 BackupHeader cache_backup_header(LocalShard& shard);
 
 class CacheBackups final : public ShardBackups {
@@ -63,6 +63,8 @@ class CacheBackups final : public ShardBackups {
   Result<void> lock();
   Result<BackupHeader> read_file();
   Result<void> replay_journal(const BackupHeader* backup);
+  // Unlike an archive's copy, the backup file also holds the keys that are arriving from other shards, and it
+  // names the shard to which the keys belong (see CacheIdentity).
   BackupHeader header_of_file();
   // Returns true if a backup should start before the interval has passed, either to save the keys of a slot
   // migration or a restore, or to replace a journal that is too large or has failed.

@@ -26,6 +26,8 @@ class CacheIdentity {
   const Id128& shard() const { return shard_; }
   // Returns the last topology that was applied to the keys, even before a restart, or null if there was none.
   const TopologyPtr& topology() const { return topology_; }
+  // Returns the cache shard that `topology` lists at this server's address, or null if there is none.
+  const Shard* listed_in(const Topology& topology) const;
 
   // Sets the topology and the shard from a backup. No key is deleted.
   void restore(TopologyPtr topology, const Id128& shard);
@@ -42,8 +44,6 @@ class CacheIdentity {
   void follow(const TopologyPtr& next);
 
  private:
-  // Returns the cache shard that `topology` lists at this server's address, or null if there is none.
-  const Shard* listed_in(const Topology& topology) const;
   // Returns true if `next` continues the history of the keys, that is, if it belongs to the same cluster or
   // contains the same shard.
   bool is_continued_by(const Topology& next) const;

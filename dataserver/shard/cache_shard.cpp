@@ -16,21 +16,16 @@ CacheShard::CacheShard(const World& world, const DataServerOptions& options)
   placement_.topology().admit_first = [this](TopologyPtr first) { return identity_.admit(std::move(first)); };
 }
 
-const Shard* CacheShard::listed_shard() const {
-  const TopologyPtr& topology = placement_.topology().current();
-  return topology == nullptr ? nullptr : topology->find_shard_at(placement_.self());
-}
-
 bool CacheShard::follows() const {
-  const Shard* shard = listed_shard();
+  const TopologyPtr& topology = placement_.topology().current();
+  const Shard* shard = topology == nullptr ? nullptr : topology->find_shard_at(placement_.self());
   return placement_.is_misplaced() || (shard != nullptr && shard->replicas.front() != placement_.self());
 }
 
 Id128 CacheShard::served_shard() const {
-  const Shard* shard = listed_shard();
-  const bool serves = shard != nullptr && !shard->is_durable() &&
-                      shard->replicas.front() == placement_.self() && shard->id == identity_.shard();
-  return serves ? shard->id : Id128{};
+  const TopologyPtr& topology = placement_.topology().current();
+  const Shard* shard = topology == nullptr ? nullptr : identity_.listed_in(*topology);
+  return shard != nullptr && shard->id == identity_.shard() ? shard->id : Id128{};
 }
 
 std::unique_ptr<ReplySource> CacheShard::execute(const Call& call, ReplyWriter& reply, const Caller& caller) {

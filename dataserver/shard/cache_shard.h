@@ -54,8 +54,6 @@ class CacheShard final : public LocalShard {
   // Reads the wall clock, and returns the step by which the cache's time should now be moved, if any.
   std::optional<TimeStep> read_clock();
   bool is_disk_behind() { return backups_ != nullptr && backups_->writes_must_wait(); }
-  // Returns the shard for which the topology lists this server, or null if there is none.
-  const Shard* listed_shard() const;
 
   const UnixMs started_at_;
   ClockSteps steps_;
