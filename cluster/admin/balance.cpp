@@ -41,7 +41,7 @@ std::uint32_t weight_of_added_shard(const std::vector<ShardSpec>& specs) {
 }
 
 Result<void> check_balanceable(const Topology& running, const std::vector<ShardStatus>& shards) {
-  if (running.slots_to_move() > 0 && !broken(Bug::kBalanceDuringMove))
+  if (running.slots_to_move() > 0 && !broken("balance-during-move"))
     return Error{"slots are moving: try again when `ringhold status` shows that they have arrived"};
   for (std::size_t i = 0; i < shards.size(); ++i) {
     const ShardStatus& shard = shards[i];

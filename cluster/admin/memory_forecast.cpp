@@ -36,9 +36,9 @@ UnitEstimate take_report(const Topology& running, std::size_t index, const Shard
     if (unit < kSlotCount) --slots;
   };
   for (const DatabaseFigures& one : shard.databases) {
-    if (!broken(Bug::kDatabaseCountsAsSlot)) take(unit_of(one.database), one.keys, one.bytes);
+    if (!broken("database-counts-as-slot")) take(unit_of(one.database), one.keys, one.bytes);
   }
-  if (shard.memory.large_slots && !broken(Bug::kLargeSlotAveraged)) {
+  if (shard.memory.large_slots && !broken("large-slot-averaged")) {
     for (const SlotSize& one : *shard.memory.large_slots) take(one.slot, one.keys, one.bytes);
   }
   slots = std::max(slots, 1.0);

@@ -86,7 +86,7 @@ std::vector<std::string> absent_caches_in(const Servers& servers, const Topology
     if (shard.is_durable() || is_cache_present(find(servers, shard.replicas.front()), now)) continue;
     const bool stays = std::any_of(next.begin(), next.end(),
                                    [&shard](const ShardSpec& spec) { return spec.name == shard.name; });
-    if ((stays || has_backup_file(servers, shard)) && !broken(Bug::kAbsentCacheGivenUp))
+    if ((stays || has_backup_file(servers, shard)) && !broken("absent-cache-given-up"))
       caches.push_back(shard.name);
   }
   return caches;
@@ -115,7 +115,7 @@ bool only_follows_caches(const Servers& servers, const Topology& running, std::v
 
 std::optional<FoundingOnCaches> founding_on_caches(const Servers& servers,
                                                    const std::vector<ShardSpec>& specs) {
-  if (!know_databases(servers) || broken(Bug::kFoundingIgnoresKeys)) return std::nullopt;
+  if (!know_databases(servers) || broken("founding-ignores-keys")) return std::nullopt;
   const Id128 cluster = cluster_of_backups(servers, specs);
   // The choice of the founder must not depend on the number of keys. That number changes, so two proxies
   // could choose different founders and create two clusters.

@@ -104,7 +104,7 @@ void FileBasis::on_topology(const Topology& running) {
 void FileBasis::on_saved(const ServersFile& file, bool has_request, bool is_by_command) {
   if (say_the_same(file.servers, lists_.back().specs)) {
     if (has_missed_edits(file)) catch_up(file);
-    if (broken(Bug::kUpdateHidesStaleEdit)) catch_up({});
+    if (broken("update-hides-stale-edit")) catch_up({});
     if (!has_request) unapplied_.clear();
     return;
   }
@@ -142,7 +142,7 @@ bool FileBasis::is_unedited(const ServersFile& file) const {
 }
 
 std::vector<std::string> FileBasis::undone_by(const ServersFile& file) const {
-  if (broken(Bug::kStaleFileApplied)) return {};
+  if (broken("stale-file-applied")) return {};
   const Specs& running = lists_.back().specs;
   std::set<std::string> names;
   for (std::size_t index = index_of(file); index + 1 < lists_.size(); ++index) {

@@ -99,7 +99,7 @@ std::string outside_keys_in(const Servers& servers, const std::vector<ShardSpec>
     for (const Address& address : spec.replicas) {
       const ServerFacts* server = find(servers, address);
       if (server == nullptr || !server->has_keys()) continue;
-      if (server->is_cache() && broken(Bug::kFoundingIgnoresKeys)) continue;
+      if (server->is_cache() && broken("founding-ignores-keys")) continue;
       if (running == nullptr) {
         return fmt::format("{} has keys already: list shard '{}' alone first, and then add the others",
                            address.text(), spec.name);

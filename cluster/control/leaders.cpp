@@ -31,7 +31,7 @@ class Assignment {
       if (leaders_[shard] == nullptr || !leaders_[shard]->is_draining) continue;
       const Candidate* best = best_successor(shard);
       if (best == nullptr) continue;
-      if (broken(Bug::kRankOutranksDrain) && best->rank > leaders_[shard]->rank) continue;
+      if (broken("rank-outranks-drain") && best->rank > leaders_[shard]->rank) continue;
       assign(shard, *best);
       has_moved = true;
     }
@@ -114,7 +114,7 @@ class Assignment {
       const Candidate* best = nullptr;
       for (const std::size_t shard : led->second) {
         for (const Candidate& one : shards_[shard].replicas) {
-          if (one.rank != leaders_[shard]->rank && !broken(Bug::kSpreadUndoesRank)) continue;
+          if (one.rank != leaders_[shard]->rank && !broken("spread-undoes-rank")) continue;
           if (!one.may_lead || !reached.try_emplace(machine_of(one), Hop{shard, &one}).second) continue;
           next.push_back(machine_of(one));
           if (is_gain(source, one) && (best == nullptr || load_of(one) < load_of(*best))) best = &one;
@@ -193,7 +193,7 @@ void LeaderPlan::pass_over(MonoTime now, ShardCandidates& shard) const {
     if (record.asked_at && now - *record.asked_at < pause) replica.may_lead = false;
     if (!shard.leader || is_drained || replica.rank >= shard.replicas[*shard.leader].rank) continue;
     const bool is_steady = (record.up_since && now - *record.up_since >= limits::kReplicaSteadyAfter) ||
-                           broken(Bug::kFlappingReplicaLeads);
+                           broken("flapping-replica-leads");
     if (!is_steady || !is_calm(now, shard)) replica.may_lead = false;
   }
 }

@@ -44,9 +44,8 @@ bool Reconciler::is_wanted_an_edit() {
   // edits.
   const bool may_replace = file.revision && wanted_->origin != Origin::kCommand;
   const auto undone = may_replace ? std::vector<std::string>() : basis_.undone_by(file);
-  if (is_higher && undone.empty() && !(is_at_start && broken(Bug::kRevisionIgnoredAtStart))) return true;
-  if (file.revision < topology_->revision && broken(Bug::kLowerRevisionApplied))
-    wanted_->file.revision.reset();
+  if (is_higher && undone.empty() && !(is_at_start && broken("revision-ignored-at-start"))) return true;
+  if (file.revision < topology_->revision && broken("lower-revision-applied")) wanted_->file.revision.reset();
   if (!differs_from_topology(file)) {
     settle("");
   } else if (is_at_start &&

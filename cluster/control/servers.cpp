@@ -230,7 +230,7 @@ std::optional<StrandedShard> strand_cache(const Servers& servers, const Topology
   const std::string why_down = coming == nullptr ? "connecting" : coming->why_down;
   const bool has_file = has_backup_file(servers, shard) && running.serves(shard);
   if (has_left_its_address(servers, shard)) {
-    if (!has_file || holds_cache(coming, shard) || broken(Bug::kCacheReplacedByEmptyOne)) return std::nullopt;
+    if (!has_file || holds_cache(coming, shard) || broken("cache-replaced-by-empty-one")) return std::nullopt;
     return StrandedShard{fmt::format(
         "shard '{0}' stays at {1}, because its keys are not at {2} ({3}); start that server with the shard's "
         "backup file; or, if that is lost, give the entry a new name and run `ringhold cluster forget {0}`",

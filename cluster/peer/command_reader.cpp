@@ -57,7 +57,7 @@ bool CommandReader::read_next(std::string_view input, const PeerCommand& before,
   command.run_bytes_left -= command.bytes;
   command.message.arguments = {input.data(), command.bytes};
   ++command.message.request;
-  if (command.message.session != 0 && !broken(Bug::kRunSharesStamp)) ++command.message.sequence;
+  if (command.message.session != 0 && !broken("run-shares-stamp")) ++command.message.sequence;
   return command.bytes > 0;
 }
 

@@ -15,7 +15,7 @@ bool TopologyHolder::compatible(const Id128& other) const {
 }
 
 bool TopologyHolder::is_news(const TopologyVersion& version) const {
-  if (broken(Bug::kStaleTopologyAccepted)) return version != this->version();
+  if (broken("stale-topology-accepted")) return version != this->version();
   // The same version confirms the remembered topology.
   if (remembered_) return version >= remembered_->version;
   return version > this->version();

@@ -51,7 +51,7 @@ Core::Core(const CoreOptions& options, Recovered recovered, MonoTime now)
   }
   // Before the restart it may have answered its leader's heartbeat, which is a promise not to vote for
   // another replica; the promise is still valid.
-  if (!broken(Bug::kVoteAfterRestart)) {
+  if (!broken("vote-after-restart")) {
     refuse_votes_until_ = now_ + options_.timing.election_max;
     election_deadline_ += options_.timing.election_max;
   }
@@ -187,7 +187,7 @@ void Core::finish_step() {
   ask_disk();
   for (Spoken& spoken : std::exchange(spoken_, {})) {
     const bool is_vote = spoken.until == Until::kVoteIsDurable;
-    const bool at_once = is_vote ? broken(Bug::kVoteNotDurable) : broken(Bug::kAcknowledgedBeforeSynced);
+    const bool at_once = is_vote ? broken("vote-not-durable") : broken("acknowledged-before-synced");
     const std::uint64_t number = is_vote ? vote_number_ : std::max(vote_number_, log_number_);
     if (number <= persisted_ || at_once) {
       out_.send.push_back(std::move(spoken.message));
@@ -195,7 +195,7 @@ void Core::finish_step() {
       held_.push_back({number, std::move(spoken.message)});
     }
   }
-  if (broken(Bug::kFailedAppendIgnored) && stalled_ && leading() != nullptr && persisted_ < last_number_)
+  if (broken("failed-append-ignored") && stalled_ && leading() != nullptr && persisted_ < last_number_)
     handle(Persisted{last_number_});
 }
 
@@ -258,7 +258,7 @@ void Core::release_held() {
 void Core::handle(DiskStalled /*event*/) {
   stalled_ = true;
   if (leading() != nullptr) {
-    if (!broken(Bug::kFailedAppendIgnored)) step_down();
+    if (!broken("failed-append-ignored")) step_down();
     return;
   }
   if (std::holds_alternative<Candidate>(role_) || std::holds_alternative<PreCandidate>(role_))

@@ -48,7 +48,7 @@ void Core::handle(const Message& message, const Heartbeat& heartbeat) {
     backoff_.set(heartbeat.silence, now_);
   }
   commit_to(heartbeat.commit);
-  note_commit_news(broken(Bug::kLagNotNoticed) && heartbeat.news
+  note_commit_news(broken("lag-not-noticed") && heartbeat.news
                        ? CommitNews{heartbeat.commit, heartbeat.news->age, heartbeat.news->heard}
                        : heartbeat.news);
   say_when(Until::kVoteIsDurable, message.from, HeartbeatReply{heartbeat.round, now_});

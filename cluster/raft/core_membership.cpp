@@ -16,7 +16,7 @@ std::string Core::why_no_change(const MembershipChange& change) const {
   if (leader->transfer) return "this replica is transferring leadership to another";
   // Without it two leaders of different terms could each have a change of their own under way, with
   // majorities that do not overlap (Ongaro, "bug in single-server membership changes", 2015).
-  if (commit_ < leader->no_op && !broken(Bug::kMembershipBeforeCommit))
+  if (commit_ < leader->no_op && !broken("membership-before-commit"))
     return "the leader is new and has not committed anything yet; try again in a moment";
   if (log_.membership_index() > commit_) return "an earlier membership change is still in progress";
   if (const auto* promotion = std::get_if<PromoteLearner>(&change)) {

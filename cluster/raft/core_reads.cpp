@@ -119,8 +119,8 @@ void Core::update_lease() {
 bool Core::lease_holds(MonoTime fresh_now) const {
   const Leader* leader = leading();
   if (leader == nullptr || applied_ < leader->no_op || fresh_now < no_lease_until_) return false;
-  if (leader->lease_given_up && !broken(Bug::kLeaseKeptInTransfer)) return false;
-  return fresh_now < leader->lease_until || broken(Bug::kReadAfterLease);
+  if (leader->lease_given_up && !broken("lease-kept-in-transfer")) return false;
+  return fresh_now < leader->lease_until || broken("read-after-lease");
 }
 
 bool Core::has_recent_quorum(const Membership& members, MonoTime as_of) const {

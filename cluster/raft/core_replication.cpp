@@ -173,7 +173,7 @@ void Core::advance_commit() {
   for (const Member& member : membership().members()) {
     if (member.role != MemberRole::kVoter) continue;
     if (member.id == self()) {
-      matches.push_back(broken(Bug::kAcknowledgedBeforeSynced) ? log_.last_index() : durable_);
+      matches.push_back(broken("acknowledged-before-synced") ? log_.last_index() : durable_);
     } else {
       const auto it = leading()->peers.find(member.id);
       matches.push_back(it == leading()->peers.end() ? LogIndex{} : it->second.match);
@@ -183,7 +183,7 @@ void Core::advance_commit() {
   std::sort(matches.begin(), matches.end(), std::greater<>());
   const LogIndex on_majority = matches[membership().quorum() - 1];
   if (on_majority <= commit_) return;
-  if (log_.term_at(on_majority) != vote_.term && !broken(Bug::kOldTermCommitted)) return;
+  if (log_.term_at(on_majority) != vote_.term && !broken("old-term-committed")) return;
   commit_to(on_majority);
 }
 

@@ -54,7 +54,7 @@ SnapshotMeta Core::describe_applied(Id128 id, std::uint64_t bytes) const {
   const auto term = log_.term_at(applied_);
   INVARIANT(term.has_value());
   const Membership& members =
-      broken(Bug::kSnapshotWithoutMembership) ? log_.snapshot().members : log_.membership_at(applied_);
+      broken("snapshot-without-membership") ? log_.snapshot().members : log_.membership_at(applied_);
   return {id, {applied_, *term}, members, bytes};
 }
 
@@ -187,7 +187,7 @@ void Core::handle(const Compacted& event) {
 
 void Core::handle(const Message& message, const SnapshotChunk& chunk) {
   const bool is_leader = hear_leader(message);
-  if (!is_leader && !(broken(Bug::kChunkOfOldLeader) && leading() == nullptr)) {
+  if (!is_leader && !(broken("chunk-of-old-leader") && leading() == nullptr)) {
     say_when(Until::kVoteIsDurable, message.from, SnapshotReply{.snapshot = chunk.snapshot.id});
     return;
   }

@@ -52,7 +52,7 @@ std::chrono::milliseconds ClockWatch::ahead(UnixMs own, MonoTime now) const {
 WallTime ClockWatch::trusted(UnixMs own, MonoTime now) const {
   const UnixMs others = median(own, now);
   const bool is_off = std::chrono::abs(std::chrono::milliseconds(own - others)) > limits::kClockSkewMax;
-  if (!is_off || broken(Bug::kOwnClockTrusted)) return {own, own, voters_known_ > 0};
+  if (!is_off || broken("own-clock-trusted")) return {own, own, voters_known_ > 0};
   if (can_judge()) return {others, others};
   return {std::min(own, others), std::max(own, others)};
 }

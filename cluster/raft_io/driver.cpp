@@ -24,14 +24,14 @@ void Driver::propose(raft::Payload payload, ProposalDone done) {
 
 // In the middle of a step the state machine may be behind what the core has given out.
 bool Driver::lease_holds(MonoTime fresh_now) const {
-  const bool by_lease = options_.reads == ReadMode::kLease || broken(Bug::kQuorumByLease);
+  const bool by_lease = options_.reads == ReadMode::kLease || broken("quorum-by-lease");
   return core_ && !faulty_ && !busy_ && by_lease && core_->lease_holds(fresh_now);
 }
 
 void Driver::read(std::function<void(bool)> done) {
   if (!core_ || faulty_) return done(false);
   // Read now, after the request was: this process may have been stopped in between for any time.
-  const MonoTime now = broken(Bug::kLeaseByCachedClock) ? world_.clock.turn_time() : world_.clock.now();
+  const MonoTime now = broken("lease-by-cached-clock") ? world_.clock.turn_time() : world_.clock.now();
   if (lease_holds(now)) return done(true);
   const std::uint64_t id = next_read_++;
   reads_.emplace(id, std::move(done));
@@ -287,7 +287,7 @@ void Driver::watch_disk() {
 }
 
 std::optional<raft::Message> Driver::sign_of_life(raft::ReplicaId peer) const {
-  if (core_ == nullptr || broken(Bug::kBusyTakenForDead)) return std::nullopt;
+  if (core_ == nullptr || broken("busy-taken-for-dead")) return std::nullopt;
   return core_->sign_of_life(peer);
 }
 

@@ -25,7 +25,7 @@ void Driver::read_applied(raft::Position after, std::size_t bytes_max, std::func
     std::erase_if(entries, [last](const raft::Entry& entry) { return entry.position.index > last; });
     return entries;
   };
-  const raft::LogIndex last = broken(Bug::kUncommittedEntryArchived) ? log.last_index() : core_->applied();
+  const raft::LogIndex last = broken("uncommitted-entry-archived") ? log.last_index() : core_->applied();
   if (from > last) return done(std::vector<raft::Entry>());
   if (from >= log.memory_first()) return done(up_to(log.slice(from, bytes_max), last));
   log_->read(from, bytes_max,
@@ -38,7 +38,7 @@ void Driver::read_applied(raft::Position after, std::size_t bytes_max, std::func
 // Serving clients takes priority over backups. An archiver that misses entries takes a new snapshot.
 std::optional<raft::LogIndex> Driver::kept_for_archives() const {
   const std::optional<raft::LogIndex> stored = machine_.archived_up_to();
-  if (!stored || log_stalled_ || is_disk_full() || (broken(Bug::kClaimLostInFailover) && !core_->is_leader()))
+  if (!stored || log_stalled_ || is_disk_full() || (broken("claim-lost-in-failover") && !core_->is_leader()))
     return std::nullopt;
   if (log_->bytes_from(stored->next()) <= options_.archive_log_bytes_max) return stored->next();
   log::warn("dropping log entries that a backup has not fetched: they are more than --archive-log-max");

@@ -174,7 +174,7 @@ void KeptHistory::tick() {
 }
 
 void KeptHistory::store(std::function<void()> done) {
-  if (log_ == nullptr || (!is_changed_ && !is_in_round_) || broken(Bug::kFlushNotLinked)) return done();
+  if (log_ == nullptr || (!is_changed_ && !is_in_round_) || broken("flush-not-linked")) return done();
   (is_changed_ ? next_callers_ : callers_).push_back(std::move(done));
   if (!is_in_round_) begin_round();
 }

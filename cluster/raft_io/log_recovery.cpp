@@ -141,7 +141,7 @@ Error LogRecovery::missing(std::uint32_t segment) const {
 
 // `bad` is the first that is not valid.
 Result<void> LogRecovery::check_torn(const Part& part, SegmentReader& reader, const Sector& bad) {
-  if (broken(Bug::kDamageTakenForTorn)) return {};
+  if (broken("damage-taken-for-torn")) return {};
   for (Sector at = bad; at.kind != Kind::kEnd;) {
     if (at.kind == Kind::kGarbage) return damage_at(part, at.number, what_is(at.kind));
     if (at.kind == Kind::kValid) synced_ = std::max(synced_, at.head.synced);

@@ -17,7 +17,7 @@ void LogStore::open(const raft::SnapshotMeta& newest, Apply apply, Opened done) 
   if (identity_.has_log) {
     const auto is_there = check_found();
     if (is_there.ok()) return open_found(newest, std::move(apply), std::move(done));
-    if (!broken(Bug::kEmptyLogVotes)) return refuse(is_there.error(), std::move(done));
+    if (!broken("empty-log-votes")) return refuse(is_there.error(), std::move(done));
   }
   open_new(newest, std::move(done));
 }
@@ -75,7 +75,7 @@ void LogStore::open_new(const raft::SnapshotMeta& newest, Opened done) {
   // A beginning that a crash has cut short leaves the first segment at most; it is replaced.
   LogEnd end;
   if (!left_over->empty() && left_over->back() > 1) {
-    if (!broken(Bug::kEmptyLogVotes)) {
+    if (!broken("empty-log-votes")) {
       const std::string path = segment_path(directory_, left_over->back());
       return refuse(Error{fmt::format("{} exists, although this replica has never had a log. {}", path,
                                       way_out(directory_))},

@@ -169,7 +169,7 @@ void SegmentWriter::write_at(WritableFile& file, std::uint64_t offset, SharedByt
   const std::uint32_t first = next_end_.segment == end_.segment ? end_.sector : 0;
   const std::size_t bytes = std::size_t{next_end_.sector - first} * kSectorBytes;
   bytes_written_ += bytes;
-  if (broken(Bug::kLogNotSynced)) {
+  if (broken("log-not-synced")) {
     const auto before = static_cast<std::size_t>(std::uint64_t{first} * kSectorBytes - offset);
     return file.append(std::string(blocks.view().substr(before, bytes)), std::move(done));
   }

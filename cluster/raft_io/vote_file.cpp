@@ -68,7 +68,7 @@ Result<VoteCopy> decode_vote_file(std::string_view bytes) {
   if (!first && !second) return Error{"the checksums of both copies of the vote are wrong"};
   if (!first || !second) return first ? *first : *second;
   const bool first_is_newer = first->sequence >= second->sequence;
-  return first_is_newer != broken(Bug::kOlderVotePreferred) ? *first : *second;
+  return first_is_newer != broken("older-vote-preferred") ? *first : *second;
 }
 
 VoteFile::VoteFile(Disk& disk, std::string directory)
@@ -95,7 +95,7 @@ void VoteFile::save(const raft::Vote& vote, std::uint32_t segment, DiskDone done
   write_copy(0, copy, [this, copy] {
     // With both copies written before a vote counts, the older of two would be as good as the newer: the bug
     // needs a save that leaves the second as it was.
-    if (broken(Bug::kOlderVotePreferred)) return end({});
+    if (broken("older-vote-preferred")) return end({});
     write_copy(kSecondCopyAt, copy, [this] { end({}); });
   });
 }

@@ -88,7 +88,7 @@ bool AbandonedWaits::put_back(const Taker& taker, std::span<const std::string_vi
 }
 
 void AbandonedWaits::inquire(const UpstreamRequest& request) {
-  if (broken(Bug::kUncertainPopForgotten)) return;
+  if (broken("uncertain-pop-forgotten")) return;
   Inquiry& part = keep(std::make_unique<Inquiry>(router_, request));
   part.start([this, &part](std::string_view reply) {
     if (!reply.empty()) put_back(part.taker(), part.command(), reply);

@@ -13,7 +13,7 @@ namespace ringhold {
 
 ClientPipeline::ClientPipeline(Router& router, std::uint64_t client)
     : Sender(router, client), route_(router.route_state()) {
-  series_ = broken(Bug::kLateCommandPassed) ? 0 : 1;
+  series_ = broken("late-command-passed") ? 0 : 1;
 }
 
 // --- new commands ---
@@ -27,7 +27,7 @@ template <typename Append>
   if (run == nullptr || run->origin.sender != this || run->origin.sink != &sink) return false;
   // Messages have separate runs, because other commands may overtake them.
   if (run->row->has(kPubSub) != command.row->has(kPubSub)) return false;
-  if (broken(Bug::kRunIgnoresDatabase)) context.database = run->context.database;
+  if (broken("run-ignores-database")) context.database = run->context.database;
   const std::size_t start = run->arguments.size();
   if (run->context != context || start + bytes > limits::kRunBytesMax) return false;
   if (!run->is_run()) {
@@ -55,7 +55,7 @@ template <typename Append>
            order().judge({command.row, next_order_, slot, nullptr, passes_at_once()}) ==
                Order::Verdict::kSend;
   };
-  if (fits && backlog_.outstanding > 0 && (may_leave() || broken(Bug::kRunOvertakesHeld))) {
+  if (fits && backlog_.outstanding > 0 && (may_leave() || broken("run-overtakes-held"))) {
     std::size_t bytes = command.args.size();
     for (const std::string_view argument : command.args) bytes += argument.size();
     const auto append = [&command](ByteBuffer& out) { encode_arguments(out, command.args); };
@@ -162,7 +162,7 @@ void ClientPipeline::send_or_hold(UpstreamRequest& request, bool is_kept) {
 
 // The request may have been freed when this function returns.
 void ClientPipeline::send(UpstreamRequest& request, bool is_chained) {
-  if (!broken(Bug::kMessagePassesHeldWrite)) wave_->add_write(request);
+  if (!broken("message-passes-held-write")) wave_->add_write(request);
   if (!request.is_message()) wave_->has_sent_keys = true;
   if (is_chained) {
     ++wave_->chained;
@@ -193,7 +193,7 @@ void ClientPipeline::hold_again(UpstreamRequest& request) {
 // commands keep timing out. An overdue command is still sent if it can be, but it does not wait for another
 // timeout. A blocking command is exempt: it is the last command of its pipeline, and has its own time limit.
 bool ClientPipeline::fail_if_overdue(UpstreamRequest& request) {
-  if (!keeps_timing_out() || request.may_wait() || broken(Bug::kHeldWithoutDeadline)) return false;
+  if (!keeps_timing_out() || request.may_wait() || broken("held-without-deadline")) return false;
   MonoTime next_timeout = MonoTime::max();
   for (const UpstreamRequest* other = backlog_.first; other != nullptr; other = other->next) {
     const ShardUpstream* upstream = other->attempt.upstream;
@@ -276,19 +276,19 @@ void ClientPipeline::on_chain_broken() {
 }
 
 bool Order::has_barriers() {
-  return !broken(Bug::kScatterOvertaken);
+  return !broken("scatter-overtaken");
 }
 bool Order::orders_transactions() {
-  return !broken(Bug::kPipelineOvertakesTransaction);
+  return !broken("pipeline-overtakes-transaction");
 }
 bool Order::orders_messages() {
-  return !broken(Bug::kMessageOvertakesWrite);
+  return !broken("message-overtakes-write");
 }
 bool Order::orders_pushes() {
-  return !broken(Bug::kPushOvertakesWrite);
+  return !broken("push-overtakes-write");
 }
 bool Order::orders_reads() {
-  return !broken(Bug::kWriteOvertakesRead);
+  return !broken("write-overtakes-read");
 }
 
 }  // namespace ringhold

@@ -24,7 +24,7 @@ namespace ringhold {
 // carries non-blocking pops such as LMPOP.
 bool is_repeatable(const CommandRow& row) {
   return row.is_read_only() || (row.has(kBlocking) && row.id != CommandId::kTakeTurn) ||
-         broken(Bug::kRetryNonIdempotent);
+         broken("retry-non-idempotent");
 }
 
 namespace {
@@ -40,7 +40,7 @@ bool keeps_retrying(const Delivery& delivery, const Circumstances& at) {
 
 // A short timeout must not end a blocking command before a shard has looked at its keys.
 bool needs_first_look(const Delivery& delivery, const Circumstances& at) {
-  return at.now < delivery.looks_until && !broken(Bug::kTimeoutBeforeLook);
+  return at.now < delivery.looks_until && !broken("timeout-before-look");
 }
 
 void restart_clock(Delivery& delivery, const Circumstances& at) {
@@ -61,11 +61,11 @@ NextStep on_link_ended(Delivery& delivery, const Circumstances& at, bool may_hav
   // A PUBLISH has a stamp, but the shard keeps no record of it. A retried read must not see a later write of
   // its client. At a durable shard, rule 5 of order.h has already prevented that.
   const bool is_recognised = at.is_durable && at.stamp != StampOwner::kNobody &&
-                             (at.row.id != CommandId::kSendMessage || broken(Bug::kMessageTwice));
+                             (at.row.id != CommandId::kSendMessage || broken("message-twice"));
   const bool is_safe =
       !may_have_run || is_recognised || (is_repeatable(at.row) && (at.is_durable || !at.has_later_write));
   if (!is_safe || (at.place == RequestPlace::kBlocked &&
-                   broken(at.row.has(kPubSub) ? Bug::kEarsNotRenewed : Bug::kWaiterLostAtFailover))) {
+                   (at.row.has(kPubSub) ? broken("ears-not-renewed") : broken("waiter-lost-at-failover")))) {
     delivery.may_have_run = true;
     return give_up(delivery, at);
   }

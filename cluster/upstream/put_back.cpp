@@ -45,7 +45,7 @@ std::string side_name(bool is_front) {
 std::optional<Taken> moved_by(const CommandRow& row, std::span<const std::string_view> args,
                               const ReplyValue& reply) {
   const Result<PopOptions> pop = parse_pop(row, args);
-  if (!pop || broken(Bug::kMoveNotUndone)) return std::nullopt;
+  if (!pop || broken("move-not-undone")) return std::nullopt;
   return Taken{{std::string(args[1]), std::string(args[2])},
                side_name(pop->from_front),
                pop->to_front ? "1" : "-1",

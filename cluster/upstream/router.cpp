@@ -62,7 +62,7 @@ void Router::on_tracking_lost(const ShardUpstream& upstream) {
 // The pool through which they were read may go before its shard has reported them.
 void Router::invalidate_moved_keys() {
   const TopologyPtr before = std::exchange(tracked_by_, topology());
-  if (before == nullptr || broken(Bug::kFenceSilent)) return;
+  if (before == nullptr || broken("fence-silent")) return;
   tracked_keys_.invalidate_slots([&before, &now = *tracked_by_](Slot slot) {
     return !before->has_owner(slot) || !now.has_owner(slot) ||
            before->owner(slot).name != now.owner(slot).name ||

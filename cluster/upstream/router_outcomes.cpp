@@ -346,13 +346,13 @@ UpstreamRequest& Router::split_off(const UpstreamRequest& request, std::size_t i
   part.target.slot = command.slot;
   part.origin.tag = command.tag;
   part.origin.order =
-      broken(Bug::kRunSplitOutOfOrder) ? request.run.commands().back().order - index : command.order;
+      broken("run-split-out-of-order") ? request.run.commands().back().order - index : command.order;
   part.attempt.number += index;
   part.stamp.sequence += index;
   if (request.stamps == nullptr || command.row->is_read_only()) {
     part.stamps = nullptr;
     part.stamp = {};
-  } else if (broken(Bug::kRunRepeatedWhole)) {
+  } else if (broken("run-repeated-whole")) {
     part.stamps->finish(std::exchange(part.stamp.sequence, part.stamps->next()));
   }
   part.arguments.append(request.run.arguments_of(index, request.arguments.view()));
@@ -395,7 +395,7 @@ void Router::expire(UpstreamRequest& request) {
   if (request.place == RequestPlace::kHeld && !request.may_wait() && longest_held() == nullptr)
     longest_held_ = {request.delivery.began_at, &request, request.id};
   // A held command is judged anew at each of its deadlines, so its end depends on no other event.
-  if (request.place == RequestPlace::kHeld && !broken(Bug::kHeldCommandForgotten))
+  if (request.place == RequestPlace::kHeld && !broken("held-command-forgotten"))
     request.origin.sender->release_soon();
   const ShardUpstream* upstream =
       request.attempt.upstream != nullptr ? request.attempt.upstream : upstream_of(request.target.slot);

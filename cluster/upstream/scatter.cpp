@@ -154,7 +154,7 @@ void Scatter::by_shard(Router& router, UpstreamRequest& request, std::span<const
 }
 
 bool Scatter::is_by_shard() const {
-  return changes_functions(row_) && !broken(Bug::kFunctionsChangedTwice);
+  return changes_functions(row_) && !broken("functions-changed-twice");
 }
 
 Stamp Scatter::stamp_of_part(const std::string& shard) {

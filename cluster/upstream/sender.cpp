@@ -120,7 +120,7 @@ void Sender::submit_to_shard(const ClientCommand& command, const std::string& sh
   request.row = &command.row;
   request.context = command.context();
   request.origin = {this, &sink, tag, next_order_++, tenant_};
-  request.attempt.lane = broken(Bug::kLaneChangedInFlight) ? router_.lanes().choose() : lane_;
+  request.attempt.lane = broken("lane-changed-in-flight") ? router_.lanes().choose() : lane_;
   request.stamp = command.stamp;
   if (request.may_wait()) begin_wait(request, command);
   encode_arguments(request.arguments, command.args);
@@ -179,7 +179,7 @@ RecentEffects::Command Sender::scope_of(const UpstreamRequest& request) const {
 }
 
 bool Sender::was_overtaken(const UpstreamRequest& request) const {
-  return effects_.may_have_overtaken(scope_of(request)) && !broken(Bug::kOvertakenCommandRetried);
+  return effects_.may_have_overtaken(scope_of(request)) && !broken("overtaken-command-retried");
 }
 
 void Sender::begin_series_if_due() {
@@ -222,7 +222,7 @@ bool Sender::keeps_timing_out() const {
 // --- blocking commands ---
 
 void Sender::on_blocked(UpstreamRequest& request, std::string_view arguments) {
-  if (!arguments.empty() && !broken(Bug::kEndAskedAnew)) {
+  if (!arguments.empty() && !broken("end-asked-anew")) {
     backlog_.argument_bytes += arguments.size() - request.arguments.size();
     request.arguments.clear();
     request.arguments.append(arguments);
@@ -300,7 +300,7 @@ void Sender::route_all(std::span<UpstreamRequest* const> requests) {
 
 // More replies may be in the same input, so the release is deferred and one wave follows them all.
 void Sender::release_now_or_soon() {
-  if (backlog_.queue.empty() && broken(Bug::kHeldCommandForgotten)) return;
+  if (backlog_.queue.empty() && broken("held-command-forgotten")) return;
   releases_again_ = true;
   if (backlog_.is_routing) return;
   awaits_replies() ? release_soon() : release();

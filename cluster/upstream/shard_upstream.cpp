@@ -419,13 +419,13 @@ void ShardUpstream::write(Lane& lane, UpstreamRequest& request) {
   }
   if (message.term > 0 && (!request.row->is_read_only() || request.attempt.chain != StampSharing::kNone)) {
     message.is_first_attempt =
-        (!request.is_stamped() || broken(Bug::kIdleRetry)) && lane.link->peer_level() >= kLevelOfIdleWrites;
+        (!request.is_stamped() || broken("idle-retry")) && lane.link->peer_level() >= kLevelOfIdleWrites;
     if (!request.is_stamped()) give_stamp(request);
     const bool is_timed_here = request.stamps != nullptr || request.stamp.sharing == StampSharing::kNumbered;
     if (is_timed_here && request.stamp.deadline == 0) request.stamp.deadline = message.deadline;
     message.sharing = request.attempt.chain;
     if (request.stamps != nullptr) request.stamp.acknowledged_below = request.stamps->acknowledged_below();
-    message.session = broken(Bug::kForwardedWithoutStamp) ? 0 : request.stamp.session;
+    message.session = broken("forwarded-without-stamp") ? 0 : request.stamp.session;
     message.sequence = request.stamp.sequence;
     message.acknowledged_below = request.stamp.acknowledged_below;
     message.deadline = request.stamp.deadline;
@@ -440,12 +440,12 @@ void ShardUpstream::write(Lane& lane, UpstreamRequest& request) {
   if (request.stamp.sharing != StampSharing::kNone) [[unlikely]]
     share_stamp(request, lane.link->peer_level(), message);
   message.arguments = request.arguments.view();
-  message.database = broken(Bug::kDatabaseLostOnRetry) && request.delivery.retries > 0
+  message.database = broken("database-lost-on-retry") && request.delivery.retries > 0
                          ? Database()
                          : request.context.database;
   message.tenant = request.origin.tenant;
   message.waited = request.delivery.queued_ms;
-  if (request.may_wait() && lane.link->peer_level() >= kLevelOfWaiting && !broken(Bug::kWaitBeginsAnew)) {
+  if (request.may_wait() && lane.link->peer_level() >= kLevelOfWaiting && !broken("wait-begins-anew")) {
     const auto waited = world_.clock.turn_time() - request.delivery.began_at;
     message.waited =
         static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(waited).count());
@@ -585,7 +585,7 @@ void ShardUpstream::on_link_down(PeerLink& link) {
 
 void ShardUpstream::lose(Lane& lane, bool unexecuted, const std::string& reason) {
   lane.scripts.clear();
-  if ((std::exchange(lane.tracking, 0) & kTracksReads) != 0 && !broken(Bug::kLostLinkSilent))
+  if ((std::exchange(lane.tracking, 0) & kTracksReads) != 0 && !broken("lost-link-silent"))
     handler_.on_tracking_lost(*this);
   std::vector<UpstreamRequest*> lost;
   for (const auto& [number, request] : lane.waiting) lost.push_back(request);

@@ -134,7 +134,7 @@ void SpreadWait::advance() {
     if (hooks_.may_begin()) refusal_.empty() ? begin() : finish(refusal_);
     return;
   }
-  if (taking_ && keys_[*taking_].state == State::kTaking && !broken(Bug::kTwoOffersAccepted)) return;
+  if (taking_ && keys_[*taking_].state == State::kTaking && !broken("two-offers-accepted")) return;
   row_.group == CommandGroup::kStream ? serve_all_streams() : serve_first_key();
 }
 

@@ -12,7 +12,7 @@ WakeupReceipts::WakeupReceipts(Router& router)
     : sender_(router, /*client=*/0), timer_(router.world().scheduler.make_timer([this] { send(); })) {}
 
 void WakeupReceipts::add(const UpstreamRequest& request, std::size_t reply_bytes) {
-  if (broken(Bug::kWakeupNotAcknowledged)) return;
+  if (broken("wakeup-not-acknowledged")) return;
   const std::vector<std::string_view> args = sink_arguments(request.arguments.view());
   std::vector<std::uint32_t> keys;
   if (!key_positions(*request.row, args, keys) || keys.empty()) return;

@@ -9,7 +9,7 @@
 namespace ringhold {
 
 Result<void> LastUsers::read() {
-  if (path_.empty() || !disk_.file_exists(path_) || broken(Bug::kUsersForgottenAtRestart)) return {};
+  if (path_.empty() || !disk_.file_exists(path_) || broken("users-forgotten-at-restart")) return {};
   const Result<std::string> bytes = disk_.read_file(path_, limits::kTopologyBytesMax);
   if (!bytes) return bytes.error();
   if (bytes->starts_with("change ") || bytes->starts_with("tenant ")) {

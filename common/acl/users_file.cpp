@@ -200,7 +200,7 @@ std::string describe_difference(const UserSet& a, const UserSet& b) {
 
 std::string why_file_refused(const UserSet& running, const UserSet& file, const UserSet* basis) {
   const std::string difference = describe_difference(running, file);
-  if (difference.empty() || broken(Bug::kOldFileApplied)) return {};
+  if (difference.empty() || broken("old-file-applied")) return {};
   for (const std::string& hash : running.revoked) {
     if (!file.revoked.contains(hash))
       return fmt::format("it would undo a revocation: add the line `revoke {}`, or use ACL UNREVOKE", hash);

@@ -51,7 +51,7 @@ std::uint64_t Splices::finish() {
   std::size_t kept = 0;
   for (const Splice& splice : splices_) {
     if (kept > 0 && (splice.at < splices_[kept - 1].end || splice.at == splices_[kept - 1].at)) continue;
-    if (kept > 0 && broken(Bug::kJsonHalfApplied)) break;
+    if (kept > 0 && broken("json-half-applied")) break;
     size_ = size_ - (splice.end - splice.at) + splice.size;
     splices_[kept++] = splice;
   }

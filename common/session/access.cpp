@@ -27,7 +27,7 @@ std::string why_no_longer_allowed(const ClientState& client, const CommandRow& r
 
 // Commands about the process do not wait, because operators use them to find out why there is no topology.
 bool ClientAccess::lacks_users_for(const CommandRow& row, Args args) const {
-  if (!awaits_users_ || broken(Bug::kAdmittedBeforeTopology)) return false;
+  if (!awaits_users_ || broken("admitted-before-topology")) return false;
   if (client_.tenant != nullptr) return true;
   if (row.id == CommandId::kAuth || row.id == CommandId::kHello) {
     const auto is_auth = [](std::string_view word) { return equals_ignore_case(word, "auth"); };

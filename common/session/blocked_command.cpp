@@ -113,7 +113,7 @@ void BlockedCommand::leave(bool may_call_upstream) {
 }
 
 void BlockedCommand::watch_connection() {
-  if (has_left_ || (watch_timer_ != nullptr && watch_timer_->active()) || broken(Bug::kCloseUnseen)) return;
+  if (has_left_ || (watch_timer_ != nullptr && watch_timer_->active()) || broken("close-unseen")) return;
   if (watch_timer_ == nullptr) {
     watch_timer_ = scheduler_.make_timer([this] {
       if (is_active_)
@@ -128,7 +128,7 @@ bool BlockedCommand::takes_elements() const {
 }
 
 bool BlockedCommand::holds_back(std::string_view reply) {
-  if (!takes_elements() || is_nothing(reply) || reply.starts_with('-') || broken(Bug::kElementQueued))
+  if (!takes_elements() || is_nothing(reply) || reply.starts_with('-') || broken("element-queued"))
     return false;
   if (!replies_.is_closed() && (has_left_ || replies_.queue().has_passed(ticket_))) return false;
   held_reply_ = reply;
@@ -172,7 +172,7 @@ std::string_view BlockedCommand::on_reply(Ticket /*ticket*/, std::string_view re
   scheduler_.destroy_later(std::move(watch_timer_));
   // The client may have left unnoticed: the loop may not have polled its socket yet, or may have stopped
   // reading it.
-  if (takes_elements() && !has_left_ && !broken(Bug::kCloseUnseen) && replies_.stream().has_peer_left())
+  if (takes_elements() && !has_left_ && !broken("close-unseen") && replies_.stream().has_peer_left())
     has_left_ = is_finishing_ = true;
   const bool is_put_back = has_left_ && put_back(reply);
   args_ = std::vector<std::string>();

@@ -168,7 +168,7 @@ void ClientTracker::on_subscription_message(std::uint64_t /*id*/, std::string_vi
 }
 
 void ClientTracker::on_subscription_gap(std::uint64_t /*id*/) {
-  if (!broken(Bug::kBcastGapSilent)) queue_.add({}, last_read_);
+  if (!broken("bcast-gap-silent")) queue_.add({}, last_read_);
 }
 
 }  // namespace ringhold

@@ -43,7 +43,7 @@ void InvalidationQueue::add(Keys keys, std::uint64_t mark) {
     clear();
   }
   bytes_ += bytes_of(text);
-  waiting_.emplace(broken(Bug::kInvalidationBeforeReply) ? 0 : mark, std::move(text));
+  waiting_.emplace(broken("invalidation-before-reply") ? 0 : mark, std::move(text));
   on_replies();
 }
 

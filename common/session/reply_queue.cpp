@@ -43,7 +43,7 @@ void ReplyQueue::settle_place(Ticket ticket, std::string_view reply, ByteBuffer&
   Place& place = places_[index_of(ticket)];
   INVARIANT(!place.ready);
   place.ready = true;
-  const bool leaves = ticket == first_ || broken(Bug::kSwappedReplies);
+  const bool leaves = ticket == first_ || broken("swapped-replies");
   if (!place.command.muted && leaves) {
     // The others are likely to be as large.
     if (out.capacity() == 0) out.prepare(std::min(size() * reply.size(), limits::kOutputExpectedMax));

@@ -134,7 +134,7 @@ void ReplyStream::end_compound() {
 // Returns the buffer in which messages wait for the end of a reply, or null if they can be sent now.
 ByteBuffer* ReplyStream::message_buffer() {
   if (compound_ != nullptr) return &compound_->messages;
-  return slow_ != nullptr && !broken(Bug::kPushInsideReply) ? &after_slow_ : nullptr;
+  return slow_ != nullptr && !broken("push-inside-reply") ? &after_slow_ : nullptr;
 }
 
 void ReplyStream::send_messages(std::span<const std::string_view> pieces) {

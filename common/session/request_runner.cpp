@@ -189,7 +189,7 @@ std::size_t RequestRunner::kept_bytes() const {
 std::string RequestRunner::why_refused(const CommandRow& row, Args args) {
   std::string why = access_.why_refused(row, args, next_database(), is_in_transaction());
   if (!is_in_transaction()) has_new_rules_ = false;
-  if (!why.empty() || row.id != CommandId::kExec || !has_new_rules_ || broken(Bug::kExecByOldRules))
+  if (!why.empty() || row.id != CommandId::kExec || !has_new_rules_ || broken("exec-by-old-rules"))
     return why;
   return transactions_->first_refusal([this](const CommandRow& queued, Args words, Database database) {
     const bool hides = client_.rules != nullptr &&
@@ -431,7 +431,7 @@ void RequestRunner::reset() {
 TransactionRunner& RequestRunner::transactions() {
   const auto run_accepted = [this](const CommandRow& row, Args args, const CommandRow& shown) {
     // The steps of an EXEC take time, and the client may lose rights meanwhile.
-    if (has_new_rules_ && !row.has(kInternal) && !broken(Bug::kExecByOldRules)) {
+    if (has_new_rules_ && !row.has(kInternal) && !broken("exec-by-old-rules")) {
       const std::string why = access_.why_refused(row, args, client_.database, /*is_in_transaction=*/true);
       if (!why.empty()) return replies_.error(why);
     }

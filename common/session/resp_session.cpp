@@ -14,7 +14,7 @@ namespace {
 
 // The end of a connection arrives behind all that its client has sent, so that has to be read.
 std::size_t blocked_input_max(const BufferMemory& memory, std::size_t usual) {
-  return memory.is_tight() || broken(Bug::kCloseUnseen) ? limits::kInputWhileWaitingMax : usual;
+  return memory.is_tight() || broken("close-unseen") ? limits::kInputWhileWaitingMax : usual;
 }
 
 }  // namespace
@@ -76,7 +76,7 @@ void RespSession::set_bulk_bytes_max(std::size_t bytes_max) {
 
 void RespSession::on_users_changed(bool are_first) {
   if (replies_.is_closed()) return;
-  if (broken(Bug::kDeletedUserStays) && !environment_.users.has_user(client_.user)) return;
+  if (broken("deleted-user-stays") && !environment_.users.has_user(client_.user)) return;
   const Role role = client_.role;
   const TenantId tenant = client_.tenant_id;
   const acl::UserPtr rules = client_.rules;

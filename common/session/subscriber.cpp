@@ -194,7 +194,7 @@ void Subscriber::on_replies() {
 }
 
 ByteBuffer* Subscriber::place_to_wait(std::string_view channel, std::string_view text, std::size_t bytes) {
-  if (change_ != nullptr && !broken(Bug::kMessageBeforeConfirmation)) return &change_->messages;
+  if (change_ != nullptr && !broken("message-before-confirmation")) return &change_->messages;
   if (published_.empty()) return nullptr;
   // Messages keep their order. This message goes behind the last waiting message, unless it comes from one of
   // the client's own later PUBLISH commands; then it waits for that command.

@@ -64,7 +64,7 @@ bool suits_session(const CommandRow& row, Transaction::Args args) {
 std::optional<Transaction::Place> Transaction::place_of(const CommandRow& row, Args args, bool is_sharded) {
   if (needs_no_key(row)) return Place::kAnywhere;
   if (suits_session(row, args)) return Place::kSession;
-  if (broken(Bug::kQueueSentOneByOne) && has_keys(row) && !is_script(row)) return Place::kSession;
+  if (broken("queue-sent-one-by-one") && has_keys(row) && !is_script(row)) return Place::kSession;
   const bool is_for_all = row.routing == Routing::kScatter && !row.has(kPubSub) && !is_sharded &&
                           (row.is_read_only() || row.id == CommandId::kFlushdb);
   if (has_keys(row) || is_for_all || is_about_scripts(row)) return Place::kShard;

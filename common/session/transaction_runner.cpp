@@ -117,7 +117,7 @@ void TransactionRunner::watch(const CommandRow& row, Args args) {
   to_watch_.assign(args.begin() + 1, args.end());
   replies_.hold();
   // The stamp belongs to the transaction. If WATCH used it, EXEC would look like a retry.
-  const Stamp stamp = broken(Bug::kStampUsedByWatch) ? client_.stamp : std::exchange(client_.stamp, {});
+  const Stamp stamp = broken("stamp-used-by-watch") ? client_.stamp : std::exchange(client_.stamp, {});
   replies_.set_filter(this);
   backend_.execute(row, args);
   replies_.set_filter(nullptr);

@@ -133,7 +133,7 @@ DatabaseSet TenantTable::flushed_with(Database first) const {
   databases.add(first);
   if (first.is_for_tenants()) return databases;
   for (std::uint8_t number = 1; number < kSelectableDatabases; ++number) databases.add(Database{number});
-  if (broken(Bug::kFlushallHitsTenant)) databases.add(DatabaseSet::for_tenants());
+  if (broken("flushall-hits-tenant")) databases.add(DatabaseSet::for_tenants());
   return databases;
 }
 
@@ -146,7 +146,7 @@ std::uint8_t TenantTable::databases_in_use() const {
 
 DatabaseSet TenantTable::cleared_since(const TenantTable& before) const {
   DatabaseSet cleared;
-  if (broken(Bug::kTenantInheritsKeys)) return cleared;
+  if (broken("tenant-inherits-keys")) return cleared;
   DatabaseSet::for_tenants().for_each([&](Database database) {
     // Caches that restart from older backups may have forgotten a tenant, or given its database to another
     // tenant.

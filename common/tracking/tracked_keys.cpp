@@ -39,7 +39,7 @@ void TrackedKeys::on_invalidations(std::string_view encoded) {
       }
     }
     table_.remove(*entry);
-    if (writer && !broken(Bug::kNoloopDropsEntry)) table_.add(one.database, one.key, *writer);
+    if (writer && !broken("noloop-drops-entry")) table_.add(one.database, one.key, *writer);
   }
 }
 

@@ -245,7 +245,7 @@ UnixMs shifted_deadline(UnixMs deadline, UnixMs later, ReleaseLevel level) {
   if (!__builtin_add_overflow(deadline, later, &shifted)) return std::max(shifted, kLongAgo);
   // Replicas of earlier releases let the sum overflow, so that the key expires. An old log must replay in the
   // same way.
-  const bool wraps = level < kLevelOfMovedTimes || broken(Bug::kMovedDeadlineOverflows);
+  const bool wraps = level < kLevelOfMovedTimes || broken("moved-deadline-overflows");
   return wraps ? kLongAgo : std::numeric_limits<UnixMs>::max();
 }
 

@@ -180,7 +180,7 @@ void BackupJob::take_point() {
 }
 
 BackupKey BackupJob::about_key(const Entry& entry, Database database) const {
-  const UnixMs deadline = broken(Bug::kDeadlineLost) ? kNoDeadline : entry.deadline();
+  const UnixMs deadline = broken("deadline-lost") ? kNoDeadline : entry.deadline();
   return {entry.type(), deadline, entry.idle_s(point_), database, entry.has_field_deadlines()};
 }
 
@@ -401,7 +401,7 @@ bool BackupJob::may_skip_pause() {
 void BackupJob::sync() {
   if (options_.open_stream) return end({});
   state_ = State::kSyncing;
-  if (broken(Bug::kBackupNotSynced)) {
+  if (broken("backup-not-synced")) {
     file_.reset();
     return name();
   }

@@ -28,7 +28,7 @@ std::optional<FieldItem> decode_field_item(std::string_view item) {
 }
 
 UnixMs shifted_field_deadline(UnixMs deadline, UnixMs later) {
-  if (deadline == kNoDeadline || broken(Bug::kFieldDeadlineNotShifted)) return deadline;
+  if (deadline == kNoDeadline || broken("field-deadline-not-shifted")) return deadline;
   if (__builtin_add_overflow(deadline, later, &deadline)) return limits::kFieldDeadlineMax;
   return std::clamp<UnixMs>(deadline, 1, limits::kFieldDeadlineMax);
 }

@@ -148,7 +148,7 @@ void Journal::write_batch() {
                           : on_written();
   };
   file_->append(std::move(frame), then([this, sync_name] {
-                  broken(Bug::kJournalNotSynced) ? on_written() : file_->sync(then(sync_name));
+                  broken("journal-not-synced") ? on_written() : file_->sync(then(sync_name));
                 }));
 }
 

@@ -130,7 +130,7 @@ StreamReader::StreamReader(StreamValue& stream, std::size_t& held)
 StreamReader::Part& StreamReader::add_part(char kind, const ItemsById& items, std::size_t& held) {
   Part& part = parts_.emplace_back();
   part.kind = kind;
-  if (!items.empty() && (kind != kPending || !broken(Bug::kPendingLostInSnapshot)))
+  if (!items.empty() && (kind != kPending || !broken("pending-lost-in-snapshot")))
     part.items.emplace(items.list(), 0, items.size(), held);
   return part;
 }

@@ -154,7 +154,7 @@ WaitQueues::Id BlockedClients::enqueue(const WaitingCommand& command, const Held
 // Returns true if the command should follow the client's previous write through the log, because the store
 // does not show that write yet. This is not done if the command would overtake other waiting clients.
 bool BlockedClients::follows_own_write(Id id) {
-  if (broken(Bug::kTimeoutBeforeLook)) return false;
+  if (broken("timeout-before-look")) return false;
   const auto is_written = [&](const QueueName& name) {
     return shard_.follows_write(clients_.at(id).sender, slot_of(name.key.name, name.key.database));
   };
@@ -221,7 +221,7 @@ void BlockedClients::announce(Client& client) {
 
 // Records that a wake-up is in flight whose result this server will not deliver to the client.
 void BlockedClients::record_lost_wakeup(const Stamp& stamp) {
-  if (stamp.session == 0 || broken(Bug::kPendingTurnOverlooked)) return;
+  if (stamp.session == 0 || broken("pending-turn-overlooked")) return;
   const MonoTime now = world_.clock.turn_time();
   for (; !lost_wakeups_by_age_.empty() && now - lost_wakeups_by_age_.front().first > limits::kTurnKnownFor;
        lost_wakeups_by_age_.pop_front())
@@ -289,7 +289,7 @@ void BlockedClients::serve_ready_keys() {
 }
 
 void BlockedClients::serve_queue(const QueueName& name) {
-  if (broken(Bug::kWakeupLost) || queues_.waiting(name).empty()) return;
+  if (broken("wakeup-lost") || queues_.waiting(name).empty()) return;
   name.kind == QueueKind::kStream ? serve_readers(name) : queues_.wake_for(name, count_elements(name));
 }
 
@@ -357,7 +357,7 @@ void BlockedClients::wake_for_idle_entries() {
 
 void BlockedClients::wake_after(const CommandRow& row, std::span<const std::string_view> args,
                                 Database database) {
-  if (broken(Bug::kWakeupLost)) return;
+  if (broken("wakeup-lost")) return;
   for_each_pushed_key(row, args, [this, database](std::string_view key, std::size_t count) {
     for (const QueueName& name : queues_.queues_at({database, std::string(key)})) {
       // XREAD removes nothing, so its clients need the log only if a later write may remove the entry.
@@ -423,11 +423,11 @@ bool BlockedClients::put_off(Id id) {
   if (queues_.queues_of(id).empty()) return false;
   const NamedKey& key = queues_.queues_of(id)[queues_.chosen(id)].key;
   const Slot slot = slot_of(key.name, key.database);
-  if (!shard_.locks().is_closed(slot) || broken(Bug::kWakeupUnderLock)) return false;
+  if (!shard_.locks().is_closed(slot) || broken("wakeup-under-lock")) return false;
   Client& client = clients_.at(id);
   // The log checks for a recorded reply before it checks for locks. If there is no such reply, it refuses the
   // wake-up.
-  client.passes_lock = !client.has_no_reply && may_be_retry(client.stamp) && !broken(Bug::kRetryPutOff);
+  client.passes_lock = !client.has_no_reply && may_be_retry(client.stamp) && !broken("retry-put-off");
   if (client.passes_lock) return false;
   queues_.requeue(id);
   for (const QueueName& name : queues_.queues_of(id)) put_off_[slot].keys.insert(name.key);
@@ -618,7 +618,7 @@ void BlockedClients::end_claim(Id id) {
   std::ranges::copy(std::exchange(claims->second.undecided, {}), std::back_inserter(decided_));
   if (--claims->second.count == 0) claimed_.erase(claims);
   queues_.requeue(id);
-  if (!broken(Bug::kDeclinedOfferWakesNobody)) on_ready(store_.hash(name.key.name, name.key.database));
+  if (!broken("declined-offer-wakes-nobody")) on_ready(store_.hash(name.key.name, name.key.database));
 }
 
 // The offer remains valid at the client's process, which may still take the element unless another client is
@@ -637,7 +637,7 @@ void BlockedClients::end_old_claims() {
 
 void BlockedClients::cancel(HeldRequestHandler& handler, std::uint64_t request) {
   const auto found = by_request_.find({&handler, request});
-  if (found == by_request_.end() || broken(Bug::kPoppedForTheGone)) return;
+  if (found == by_request_.end() || broken("popped-for-the-gone")) return;
   Client& client = clients_.at(found->second);
   client.is_cancelled = true;
   if (!is_taking(found->second)) finish(found->second, ReplyStatus::kDone, timeout_reply(client.resp));
@@ -673,7 +673,7 @@ void BlockedClients::forget(HeldRequestHandler& handler) {
 }
 
 void BlockedClients::on_ownership_changed() {
-  if (clients_.empty() || broken(Bug::kWaiterLeftBehind) || std::exchange(checks_soon_, true)) return;
+  if (clients_.empty() || broken("waiter-left-behind") || std::exchange(checks_soon_, true)) return;
   world_.scheduler.defer(guard_.wrap([this] {
     checks_soon_ = false;
     return_unserved();

@@ -66,7 +66,7 @@ void WaitQueues::wake(Id id) {
 
 WaitQueues::Queue* WaitQueues::wake_front(Queue& queue) {
   const auto [place, index] =
-      broken(Bug::kNewestServedFirst) ? *queue.waiting.rbegin() : *queue.waiting.begin();
+      broken("newest-served-first") ? *queue.waiting.rbegin() : *queue.waiting.begin();
   const Id id = place.second;
   Client& client = clients_.at(id);
   if (!client.chooses) {

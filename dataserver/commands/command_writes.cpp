@@ -7,7 +7,7 @@ namespace ringhold {
 
 std::uint64_t CommandWrites::add(Args args) {
   last_at_ = bytes_.size();
-  if (broken(Bug::kEffectsInParts) && !bytes_.empty()) return ++seed_;
+  if (broken("effects-in-parts") && !bytes_.empty()) return ++seed_;
   WireWriter writer(bytes_);
   writer.varint(args.size());
   for (const std::string_view arg : args) writer.bytes(arg);

@@ -40,7 +40,7 @@ void flush(CommandContext& context) {
     return context.reply.error(kLoadInProgress);
   const bool is_all = !equals_ignore_case(context.args[0], "flushdb");
   if (FlushWitness* witness = store.flush_witness()) witness->before_flush(flushed_databases(store, is_all));
-  if (!is_all && !broken(Bug::kFlushdbFlushesAll)) {
+  if (!is_all && !broken("flushdb-flushes-all")) {
     store.flush(store.database());
   } else if (!store.database().is_for_tenants() && store.tenants().all().empty() &&
              store.figures(store.database() == kOneRedis ? Database() : kOneRedis).keys == 0) {

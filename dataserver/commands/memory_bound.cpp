@@ -9,7 +9,7 @@ MemoryBound quota_of(const Store& store, Database database) {
   const Tenant* tenant = store.tenants().owner(database);
   if (tenant == nullptr) return {};
   Evictable which{tenant->settings.eviction, database};
-  if (broken(Bug::kNeighbourEvicted)) which.database.reset();
+  if (broken("neighbour-evicted")) which.database.reset();
   return {tenant->settings.memory, store.evictable(which) > 0 ? std::optional(which) : std::nullopt,
           database};
 }

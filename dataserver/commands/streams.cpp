@@ -52,7 +52,7 @@ std::optional<StreamId> next_id(const WantedId& wanted, const StreamId& last, Un
     if (id && id->ms != *wanted.ms) return std::nullopt;
   } else {
     const auto ms = static_cast<std::uint64_t>(now);
-    if (broken(Bug::kIdGoesBack) && ms < last.ms) return StreamId{ms, 0};
+    if (broken("id-goes-back") && ms < last.ms) return StreamId{ms, 0};
     id = ms > last.ms ? StreamId{ms, 0} : last.next();
   }
   return id && *id > last ? id : std::nullopt;

@@ -76,7 +76,7 @@ class ReplyAllowance {
         for_writes_(write_reply_bytes_max(context)) {}
 
   void run(const CommandRow& row, CommandContext& context) {
-    if (broken(Bug::kTransactionReplyUnbounded)) return run_queued(row, context);
+    if (broken("transaction-reply-unbounded")) return run_queued(row, context);
     ReplyWriter& reply = context.reply;
     // SORT and the like reply at length only where they store nothing.
     const bool is_read = row.is_read_only() || row.keys.store_flags != 0;

@@ -17,7 +17,7 @@ namespace {
 bool has_something(CommandContext& context, const CommandRow& row, std::string_view key) {
   const ValueType wanted = row.group == CommandGroup::kList ? ValueType::kList : ValueType::kZset;
   const Place place = find(context, key, Use::kInspect);
-  return place && (place.entry->type() == wanted || broken(Bug::kReadyForTheWrongType));
+  return place && (place.entry->type() == wanted || broken("ready-for-the-wrong-type"));
 }
 
 void take_turn(CommandContext& context) {

@@ -137,7 +137,7 @@ void Dispatcher::submit(const Call& call, ReplicaClient& client, std::uint64_t t
   }
   // Log a stamp as shared only if the sharing matters for this command and all replicas support it.
   if (StampSharing& sharing = command.command.stamp.sharing; sharing != StampSharing::kNone && !is_chained) {
-    const bool is_off = sharing == StampSharing::kSame && broken(Bug::kPartsShareRecord);
+    const bool is_off = sharing == StampSharing::kSame && broken("parts-share-record");
     if (is_off || shard_.log_level() < kLevelOfSharedStamps || !is_recorded_by_slot(row, call.database))
       sharing = StampSharing::kNone;
   }
@@ -184,7 +184,7 @@ void Dispatcher::run_script(const Call& call, MonoTime now,
       journal_->record_function_flush();
   };
   const auto answer = [this, job, done, flushes = journal_ != nullptr ? journal_->flushes() : 0] {
-    if (journal_ == nullptr || journal_->flushes() == flushes || broken(Bug::kFlushAnsweredEarly))
+    if (journal_ == nullptr || journal_->flushes() == flushes || broken("flush-answered-early"))
       return done(job->reply.view());
     journal_->when_synced([this, job, done](const Result<void>& outcome) {
       if (!outcome && journal_->has_files()) {

@@ -61,8 +61,8 @@ bool IdleWrites::may_read(const Call& call, MonoTime fresh_now) {
   // If the log has a lower level, it might refuse a script's calls that a trial would allow.
   if (shard_.log_level() < kOwnLevel || shard_.work().is_busy() || shard_.state().loader().restricts())
     return false;
-  if (!shard_.may_read(fresh_now) && !broken(Bug::kIdleWithoutLease)) return false;
-  if (shard_.follows_write(call.sender, call.slot) && !broken(Bug::kIdleOvertakesWrite)) return false;
+  if (!shard_.may_read(fresh_now) && !broken("idle-without-lease")) return false;
+  if (shard_.follows_write(call.sender, call.slot) && !broken("idle-overtakes-write")) return false;
   // WATCH returns the number of commands applied so far. That number is not final while a batch has been
   // executed before its commit, because the batch may be rolled back.
   if (call.row->id == CommandId::kWatch && shard_.batch_ahead() != 0) return false;

@@ -52,7 +52,7 @@ bool read_spec(WireReader& in, LoadSpec& spec) {
 }  // namespace
 
 bool LoadSpec::conflicts_with(const LoadSpec& other) const {
-  return !broken(Bug::kOverlappingJobs) &&
+  return !broken("overlapping-jobs") &&
          (databases.meets(other.databases) || (has_functions && other.has_functions));
 }
 

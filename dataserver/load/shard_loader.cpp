@@ -67,7 +67,7 @@ LoadJob* ShardLoader::job_of_run(std::string_view number) {
 
 LoadJob* ShardLoader::open_job_of(std::uint64_t token) {
   return first_job_that(jobs_, [token](const LoadJob& job) {
-    return job.is_open() && (job.token == token || broken(Bug::kOldRunAccepted));
+    return job.is_open() && (job.token == token || broken("old-run-accepted"));
   });
 }
 
@@ -144,8 +144,8 @@ std::string ShardLoader::step(CommandContext& context, const ShardUnits& units) 
   LoadJob* job = open_job_of(head.token);
   if (job == nullptr) return displaced();
   if (job->error.empty()) {
-    if (head.number < job->next_step && !broken(Bug::kStepAppliedTwice)) return {};
-    if (head.number > job->next_step && !broken(Bug::kStepAfterHole))
+    if (head.number < job->next_step && !broken("step-applied-twice")) return {};
+    if (head.number > job->next_step && !broken("step-after-hole"))
       return fmt::format("{} step {} is missing", kLoadOutOfOrder, job->next_step);
     const Result<void> done = run_step(step, *job, left_out_users_, units.served, witness(), context);
     if (!done) job->error = done.error().message;
@@ -174,7 +174,7 @@ std::string ShardLoader::end(const CommandContext& context) {
   job->position.clear();
   job->changed_at = context.now;
   update_restrictions();
-  if (broken(Bug::kEndOpensAllJobs)) restricts_ = false;
+  if (broken("end-opens-all-jobs")) restricts_ = false;
   return {};
 }
 
@@ -232,7 +232,7 @@ void ShardLoader::give_up(Database database) {
 }
 
 void ShardLoader::write(WireWriter& out) const {
-  write_jobs(out, broken(Bug::kJobNotInSnapshot) ? LoadJobs() : jobs_, left_out_users_);
+  write_jobs(out, broken("job-not-in-snapshot") ? LoadJobs() : jobs_, left_out_users_);
 }
 
 bool ShardLoader::read(WireReader& in) {

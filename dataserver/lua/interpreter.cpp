@@ -80,7 +80,7 @@ bool Interpreter::protect(Body body) {
     return 0;
   };
   int status = 0;
-  if (broken(Bug::kLuaUnprotected)) {
+  if (broken("lua-unprotected")) {
     body();
   } else {
     status = lua_cpcall(lua, call_body, &body);
@@ -100,7 +100,7 @@ void Interpreter::collect_if_due() {
 }
 
 void Interpreter::collect() {
-  if (broken(Bug::kLuaUnprotected)) return;
+  if (broken("lua-unprotected")) return;
   // A collection allocates too, when it shrinks the table of strings.
   protect_unlimited([this] { lua_gc(lua_.get(), LUA_GCCOLLECT, 0); });
   heap_.on_collected();

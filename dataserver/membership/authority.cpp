@@ -241,7 +241,7 @@ void Authority::commit(const Topology& next, const Reply& reply) {
     reply(topology_.current() == decided ? EditStatus::kApplied : EditStatus::kConflict, {});
   };
   CacheJournal* journal = shard_.journal();
-  if (journal == nullptr || broken(Bug::kDecisionNotJournaled)) return announce();
+  if (journal == nullptr || broken("decision-not-journaled")) return announce();
   // The decision must survive a crash, because a shard may delete the keys that it has handed over.
   is_deciding_ = true;
   journal->record_decision(next, [this, announce] {

@@ -43,7 +43,7 @@ Shipment::Shipment(LocalShard& shard, const SlotSet& slots, ReleaseLevel target)
 }
 
 bool Shipment::takes_replies_ahead() const {
-  return target_ >= kLevelOfRepliesAhead && !broken(Bug::kRepliesBehindFence);
+  return target_ >= kLevelOfRepliesAhead && !broken("replies-behind-fence");
 }
 
 // Replies soon expire or are acknowledged, so they are not sent until every key has been sent once.

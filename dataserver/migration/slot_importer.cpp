@@ -19,7 +19,7 @@ namespace ringhold {
 // migration waits a short time for all voters before it begins.
 bool SlotImporter::has_voters_for(const Arrival& arrival, const raft::Membership& members,
                                   const Shard& listed) {
-  if (members.voters() >= listed.replicas.size() || broken(Bug::kSlotsBeforeVoters)) {
+  if (members.voters() >= listed.replicas.size() || broken("slots-before-voters")) {
     waits_since_.reset();
     return true;
   }

@@ -68,7 +68,7 @@ MoveFacts SlotMigrator::facts() const {
   facts.topology = moves_.topology().get();
   if (const auto& fence = moves_.fence(); fence)
     facts.fence = MoveFacts::Fence{fence->attempt, fence->number};
-  if (broken(Bug::kFenceNotLogged) && placement_.closed().any() && mover_.set() != nullptr)
+  if (broken("fence-not-logged") && placement_.closed().any() && mover_.set() != nullptr)
     facts.fence = MoveFacts::Fence{mover_.set()->attempt, mover_.set()->number};
   facts.archive_waits = archive_waits();
   facts.pinned = shard_.state().loader().pinned() | shard_.locks().stuck_slots();
@@ -180,7 +180,7 @@ void SlotMigrator::end_overdue_step() {
       !asked_.is_none() && !asks_authority_ && now - asked_since_ >= limits::kFencePatience + transfer;
   if (is_target_late) brake_.stop();
   std::string why;
-  if (fencing_since_ && now - *fencing_since_ >= limits::kFencePatience && !broken(Bug::kFenceLeftWaiting)) {
+  if (fencing_since_ && now - *fencing_since_ >= limits::kFencePatience && !broken("fence-left-waiting")) {
     why = "its replicas have not stored the fence in time";
   } else if (is_target_late && (placement_.is_handing_over() || is_target_full_of_deleted_keys())) {
     why = leaders_.at(asked_)->why_unanswered();
@@ -343,7 +343,7 @@ void SlotMigrator::send_more() {
   // step.
   send(kind, [this, shared = std::make_shared<const Shipment::Step>(std::move(step))](Arrival& arrival) {
     shared->put_into(arrival);
-    if (shared->is_last && attempt_.target_level >= kLevelOfArchives && !broken(Bug::kHandOverWithoutTime))
+    if (shared->is_last && attempt_.target_level >= kLevelOfArchives && !broken("hand-over-without-time"))
       arrival.archive_time = std::max(arrival.log_time, shard_.archive_time());
     return encode_payload(arrival);
   });
@@ -424,7 +424,7 @@ void SlotMigrator::fence() {
     end_step();
     reconcile();
   });
-  if (broken(Bug::kFenceNotLogged)) return world_.scheduler.defer([resume] { resume(true); });
+  if (broken("fence-not-logged")) return world_.scheduler.defer([resume] { resume(true); });
   const Fence fence{set.attempt, set.number, set.slots};
   // No new transaction can lock these slots now. Transactions that hold locks on them finish first, so locks
   // never have to move.

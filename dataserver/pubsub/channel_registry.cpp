@@ -93,7 +93,7 @@ void ChannelRegistry::for_each_match(const ChannelName& name, Visit&& visit) con
   if (kind == ChannelKind::kShard) return;
   for (auto next = names_.lower_bound({ChannelKind::kPattern, home, {}});
        next != names_.end() && next->first.kind == ChannelKind::kPattern &&
-       (next->first.home == home || broken(Bug::kChannelShared));
+       (next->first.home == home || broken("channel-shared"));
        ++next) {
     const Subscribers& subscribers = next->second;
     if (subscribers.pattern != nullptr && subscribers.pattern->matches(channel)) visit(subscribers);
@@ -116,7 +116,7 @@ std::size_t ChannelRegistry::count_receivers(const SentMessage& message, Databas
   };
   ChannelName name{message.kind, message.home, message.channel};
   for_each_match(name, add);
-  if (names_.contains(name) || broken(Bug::kSubscribersUncounted)) return receivers;
+  if (names_.contains(name) || broken("subscribers-uncounted")) return receivers;
   name.home = database;
   if (const auto counted = names_.find(name); counted != names_.end()) add(counted->second);
   return receivers;

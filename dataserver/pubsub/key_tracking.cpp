@@ -79,7 +79,7 @@ void KeyTracking::on_leader_changed() {
 }
 
 void KeyTracking::on_ownership_changed() {
-  if (broken(Bug::kFenceSilent)) return;
+  if (broken("fence-silent")) return;
   table_.remove_if([&ownership = shard_.placement().ownership()](Slot slot) { return !ownership.owns(slot); },
                    [this](const TrackingTable::Entry& entry) { report(entry); });
 }

@@ -47,7 +47,7 @@ void Publisher::on_messages(const std::vector<SentMessage>& messages) {
 bool Publisher::is_worth_holding(std::string_view reply) const {
   const MonoTime now = world_.clock.turn_time();
   return unanswered_.rbegin()->second == now && now - unanswered_.begin()->second < hold_time_max_ &&
-         held_bytes_ + reply.size() <= kHeldScriptRepliesBytesMax && !broken(Bug::kReplyBeforeMessage);
+         held_bytes_ + reply.size() <= kHeldScriptRepliesBytesMax && !broken("reply-before-message");
 }
 
 void Publisher::hold(std::string_view reply, SendReply send) {

@@ -84,13 +84,13 @@ bool BatchUndo::roll_back() {
   for (const auto& [name, before] : keys_) restore(name, before);
   store_.set_event_queue(events);
   state_.changed_keys().roll_back();
-  if (!broken(Bug::kUndoKeepsReplies)) state_.records().roll_back();
+  if (!broken("undo-keeps-replies")) state_.records().roll_back();
   end();
   return true;
 }
 
 void BatchUndo::restore(const NamedKey& name, const Before& before) {
-  if (broken(Bug::kUndoKeepsNewKeys) && before.copy == nullptr && before.reader == nullptr) return;
+  if (broken("undo-keeps-new-keys") && before.copy == nullptr && before.reader == nullptr) return;
   const HashedKey key = store_.hash(name.name, name.database);
   if (const Place place = store_.find(key, store_.time_in(key.slot, log_time_), Use::kWrite))
     store_.erase(key, place);

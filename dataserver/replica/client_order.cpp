@@ -45,7 +45,7 @@ Stamp first_mark_of(const Stamp& stamp) {
 std::vector<OrderMark> marks_of(const BatchCommand& write, const CommandRow& row,
                                 std::span<const std::string_view> args) {
   std::vector<OrderMark> marks;
-  if (write.stamp.sequence <= write.stamp.acknowledged_below || broken(Bug::kClientStampOvertaken))
+  if (write.stamp.sequence <= write.stamp.acknowledged_below || broken("client-stamp-overtaken"))
     return marks;
   const KeysBySlot slots = slots_to_mark(row, args, write.database);
   for (auto next = slots.begin(); next != slots.end();) {

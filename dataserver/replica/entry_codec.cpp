@@ -57,7 +57,7 @@ void BatchWriter::add(const BatchCommand& command) {
   const bool stamped = command.stamp.session != 0;
   const bool is_next = stamped && level_ >= kLevelOfRuns && command.stamp == next_stamp_;
   const bool shares_stamp = stamped && command.stamp.sharing != StampSharing::kNone;
-  const bool in_database = command.database.is_whole() && !broken(Bug::kDatabaseLostInLog);
+  const bool in_database = command.database.is_whole() && !broken("database-lost-in-log");
   const unsigned kind = level_ >= kLevelOfSessionKinds ? static_cast<unsigned>(command.session_kind) : 0U;
   writer.u8(static_cast<std::uint8_t>(static_cast<std::uint8_t>(command.resp) | (stamped ? kStamped : 0U) |
                                       (in_database ? kInDatabase : 0U) | (shares_stamp ? kSharesStamp : 0U) |

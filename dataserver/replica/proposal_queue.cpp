@@ -86,7 +86,7 @@ void ProposalQueue::add(std::string payload, bool is_barrier, ProposalDone done)
   auto place = queued_.end();
   if (is_barrier) {
     close_open_batch();
-  } else if (broken(Bug::kEntriesPassScript)) {
+  } else if (broken("entries-pass-script")) {
     place = std::find_if(queued_.begin(), queued_.end(),
                          [](const Proposal& one) { return one.runs_ahead && one.payload == nullptr; });
   }
@@ -178,7 +178,7 @@ std::string_view ProposalQueue::obstacle() const {
 // limit. Replicas count their memory differently, so only the leader can decide which commands fit.
 bool ProposalQueue::must_run_ahead(const Proposal& batch) const {
   if (batch.runs_ahead || batch.growth.is_none()) return batch.runs_ahead;
-  if (state_.log_level() < kLevelOfScripts || broken(Bug::kMemoryCheckedTooEarly)) return false;
+  if (state_.log_level() < kLevelOfScripts || broken("memory-checked-too-early")) return false;
   Store& store = state_.shard().store();
   std::uint64_t added =
       limits::kGrowthPerByte * (proposed_bytes_ + batch.writer.bytes()) + batch.growth.extra_bytes;
@@ -224,7 +224,7 @@ void ProposalQueue::seal(Proposal& batch) {
   bytes_ -= batch.writer.bytes();
   // Use the current time, and not the time at which the batch was opened. The batch may have waited for the
   // disk, and that wait would shorten the time to live of its last keys.
-  if (!broken(Bug::kTimeOfFirstCommand)) batch.writer.set_time(time);
+  if (!broken("time-of-first-command")) batch.writer.set_time(time);
   batch.payload = raft::make_payload(batch.writer.take());
   batch.sealed_at = world_.clock.turn_time();
 }
@@ -316,7 +316,7 @@ void ProposalQueue::run_ahead(Proposal& batch) {
 void ProposalQueue::after_command(RunningBatch& running, std::size_t position, std::string_view reply) {
   const PendingCommand& command = queued_.front().commands[position];
   if (command.client != nullptr) command.client->on_ran_ahead(command.tag, reply);
-  inserting_ = broken(Bug::kScriptWakesLate) ? nullptr : &running;
+  inserting_ = broken("script-wakes-late") ? nullptr : &running;
   on_command_ran_();
   inserting_ = nullptr;
 }
@@ -355,7 +355,7 @@ void ProposalQueue::on_ran_ahead(std::string in_log) {
   // The deadline for reaching a majority starts after the scripts have run.
   for (PendingCommand& command : batch.commands) command.since = world_.clock.turn_time();
   put_back(batch, executed);
-  if (broken(Bug::kScriptRepliedBeforeCommit)) {
+  if (broken("script-replied-before-commit")) {
     taking_ = &batch;
     taken_ = 0;
     state_.tell_ahead();
@@ -499,7 +499,7 @@ void ProposalQueue::end_overdue() {
       Proposal& proposal = *next++;
       if (!proposal.is_batch()) {
         if (proposal.parts_proposed > 0 || proposal.since > since) continue;
-        broken(Bug::kFenceLeftWaiting) ? void(remove(proposal)) : fail(proposal, CommandEnd::kGivenUp);
+        broken("fence-left-waiting") ? void(remove(proposal)) : fail(proposal, CommandEnd::kGivenUp);
       } else if (proposal.payload == nullptr) {
         drop_overdue_commands(proposal, since);
       } else {

@@ -55,12 +55,12 @@ bool Replica::is_current(MonoTime fresh_now) const {
 }
 
 bool Replica::may_read(MonoTime fresh_now) const {
-  return driver_.lease_holds(broken(Bug::kLeaseByCachedClock) ? world_.clock.turn_time() : fresh_now);
+  return driver_.lease_holds(broken("lease-by-cached-clock") ? world_.clock.turn_time() : fresh_now);
 }
 
 bool Replica::reads_by_log(std::uint64_t sender, std::optional<Slot> slot) const {
   return state_.is_ahead_at(slot) || outcomes_.writes().concern(kAllSenders, slot) ||
-         (!broken(Bug::kReadOvertakesWrite) && outcomes_.writes().concern(sender, slot));
+         (!broken("read-overtakes-write") && outcomes_.writes().concern(sender, slot));
 }
 
 void Replica::confirm_reads(std::function<void(bool)> done) {
@@ -123,7 +123,7 @@ void Replica::forget(const ReplicaClient& client) {
 std::string_view Replica::why_loaded() {
   if (queue_.bytes() >= limits::kProposedBytesMax) return "too many writes are waiting for a majority";
   if (queue_.bytes() >= limits::kDiskStepBytes && driver_.is_disk_tight()) return "the disk is nearly full";
-  if (broken(Bug::kRepliesHoldWrites) && records_.bytes() >= limits::kReplyRecordsBytesMax)
+  if (broken("replies-hold-writes") && records_.bytes() >= limits::kReplyRecordsBytesMax)
     return "too many replies are kept";
   if (state_.is_behind()) return "the disk is too slow for the snapshot that is being written";
   if (driver_.followers_are_far()) return "a follower is catching up";
@@ -188,7 +188,7 @@ void Replica::rebuild_state() {
 // too.
 void Replica::raise_log_level() {
   if (!leads_with_all() || raising_to_ > log_level()) return;
-  const ReleaseLevel known = broken(Bug::kLevelOfLeader) ? options_.driver.level : driver_.least_level();
+  const ReleaseLevel known = broken("level-of-leader") ? options_.driver.level : driver_.least_level();
   if (known <= log_level()) return;
   raising_to_ = known;
   queue_.add(encode_level_payload(known), /*is_barrier=*/true, [this, known](bool is_applied) {

@@ -267,21 +267,21 @@ bool ReplicatedStore::run(const BatchHead& head, const BatchCommand& command, st
     if (taker != nullptr) taker->take(ReplyStatus::kDone, kOvertaken);
     return false;
   }
-  const bool is_logged_as_writes = lead.writes != nullptr && !broken(Bug::kReadScriptNotCounted);
+  const bool is_logged_as_writes = lead.writes != nullptr && !broken("read-script-not-counted");
   const bool is_read = found.row->is_read_only() && !is_logged_as_writes;
   // Reads are in the log only for their order: only the replica that proposed them needs the result.
   if (taker == nullptr && is_read) return true;
-  if (broken(Bug::kFieldRemovedByClock) && found.row->group == CommandGroup::kHash &&
+  if (broken("field-removed-by-clock") && found.row->group == CommandGroup::kHash &&
       store_.timed_hashes() > 0) {
     store_.keep_due_after(world_.clock.wall_ms());
     store_.find(store_.hash(args_[1], command.database), world_.clock.wall_ms(), Use::kWrite);
     store_.keep_due_after(log_time_);
   }
-  const bool is_by_clock = broken(Bug::kIdleByOwnClock) && found.row->id == CommandId::kXautoclaim;
+  const bool is_by_clock = broken("idle-by-own-clock") && found.row->id == CommandId::kXautoclaim;
   const UnixMs now = is_by_clock ? world_.clock.wall_ms() : log_time_;
   reply_.clear();
   ReplyWriter reply(reply_, command.resp);
-  if (broken(Bug::kPickByLayout)) seed += store_.used_bytes();
+  if (broken("pick-by-layout")) seed += store_.used_bytes();
   CommandContext context = state_.begin_command(args_, command.database, !is_read, now, seed, reply);
   const bool is_old_write = state_.level() < kLevelOfBounds && !is_read;
   if (is_old_write) {
@@ -323,8 +323,7 @@ bool ReplicatedStore::run(const BatchHead& head, const BatchCommand& command, st
     lagging_watches_.after_watch(std::span(args_).subspan(1), command.database,
                                  state_.changed_keys().moment(), joiner_.term);
   // A client that gets nothing keeps waiting, and will use the same stamp again.
-  const bool waits_on =
-      found.row->has(kBlocking) && (is_nothing(reply_.view()) || broken(Bug::kTurnForgotten));
+  const bool waits_on = found.row->has(kBlocking) && (is_nothing(reply_.view()) || broken("turn-forgotten"));
   const bool is_kept = !waits_on && !is_read;
   if (stamp.session != 0 && is_kept) state_.records().record(stamp, reply_.view());
   if (!messages_.empty()) {
@@ -349,7 +348,7 @@ void ReplicatedStore::refuse_for_lock(const BatchCommand& command, OutcomeTaker*
   const std::string reply = fmt::format("-{}\r\n", kSlotIsLocked);
   const bool is_final = command.stamp.session != 0 && command.session_kind == SessionKind::kProxy &&
                         command.stamp.sharing == StampSharing::kNone;
-  if (is_final && state_.level() >= kLevelOfOrderedStamps && !broken(Bug::kLockRefusalNotKept))
+  if (is_final && state_.level() >= kLevelOfOrderedStamps && !broken("lock-refusal-not-kept"))
     state_.records().record(command.stamp, reply);
   if (taker != nullptr) taker->take(ReplyStatus::kDone, reply);
 }
@@ -411,7 +410,7 @@ std::string ReplicatedStore::encode_state(std::string_view about) const {
   ByteBuffer out;
   WireWriter writer(out);
   const bool has_level = state_.level() != kFirstLevel;
-  const bool has_watches = !state_.changed_keys().is_idle() && !broken(Bug::kWatchForgottenInSnapshot);
+  const bool has_watches = !state_.changed_keys().is_idle() && !broken("watch-forgotten-in-snapshot");
   const bool has_moves = !state_.moves().is_at_rest() || has_watches;
   const bool has_functions = !state_.functions().all().empty();
   const std::uint8_t format = has_watches ? kStateFormatWithWatches
@@ -419,7 +418,7 @@ std::string ReplicatedStore::encode_state(std::string_view about) const {
                               : has_level ? kStateFormatWithLevel
                                           : kStateFormat;
   const bool has_transfers = state_.has_transfers() || brought_time_ > log_time_;
-  const bool has_locks = !state_.locks().empty() && !broken(Bug::kLockNotInSnapshot);
+  const bool has_locks = !state_.locks().empty() && !broken("lock-not-in-snapshot");
   writer.u8(static_cast<std::uint8_t>(format | (has_locks ? kStateHasLocks : 0U) |
                                       (has_functions ? kStateHasFunctions : 0U) |
                                       (has_transfers ? kStateHasTransfers : 0U)));
@@ -428,7 +427,7 @@ std::string ReplicatedStore::encode_state(std::string_view about) const {
   writer.bytes(topology_);
   writer.varint(joiner_.term.value);
   writer.bytes(joiner_.parts);
-  broken(Bug::kSnapshotWithoutReplies) ? ReplyRecords().write(writer) : state_.records().write(writer);
+  broken("snapshot-without-replies") ? ReplyRecords().write(writer) : state_.records().write(writer);
   if (has_moves) state_.moves().write(writer, log_time_);
   if (has_watches) state_.changed_keys().write(writer);
   if (has_functions) state_.functions().write(writer);

@@ -118,7 +118,7 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
   }
   const bool has_quota = quota_of(store_, command.database).bytes_max != 0;
   const bool is_bounded = (scripts_.memory().bytes_max != 0 || has_quota) && has_keys &&
-                          !row.is_read_only() && !broken(Bug::kMemoryCheckedTooEarly);
+                          !row.is_read_only() && !broken("memory-checked-too-early");
   const Effects effects = is_bounded ? effects_of(row, args) : Effects{};
   const Growth& growth = effects.growth;
   if (growth.adds || (is_bounded && runs_scripts(row))) {
@@ -174,7 +174,7 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
   for_each_command(outcome_row, written, [&](const CommandRow& inner, Envelope::Args one) {
     ahead_->touch(inner, one, command.database);
   });
-  if (state_.level() < kLevelOfBounds && command.stamp.session == 0 && !broken(Bug::kReadScriptNotCounted))
+  if (state_.level() < kLevelOfBounds && command.stamp.session == 0 && !broken("read-script-not-counted"))
     LaggingWatches::mark_as_counted(writes);
   // Replicas need the reply only to keep it.
   const bool is_kept = command.stamp.session != 0 && reply.size() <= ReplyRecords::reply_kept_max();
@@ -214,7 +214,7 @@ void ReplicatedStore::run_step_ahead(const BatchHead& head, BatchCommand command
 
 // Only a command that has surely never been executed is sent back. Others get their stamp's verdict.
 bool ReplicatedStore::breaks_chain(const Stamp& stamp) const {
-  if (stamp.sharing != StampSharing::kChained || broken(Bug::kBrokenChainGoesOn)) return false;
+  if (stamp.sharing != StampSharing::kChained || broken("broken-chain-goes-on")) return false;
   const ReplyRecords& records = state_.records();
   return !records.has({stamp.session, stamp.sequence - 1}) && !records.has(stamp) &&
          stamp.deadline >= std::max(log_time_, state_.moves().stamps_from());
@@ -225,7 +225,7 @@ bool ReplicatedStore::breaks_chain(const Stamp& stamp) const {
 void ReplicatedStore::keep_read_ahead(const BatchHead& head, BatchCommand command, std::string_view key,
                                       BatchWriter& log) {
   const std::uint64_t seed = seed_of_next(head, log);
-  if (broken(Bug::kKeptReadRepeated) && state_.records().has(command.stamp)) command.stamp = {};
+  if (broken("kept-read-repeated") && state_.records().has(command.stamp)) command.stamp = {};
   if (!run(head, command, seed, ahead_.get(), {.is_kept_read = true})) return log.add(command);
   const std::string_view reply = ahead_->reply();
   const ShardLoader& loader = state_.loader();
@@ -298,7 +298,7 @@ bool ReplicatedStore::take_ahead(const BatchHead& head) {
 }
 
 bool ReplicatedStore::is_ahead_at(std::optional<Slot> slot) const {
-  return ahead_ != nullptr && ahead_->has_touched(slot) && !broken(Bug::kScriptSeenBeforeCommit);
+  return ahead_ != nullptr && ahead_->has_touched(slot) && !broken("script-seen-before-commit");
 }
 
 void ReplicatedStore::tell_ahead() const {
@@ -311,7 +311,7 @@ void ReplicatedStore::give_up_ahead() {
 
 void ReplicatedStore::take_back_ahead() {
   if (ahead_ == nullptr) return;
-  if (is_lost_ || is_busy() || broken(Bug::kDeposedKeepsScriptWrites) || !undo_.roll_back())
+  if (is_lost_ || is_busy() || broken("deposed-keeps-script-writes") || !undo_.roll_back())
     return lose_state();
   log::info(
       "this replica lost the leadership before a script's writes were committed, and has taken them back");
@@ -327,7 +327,7 @@ std::unique_ptr<BatchAhead> ReplicatedStore::end_ahead() {
 }
 
 void ReplicatedStore::lose_state() {
-  if (broken(Bug::kDeposedKeepsScriptWrites)) return void(end_ahead());
+  if (broken("deposed-keeps-script-writes")) return void(end_ahead());
   if (!std::exchange(is_lost_, true)) taker_.on_state_lost();
 }
 

@@ -152,7 +152,7 @@ void ReplyRecords::roll_back() {
 // --- commands ---
 
 void ReplyRecords::set_kind(std::uint64_t session, SessionKind kind) {
-  if (kind == SessionKind::kProxy || level_ < kLevelOfSessionKinds || broken(Bug::kOneRoomForReplies)) return;
+  if (kind == SessionKind::kProxy || level_ < kLevelOfSessionKinds || broken("one-room-for-replies")) return;
   change_kind(use_session(session).second, kind);
 }
 
@@ -167,11 +167,11 @@ ReplyRecords::Answer ReplyRecords::look_up(const Stamp& stamp, UnixMs now) {
   drop_below(used, stamp.acknowledged_below);
   session.first = std::max(session.first, stamp.acknowledged_below);
   session.last_deadline = std::max(session.last_deadline, stamp.deadline);
-  const Answer too_late = broken(Bug::kLateRetryApplied) ? Answer{} : Answer{Verdict::kTooLate, {}};
+  const Answer too_late = broken("late-retry-applied") ? Answer{} : Answer{Verdict::kTooLate, {}};
   if (stamp.sequence < session.first) return too_late;
   const auto record = place_of(session.records, stamp.sequence);
   if (record != session.records.end() && record->sequence == stamp.sequence) {
-    if (broken(Bug::kRetryAppliedTwice)) return {};
+    if (broken("retry-applied-twice")) return {};
     return record->reply.empty() ? too_late : Answer{Verdict::kRepeated, record->reply};
   }
   return stamp.deadline < now ? too_late : Answer{};
@@ -262,7 +262,7 @@ void ReplyRecords::advance(UnixMs now) {
   for (auto it = sessions_.begin(); it != sessions_.end();) {
     std::deque<Record>& records = it->second.records;
     // Whoever sends it again is refused for its deadline.
-    while (!records.empty() && (records.front().deadline < now || broken(Bug::kRecordDroppedEarly)))
+    while (!records.empty() && (records.front().deadline < now || broken("record-dropped-early")))
       erase(*it, records.begin());
     it = it->second.last_deadline >= now ? std::next(it) : erase_session(it);
   }

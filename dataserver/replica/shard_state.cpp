@@ -68,7 +68,7 @@ void ShardState::apply_topology(TopologyPtr topology, const Id128& own) {
 
 bool ShardState::apply_move(std::string_view payload) {
   if (const std::optional<Fence> fence = decode_fence(payload); fence) {
-    const SlotSet locked = broken(Bug::kFencePassesLock) ? SlotSet() : locks_.pinned();
+    const SlotSet locked = broken("fence-passes-lock") ? SlotSet() : locks_.pinned();
     if ((fence->slots & (loader_.pinned() | locked)).none()) moves_.apply_fence(*fence);
     return true;
   }
@@ -98,7 +98,7 @@ void ShardState::clear_transfers() {
 }
 
 std::string ShardState::encode_cache_state(std::optional<UnixMs> log_time) const {
-  const bool has_arrivals = log_time && moves_.has_arrivals() && !broken(Bug::kBackupWithoutArrivals);
+  const bool has_arrivals = log_time && moves_.has_arrivals() && !broken("backup-without-arrivals");
   if (functions_.all().empty() && !has_transfers() && !has_arrivals) return {};
   ByteBuffer out;
   WireWriter writer(out);

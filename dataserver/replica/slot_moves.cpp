@@ -39,7 +39,7 @@ std::vector<std::uint64_t> seeds_of(const Store& store, const SlotSet& units) {
 }
 
 void set_seeds(Store& store, const Arrival& open) {
-  if (broken(Bug::kPickedByTargetsSeed)) return;
+  if (broken("picked-by-targets-seed")) return;
   std::size_t next = 0;
   for_each_unit(open.slots,
                 [&](std::uint32_t unit) { store.set_seed(first_slot_of(unit), open.seeds[next++]); });
@@ -195,7 +195,7 @@ void SlotMoves::apply_arrival(const Arrival& arrival, ReplyRecords& replies) {
     arriving.functions = arrival.functions;
   if (arrival.step == Arrival::Step::kEnd) {
     ReplyRecords theirs = std::exchange(arriving.replies, ReplyRecords());
-    if (!broken(Bug::kRepliesLeftBehind)) replies.add(std::move(theirs));
+    if (!broken("replies-left-behind")) replies.add(std::move(theirs));
     stamps_from_ = std::max(stamps_from_, arrival.log_time);
     arriving.is_whole = true;
   }
@@ -204,7 +204,7 @@ void SlotMoves::apply_arrival(const Arrival& arrival, ReplyRecords& replies) {
 
 bool SlotMoves::take_replies(const Arrival& arrival, Arriving& arriving) {
   const bool is_ahead = arrival.step == Arrival::Step::kKeys;
-  if (is_ahead && (arrival.replies.empty() || broken(Bug::kRepliesAheadDropped))) return true;
+  if (is_ahead && (arrival.replies.empty() || broken("replies-ahead-dropped"))) return true;
   ReplyRecords piece;
   WireReader in(arrival.replies);
   if (!piece.read(in)) return false;
@@ -238,7 +238,7 @@ void SlotMoves::open(const Arrival& arrival) {
                              .number = arrival.number,
                              .slots = arrival.slots,
                              .next = 1,
-                             .later = is_same_clock || broken(Bug::kExpiredByTargetsClock) ? 0 : later,
+                             .later = is_same_clock || broken("expired-by-targets-clock") ? 0 : later,
                              .log_time = arrival.log_time_here};
 }
 
@@ -360,7 +360,7 @@ void SlotMoves::write(WireWriter& out, UnixMs log_time) const {
         out.bytes(piece.part);
       }
     };
-    const bool has_keys = hidden_ != nullptr && !broken(Bug::kSnapshotWithoutKeysToCome);
+    const bool has_keys = hidden_ != nullptr && !broken("snapshot-without-import");
     for_each_slot(has_keys ? arriving.slots : SlotSet(), [&](Slot slot) {
       if (hidden_->slot_size(slot) == 0) return;
       hidden_->scan(ScanPosition::start_of(slot), hidden_->slot_size(slot), [&](const Entry& entry) {

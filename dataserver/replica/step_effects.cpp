@@ -26,7 +26,7 @@ class StepEffects {
       return {StepVerdict::kTaken};
     if (const std::string_view why = refusal_by_load(step); !why.empty())
       return {.verdict = StepVerdict::kRefused, .text = std::string(why)};
-    if (has_changed(step.watched) && !broken(Bug::kLockIgnoresWatch)) return {StepVerdict::kChanged};
+    if (has_changed(step.watched) && !broken("lock-ignores-watch")) return {StepVerdict::kChanged};
     SlotLock lock{std::move(step.claim), std::max<std::uint64_t>(context_.seed.value(), 1), context_.now,
                   context_.store.options().value_bytes_max};
     StepAnswer answer = grant_of(lock);
@@ -80,7 +80,7 @@ class StepEffects {
 
   // The leader has already ensured that no COMMIT of the attempt can follow this step.
   StepAnswer apply(const AskStep& step) {
-    const bool is_open = locks_.outcomes().contains(step.attempt) && !broken(Bug::kAskOverlooksOutcome);
+    const bool is_open = locks_.outcomes().contains(step.attempt) && !broken("ask-overlooks-outcome");
     return {is_open ? StepVerdict::kTaken : StepVerdict::kDone};
   }
 
@@ -128,7 +128,7 @@ class StepEffects {
 
   StepAnswer check(const TransactionOutcome::Member& member, const SlotSet& served) {
     if (!served[member.home_slot.value]) return {StepVerdict::kNotServed};
-    if (member.stamp.session == 0 || broken(Bug::kCommitIgnoresStamp)) return {StepVerdict::kDone};
+    if (member.stamp.session == 0 || broken("commit-ignores-stamp")) return {StepVerdict::kDone};
     if (locks_.outcome_with(member.stamp) != nullptr) return {StepVerdict::kTaken};
     const ReplyRecords::Answer known = look_up(member);
     if (known.verdict == ReplyRecords::Verdict::kRepeated)

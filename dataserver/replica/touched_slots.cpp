@@ -20,7 +20,7 @@ TouchedSlots TouchedSlots::one(Slot slot) {
 TouchedSlots TouchedSlots::several(std::vector<Slot> slots) {
   if (slots.empty() || slots.size() > limits::kTouchedSlotsMax) return all();
   if (slots.size() == 1) return one(slots.front());
-  if (broken(Bug::kSlotForgotten)) slots.pop_back();
+  if (broken("slot-forgotten")) slots.pop_back();
   TouchedSlots touched;
   touched.several_ = std::make_unique<const std::vector<Slot>>(std::move(slots));
   return touched;

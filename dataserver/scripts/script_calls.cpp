@@ -144,7 +144,7 @@ bool ScriptCalls::may_call(std::span<const std::string_view> args) {
 }
 
 acl::Denial ScriptCalls::check(const CommandRow& row, std::span<const std::string_view> args) const {
-  if (rights_.user == nullptr || broken(Bug::kScriptUnchecked)) return {};
+  if (rights_.user == nullptr || broken("script-unchecked")) return {};
   const acl::Request request{row, args, context_.store.tenants().number_of(database_)};
   if (const acl::Denial denial = rights_.user->check(request)) return denial;
   return rights_.user->hidden_types(request).empty()

@@ -226,11 +226,10 @@ void DataSession::execute_on_keys(const CommandRow& row, Args args) {
   // A standalone server behaves like a plain Redis server, so one command may name keys of several slots. An
   // unsharded database allows this, too, on whichever shard it is.
   const bool has_shards = placement_.is_sharded(call.database);
-  const bool redirects = client().knows_cluster && (has_shards || broken(Bug::kMovedForADatabase));
+  const bool redirects = client().knows_cluster && (has_shards || broken("moved-for-a-database"));
   const bool is_owned = placement_.owns(call);
   const Slot first = call.slot ? *call.slot : slot_of(args[call.keys.front()], call.database);
-  const bool pops_as_follower =
-      broken(Bug::kFollowerPops) && is_owned && row.has(kBlocking) && shard_.follows();
+  const bool pops_as_follower = broken("follower-pops") && is_owned && row.has(kBlocking) && shard_.follows();
   const bool is_split = row.routing == Routing::kSplit && row.id != CommandId::kWatch;
   if (has_shards && !call.slot && redirects && (!is_split || !is_owned)) {
     replies().error(kCrossSlot);

@@ -10,7 +10,7 @@ namespace ringhold {
 std::optional<ReplyStatus> EndedSeries::judge(const Command& command, bool ends_series) {
   if (command.number >= forgets_at_) forget_old(command.number);
   auto found = ended_.find({command.client, command.series});
-  if (found != ended_.end() && found->second.first < command.number && !broken(Bug::kLateSeriesGoesOn)) {
+  if (found != ended_.end() && found->second.first < command.number && !broken("late-series-goes-on")) {
     found->second.last = std::max(found->second.last, command.number);
     return ReplyStatus::kSeriesEnded;
   }

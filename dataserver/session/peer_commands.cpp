@@ -139,7 +139,7 @@ bool PeerSession::meets_transactions(const CommandMessage& message, Call& call) 
     INVARIANT(dispatcher_.find_keys(call).ok());
   }
   if (!shard_.locks().blocks(call) || is_shard_offer(*call.row, call.args)) return false;
-  if (call.row->has(kBlocking) && parts_.blocked.may_be_retry(*call.stamp) && !broken(Bug::kRetryPutOff))
+  if (call.row->has(kBlocking) && parts_.blocked.may_be_retry(*call.stamp) && !broken("retry-put-off"))
     return false;
   requests_.await_locks(message, call);
   return true;
@@ -184,7 +184,7 @@ void PeerSession::answer(std::uint64_t request, const Call& call) {
     return false;
   const std::string_view reply = dispatcher_.answer_if_idle(call, timer_.read_at());
   if (reply.empty()) return false;
-  if (!broken(Bug::kIdleWriteNotLogged)) refused_.add(*call.stamp, reply, &call);
+  if (!broken("idle-write-not-logged")) refused_.add(*call.stamp, reply, &call);
   write_reply(message.request, ReplyStatus::kDone, reply);
   record_answer(call, reply);
   return true;

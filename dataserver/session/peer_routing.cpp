@@ -143,7 +143,7 @@ bool PeerSession::serves_keyspace(const CommandMessage& message, const CommandRo
   const Ownership& ownership = placement_.ownership();
   const Slot home{static_cast<std::uint16_t>(first_slot(message.database))};
   if (is_of_one_shard(row, message.database) && !ownership.owns(home)) return false;
-  const bool is_covered = has_keys_of(message.version) || broken(Bug::kScanOverTwoTopologies);
+  const bool is_covered = has_keys_of(message.version) || broken("scan-over-two-topologies");
   return is_covered && !(changes_what_moves(row) && parts_.backpressure.awaits_hand_over());
 }
 

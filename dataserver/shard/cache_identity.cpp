@@ -57,7 +57,7 @@ Result<TopologyPtr> CacheIdentity::admit(TopologyPtr first) const {
   lost |= units_of(TenantTable::of_users(first->users).cleared_since(state_.store().tenants()));
   if (is_continued_by(*first)) lost &= ~topology_->units_of(topology_->find_shard(shard_));
   const std::optional<NamedKey> stray = key_in(lost);
-  if (!stray || broken(Bug::kFoundingIgnoresKeys)) return first;
+  if (!stray || broken("founding-ignores-keys")) return first;
   // So far only the proxy's servers.json lists this server, and the proxy holds that edit back.
   if (first->find_shard_at(placement_.self()) == nullptr) return TopologyPtr();
   if (own == nullptr) return Error{fmt::format("this cache {}", control::kCacheHasOutsideKeys)};
@@ -71,7 +71,7 @@ Result<TopologyPtr> CacheIdentity::admit(TopologyPtr first) const {
 // Returns true if the cache should remain the shard `own`. Precondition: `next` lists this server for a
 // different shard, or does not list it.
 bool CacheIdentity::stays_with(const Shard& own, const Topology& next) const {
-  if (broken(Bug::kCacheIsItsAddress)) return false;
+  if (broken("cache-is-its-address")) return false;
   const bool is_named_so = !options_.backup_file.empty() && options_.name == own.name;
   return listed_in(next) == nullptr || is_named_so || state_.moves().has_arrivals() ||
          key_in(next.units_of(&own)).has_value();

@@ -62,7 +62,7 @@ Result<void> CacheJournal::replay(const BackupHeader* backup, const std::functio
   });
   if (!read) return read;
   had_files_at_start_ = journal_.has_files();
-  if (replay.decided != nullptr && broken(Bug::kReplayUnrecorded))
+  if (replay.decided != nullptr && broken("replay-unrecorded"))
     identity_.apply(std::exchange(replay.decided, nullptr), identity_.shard());
   identity_.on_apply = [this](const Topology& topology, const Id128& shard) {
     record_topology(topology, shard);
@@ -135,14 +135,14 @@ void CacheJournal::record_decision(const Topology& next, const std::function<voi
 }
 
 void CacheJournal::record_arrival(std::string_view payload) {
-  if (broken(Bug::kArrivalNotJournaled)) return;
+  if (broken("arrival-not-journaled")) return;
   append_record(journal_, JournalRecord::kArrival, [payload](WireWriter& out) { out.bytes(payload); });
   has_arrived_keys_ = true;
   state_.store().note_change();
 }
 
 void CacheJournal::before_flush(DatabaseSet databases) {
-  if (broken(Bug::kFlushNotJournaled)) return;
+  if (broken("flush-not-journaled")) return;
   ++flushes_;
   SlotSet units = units_of(databases);
   if (part.spared != nullptr) units &= ~*part.spared;

@@ -258,7 +258,7 @@ bool DurableShard::awaits_slots() const {
   if (replica_ == nullptr || !replica_->leads()) return false;
   if (!replica_->leads_with_all() || creates_cluster_) return true;
   const bool is_changing =
-      replica_->topology_version() < placement_.ownership().changed_at() && !broken(Bug::kServedBeforeCommit);
+      replica_->topology_version() < placement_.ownership().changed_at() && !broken("served-before-commit");
   const bool is_behind_log = placement_.topology().version() < replica_->topology_version();
   return (is_changing || is_behind_log || !placement_.is_confirmed()) && !placement_.is_misplaced();
 }

@@ -30,10 +30,9 @@ bool any_slot_of(const Call& call, Predicate holds) {
 }  // namespace
 
 bool LockGate::blocks(const Call& call) const {
-  if (senders_.contains(call.sender) && keeps_senders_order(*call.row) &&
-      !broken(Bug::kQueuedCommandOvertaken))
+  if (senders_.contains(call.sender) && keeps_senders_order(*call.row) && !broken("queued-command-overtaken"))
     return true;
-  if (call.row->is_read_only() && broken(Bug::kReadPassesLock)) return false;
+  if (call.row->is_read_only() && broken("read-passes-lock")) return false;
   const LockScope scope = lock_scope_of(*call.row, call.database);
   if (scope != LockScope::kOfKeys) return scope == LockScope::kAll && (locks_.any() || !pending_.empty());
   return any_slot_of(call, [this](Slot slot) { return is_closed(slot); });
@@ -242,7 +241,7 @@ void LockGate::record_doubt() {
 
 bool LockGate::is_clear() const {
   const SlotSet& closed = shard_.placement().closed();
-  if (closed.none() || !shard_.leads() || broken(Bug::kFencePassesLock)) return true;
+  if (closed.none() || !shard_.leads() || broken("fence-passes-lock")) return true;
   const auto meets = [&closed](const std::map<Slot, std::size_t>& counts) {
     return std::ranges::any_of(counts, [&closed](const auto& one) { return closed[unit_of(one.first)]; });
   };
@@ -256,7 +255,7 @@ void LockGate::when_clear(std::function<void()> done) {
 }
 
 SlotSet LockGate::stuck_slots() const {
-  if (locks_.empty() || broken(Bug::kFencePassesLock)) return {};
+  if (locks_.empty() || broken("fence-passes-lock")) return {};
   return locks_.pinned(shard_.log_time() - std::chrono::milliseconds(limits::kFencePatience).count());
 }
 

@@ -54,8 +54,8 @@ bool Placement::on_topology_changed(const control::Self& identity) {
 void Placement::update_ownership() {
   if (topology_.current() == nullptr) return;
   SlotSet ready = moves_.served() & ~closed_;
-  if (broken(Bug::kServedBehindFence)) ready.set();
-  if (broken(Bug::kServedBeforeCommit) && !is_handing_over()) ready.set();
+  if (broken("served-behind-fence")) ready.set();
+  if (broken("served-before-commit") && !is_handing_over()) ready.set();
   ownership_.update(*topology_.current(), self_, ready);
   observers_.notify(&ShardObserver::on_ownership_changed);
 }

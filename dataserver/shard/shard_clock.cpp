@@ -18,7 +18,7 @@ UnixMs ShardClock::of_log(MonoTime now) {
   const raft_io::WallTime wall = replica_->wall_time();
   const UnixMs time =
       log_clock_.read(replica_->log_time(), {wall.earliest + in_turn, wall.latest + in_turn}, now);
-  return broken(Bug::kWrongTimeKept) ? latest_ = std::max(latest_, time) : time;
+  return broken("wrong-time-kept") ? latest_ = std::max(latest_, time) : time;
 }
 
 UnixMs ShardClock::wall_without_return() {
@@ -43,7 +43,7 @@ void ShardClock::on_step(const TimeStep& step) {
 UnixMs ShardClock::reclaim_time() {
   // No key expires while a script runs.
   if (work_.is_busy()) return 0;
-  return replica_ == nullptr || broken(Bug::kReclaimedByClock) ? turn_time() : replica_->reclaim_time();
+  return replica_ == nullptr || broken("reclaimed-by-clock") ? turn_time() : replica_->reclaim_time();
 }
 
 std::chrono::milliseconds ShardClock::ahead() const {

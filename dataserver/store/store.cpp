@@ -157,7 +157,7 @@ char* Store::create_packed(const HashedKey& key, Place& place, ValueType type, s
 char* Store::splice_packed(const HashedKey& key, Place& place, const Entry::Splice& splice,
                            std::string_view added) {
   if (ValueEdits* edits = before_edit(key, /*can_be_described=*/true);
-      edits != nullptr && !broken(Bug::kSpliceNotSent))
+      edits != nullptr && !broken("splice-not-sent"))
     edits->add({ValueEdit::kSplice, {splice.at, splice.removed, place.entry->packed().size()}, {}, added});
   if (splice.added != splice.removed) resize_packed(key.slot, place, splice);
   return place.entry->mutable_packed();

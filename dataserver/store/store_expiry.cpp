@@ -54,7 +54,7 @@ std::size_t Store::expire_fields(HashedKey key, Place& place, UnixMs now, std::s
   key.bytes = name;
   const std::uint64_t changes = changes_;
   const KeyObserver::Topics observed = observed_;
-  if (!broken(Bug::kFieldExpiryInWatch)) observed_ &= ~KeyObserver::Topics{KeyObserver::kWrites};
+  if (!broken("field-expiry-in-watch")) observed_ &= ~KeyObserver::Topics{KeyObserver::kWrites};
   notify_event(KeyEvent::kFieldsExpired, key);
   hashes::HashEditor hash(*this, key, place);
   for (std::size_t done = 0; done < count; done += kNamesAtOnce) {

@@ -107,12 +107,12 @@ void Store::stop_time(Slot slot, UnixMs time) {
 }
 
 void Store::set_held(DatabaseSet databases) {
-  held_ = broken(Bug::kExpiredWhileLoading) ? DatabaseSet() : databases;
+  held_ = broken("expired-while-loading") ? DatabaseSet() : databases;
   if (sweeping_ && is_kept(Slot{static_cast<std::uint16_t>(sweep_.slot)})) sweeping_ = false;
 }
 
 std::uint64_t Store::member_seed(std::string_view key) const {
-  if (unit_seeds_.empty() || broken(Bug::kPackedByShardsSeed)) return options_.seed;
+  if (unit_seeds_.empty() || broken("packed-by-shards-seed")) return options_.seed;
   return seed(slot(key, database_));
 }
 
@@ -254,8 +254,8 @@ void Store::end_backup() {
 }
 
 void Store::set_aside(const HashedKey& key, Entry& entry) {
-  if (!walk_.is_before(key) || entry.marked() || broken(Bug::kChangeNotSetAside)) return;
-  if (broken(Bug::kSnapshotOfTwoMoments) && database_of(key.slot).is_whole()) return;
+  if (!walk_.is_before(key) || entry.marked() || broken("change-not-set-aside")) return;
+  if (broken("snapshot-of-two-moments") && database_of(key.slot).is_whole()) return;
   backup_->set_aside(entry, database_of(key.slot));
   entry.set_marked(true);
 }

@@ -37,7 +37,7 @@ void set_common_time(std::span<LockGrant> grants) {
   const auto is_older = [&](const LockGrant& grant) {
     return is_granted(grant) && grant.level < kLevelOfCommonTime;
   };
-  if (std::ranges::any_of(grants, is_older) || broken(Bug::kPartsAtOwnTimes)) return;
+  if (std::ranges::any_of(grants, is_older) || broken("parts-at-own-times")) return;
   for (LockGrant& own : grants) {
     for (const LockGrant& other : grants) {
       if (&other == &own || !is_granted(own) || !is_granted(other)) continue;

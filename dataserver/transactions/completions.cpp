@@ -70,7 +70,7 @@ void Completions::reconcile() {
   if (term_ == 0 || logged == nullptr || shard_.placement().topology().version() < logged->version) return;
   for (const auto& [attempt, outcome] : shard_.state().locks().outcomes()) {
     if (shard_.state().locks().is_in_log(attempt) && !open_.contains(attempt) &&
-        !broken(Bug::kOutcomeNotResumed))
+        !broken("outcome-not-resumed"))
       begin(outcome);
   }
 }

@@ -151,8 +151,7 @@ void CopyRun::measure_changes() {
     ShareWrites& writes = writes_of(key);
     writes.growth += static_cast<std::int64_t>((entry == nullptr ? 0 : entry->bytes()) - bytes_before);
     // The owning shard's level must support the value, whether the shard receives a command or the value.
-    if (entry != nullptr && !broken(Bug::kValueAboveLevel) &&
-        !can_hold(grant_of(key).level, needs_of(*entry)))
+    if (entry != nullptr && !broken("value-above-level") && !can_hold(grant_of(key).level, needs_of(*entry)))
       writes.needs.raise_level(kOwnLevel);
   }
   for (ShareWrites& writes : writes_) writes.peak_growth = std::max(writes.peak_growth, writes.growth);

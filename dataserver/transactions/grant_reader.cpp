@@ -54,7 +54,7 @@ void GrantReader::read(const LockRequest& request, StepAnswer& grant) {
 }
 
 void GrantReader::compare_watched(const std::vector<std::string>& watched, StepAnswer& grant) {
-  if (watched.empty() || broken(Bug::kLockIgnoresWatch)) return;
+  if (watched.empty() || broken("lock-ignores-watch")) return;
   const Database selected = shard_.store().database();
   shard_.store().select({});
   for (std::size_t i = 0; i < watched.size(); i += 2) {

@@ -32,7 +32,7 @@ GroupMembers::GroupMembers(TransactionHome& home, AttemptKind kind, std::vector<
   const AttemptHistory& oldest = members.front().transaction->history();
   has_large_copies_ = oldest.copies >= (kind == AttemptKind::kGroup ? AttemptHistory::Copies::kLarge
                                                                     : AttemptHistory::Copies::kMedium);
-  if (members.size() > 1 && !broken(Bug::kCopyBehindPart)) {
+  if (members.size() > 1 && !broken("copy-behind-part")) {
     std::stable_partition(members.begin() + (oldest.was_deferred ? 1 : 0), members.end(),
                           [](const PlannedTransaction& one) { return one.command->plan.reads_at_lock(); });
   }

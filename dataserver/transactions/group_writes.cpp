@@ -35,10 +35,10 @@ bool GroupWrites::conflicts_with(const TransactionPlan& plan) const {
   if (plan.move) return conflicts_with(*plan.move);
   for (const TransactionPlan::Share& share : plan.shares) {
     for (const std::string& key : share.copied) {
-      if (is_changed(key, kOnCopy) && !broken(Bug::kCopyBehindPart)) return true;
+      if (is_changed(key, kOnCopy) && !broken("copy-behind-part")) return true;
     }
     for (std::size_t i = 0; i < share.watched.size(); i += 2) {
-      if (has(share.watched[i]) && !broken(Bug::kWatchBehindWrite)) return true;
+      if (has(share.watched[i]) && !broken("watch-behind-write")) return true;
     }
   }
   return false;
@@ -54,7 +54,7 @@ bool GroupWrites::conflicts_with(const ElementMove& move) const {
 
 std::size_t GroupWrites::taken_before(const ElementMove& move) const {
   const auto found = keys_.find(move.source);
-  return found == keys_.end() || broken(Bug::kMovesShareElement) ? 0 : found->second.taken;
+  return found == keys_.end() || broken("moves-share-element") ? 0 : found->second.taken;
 }
 
 }  // namespace ringhold

@@ -35,7 +35,7 @@ void LockRecovery::ask(const SlotLock& lock) {
   const auto answered = [this, attempt = claim.attempt, home = claim.home, done](const StepAnswer& answer) {
     if (answer.verdict != StepVerdict::kDone) return done(answer);
     // A failed leader may leave many waiting LOCKs behind, and each would hold the slot for kLockAskAfter.
-    if (!broken(Bug::kDeadLocksGranted)) participant_.return_waiting_locks(home);
+    if (!broken("dead-locks-granted")) participant_.return_waiting_locks(home);
     steps_.send(shard_.served_shard(), StepKind::kUnlock, encode_step(UnlockStep{.attempt = attempt}), done);
   };
   steps_.send(steps_.present_shard(claim.home, claim.home_slot), StepKind::kAsk,

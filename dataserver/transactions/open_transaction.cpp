@@ -139,7 +139,7 @@ void OpenTransaction::check() {
 
 bool OpenTransaction::joins_earlier_copy() {
   const SlotLocks& locks = shard_.state().locks();
-  const TransactionOutcome* earlier = broken(Bug::kCommitIgnoresStamp) ? nullptr : locks.outcome_with(stamp_);
+  const TransactionOutcome* earlier = broken("commit-ignores-stamp") ? nullptr : locks.outcome_with(stamp_);
   if (earlier == nullptr || !is_at_home()) return false;
   locks.is_in_log(earlier->attempt) ? complete(earlier->attempt, *earlier->member_with(stamp_))
                                     : pause("an earlier copy of it is being committed");
@@ -152,7 +152,7 @@ bool OpenTransaction::may_go_on() {
   const UnixMs now =
       is_in_long_work_ ? stamp_.deadline : std::max(shard_.log_time(), shard_.state().moves().stamps_from());
   std::string_view why = is_clients_stamp_ ? why_stamp_is_refused(records, stamp_, now) : "";
-  if (stamp_.session != 0 && !records.is_new(stamp_, now) && !broken(Bug::kCommitIgnoresStamp))
+  if (stamp_.session != 0 && !records.is_new(stamp_, now) && !broken("commit-ignores-stamp"))
     why = "CLUSTERDOWN the command has reached its shard too late, and was not executed";
   why.empty() ? check() : refuse(why);
   return is_open();

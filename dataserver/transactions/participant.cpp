@@ -219,7 +219,7 @@ void Participant::unlock(const UnlockStep& step, std::string_view body, StepAnsw
 void Participant::ask(const AskStep& step, StepAnswered answered) {
   if (step.attempt.is_none()) return log_.answer_later(std::move(answered), answer_to_poll());
   const bool has_outcome =
-      shard_.state().locks().outcomes().contains(step.attempt) && !broken(Bug::kAskOverlooksOutcome);
+      shard_.state().locks().outcomes().contains(step.attempt) && !broken("ask-overlooks-outcome");
   if (running_.contains(step.attempt) || has_outcome)
     return log_.answer_later(std::move(answered), {StepVerdict::kTaken});
   log_.submit(StepKind::kAsk, encode_step(step), 0, std::move(answered));

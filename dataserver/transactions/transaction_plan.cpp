@@ -169,7 +169,7 @@ std::vector<std::string_view> TransactionPlan::written_keys(bool on_copies) cons
     if (command.runs_at_home == on_copies && (!command.row->is_read_only() || is_script(*command.row)))
       keys.insert(keys.end(), command.keys.begin(), command.keys.end());
   }
-  if (!on_copies || !has_script || broken(Bug::kUndeclaredKeyOverlooked)) return keys;
+  if (!on_copies || !has_script || broken("undeclared-key-overlooked")) return keys;
   keys.clear();
   for (const Share& share : shares) keys.insert(keys.end(), share.copied.begin(), share.copied.end());
   return keys;

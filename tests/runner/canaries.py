@@ -78,7 +78,7 @@ def wanted_canaries(plan, report):
     if not listed.ok or not bugs:
         report.broke("sim.canary.list", listed.seconds, listed.describe())
     elif differing:
-        report.failed("sim.canary.list", listed.seconds, f"only one of bug.h and canaries.txt has {differing}")
+        report.failed("sim.canary.list", listed.seconds, f"only one of known_bugs.h and canaries.txt has {differing}")
     return [canary for canary in canaries if canary.bug in bugs and report.wants(canary.case)]
 
 

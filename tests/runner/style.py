@@ -57,6 +57,7 @@ def searches(plan, files):
     return {
         "style.pragma_once": lambda: without_pragma_once(plan, files),
         "style.no_bugs_in_headers": lambda: headers_with_bugs(plan, files),
+        "style.every_bug_is_described": lambda: unmatched_bugs(plan, files),
         "style.fmt_join_has_its_header": lambda: joins_without_header(plan, files),
         "style.no_private_key": lambda: matching(plan, files, PRIVATE_KEY),
         "style.no_absolute_path": lambda: matching(plan, files, ABSOLUTE_PATH),
@@ -121,6 +122,14 @@ def headers_with_bugs(plan, sources):
         for path in sources
         if path.suffix == ".h" and '#include "common/base/bug.h"' in path.read_text()
     ]
+
+
+def unmatched_bugs(plan, sources):
+    """The compiler does not check the name in broken("NAME"), so a misspelt bug would never be switched on."""
+    texts = (path.read_text() for path in sources if path.suffix == ".cpp")
+    planted = {name for text in texts for name in re.findall(r'\bbroken\(\s*"([^"]*)"', text)}
+    described = set(re.findall(r'\{\s*"([^"]+)",', (plan.root / "tests/sim/known_bugs.h").read_text()))
+    return [f"only one of the sources and tests/sim/known_bugs.h has {name}" for name in sorted(planted ^ described)]
 
 
 def without_newline(plan, files):

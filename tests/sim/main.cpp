@@ -23,6 +23,7 @@
 #include "tests/sim/caches/run_caches.h"
 #include "tests/sim/clients/scenarios.h"
 #include "tests/sim/crowds/run_crowds.h"
+#include "tests/sim/known_bugs.h"
 #include "tests/sim/raft/run_raft.h"
 #include "tests/sim/scenario/run.h"
 #include "tests/sim/transfer/run_transfer.h"
@@ -146,15 +147,15 @@ bool run_one(const Options& options, std::uint64_t seed, const std::string& prog
 }
 
 #ifdef RINGHOLD_BROKEN
-// False if there is no such bug, or the list was all that was wanted.
+// Switches the bug on. Returns an exit code if there is no such bug, or if only the list was asked for.
 std::optional<int> apply_break(const std::string& name) {
   if (name == "list") {
-    for (const BugRow& row : all_bugs()) fmt::print("{:<26} {}\n", row.name, row.summary);
+    for (const KnownBug& bug : kKnownBugs) fmt::print("{:<26} {}\n", bug.name, bug.summary);
     return 0;
   }
-  for (const BugRow& row : all_bugs()) {
-    if (row.name != name) continue;
-    break_on_purpose(row.bug);
+  for (const KnownBug& bug : kKnownBugs) {
+    if (bug.name != name) continue;
+    active_bug = bug.name;
     return std::nullopt;
   }
   fmt::print(stderr, "ringhold-sim-broken: no bug is called '{}'; see --break list\n", name);

@@ -43,7 +43,7 @@ ObjectRun ArchiveWriter::new_objects() {
 Result<void> ArchiveWriter::put(const Volume& volume, ObjectRun& run, std::string_view body, bool is_log) {
   const PutOptions options{is_log, options_.reads_back && !(is_log && options_.follows)};
   const Result<std::size_t> size = put_object(store_, volume.object_name(run, run.count), body, options);
-  if (!size && !broken(Bug::kIndexBeforeObject)) return size.error();
+  if (!size && !broken("index-before-object")) return size.error();
   ++run.count;
   run.bytes += body.size();
   bytes_written_ += size ? *size : 0;

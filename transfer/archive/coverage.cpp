@@ -120,14 +120,14 @@ class Sweep {
     const SpanState* serving = best([&](const SpanState& state) {
       return reaches(state) && state.served()[unit] ? std::optional(state.version()) : std::nullopt;
     });
-    if (serving != nullptr && !is_partial_ && !broken(Bug::kUnitFromOldOwner)) return {serving};
+    if (serving != nullptr && !is_partial_ && !broken("unit-from-old-owner")) return {serving};
     const SpanState* parted = best([&](const SpanState& state) {
       const Parting* parting = state.parting(unit);
       return parting != nullptr ? std::optional(parting->version) : std::nullopt;
     });
     if (parted == nullptr) return {serving};
     const Parting& parting = *parted->parting(unit);
-    if (broken(Bug::kUnitFromOldOwner) && parting.dropped_by != 0 && reaches(*parted))
+    if (broken("unit-from-old-owner") && parting.dropped_by != 0 && reaches(*parted))
       return {parted, parting.dropped_by};
     if (serving != nullptr &&
         (!is_partial_ || serving->version() > parting.version || serving->span().reaches(time_)))
@@ -234,8 +234,7 @@ Cut choose_cut(const std::vector<Span>& spans, UnixMs time, bool is_partial) {
   for (std::uint32_t unit = 0; unit < kUnitCount; ++unit) {
     const Origin origin = sweep.origin(unit);
     cut.missing[unit] = origin.state == nullptr;
-    if (origin.state == nullptr || (broken(Bug::kMovingUnitOmitted) && !origin.state->served()[unit]))
-      continue;
+    if (origin.state == nullptr || (broken("moving-unit-omitted") && !origin.state->served()[unit])) continue;
     Pick& pick = picks[&origin.state->span()];
     pick.span = &origin.state->span();
     (origin.dropped_by != 0 ? pick.before[origin.dropped_by] : pick.at_end).set(unit);

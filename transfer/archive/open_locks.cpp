@@ -28,7 +28,7 @@ void OpenLocks::take_outcomes(const ShardReplay& replay) {
 
 const TransactionOutcome::Part* OpenLocks::part_of(const SlotLock& lock) const {
   const auto outcome = outcomes_.find(lock.claim.attempt);
-  if (outcome == outcomes_.end() || broken(Bug::kRestoreDropsLocks)) return nullptr;
+  if (outcome == outcomes_.end() || broken("restore-drops-locks")) return nullptr;
   const auto& parts = outcome->second->parts;
   const auto part = std::ranges::find_if(parts, [&lock](const TransactionOutcome::Part& one) {
     return one.token == lock.token && one.slot == lock.claim.slots.front();

@@ -61,7 +61,7 @@ std::set<std::string> unneeded_volumes(const Catalog& catalog, const Id128& clus
   const UnixMs from = std::min(catalog.time_at_clock(cluster, now - keep.count()), periods.back().to);
   std::set<const Volume*> needed;
   for (const Span* span : needed_spans(spans, from)) {
-    if (broken(Bug::kNeededObjectPruned) && span->snapshot->time <= from) continue;
+    if (broken("needed-object-pruned") && span->snapshot->time <= from) continue;
     needed.insert(span->volume);
     for (const Span::Log& log : span->logs) needed.insert(log.volume);
   }

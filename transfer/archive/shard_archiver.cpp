@@ -244,7 +244,7 @@ Result<void> ShardArchiver::fetch() {
 
 Result<void> ShardArchiver::end_history() {
   if (Result<void> uploaded = upload(); !uploaded) return uploaded;
-  if (broken(Bug::kGapUnnoticed)) {
+  if (broken("gap-unnoticed")) {
     const Result<ShardInfo> info = link_.info();
     for (std::uint64_t term = 1; info && term < 100; ++term) {
       const Result<ReplyValue> reply = call(

@@ -16,7 +16,7 @@ namespace ringhold::transfer {
 
 ShardReplay::ShardReplay(const World& world, const Id128& shard)
     : shard_(shard),
-      store_({.seed = broken(Bug::kReplayByOwnSeed) ? 1 : Replica::store_seed(shard)}),
+      store_({.seed = broken("replay-by-own-seed") ? 1 : Replica::store_seed(shard)}),
       machine_(world, state_, *this) {}
 
 Result<void> ShardReplay::load_header(const BackupHeader& header) {
@@ -58,7 +58,7 @@ Result<void> ShardReplay::apply(const raft::Entry& entry) {
 
 Result<std::unique_ptr<Store>> ShardReplay::take_flushed(const raft::Entry& entry, std::uint32_t number) {
   wanted_flush_ = number;
-  if (broken(Bug::kFlushCutByBatch)) before_flush(number, ~SlotSet());
+  if (broken("flush-cut-by-batch")) before_flush(number, ~SlotSet());
   if (const Result<void> applied = apply(entry); !applied) return applied.error();
   if (flushed_ == nullptr)
     return Error{fmt::format("entry {} has no such flush", entry.position.index.value)};
@@ -143,7 +143,7 @@ Result<void> check_not_half_loaded(const LoadJobs& jobs, DatabaseSet databases, 
   const auto job = std::ranges::find_if(jobs, [databases](const LoadJob& one) {
     return one.is_half_loaded() && one.spec.databases.meets(databases);
   });
-  if (job == jobs.end() || broken(Bug::kHalfLoadRestored)) return {};
+  if (job == jobs.end() || broken("half-load-restored")) return {};
   if (found != nullptr) found->add(job->spec.databases & databases);
   return Error{fmt::format(
       "`ringhold {}` was under way at that moment, so a part of the keys is missing: choose another "

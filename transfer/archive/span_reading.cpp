@@ -137,7 +137,7 @@ Result<void> SpanReading::visit_entries(const std::function<Result<bool>(const r
       for (WireReader in(*body); in.left() > 0; tasks_.yield_if_due()) {
         const std::size_t offset = body->size() - in.left();
         const std::optional<raft::Entry> entry = read_log_entry(in);
-        if (!entry || (entry->position.index > next && !broken(Bug::kGapUnnoticed)))
+        if (!entry || (entry->position.index > next && !broken("gap-unnoticed")))
           return damaged_object(store_, objects.last_name(),
                                 fmt::format("entry {} is not at byte {} of its body", next.value, offset));
         if (entry->position.index < next) continue;

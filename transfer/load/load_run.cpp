@@ -43,7 +43,7 @@ Result<bool> begin_everywhere(Cluster& cluster, const Target& target, const Load
             {"LOAD", "BEGIN", shard.name.id, std::to_string(token),
              encode_load_begin({spec, replaced != nullptr ? replaced->token : 0, target.layout.version()})});
         if (!reply) return Result<void>(reply.error());
-        if (broken(Bug::kClearedBeforeAllBegan) && spec.mode == LoadMode::kClose &&
+        if (broken("cleared-before-all-began") && spec.mode == LoadMode::kClose &&
             !has_run(shard, spec.run)) {
           StepWriter clear;
           clear.add_phase(LoadPhase::kLoading);

@@ -341,7 +341,7 @@ Result<void> Applier::follow_spanning(std::size_t index, const Spanning& place) 
     if (!write.on_source.empty() && lacks(from, index)) run_.writer(from).add_command({}, write.on_source);
   };
   // No other shard may reach this position before the destination's shard has acknowledged its write.
-  const std::size_t first = broken(Bug::kImportSourceFirst) ? from : to;
+  const std::size_t first = broken("import-source-first") ? from : to;
   if (from == first) write_source();
   if (lacks(first, index)) {
     if (Result<void> sent = run_.send(first, position(first)); !sent) return sent;
@@ -355,7 +355,7 @@ Result<void> Applier::write_destination(std::size_t index, const SpanningWrite& 
   // Another shard can be past this command only if the destination's shard is a cache that has restarted. The
   // inputs may have changed by now, so a new copy is needed.
   const auto is_beyond = [&](std::size_t shard) { return stored_[shard][index].mark.offset >= end; };
-  if (std::ranges::any_of(shards_, is_beyond) && !broken(Bug::kImportSourceFirst)) return ask_for_copy(index);
+  if (std::ranges::any_of(shards_, is_beyond) && !broken("import-source-first")) return ask_for_copy(index);
   WriteBatch batch;
   Result<void> good = send(1);
   if (good) good = run_.drain();

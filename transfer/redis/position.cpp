@@ -124,7 +124,7 @@ std::optional<Resumption> find_resumption(const std::vector<ShardPosition>& shar
   }
   Resumption resumption{*least, most->mark.offset};
   resumption.from.mark.id = most->mark.id;
-  if (broken(Bug::kSelectLostOnResume)) resumption.from.database = 0;
+  if (broken("select-lost-on-resume")) resumption.from.database = 0;
   return resumption;
 }
 

@@ -36,7 +36,7 @@ bool ChangedKeys::is_full() const {
 }
 
 void ChangedKeys::on_write(const HashedKey& key) {
-  if (is_full() && !broken(Bug::kChangedKeysUnbounded)) return;
+  if (is_full() && !broken("changed-keys-unbounded")) return;
   const auto [place, is_new] = changed_.try_emplace(id_of(key));
   if (savepoint_ && can_roll_back() && savepoint_->moment.era != 0)
     savepoint_->changed.try_emplace(place->first, is_new ? std::nullopt : std::optional(place->second));
@@ -112,16 +112,16 @@ std::optional<ChangedKeys::Moment> ChangedKeys::moment_of(std::string_view state
 }
 
 bool ChangedKeys::is_unchanged(std::string_view key, std::string_view state, UnixMs now) {
-  if (broken(Bug::kWatchNotChecked)) return true;
+  if (broken("watch-not-checked")) return true;
   const std::optional<Moment> watched = moment_of(state);
   if (era_ == 0 || !watched || watched->era != era_ || watched->command < known_since_ || is_full())
     return false;
   const HashedKey hashed = store_.hash(key);
   const bool has_gone = state.ends_with("1") && !exists(hashed, now);
-  if (has_gone && !broken(Bug::kWatchOverlooksExpiry)) return false;
+  if (has_gone && !broken("watch-overlooks-expiry")) return false;
   if (has_passed(watched_field_deadline(state), store_.expiry_time(store_.database(), now))) return false;
   const auto changed = changed_.find(id_of(hashed));
-  if (broken(Bug::kWatchCheckedBeforeLog) && changed != changed_.end() && changed->second + 1 == command_)
+  if (broken("watch-checked-before-log") && changed != changed_.end() && changed->second + 1 == command_)
     return true;
   return changed == changed_.end() || changed->second <= watched->command;
 }
@@ -149,7 +149,7 @@ bool ChangedKeys::read(WireReader& in) {
   known_since_ = in.varint();
   const std::uint64_t keys = in.varint();
   if (!in.ok() || era == 0) return false;
-  if (broken(Bug::kChangedKeysUnbounded) && keys > limits::kChangedKeysMax) return false;
+  if (broken("changed-keys-unbounded") && keys > limits::kChangedKeysMax) return false;
   for (std::uint64_t i = 0; i < keys && in.ok(); ++i) {
     const std::uint64_t id = in.u64();
     const std::uint64_t command = in.varint();

@@ -66,7 +66,7 @@ void ValueEdits::take(const Entry& entry, std::size_t bytes_max, ByteBuffer& out
     edits_.pop_front();
     bytes_ -= edit.bytes();
     total_ -= edit.bytes();
-    if (broken(Bug::kValueEditLost) && edits_.empty()) return;
+    if (broken("value-edit-lost") && edits_.empty()) return;
     if (edit.encoded.empty()) {
       IntText scratch;
       const std::string_view text = entry.text(scratch);

@@ -28,7 +28,7 @@ constexpr std::uint64_t kGoldenStep = 0x9E3779B97F4A7C15U;
 
 std::uint64_t sampled_rank(const Entry& entry, EvictionPolicy policy, UnixMs now, RandomSequence& chance) {
   const std::uint64_t rank = eviction_rank(entry, policy, now, chance);
-  return broken(Bug::kNewestEvicted) ? kEvictionRankMax - rank : rank;
+  return broken("newest-evicted") ? kEvictionRankMax - rank : rank;
 }
 
 }  // namespace

@@ -18,7 +18,7 @@ UnixMs deadline_in(const Element& element) {
 }  // namespace
 
 UnixMs Entry::end_of_hash() const {
-  if (broken(Bug::kEmptyHashExists)) return deadline();
+  if (broken("empty-hash-exists")) return deadline();
   return earlier_deadline(deadline(), FieldDeadlines(*this).last());
 }
 
