@@ -6,7 +6,7 @@
 //   3  whole databases, and transactions: commands in the log that name their database, topologies of format
 //      4; snapshots of backup format 4
 //   4  scripts: what one has written, as one command in the log; texts that a caller says before it names
-//   them
+//      them
 //   5  commands that wait, and their turns in the log; HyperLogLogs; streams, in snapshots too;
 //      SET with IFEQ
 //   6  geo commands; RESTORE; functions

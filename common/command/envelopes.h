@@ -2,7 +2,7 @@
 //
 //   TRANSACT numkeys key ... watched [key state ...] [count argument ...] ...     rows_transactions.h
 //   CALL_SCRIPT key [as_user caller] EVAL ...                                     rows_scripting.h
-//   SCRIPT_WRITES key reply writes                                                likewise
+//   SCRIPT_WRITES key reply writes                                                rows_scripting.h
 //   TAKE_TURN key BLPOP ...                                                       rows_waiting.h
 //   ATOMIC key command ...                                                        rows_transactions.h
 //

@@ -1,7 +1,7 @@
 // The internal commands with which a client blocks on keys in several slots (cluster/upstream/spread_wait.h).
 //
-//   OFFER key mode shown command ...     asks the key's leader to say when it is this client's turn
-//   TAKE_TURN key command ...            takes what there is, and does not wait
+//   OFFER key mode shown command ...     Asks the key's leader to report when it is this client's turn.
+//   TAKE_TURN key command ...            Pops the available elements without blocking.
 //
 // `command` is a blocking command on that one key, although a BLMOVE keeps its destination. `shown` is the
 // client's original command for MONITOR, encoded by encode_arguments(), or it is empty. With

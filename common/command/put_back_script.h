@@ -6,8 +6,9 @@
 //
 //   target    The list into which the element was moved.
 //   session   The session in the blocking command's stamp.
-//   side      LEFT or RIGHT for the end from which the elements were taken, or ZSET if the items are scores and
-//             members. EXPIRY means that a plain push has returned the elements; the only item is their number.
+//   side      LEFT or RIGHT for the end from which the elements were taken, or ZSET if the items are scores
+//             and members. EXPIRY means that a plain push has returned the elements. The only item is then
+//             their number.
 //   rank      1 if the element was pushed to the left of the target, or -1 if it was pushed to the right.
 //   expiry    The key's expiry when the elements were taken, or 0. It is applied only if the key is gone.
 //   earlier   Elements that were taken before these and have already been put back. They stay in front.

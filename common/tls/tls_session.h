@@ -1,8 +1,9 @@
 // TlsSession: the TLS side of one connection, without a socket. Its input and output are bytes, so two
 // sessions can be connected to each other in memory.
 //
-//   feed(bytes) → handshake() until it is kOk → feed(bytes) → read() ...; write() and goodbye() at any time
-//   after
+//   feed(bytes) → handshake() until it is kOk → feed(bytes) → read() ...
+//
+// write() and goodbye() may be called at any time after the handshake.
 //
 // All output is appended to the `cipher` buffer that each call is given; after a failure too, because there
 // may be an alert in it that tells the peer why. After kFailed only failure() may be called.

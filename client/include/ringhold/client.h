@@ -1,8 +1,9 @@
 // Client: commands to a Ringhold proxy or data server over TLS, and their replies. The library's front door.
 //
-//   auto client = ringhold::Client::connect({.ca_file = "ca.crt", .cert_file = "me.crt", .key_file =
-//   "me.key"}); if (!client) return complain(client.failure().message); auto greeting = client->call("GET",
-//   "greeting").as<std::optional<std::string>>();
+//   auto client =
+//       ringhold::Client::connect({.ca_file = "ca.crt", .cert_file = "me.crt", .key_file = "me.key"});
+//   if (!client) return complain(client.failure().message);
+//   auto greeting = client->call("GET", "greeting").as<std::optional<std::string>>();
 //
 // Threads: a Client may be used by one thread at a time, and holds one connection. Give each thread its own.
 //
@@ -10,8 +11,7 @@
 // call's time-out. A command whose reply was lost with the connection:
 //   - is sent again if it only reads (by the command table that the servers use, too);
 //   - else fails as kUnknownOutcome: it may have taken effect, and is never sent twice; unless the options
-//   say
-//     exactly_once.
+//     say exactly_once.
 // A command that the Client does not know counts as a write. What a connection remembers (CLIENT SETNAME,
 // SELECT, a transaction that is open) is gone with it: the call after the loss then fails as kNotConnected
 // and sends nothing, so that no command runs on a connection that lacks what its program had set up.
