@@ -8,9 +8,8 @@
 //   kEntries  (u8 1 | key | u32 items | run item ...) ... and after the last: u8 0
 //   kPart     u64 number of the value | u8 flags (1: the first part, 2: the last)
 //             | key, in the first | u32 items | run item ...
-//   key       u8 type | with 128 added to it: u8 database, 1 to 16 | i64 deadline, ms (-1: none) | u32 idle,
-//   s
-//             | run name
+//   key       u8 type | with 128 added to it: u8 database, 1 to 16 | i64 deadline, ms (-1: none)
+//             | u32 idle, s | run name
 //   kFooter   u64 keys | u64 chunks before this one | u64 bytes before this one
 //
 // Type 68 is a hash whose fields may have deadlines: see field_items.h.

@@ -6,7 +6,7 @@
 //   topology   u8 2 | varint generation, varint epoch of the one that it follows | an encoded topology
 //   part       u8 3 | bytes      a payload that is larger than an entry may be comes in parts, one behind the
 //   last part  u8 4 | bytes      other and with nothing between them; of another term, they are forgotten
-//   level u8 5 | u8 level the level needed to read the log from here on (ReleaseLevel)
+//   level      u8 5 | u8 level   the level needed to read the log from here on (ReleaseLevel)
 //   fence      u8 6 | attempt | varints: generation, epoch of the number | slots
 //   arrival    u8 7 | u8 step | 16 bytes: the shard that the slots come from | version of its topology
 //              | attempt | varint place: 0, 1, 2 ... in this attempt | what the step says:
@@ -15,18 +15,18 @@
 //     keys     u8 2 | u8 1: nothing that came before counts | varint count, bytes ...: keys that are gone
 //              | bytes: entries | bytes: a part (bodies of backup_records.h; empty: none)
 //              | if there are any: varint count, u8 database and bytes ...: likewise, of whole databases
-//              | if there are any: bytes: functions | bytes: edits (apply_edits.h), from kLevelOfValueEdits
-//              on
+//              | if there are any: bytes: functions
+//              | bytes: edits (apply_edits.h), from kLevelOfValueEdits on
 //     end      u8 3 | varint log time there | bytes: replies to writes that may be sent again
 //              | the last keys, as in that step | from kLevelOfArchives on, behind all of their fields:
 //              varint archive time there
 //              From kLevelOfRepliesAhead on, behind the archive time (0 in a step of keys):
 //              u8 1: the functions are those of an earlier step | varint count, bytes ...: arrival payloads
-//              with keys that come before this step's | in a step of keys: varint log time there, bytes:
-//              replies
+//              with keys that come before this step's
+//              | in a step of keys: varint log time there, bytes: replies
 //   archived   u8 8 | varint archive time | u8 ArchiveAck::Kind | 16 bytes: the archive | u64 token
-//              | u8 1 if it follows the log | varint last entry that it has | varint time of its newest
-//              backup
+//              | u8 1 if it follows the log | varint last entry that it has
+//              | varint time of its newest backup
 //
 //   attempt    varint term | varint count
 //   slots      varint 2048 | a bit for each slot; or varint 2050 | ... and for each whole database

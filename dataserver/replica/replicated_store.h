@@ -113,8 +113,7 @@ class ReplicatedStore final : public raft_io::StateMachine {
   Result<std::string> inspect(const std::string& path, bool all) override;
   Result<void> restore(const std::string& path) override;
   // The same from a file of any origin, in two steps: the state beside the keys, which its header has, and
-  // all.
-  // The first returns what inspect() does.
+  // all. The first returns what inspect() does.
   Result<std::string> restore_state(const BackupHeader& header);
   Result<void> restore_keys(std::unique_ptr<ReadableFile> file);
   void clear() override;

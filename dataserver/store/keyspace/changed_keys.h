@@ -2,8 +2,7 @@
 //
 // Nothing is noted while nobody watches. The first WATCH begins an era, which has a random number; it ends
 // no sooner than kWatchTime after the last WATCH, or when the shard gets slots, of whose past it knows
-// nothing.
-// A key whose watch state is from another era counts as changed.
+// nothing. A key whose watch state is from another era counts as changed.
 //
 // Deleting notes nothing: a key that was there and is gone has changed. So the answer does not depend on when
 // a key whose time is over is erased. On a replica, all of it is a function of the shard's log.

@@ -12,8 +12,7 @@
 //   kHeap    a pointer to the bytes, their number, and the size of their allocation: long strings, those that
 //            grow, and packed collections that take less memory so, by their size classes
 //   kTable   a pointer to a Collection: a list, hash, set or sorted set that has outgrown the packed form
-//   (see
-//            Packed), a stream, or a string of limits::kLargeBytesMin and more (see LargeString)
+//            (see Packed), a stream, or a string of limits::kLargeBytesMin and more (see LargeString)
 //
 // Nothing in an entry is aligned beyond its header; fields are read with memcpy. Its size is never stored: it
 // follows from the fields (see CountedHeap). Entries are owned by the Store, which keeps them in one

@@ -9,8 +9,8 @@
 //
 // A bucket is 8 bytes: 20 bits of the hash (the tag) above the item's address divided by 8. (On ARM, where
 // addresses are longer, 19.) The home bucket follows from the tag alone, so growing and deleting look at no
-// item. There is no wrap-around: some buckets
-// past the last home take what runs over. A table without items allocates nothing. It does not own its items.
+// item. There is no wrap-around: some buckets past the last home take what runs over. A table without items
+// allocates nothing. It does not own its items.
 //
 // One table stays fast up to about a million items; past that items share tags, and a probe looks at them.
 // EntryTable and MemberTable are made of it.
