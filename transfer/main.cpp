@@ -114,7 +114,7 @@ Result<Report> carry_out(Options options) {
       options.needs_work_dir() ? WorkDir::make(options.work_root) : std::unique_ptr<WorkDir>();
   if (!work_dir) return work_dir.error();
   if (*work_dir != nullptr) options.request.work_dir = (*work_dir)->path();
-  options.request.load.notes_total_keys = true;
+  options.request.load.records_total_keys = true;
   Reactor reactor(std::make_shared<ProcessResources>(), tls.context());
   // A command with --follow may outlive its certificate, so it reloads the certificate files.
   std::optional<CertificateReloader> certificates;

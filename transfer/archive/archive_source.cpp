@@ -26,7 +26,7 @@ Result<void> find_topology(Tasks& tasks, ObjectStore& store, const Span& span, U
   SpanReading reading(tasks, store, span, [](std::uint64_t /*bytes*/) {});
   const Result<std::unique_ptr<ShardReplay>> header = reading.load_header();
   if (!header) return header.error();
-  LogScanner scanner(span.snapshot->shard, /*is_alone=*/false, (*header)->scanner_state());
+  LogScanner scanner(span.snapshot->shard, /*is_standalone=*/false, (*header)->scanner_state());
   topology = scanner.topology();
   if (span.snapshot->is_cache) return {};
   return reading.visit_entries([&](const raft::Entry& entry) {
@@ -53,7 +53,7 @@ Result<std::unique_ptr<ArchiveSource>> ArchiveSource::open(Tasks& tasks, ObjectS
   }
   std::unique_ptr<ArchiveSource> source(new ArchiveSource(tasks, store, std::move(*catalog), request));
   if (const Result<void> chosen = source->choose_cluster(progress); !chosen) return chosen.error();
-  source->warn_of_shortcomings(progress);
+  source->warn_of_inexact_restore(progress);
   return source;
 }
 
@@ -81,7 +81,7 @@ Result<void> ArchiveSource::choose_cluster(Progress& progress) {
   if (fitting.size() > 1)
     return Error{fmt::format("{} has backups of several clusters: {}; choose one with --cluster ID",
                              store_.location(), names)};
-  if (fitting.empty()) return why_none_fits(unfit);
+  if (fitting.empty()) return no_matching_cluster_error(unfit);
   Result<void> chosen = choose_time(fitting.front());
   if (takes_first && clusters.size() > 1)
     progress.say(fmt::format("taking cluster {}; --cluster ID chooses another", cluster_.hex().substr(0, 8)));
@@ -91,7 +91,7 @@ Result<void> ArchiveSource::choose_cluster(Progress& progress) {
   return chosen;
 }
 
-Error ArchiveSource::why_none_fits(const std::vector<Id128>& clusters) {
+Error ArchiveSource::no_matching_cluster_error(const std::vector<Id128>& clusters) {
   if (clusters.empty())
     return Error{fmt::format("{} has no backup{}", store_.location(),
                              request_.cluster.empty() ? "" : " of that cluster")};
@@ -152,14 +152,15 @@ SourceUsers ArchiveSource::read_users() {
   return users;
 }
 
-DatabaseSet ArchiveSource::flushable() const {
+DatabaseSet ArchiveSource::databases_for_flushes() const {
   const DatabaseSet shared = request_.databases & DatabaseSet::shared();
   return shared.any() ? shared : request_.databases;
 }
 
 std::vector<Flush> ArchiveSource::wanted_flushes() const {
   std::vector<Flush> flushes = join_flushes(catalog_.flushes(cluster_));
-  std::erase_if(flushes, [this](const Flush& flush) { return !flush.databases.meets(flushable()); });
+  std::erase_if(flushes,
+                [this](const Flush& flush) { return !flush.databases.meets(databases_for_flushes()); });
   return flushes;
 }
 
@@ -183,15 +184,17 @@ Result<UnixMs> ArchiveSource::time_before_flush() const {
   const std::vector<Flush> flushes = wanted_flushes();
   if (flushes.empty()) return no_such_flush();
   const UnixMs time = flushes.back().time - 1;
-  const std::optional<Period> gap = first_log_gap(catalog_.spans(cluster_), time, units_of(flushable()));
+  const std::optional<Period> gap =
+      first_log_gap(catalog_.spans(cluster_), time, units_of(databases_for_flushes()));
   if (!gap) return time;
   return Error{fmt::format(
       "{0} has a gap from {1} to {2}, which may hide a later flush; nothing was changed. For the last moment "
       "before the gap, say --to {1}. For the moment before the last flush that it has, say --to {3}{4}",
-      store_.location(), shown(gap->from), shown(gap->to), shown(time), kOnlyFlushedAdvice)};
+      store_.location(), format_clock_time(gap->from), format_clock_time(gap->to), format_clock_time(time),
+      kOnlyFlushedAdvice)};
 }
 
-std::string ArchiveSource::shown(UnixMs time) const {
+std::string ArchiveSource::format_clock_time(UnixMs time) const {
   return format_time(catalog_.clock_at_time(cluster_, time));
 }
 
@@ -209,13 +212,13 @@ DatabaseSet ArchiveSource::flushed() const {
   for (const Flush& flush : catalog_.flushes(cluster_)) {
     if (flush.time == cut_.time + 1) databases.add(flush.databases);
   }
-  return databases & flushable();
+  return databases & databases_for_flushes();
 }
 
 std::string ArchiveSource::nearest_to(UnixMs time) const {
   std::string nearest;
   for (const UnixMs one : nearest_restorable(tasks_, store_, spans_, request_.databases, time))
-    nearest += (nearest.empty() ? "" : " and ") + shown(one);
+    nearest += (nearest.empty() ? "" : " and ") + format_clock_time(one);
   return nearest;
 }
 
@@ -224,16 +227,16 @@ Error ArchiveSource::not_covered(UnixMs time) const {
   if (nearest.empty() && !covered_periods(spans_, units_of(request_.databases)).empty())
     return Error{
         fmt::format("{} does not cover {}, and has no other time at which these databases were whole",
-                    store_.location(), shown(time))};
+                    store_.location(), format_clock_time(time))};
   if (nearest.empty())
     return Error{fmt::format("{} has no complete backup; to take what it has of each shard, say --partial",
                              store_.location())};
   return Error{
       fmt::format("{} does not cover {}; nearest: {}. `ringhold backup list` shows all that it covers",
-                  store_.location(), shown(time), nearest)};
+                  store_.location(), format_clock_time(time), nearest)};
 }
 
-void ArchiveSource::warn_of_shortcomings(Progress& progress) const {
+void ArchiveSource::warn_of_inexact_restore(Progress& progress) const {
   bool computes_otherwise = false;
   for (const Pick& pick : cut_.picks) {
     const SnapshotRecord& snapshot = *pick.span->snapshot;
@@ -243,7 +246,7 @@ void ArchiveSource::warn_of_shortcomings(Progress& progress) const {
       progress.warn(fmt::format("the log of shard '{}' ends early, at {}", snapshot.shard_name,
                                 format_time(catalog_.clock_at_time(cluster_, pick.span->end_time))));
   }
-  if (const std::size_t missing = (cut_.missing & units_of(flushable())).count(); missing > 0)
+  if (const std::size_t missing = (cut_.missing & units_of(databases_for_flushes())).count(); missing > 0)
     progress.warn(fmt::format("the archive has nothing of {} slots or whole databases", missing));
   if (computes_otherwise)
     progress.warn(
@@ -295,17 +298,17 @@ Result<void> ArchiveSource::read(RecordSink& sink) {
   const auto on_damage = [&](const Span& span, const Error& damage) {
     return on_damaged_snapshot(span, damage, sink);
   };
-  bool is_time_unfit = false;
+  bool is_time_unrestorable = false;
   const PickOptions options{
       .databases = request_.databases,
       .is_partial = request_.is_partial,
       .on_damaged_snapshot = on_damage,
-      .on_unfit_time = [&is_time_unfit] { is_time_unfit = true; },
+      .on_unrestorable_time = [&is_time_unrestorable] { is_time_unrestorable = true; },
       .on_topology = [this](const TopologyPtr& topology) { users_seen_.add(topology, {}); },
       .half_loaded = request_.half_loaded};
   Result<void> read = read_picks(tasks_, store_, cut_, options, sink);
   if (read) return users_read_;
-  const std::string nearest = is_time_unfit ? nearest_to(cut_.time) : "";
+  const std::string nearest = is_time_unrestorable ? nearest_to(cut_.time) : "";
   return nearest.empty() ? read : Error{fmt::format("{}; nearest: {}", read.error().message, nearest)};
 }
 

@@ -61,7 +61,7 @@ class ArchiveSource final : public Source {
   const SourceUsers& users_seen() const { return users_seen_; }
   // Returns the databases whose flushes count for kBeforeFlush. The databases of tenants count only if no
   // other database is requested.
-  DatabaseSet flushable() const;
+  DatabaseSet databases_for_flushes() const;
   // Returns the requested databases that a flush cleared immediately after the cut.
   DatabaseSet flushed() const;
   // Returns the flushes of requested databases shortly before the cut. Their times are converted to the
@@ -78,17 +78,17 @@ class ArchiveSource final : public Source {
   // If `explains` is true, an error names the nearest restorable times. Finding them reads logs, so pass true
   // only if the error will be shown.
   Result<void> choose_time(const Id128& cluster, bool explains = false);
-  Error why_none_fits(const std::vector<Id128>& clusters);
+  Error no_matching_cluster_error(const std::vector<Id128>& clusters);
   std::vector<Flush> wanted_flushes() const;
   Error no_such_flush() const;
   Result<UnixMs> time_before_flush() const;
   // Formats an archive time as the user would type it, by the archiver's clock.
-  std::string shown(UnixMs time) const;
+  std::string format_clock_time(UnixMs time) const;
   Result<void> on_damaged_snapshot(const Span& span, const Error& damage, RecordSink& sink) const;
   // Returns the nearest restorable times as "A and B", or an empty string if no time can be restored.
   std::string nearest_to(UnixMs time) const;
   Error not_covered(UnixMs time) const;
-  void warn_of_shortcomings(Progress& progress) const;
+  void warn_of_inexact_restore(Progress& progress) const;
 
   Tasks& tasks_;
   ObjectStore& store_;

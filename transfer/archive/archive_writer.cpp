@@ -91,7 +91,7 @@ Result<void> ArchiveWriter::publish() {
   return {};
 }
 
-Result<void> ArchiveWriter::publish(Own& own) {
+Result<void> ArchiveWriter::publish(OwnVolume& own) {
   Volume& volume = *own.volume;
   volume.written_at = tasks_.wall_ms();
   const std::string index = encode_index(volume);
@@ -116,7 +116,7 @@ std::uint64_t ArchiveWriter::published(std::uint64_t history) const {
 }
 
 void ArchiveWriter::mark_finished() {
-  for (Own* own : order_) own->volume->is_finished = own->is_changed = true;
+  for (OwnVolume* own : order_) own->volume->is_finished = own->is_changed = true;
 }
 
 }  // namespace ringhold::transfer

@@ -58,7 +58,7 @@ class ArchiveWriter {
   void mark_finished();
 
  private:
-  struct Own {
+  struct OwnVolume {
     Volume* volume = nullptr;
     std::uint64_t indexes = 0;  // The number of index versions whose upload has been attempted.
     std::uint64_t removed = 0;  // The index versions up to this number have been deleted.
@@ -66,14 +66,14 @@ class ArchiveWriter {
   };
 
   void begin_volume();
-  Result<void> publish(Own& own);
+  Result<void> publish(OwnVolume& own);
 
   Tasks& tasks_;
   ObjectStore& store_;
   Catalog catalog_;
   Options options_;
-  std::map<const Volume*, Own> own_;
-  std::vector<Own*> order_;  // The volumes in the order in which they were begun.
+  std::map<const Volume*, OwnVolume> own_;
+  std::vector<OwnVolume*> order_;  // The volumes in the order in which they were begun.
   Volume* current_ = nullptr;
   MonoTime begun_at_{};
   UnixMs took_over_at_ = 0;

@@ -55,7 +55,7 @@ class Archiver {
     run_.no_snapshot = options.no_snapshot;
     run_.snapshot_interval = options.snapshot_interval.value_or(kSnapshotInterval);
     run_.cache_interval = options.snapshot_interval.value_or(kCacheInterval);
-    run_.give_up_after = options.give_up_after.value_or(limits::kFollowFailureTime);
+    run_.give_up_after = options.give_up_after.value_or(limits::kDefaultGiveUpTime);
     run_.change_seen_at = tasks_.now();
     update_note({});
     for (const Span& span : writer.catalog().spans(writer.cluster()))
@@ -177,7 +177,7 @@ class Archiver {
   }
 
   // True if the archive has a starting snapshot for every shard.
-  bool have_copied() const {
+  bool have_all_snapshots() const {
     return !members_.empty() && std::all_of(members_.begin(), members_.end(), [this](const auto& item) {
       const Member& member = item.second;
       return member.is_cache ? caches_->sets() > 0
@@ -248,7 +248,8 @@ class Archiver {
   std::chrono::microseconds idle_pause() const {
     const std::chrono::microseconds pause = idle_upload_pause(tasks_.now() - run_.change_seen_at);
     const bool is_idle = pause.count() > 0 && newest_ >= std::max(wanted_, run_.changed_at) &&
-                         index_failures_.count == 0 && has_logs() && have_copied() && !oldest_trouble();
+                         index_failures_.count == 0 && has_logs() && have_all_snapshots() &&
+                         !oldest_trouble();
     return is_idle ? pause : std::chrono::microseconds();
   }
 
@@ -308,13 +309,14 @@ class Archiver {
     constexpr auto kRoundPause = std::chrono::milliseconds(20);
     MonoTime next_round = tasks_.now() + limits::kArchivePullInterval;
     for (MonoTime copied_at = tasks_.now(); newest_ < wanted_;) {
-      const bool have_all = tasks_.wait_for([this] { return have_copied() || run_.fatal; }, kLookInterval);
+      const bool have_all =
+          tasks_.wait_for([this] { return have_all_snapshots() || run_.fatal; }, kLookInterval);
       warn_of_trouble();
       show_copies();
       if (run_.copies > 0) copied_at = tasks_.now();
       const auto trouble = oldest_trouble();
-      if (trouble && tasks_.now() - trouble->first >= limits::kShardPatience) return trouble->second;
-      if (tasks_.now() - copied_at >= 2 * limits::kShardPatience)
+      if (trouble && tasks_.now() - trouble->first >= limits::kShardTimeout) return trouble->second;
+      if (tasks_.now() - copied_at >= 2 * limits::kShardTimeout)
         return Error{"the shards' logs do not add up to a moment with all slots: see `ringhold status`"};
       if (!have_all && tasks_.now() < next_round) continue;
       if (Result<void> done = run_round(/*uploads=*/true); !done) return done;
@@ -350,7 +352,7 @@ class Archiver {
     std::vector<ArchiveAck> acks = {ack};
     ack.kind = ArchiveAck::Kind::kRelease;
     if (releases) acks.push_back(ack);
-    static_cast<void>(tell_shards(run_.cluster, shards, acks, run_.note));
+    static_cast<void>(send_acks(run_.cluster, shards, acks, run_.note));
   }
 
   Result<void> prune_if_asked() {
@@ -362,20 +364,20 @@ class Archiver {
   }
 
   Result<void> follow() {
-    std::unique_ptr<Task> chores;
+    std::unique_ptr<Task> maintenance;
     for (bool is_last = false; !is_last;) {
       const MonoTime began = tasks_.now();
       is_last = options_.is_stopping();
       const UnixMs before = newest_;
-      const bool is_first = newest_ < wanted_ && have_copied();
+      const bool is_first = newest_ < wanted_ && have_all_snapshots();
       Result<void> done = run_round(is_last || is_first || is_upload_due());
       if (run_.fatal) return *run_.fatal;
       if (!done && is_last) return done;
       if (Result<void> answers = check_cluster_answers(); !answers) return answers;
       if (!done && !std::exchange(is_store_reported_, true)) run_.progress.warn(done.error().message);
       if (newest_ != before) is_store_reported_ = false;
-      if ((newest_ != before || run_.lacks_room) && (chores == nullptr || chores->has_ended()))
-        chores = tasks_.spawn([this] { do_chores(); });
+      if ((newest_ != before || run_.lacks_room) && (maintenance == nullptr || maintenance->has_ended()))
+        maintenance = tasks_.spawn([this] { run_maintenance(); });
       show_state();
       if (!is_last)
         tasks_.wait_for(options_.is_stopping, began + limits::kArchivePullInterval - tasks_.now());
@@ -383,7 +385,7 @@ class Archiver {
     return {};
   }
 
-  void do_chores() {
+  void run_maintenance() {
     std::vector<ShardName> caches;
     std::copy_if(layout_.shards.begin(), layout_.shards.end(), std::back_inserter(caches),
                  [this](const ShardName& shard) {

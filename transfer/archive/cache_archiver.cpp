@@ -21,7 +21,8 @@ CacheArchiver::CacheArchiver(ArchiveRun& run) : run_(run) {
   });
 }
 
-Result<std::vector<std::pair<ShardName, ShardInfo>>> CacheArchiver::caches_with_other(const SlotSet& have) {
+Result<std::vector<std::pair<ShardName, ShardInfo>>> CacheArchiver::caches_with_missing_units(
+    const SlotSet& have) {
   const Result<Layout> layout = run_.cluster.layout();
   if (!layout) return layout.error();
   std::vector<std::pair<ShardName, ShardInfo>> caches;
@@ -44,7 +45,7 @@ Result<void> CacheArchiver::take_set() {
   std::vector<CopiedSnapshot> set;
   SlotSet have;
   for (int round = 0;; ++round) {
-    const auto caches = caches_with_other(have);
+    const auto caches = caches_with_missing_units(have);
     if (!caches) return caches.error();
     if (caches->empty()) break;
     if (round == kRoundsMax) return Error{"slots move between the caches faster than these can be copied"};

@@ -26,7 +26,7 @@ class CacheArchiver {
  private:
   Result<void> take_set();
   // Returns the caches that own a slot or database that is not in `have`.
-  Result<std::vector<std::pair<ShardName, ShardInfo>>> caches_with_other(const SlotSet& have);
+  Result<std::vector<std::pair<ShardName, ShardInfo>>> caches_with_missing_units(const SlotSet& have);
 
   ArchiveRun& run_;
   std::vector<std::uint64_t> histories_;  // The history ids of the snapshots in the last set.

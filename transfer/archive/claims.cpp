@@ -15,7 +15,7 @@ namespace ringhold::transfer {
 namespace {
 
 // The timeout for messages whose loss does no harm.
-constexpr auto kShortPatience = std::chrono::seconds(2);
+constexpr auto kAckCallTimeout = std::chrono::seconds(2);
 // The first half of a claim's id depends only on the archive's name.
 constexpr std::size_t kNameBytesOfClaim = 8;
 
@@ -45,7 +45,7 @@ Result<void> release(Cluster& cluster, const std::vector<ShardName>& shards, con
   std::vector<ArchiveAck> acks;
   acks.reserve(claims.size());
   for (const Id128& claim : claims) acks.push_back({.kind = ArchiveAck::Kind::kRelease, .archive = claim});
-  return tell_shards(cluster, shards, acks);
+  return send_acks(cluster, shards, acks);
 }
 
 Result<void> release_silent(Cluster& cluster, const std::vector<ShardName>& shards, const std::string& name,
@@ -83,15 +83,15 @@ Id128 claim_id(const std::string& name, std::uint64_t archive_id, bool follows) 
   return id;
 }
 
-Result<void> tell_shards(Cluster& cluster, const std::vector<ShardName>& shards,
-                         const std::vector<ArchiveAck>& acks, const std::string& note) {
+Result<void> send_acks(Cluster& cluster, const std::vector<ShardName>& shards,
+                       const std::vector<ArchiveAck>& acks, const std::string& note) {
   Result<void> outcome;
   static_cast<void>(cluster.tasks().run_all(shards.size(), limits::kShardsAtOnce, [&](std::size_t at) {
     ShardLink link(cluster, shards[at]);
     for (const ArchiveAck& ack : acks) {
       const std::string encoded = encode_payload(ack) + note;
       const std::string_view words[] = {"ARCHIVE", "ACK", shards[at].id, encoded};
-      const Result<ReplyValue> reply = link.call(words, kShortPatience);
+      const Result<ReplyValue> reply = link.call(words, kAckCallTimeout);
       if (!reply || reply->is_error()) outcome = reply ? explain(*reply, shards[at]) : reply.error();
     }
     return Result<void>();

@@ -21,8 +21,8 @@ Id128 id_of_text(const std::string& text);
 Id128 claim_id(const std::string& name, std::uint64_t archive_id, bool follows);
 
 // Sends `acks` to all shards, and returns the last error. This must be called from a task.
-Result<void> tell_shards(Cluster& cluster, const std::vector<ShardName>& shards,
-                         const std::vector<ArchiveAck>& acks, const std::string& note = {});
+Result<void> send_acks(Cluster& cluster, const std::vector<ShardName>& shards,
+                       const std::vector<ArchiveAck>& acks, const std::string& note = {});
 
 // Tells the shards to stop keeping their logs for this archive, and to stop expecting a continuous backup. If
 // `is_forced` is true or the archive no longer exists, this applies to every archive with the same name that

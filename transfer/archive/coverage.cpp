@@ -14,10 +14,10 @@ namespace ringhold::transfer {
 namespace {
 
 // Records that a shard has stopped serving some units, because they migrate to another shard.
-struct Parting {
+struct Departure {
   // The topology version in the shard's log at the fence. The hand-over has a later version.
   TopologyVersion version;
-  Id128 heir;
+  Id128 new_owner;
   // The index of the entry that deleted the units, or 0 if they are only fenced.
   std::uint64_t dropped_by = 0;
 };
@@ -38,9 +38,10 @@ class SpanState {
   const SlotSet& served() const { return served_; }
   TopologyVersion version() const { return version_; }
   // Returns null if the shard serves the unit, or has never had it.
-  const Parting* parting(std::uint32_t unit) const {
-    return served_[unit] || parting_of_.empty() || parting_of_[unit] == 0 ? nullptr
-                                                                          : &partings_[parting_of_[unit] - 1];
+  const Departure* departure(std::uint32_t unit) const {
+    return served_[unit] || departure_of_.empty() || departure_of_[unit] == 0
+               ? nullptr
+               : &departures_[departure_of_[unit] - 1];
   }
 
  private:
@@ -51,19 +52,20 @@ class SpanState {
       return;
     }
     const bool drops = change.state == UnitChange::State::kGone;
-    // Maps each previous value in `parting_of_` to its new value.
+    // Maps each previous value in `departure_of_` to its new value.
     std::map<std::uint32_t, std::uint32_t> successors;
-    parting_of_.resize(kUnitCount);
+    departure_of_.resize(kUnitCount);
     for_each_unit(change.units, [&](std::uint32_t unit) {
-      const Parting* fence = drops ? parting(unit) : nullptr;
-      std::uint32_t& successor = successors[fence != nullptr ? parting_of_[unit] : 0];
+      const Departure* fence = drops ? departure(unit) : nullptr;
+      std::uint32_t& successor = successors[fence != nullptr ? departure_of_[unit] : 0];
       if (successor == 0) {
-        Parting next = fence != nullptr ? *fence : Parting{drops ? before : change.version, change.heir};
+        Departure next =
+            fence != nullptr ? *fence : Departure{drops ? before : change.version, change.new_owner};
         next.dropped_by = drops ? change.index : 0;
-        partings_.push_back(next);
-        successor = static_cast<std::uint32_t>(partings_.size());
+        departures_.push_back(next);
+        successor = static_cast<std::uint32_t>(departures_.size());
       }
-      parting_of_[unit] = successor;
+      departure_of_[unit] = successor;
     });
     served_ &= ~change.units;
   }
@@ -72,9 +74,9 @@ class SpanState {
   std::size_t next_ = 0;
   TopologyVersion version_;
   SlotSet served_;
-  std::vector<Parting> partings_;
-  // For each unit, its index in `partings_` plus 1, or 0. Empty until the first unit leaves.
-  std::vector<std::uint32_t> parting_of_;
+  std::vector<Departure> departures_;
+  // For each unit, its index in `departures_` plus 1, or 0. Empty until the first unit leaves.
+  std::vector<std::uint32_t> departure_of_;
 };
 
 // The span that supplies a unit.
@@ -83,9 +85,9 @@ struct Origin {
   std::uint64_t dropped_by = 0;
 };
 
-class Sweep {
+class CoverageSweep {
  public:
-  explicit Sweep(const std::vector<Span>& spans) : states_(spans.begin(), spans.end()) {}
+  explicit CoverageSweep(const std::vector<Span>& spans) : states_(spans.begin(), spans.end()) {}
 
   // `time` must not decrease from one call to the next.
   void advance(UnixMs time, bool is_partial) {
@@ -121,22 +123,22 @@ class Sweep {
       return reaches(state) && state.served()[unit] ? std::optional(state.version()) : std::nullopt;
     });
     if (serving != nullptr && !is_partial_ && !broken("unit-from-old-owner")) return {serving};
-    const SpanState* parted = best([&](const SpanState& state) {
-      const Parting* parting = state.parting(unit);
-      return parting != nullptr ? std::optional(parting->version) : std::nullopt;
+    const SpanState* departed = best([&](const SpanState& state) {
+      const Departure* departure = state.departure(unit);
+      return departure != nullptr ? std::optional(departure->version) : std::nullopt;
     });
-    if (parted == nullptr) return {serving};
-    const Parting& parting = *parted->parting(unit);
-    if (broken("unit-from-old-owner") && parting.dropped_by != 0 && reaches(*parted))
-      return {parted, parting.dropped_by};
+    if (departed == nullptr) return {serving};
+    const Departure& departure = *departed->departure(unit);
+    if (broken("unit-from-old-owner") && departure.dropped_by != 0 && reaches(*departed))
+      return {departed, departure.dropped_by};
     if (serving != nullptr &&
-        (!is_partial_ || serving->version() > parting.version || serving->span().reaches(time_)))
+        (!is_partial_ || serving->version() > departure.version || serving->span().reaches(time_)))
       return {serving};
     // A fence counts only if the span reaches the time, because the fence may have been lifted after the end
     // of the archived log.
-    const bool is_final = parting.dropped_by != 0 || reaches(*parted);
-    return is_partial_ || (is_final && has_not_adopted(parting)) ? Origin{parted, parting.dropped_by}
-                                                                 : Origin();
+    const bool is_final = departure.dropped_by != 0 || reaches(*departed);
+    return is_partial_ || (is_final && has_not_adopted(departure)) ? Origin{departed, departure.dropped_by}
+                                                                   : Origin();
   }
 
  private:
@@ -162,10 +164,11 @@ class Sweep {
 
   // True if the new owner has provably not adopted the units yet. The proof is a span of the new owner that
   // began before the hand-over and reaches the time, because that span would show the adoption.
-  bool has_not_adopted(const Parting& parting) const {
+  bool has_not_adopted(const Departure& departure) const {
     return std::any_of(usable_.begin(), usable_.end(), [&](const SpanState* state) {
       const SnapshotRecord& snapshot = *state->span().snapshot;
-      return snapshot.shard == parting.heir && reaches(*state) && snapshot.version <= parting.version;
+      return snapshot.shard == departure.new_owner && reaches(*state) &&
+             snapshot.version <= departure.version;
     });
   }
 
@@ -184,7 +187,7 @@ std::vector<Period> covered_periods(const std::vector<Span>& spans, const SlotSe
     for (const UnitChange* change : span.changes) events.insert(change->time);
   }
   std::vector<Period> periods;
-  Sweep sweep(spans);
+  CoverageSweep sweep(spans);
   for (auto event = events.begin(); event != events.end() && std::next(event) != events.end(); ++event) {
     sweep.advance(*event, /*is_partial=*/false);
     if (!sweep.is_covered(wanted)) continue;
@@ -227,7 +230,7 @@ SlotSet Pick::units() const {
 }
 
 Cut choose_cut(const std::vector<Span>& spans, UnixMs time, bool is_partial) {
-  Sweep sweep(spans);
+  CoverageSweep sweep(spans);
   sweep.advance(time, is_partial);
   Cut cut{.time = time};
   std::map<const Span*, Pick> picks;

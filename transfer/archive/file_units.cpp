@@ -16,7 +16,7 @@ namespace ringhold::transfer {
 
 namespace {
 
-struct Holding {
+struct FileUnits {
   ServerFile* file = nullptr;
   TopologyPtr topology;
   Id128 shard;  // Unset for a replica's snapshot that has no keys.
@@ -41,7 +41,7 @@ Id128 shard_of_file(Disk& disk, const std::string& path, const BackupHeader& hea
 }
 
 // Returns nullopt if the file has no topology.
-std::optional<Holding> holding_of(Tasks& tasks, ServerFile& file) {
+std::optional<FileUnits> units_of_file(Tasks& tasks, ServerFile& file) {
   Disk& disk = tasks.world().disk;
   auto replay = std::make_unique<ShardReplay>(tasks.world(), file.shard);
   const Result<BackupHeader> header =
@@ -52,7 +52,7 @@ std::optional<Holding> holding_of(Tasks& tasks, ServerFile& file) {
   const bool is_file = file.folder.empty();
   if (is_file && state.topology == nullptr) return std::nullopt;
   const Id128 shard = is_file ? shard_of_file(disk, file.snapshot, *header, *state.topology) : file.shard;
-  LogScanner scanner(shard, /*is_alone=*/false, state);
+  LogScanner scanner(shard, /*is_standalone=*/false, state);
   const auto scan = [&scanner](const raft::Entry& entry) {
     LogRecord unused;
     scanner.scan(entry, unused);
@@ -60,18 +60,18 @@ std::optional<Holding> holding_of(Tasks& tasks, ServerFile& file) {
   };
   if (!is_file) static_cast<void>(salvage_log(tasks, file.folder, replay->position().index, scan));
   if (scanner.topology() == nullptr) return std::nullopt;
-  Holding holding{&file, scanner.topology(), shard, {}};
+  FileUnits holding{&file, scanner.topology(), shard, {}};
   for (const UnitChange& change : scanner.units()) holding.units |= change.units;
   return holding;
 }
 
 // Returns a message that names the missing shards according to the newest topology. Precondition: all
 // `holdings` belong to one cluster.
-std::string missing_shards(const std::vector<Holding>& holdings, const SlotSet& wanted) {
+std::string missing_shards(const std::vector<FileUnits>& holdings, const SlotSet& wanted) {
   SlotSet missing = wanted;
   const Topology* newest = holdings.front().topology.get();
   std::size_t unnamed = 0;
-  for (const Holding& holding : holdings) {
+  for (const FileUnits& holding : holdings) {
     missing &= ~holding.units;
     unnamed += holding.shard.is_none() ? 1U : 0U;
     if (holding.topology->version > newest->version) newest = holding.topology.get();
@@ -86,14 +86,14 @@ std::string missing_shards(const std::vector<Holding>& holdings, const SlotSet& 
   return fmt::format("no file or directory has all slots of shard{} {}", shards == 1 ? "" : "s", names);
 }
 
-Result<void> supersede(const std::vector<Holding>& holdings) {
+Result<void> supersede(const std::vector<FileUnits>& holdings) {
   std::set<Id128> shards;
-  for (const Holding& holding : holdings) {
+  for (const FileUnits& holding : holdings) {
     ServerFile& file = *holding.file;
     if (!holding.shard.is_none() && !shards.insert(holding.shard).second)
       return Error{fmt::format("{} is of the same shard as one before it: give one for each shard",
                                file.folder.empty() ? file.snapshot : file.folder)};
-    for (const Holding& other : holdings) {
+    for (const FileUnits& other : holdings) {
       if (other.topology->version > holding.topology->version) file.superseded |= other.units;
     }
   }
@@ -102,17 +102,17 @@ Result<void> supersede(const std::vector<Holding>& holdings) {
 
 }  // namespace
 
-Result<std::string> share_units(Tasks& tasks, std::vector<ServerFile>& files, const SlotSet& wanted,
-                                SourceUsers& users) {
-  std::map<Id128, std::vector<Holding>> by_cluster;
+Result<std::string> assign_units(Tasks& tasks, std::vector<ServerFile>& files, const SlotSet& wanted,
+                                 SourceUsers& users) {
+  std::map<Id128, std::vector<FileUnits>> by_cluster;
   for (ServerFile& file : files) {
-    if (const std::optional<Holding> holding = holding_of(tasks, file))
+    if (const std::optional<FileUnits> holding = units_of_file(tasks, file))
       by_cluster[holding->topology->cluster].push_back(*holding);
   }
   std::string missing;
   for (const auto& [cluster, holdings] : by_cluster) {
     if (const Result<void> apart = supersede(holdings); !apart) return apart.error();
-    for (const Holding& holding : holdings) {
+    for (const FileUnits& holding : holdings) {
       if (by_cluster.size() > 1 && holding.topology->units() > kSharedUnits)
         return Error{"the files are of several clusters, and have tenants: restore one cluster at a time"};
       users.add(holding.topology, holding.units);

@@ -22,7 +22,7 @@ struct ServerFile {
 // Fills in `users` and each file's `superseded`. Returns a message that names the shards whose `wanted` units
 // are in no file, or an empty string if nothing is missing. Returns an error if two files belong to the same
 // shard. Damage is not reported here, but when the keys are read. This must be called from a task.
-Result<std::string> share_units(Tasks& tasks, std::vector<ServerFile>& files, const SlotSet& wanted,
-                                SourceUsers& users);
+Result<std::string> assign_units(Tasks& tasks, std::vector<ServerFile>& files, const SlotSet& wanted,
+                                 SourceUsers& users);
 
 }  // namespace ringhold::transfer

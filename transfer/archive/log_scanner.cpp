@@ -40,7 +40,7 @@ bool may_flush(std::string_view name) {
 
 // Unsharded databases that the topology has not assigned yet belong to the shard that founded the cluster.
 SlotSet LogScanner::owned() const {
-  if (is_alone_) return ~SlotSet();
+  if (is_standalone_) return ~SlotSet();
   const Topology* topology = state_.topology.get();
   const Shard* own = topology == nullptr ? nullptr : topology->find_shard(shard_);
   if (own == nullptr) return {};
@@ -73,19 +73,20 @@ void LogScanner::add_change(UnitChange change, std::vector<UnitChange>& changes)
   change.time = state_.time;
   change.version = topology == nullptr ? TopologyVersion() : topology->version;
   if (change.state == UnitChange::State::kServed || topology == nullptr) return changes.push_back(change);
-  std::map<Id128, SlotSet> by_heir;
+  std::map<Id128, SlotSet> by_new_owner;
   for_each_unit(change.units, [&](std::uint32_t unit) {
     const std::uint32_t like = unit < topology->units() ? unit : unit_of(kOneRedis);
     if (like >= topology->units()) {
-      by_heir[topology->find_shard(topology->authority)->id].set(unit);
+      by_new_owner[topology->find_shard(topology->authority)->id].set(unit);
     } else {
       const bool is_gone = change.state == UnitChange::State::kGone;
-      by_heir[topology->shards[is_gone ? topology->owner_of_unit(like) : topology->wanted_of_unit(like)].id]
+      by_new_owner[topology->shards[is_gone ? topology->owner_of_unit(like) : topology->wanted_of_unit(like)]
+                       .id]
           .set(unit);
     }
   });
-  for (const auto& [heir, units] : by_heir) {
-    change.heir = heir;
+  for (const auto& [new_owner, units] : by_new_owner) {
+    change.new_owner = new_owner;
     change.units = units;
     changes.push_back(change);
   }

@@ -23,9 +23,9 @@ class LogScanner {
     UnixMs time = 0;
     ReleaseLevel level = kFirstLevel;
   };
-  // `is_alone` is true for a standalone server without a topology, which owns all units.
-  LogScanner(const Id128& shard, bool is_alone, State state)
-      : shard_(shard), is_alone_(is_alone), state_(std::move(state)) {}
+  // `is_standalone` is true for a standalone server without a topology, which owns all units.
+  LogScanner(const Id128& shard, bool is_standalone, State state)
+      : shard_(shard), is_standalone_(is_standalone), state_(std::move(state)) {}
 
   // Returns the units that the shard currently serves or has fenced, for a SnapshotRecord.
   std::vector<UnitChange> units() const;
@@ -54,7 +54,7 @@ class LogScanner {
   void on_batch(std::string_view payload, LogRecord& record) const;
 
   Id128 shard_;
-  bool is_alone_;
+  bool is_standalone_;
   State state_;
 };
 

@@ -18,7 +18,7 @@ namespace {
 constexpr UnixMs kEndOfAllTimes = std::numeric_limits<UnixMs>::max();
 
 // Facts about a span that only its log entries reveal. A damaged log is used as far as it can be read.
-struct SpanCourse {
+struct SpanFacts {
   UnixMs first_write = 0;
   std::vector<Period> loads;  // The periods in which the databases were half loaded.
 };
@@ -69,8 +69,8 @@ class TimeSearch {
     UnixMs first_write = kEndOfAllTimes;
     for (const Pick& pick : choose_cut(spans_, time, /*is_partial=*/false).picks) {
       if ((pick.units() & units_of(databases_)).none()) continue;
-      const auto [known, is_new] = courses_.try_emplace(pick.span);
-      if (is_new) known->second = read_course(*pick.span);
+      const auto [known, is_new] = facts_.try_emplace(pick.span);
+      if (is_new) known->second = read_facts(*pick.span);
       first_write = std::min(first_write, known->second.first_write);
       for (const Period& load : known->second.loads) {
         if (load.from <= time && time <= load.to) return load;
@@ -79,39 +79,38 @@ class TimeSearch {
     return time < first_write ? std::optional(Period{0, first_write - 1}) : std::nullopt;
   }
 
-  SpanCourse read_course(const Span& span) {
+  SpanFacts read_facts(const Span& span) {
     SpanReading reading(tasks_, store_, span, [](std::uint64_t /*bytes*/) {});
     const Result<std::unique_ptr<ShardReplay>> loaded = reading.load_header();
     if (!loaded) return {};
     ShardReplay& replay = **loaded;
-    SpanCourse course{.first_write = span.snapshot->objects.count > 0 ? 0 : kEndOfAllTimes};
+    SpanFacts facts{.first_write = span.snapshot->objects.count > 0 ? 0 : kEndOfAllTimes};
     bool is_loading = false;
     const auto record = [&](UnixMs time) {
       const bool was_loading = std::exchange(is_loading, !check_not_half_loaded(replay.jobs(), databases_));
-      if (is_loading && !was_loading) course.loads.push_back({time, std::max(time, span.end_time - 1)});
-      if (was_loading && !is_loading) course.loads.back().to = time - 1;
+      if (is_loading && !was_loading) facts.loads.push_back({time, std::max(time, span.end_time - 1)});
+      if (was_loading && !is_loading) facts.loads.back().to = time - 1;
     };
     record(span.snapshot->time);
-    if (span.snapshot->is_cache || !scan(reading, replay, course) || !reading.load_keys(replay))
-      return course;
+    if (span.snapshot->is_cache || !scan(reading, replay, facts) || !reading.load_keys(replay)) return facts;
     static_cast<void>(reading.visit_entries([&](const raft::Entry& entry) {
       const UnixMs time = replay.time_of(entry);
       if (!replay.apply(entry)) return false;
       record(time);
       return true;
     }));
-    return course;
+    return facts;
   }
 
   // Sets the time of the first write, and returns true if the log contains a LOAD command.
-  static bool scan(SpanReading& reading, const ShardReplay& header, SpanCourse& course) {
+  static bool scan(SpanReading& reading, const ShardReplay& header, SpanFacts& facts) {
     PayloadJoiner joiner = header.scanner_state().joiner;
     bool has_load = false;
     static_cast<void>(reading.visit_entries([&](const raft::Entry& entry) {
       std::string joined;
       const std::string_view payload = joiner.take(entry, joined);
       const UnixMs time = time_brought_by(payload);
-      if (time > 0 && course.first_write == kEndOfAllTimes) course.first_write = time;
+      if (time > 0 && facts.first_write == kEndOfAllTimes) facts.first_write = time;
       has_load = has_load_command(payload);
       return !has_load;
     }));
@@ -123,7 +122,7 @@ class TimeSearch {
   const std::vector<Span>& spans_;
   DatabaseSet databases_;
   std::vector<Period> covered_;
-  std::map<const Span*, SpanCourse> courses_;
+  std::map<const Span*, SpanFacts> facts_;
 };
 
 }  // namespace

@@ -28,9 +28,10 @@ const Span* furthest_span(const std::vector<Span>& spans, const ShardName& shard
 
 // Returns the flushes in the shard's live log after `span`, up to the last entry at the time of the call.
 // Returns nullopt if the live log does not continue from the end of the span.
-std::optional<std::vector<Flush>> flushes_behind(ShardLink& link, const Span& span,
-                                                 const TopologyPtr& topology) {
-  LogScanner scanner(span.snapshot->shard, /*is_alone=*/false, {.topology = topology, .time = span.end_time});
+std::optional<std::vector<Flush>> flushes_after(ShardLink& link, const Span& span,
+                                                const TopologyPtr& topology) {
+  LogScanner scanner(span.snapshot->shard, /*is_standalone=*/false,
+                     {.topology = topology, .time = span.end_time});
   LogRecord scanned{.last = span.last};
   for (std::optional<raft::LogIndex> end; !end || scanned.last.index < *end;) {
     const Result<std::string> bytes =
@@ -58,7 +59,7 @@ Result<void> check_no_newer_flush(Cluster& cluster, const Layout& layout, const 
         layout.topology != nullptr ? layout.topology->shards[at].is_durable() : span != nullptr;
     ShardLink link(cluster, layout.shards[at]);
     const std::optional<std::vector<Flush>> flushes =
-        span != nullptr ? flushes_behind(link, *span, layout.topology) : std::nullopt;
+        span != nullptr ? flushes_after(link, *span, layout.topology) : std::nullopt;
     if (!flushes && has_log && (layout.units_of(at) & units_of(databases)).any()) {
       return Result<void>(Error{fmt::format(
           "the log of shard '{}' cannot be read from where the archive ends, so the archive may lack a later "

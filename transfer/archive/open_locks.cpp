@@ -10,16 +10,16 @@
 namespace ringhold::transfer {
 
 void OpenLocks::take_locked(ShardReplay& replay, const SlotSet& wanted) {
-  Aside aside{.log_time = replay.log_time()};
+  LockedKeys locked{.log_time = replay.log_time()};
   for (const auto& [attempt, lock] : replay.locks().locks()) {
     if (!std::ranges::all_of(lock->claim.slots, [&wanted](Slot slot) { return wanted[slot.value]; }))
       continue;
-    aside.locks.push_back(lock);
-    for (const Slot slot : lock->claim.slots) aside.slots.set(slot.value);
+    locked.locks.push_back(lock);
+    for (const Slot slot : lock->claim.slots) locked.slots.set(slot.value);
   }
-  if (aside.locks.empty()) return;
-  aside.store = replay.take_units(aside.slots);
-  shards_.push_back(std::move(aside));
+  if (locked.locks.empty()) return;
+  locked.store = replay.take_units(locked.slots);
+  shards_.push_back(std::move(locked));
 }
 
 void OpenLocks::take_outcomes(const ShardReplay& replay) {
@@ -38,16 +38,16 @@ const TransactionOutcome::Part* OpenLocks::part_of(const SlotLock& lock) const {
 
 Result<void> OpenLocks::yield(RecordSink& sink, ShardKeys::Scale scale) {
   const LoadJobs no_jobs;
-  for (const Aside& aside : shards_) {
-    SlotLocks unused(*aside.store);
-    for (const auto& lock : aside.locks) {
+  for (const LockedKeys& locked : shards_) {
+    SlotLocks unused(*locked.store);
+    for (const auto& lock : locked.locks) {
       const TransactionOutcome::Part* part = part_of(*lock);
       if (part == nullptr) continue;
       for (const std::string_view work : parts_in(part->work))
-        execute_part(work, *lock, *aside.store, unused, 0);
+        execute_part(work, *lock, *locked.store, unused, 0);
     }
-    ShardKeys keys(sink, aside.slots, no_jobs, scale);
-    if (Result<void> yielded = yield_keys(*aside.store, aside.slots, aside.log_time, keys); !yielded)
+    ShardKeys keys(sink, locked.slots, no_jobs, scale);
+    if (Result<void> yielded = yield_keys(*locked.store, locked.slots, locked.log_time, keys); !yielded)
       return yielded;
   }
   return {};

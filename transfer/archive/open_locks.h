@@ -22,7 +22,7 @@ class OpenLocks {
   Result<void> yield(RecordSink& sink, ShardKeys::Scale scale);
 
  private:
-  struct Aside {
+  struct LockedKeys {
     std::unique_ptr<Store> store;
     std::vector<std::shared_ptr<const SlotLock>> locks;
     SlotSet slots;
@@ -32,7 +32,7 @@ class OpenLocks {
   // Returns the transaction's writes for the locked slots, or null if the transaction has not committed.
   const TransactionOutcome::Part* part_of(const SlotLock& lock) const;
 
-  std::vector<Aside> shards_;
+  std::vector<LockedKeys> shards_;
   SlotLocks::Outcomes outcomes_;
 };
 

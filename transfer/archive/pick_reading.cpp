@@ -52,7 +52,7 @@ class PickReading {
 
   Result<void> check_whole() {
     Result<void> whole = check_not_half_loaded(replay_->jobs(), options_.databases, options_.half_loaded);
-    if (!whole) options_.on_unfit_time();
+    if (!whole) options_.on_unrestorable_time();
     return whole;
   }
 
@@ -173,7 +173,7 @@ Result<void> read_picks(Tasks& tasks, ObjectStore& store, const Cut& cut, const 
   // A log that starts at its first entry covers all earlier times too. Refuse those times, because --replace
   // would only empty the cluster.
   if (!picks.empty() && !has_begun) {
-    options.on_unfit_time();
+    options.on_unrestorable_time();
     return Error{"nothing had been written to the cluster by that time: choose a later one (--to)"};
   }
   if (Result<void> yielded = open_locks.yield(sink, {scale.total, 0, scale.total}); !yielded) return yielded;

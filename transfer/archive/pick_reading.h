@@ -15,7 +15,7 @@ struct PickOptions {
   // Called for a damaged snapshot. If this returns no error, the snapshot is used up to the damage.
   std::function<Result<void>(const Span& span, const Error& damage)> on_damaged_snapshot;
   // Called before returning an error that a different point in time would avoid.
-  std::function<void()> on_unfit_time;
+  std::function<void()> on_unrestorable_time;
   // Called with each shard's topology at the cut.
   std::function<void(const TopologyPtr&)> on_topology;
   DatabaseSet* half_loaded = nullptr;  // See CutRequest::half_loaded.

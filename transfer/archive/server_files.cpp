@@ -206,7 +206,7 @@ Result<ServerFiles> open_server_files(Tasks& tasks, const std::vector<std::strin
     parts.push_back({{}, path, {}, {}});
   }
   SourceUsers users;
-  Result<std::string> missing = share_units(tasks, parts, units_of(databases), users);
+  Result<std::string> missing = assign_units(tasks, parts, units_of(databases), users);
   if (!missing) return missing.error();
   return ServerFiles{
       std::make_unique<ServerFilesSource>(tasks, std::move(parts), is_partial, databases, half_loaded),

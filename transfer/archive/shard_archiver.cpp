@@ -17,7 +17,7 @@ namespace {
 
 // The timeout is short, so that an unavailable shard does not delay the upload of entries that are already
 // fetched.
-constexpr auto kCallPatience = std::chrono::seconds(1);
+constexpr auto kArchiveCallTimeout = std::chrono::seconds(1);
 // The pause after a failed snapshot is long, because every attempt puts load on the shard.
 constexpr auto kSnapshotRetryPause = std::chrono::seconds(30);
 
@@ -70,13 +70,13 @@ void ArchiveRun::record_change(UnixMs time) {
 }
 
 ShardArchiver::ShardArchiver(ArchiveRun& run, ShardName shard, const ShardInfo& info, const Span* last,
-                             bool is_late)
+                             bool may_have_joined_late)
     : run_(run),
       tasks_(run.cluster.tasks()),
       link_(run.cluster, std::move(shard)),
       info_(info),
-      is_late_(is_late) {
-  history_begin_ = run.no_snapshot || is_late ? 0 : info.applied.value;
+      may_have_joined_late_(may_have_joined_late) {
+  history_begin_ = run.no_snapshot || may_have_joined_late ? 0 : info.applied.value;
   if (last != nullptr && !last->logs.empty()) {
     const Span::Log& log = last->logs.back();
     last_ = {log.volume->state_name(log.record->objects, log.record->state),
@@ -114,7 +114,8 @@ void ShardArchiver::run() {
 Result<void> ShardArchiver::step() {
   if (!scanner_) {
     if (Result<void> claimed = acknowledge(); !claimed) return claimed;
-    if (Result<void> begun = last_ ? go_on_with(*last_) : begin_history(); !begun || !scanner_) return begun;
+    if (Result<void> begun = last_ ? resume_history(*last_) : begin_history(); !begun || !scanner_)
+      return begun;
   } else {
     tasks_.wait([this] { return run_.round > round_; });
   }
@@ -131,7 +132,7 @@ Result<void> ShardArchiver::step() {
 }
 
 Result<ReplyValue> ShardArchiver::call(std::initializer_list<std::string_view> words) {
-  Result<ReplyValue> reply = link_.call(Words(words.begin(), words.size()), kCallPatience);
+  Result<ReplyValue> reply = link_.call(Words(words.begin(), words.size()), kArchiveCallTimeout);
   if (!reply || !reply->is_error() || has_code(*reply, kArchiveGap)) return reply;
   if (has_code(*reply, kArchiveDisplaced)) run_.fatal = explain(*reply, link_.shard());
   is_gone_ = has_code(*reply, "NOSHARD");
@@ -151,7 +152,7 @@ Result<void> ShardArchiver::acknowledge() {
 }
 
 // Continues the history of `last`. If its scanner state cannot be read, the next step begins a new history.
-Result<void> ShardArchiver::go_on_with(const LastLog& last) {
+Result<void> ShardArchiver::resume_history(const LastLog& last) {
   Result<std::optional<std::string>> object = run_.writer.store().get(last.state_name);
   if (!object) return run_.store_failed(object.error(), store_failures_);
   const Result<std::string> bytes =
@@ -171,31 +172,31 @@ Result<void> ShardArchiver::begin_history() {
   const Result<ShardInfo> info = link_.info();
   if (!info) return info.error();
   info_ = *info;
-  const bool wants_past = run_.no_snapshot || is_late_;
-  const bool is_alone = link_.shard().id == kOnlyShard;
+  const bool wants_past = run_.no_snapshot || may_have_joined_late_;
+  const bool is_standalone = link_.shard().id == kOnlyShard;
   CopiedSnapshot start{&run_.writer.volume(),
                        {.shard = info_.shard, .shard_name = link_.shard().name, .precision = info_.precision},
                        {}};
   if (wants_past && info_.first_entry.value <= 1) {
-    start.record.units = LogScanner(info_.shard, is_alone, {}).units();
+    start.record.units = LogScanner(info_.shard, is_standalone, {}).units();
   } else {
     // Keep renewing the claim, so that it does not expire while a large snapshot is copied.
-    const auto renewal = tasks_.spawn([this] { renew_for_ever(); });
+    const auto renewal = tasks_.spawn([this] { renew_claim_forever(); });
     Result<CopiedSnapshot> copied =
         run_.copy(link_.shard(), info_, /*is_new=*/!run_.no_snapshot, store_failures_);
     if (!copied) return copied.error();
     start = std::move(*copied);
   }
-  is_late_ = false;
+  may_have_joined_late_ = false;
   history_ = tasks_.world().rng.next();
   history_begin_ = start.record.position.index.value;
   scanned_ = {.last = start.record.position, .last_time = start.record.time};
-  scanner_.emplace(info_.shard, is_alone, start.state);
+  scanner_.emplace(info_.shard, is_standalone, start.state);
   add_snapshot(std::move(start));
   return {};
 }
 
-void ShardArchiver::renew_for_ever() {
+void ShardArchiver::renew_claim_forever() {
   for (;;) {
     tasks_.sleep(kRenewalInterval);
     static_cast<void>(acknowledge());

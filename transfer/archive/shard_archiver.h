@@ -60,9 +60,10 @@ struct ArchiveRun {
 
 class ShardArchiver {
  public:
-  // `last` is the span to continue, or null. It is only read during this call. `is_late` is true if the shard
+  // `last` is the span to continue, or null. It is only read during this call. `may_have_joined_late` is true if the shard
   // may have joined the cluster after the archive began.
-  ShardArchiver(ArchiveRun& run, ShardName shard, const ShardInfo& info, const Span* last, bool is_late);
+  ShardArchiver(ArchiveRun& run, ShardName shard, const ShardInfo& info, const Span* last,
+                bool may_have_joined_late);
 
   // Returns the last round that this shard has completed.
   std::uint64_t round() const { return round_; }
@@ -82,20 +83,20 @@ class ShardArchiver {
   Result<void> step();
   Result<ReplyValue> call(std::initializer_list<std::string_view> words);
   Result<void> acknowledge();
-  Result<void> go_on_with(const LastLog& last);
+  Result<void> resume_history(const LastLog& last);
   Result<void> begin_history();
   void add_snapshot(CopiedSnapshot copied);
   Result<void> fetch();
   Result<void> end_history();
   Result<void> upload();
-  void renew_for_ever();
+  void renew_claim_forever();
   void take_snapshot_if_due();
 
   ArchiveRun& run_;
   Tasks& tasks_;
   ShardLink link_;
   ShardInfo info_;
-  bool is_late_;
+  bool may_have_joined_late_;
   std::optional<LastLog> last_;
   bool has_claimed_ = false;
   bool is_gone_ = false;

@@ -51,7 +51,7 @@ void write_changes(WireWriter& out, const std::vector<UnitChange>& changes) {
     write_time(out, change.time);
     write_version(out, change.version);
     out.u8(static_cast<std::uint8_t>(change.state));
-    out.id(change.heir);
+    out.id(change.new_owner);
     write_units(out, change.units);
   }
 }

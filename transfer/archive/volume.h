@@ -21,7 +21,7 @@ struct UnitChange {
   UnixMs time = 0;
   TopologyVersion version;  // The version of the topology in the shard's log.
   State state = State::kServed;
-  Id128 heir;  // For units that are fenced or gone, the shard that receives them.
+  Id128 new_owner;  // For units that are fenced or gone, the shard that receives them.
   SlotSet units;
 };
 

@@ -27,7 +27,7 @@ inline constinit Knob kRecordBytes = 128 * kKiB;
 inline constexpr auto kReplySilenceMax = std::chrono::seconds(8);
 // A command gives up when a shard has not answered for this long. The time covers many failovers, or one
 // restart of a large server.
-inline constexpr auto kShardPatience = std::chrono::seconds(60);
+inline constexpr auto kShardTimeout = std::chrono::seconds(60);
 inline constexpr auto kTransferRetryPause = std::chrono::milliseconds(100);
 // The number of shards that are queried concurrently.
 inline constexpr std::size_t kShardsAtOnce = 16;
@@ -36,17 +36,17 @@ inline constexpr std::size_t kShardsAtOnce = 16;
 // The target size of a step. A step of this size blocks its shard for about a millisecond.
 inline constinit Knob kStepBytes = 256 * kKiB;
 // The steps of a merge are smaller by this factor, because the shard serves clients during a merge.
-inline constexpr std::size_t kMergeStepShare = 8;
+inline constexpr std::size_t kMergeStepDivisor = 8;
 // A step larger than this is split into several arguments, because servers and proxies limit the size of an
 // argument.
 inline constexpr std::size_t kStepPieceBytes = kMiB;
 // The maximum size of the unacknowledged steps for one shard.
 inline constinit Knob kStepWindowBytes = 4 * kMiB;
 // The maximum size of the unacknowledged steps for all shards together.
-inline constexpr std::size_t kStepWindowsBytes = 48 * kMiB;
+inline constexpr std::size_t kStepWindowTotalBytes = 48 * kMiB;
 // How long a load retries after an OOM error. The shard may still be freeing the keys that the load has
 // cleared.
-inline constexpr auto kLoadMemoryPatience = std::chrono::seconds(5);
+inline constexpr auto kLoadMemoryTimeout = std::chrono::seconds(5);
 // The maximum number of attempts at a load. A load starts over automatically when a cache has restarted.
 inline constexpr int kLoadAttempts = 3;
 // The maximum number of misfit keys that a report lists by name.
@@ -69,7 +69,7 @@ inline constexpr auto kArchiveIdlePauseMax = std::chrono::minutes(5);
 // an error such as a rejected access key.
 inline constexpr auto kStoreRetryPauseMax = std::chrono::seconds(10);
 // The default of --give-up-after. It is longer than the restart of a proxy or of a storage service.
-inline constexpr auto kFollowFailureTime = std::chrono::minutes(5);
+inline constexpr auto kDefaultGiveUpTime = std::chrono::minutes(5);
 // The number of snapshots that are copied concurrently.
 inline constexpr std::size_t kSnapshotsAtOnce = 8;
 // The maximum size of the log entries that wait in memory for their upload, summed over all shards.
@@ -93,6 +93,6 @@ inline constexpr std::size_t kSmallObjectBytes = 128 * kKiB;
 inline constexpr std::uint32_t kSmallObjectsAtOnce = 64;
 // The size of the in-memory cache of small objects. The cache helps because a restore reads a log several
 // times.
-inline constexpr std::size_t kSmallObjectsKeptBytes = 48 * kMiB;
+inline constexpr std::size_t kSmallObjectCacheBytes = 48 * kMiB;
 
 }  // namespace ringhold::limits

@@ -31,12 +31,12 @@ Result<std::unique_ptr<RespConnection>> Cluster::connect() {
 }
 
 Result<Layout> Cluster::layout() {
-  if (pretended_) return *pretended_;
+  if (simulated_layout_) return *simulated_layout_;
   ShardLink link(*this, {address().text(), ""});
   const Result<ReplyValue> reply = link.call({"ARCHIVE", "TOPOLOGY"});
   if (!reply) return reply.error();
   if (reply->is_error()) return explain(*reply, link.shard());
-  is_known_ = true;
+  has_answered_ = true;
   if (reply->is_null()) return Layout{nullptr, {{address().text(), std::string(kOnlyShard)}}};
   Result<Topology> topology = decode_topology(reply->text);
   if (!topology)
@@ -98,11 +98,11 @@ Result<ReplyValue> ShardLink::call_once(Words words) {
   return reply;
 }
 
-Result<ReplyValue> ShardLink::call(Words words, std::chrono::microseconds patience) {
+Result<ReplyValue> ShardLink::call(Words words, std::chrono::microseconds timeout) {
   Tasks& tasks = cluster_.tasks();
-  for (const MonoTime until = tasks.now() + patience;; tasks.sleep(limits::kTransferRetryPause)) {
+  for (const MonoTime until = tasks.now() + timeout;; tasks.sleep(limits::kTransferRetryPause)) {
     Result<ReplyValue> reply = call_once(words);
-    if (reply ? !is_temporary(*reply) : !cluster_.is_known()) return reply;
+    if (reply ? !is_temporary(*reply) : !cluster_.has_answered()) return reply;
     if (tasks.now() >= until) return reply ? explain(*reply, shard_) : reply.error();
   }
 }
@@ -116,9 +116,9 @@ Result<std::string> ShardLink::call_for_text(std::initializer_list<std::string_v
 
 Result<ShardInfo> ShardLink::info() {
   // A new shard needs a short time to commit its level to its log.
-  constexpr auto kLevelPatience = std::chrono::seconds(5);
+  constexpr auto kLevelTimeout = std::chrono::seconds(5);
   Tasks& tasks = cluster_.tasks();
-  for (const MonoTime until = tasks.now() + kLevelPatience;; tasks.sleep(limits::kTransferRetryPause)) {
+  for (const MonoTime until = tasks.now() + kLevelTimeout;; tasks.sleep(limits::kTransferRetryPause)) {
     const Result<std::string> bytes = call_for_text({"ARCHIVE", "INFO", shard_.id});
     if (!bytes) return bytes.error();
     const std::optional<ShardInfo> info = decode_shard_info(*bytes);

@@ -50,18 +50,18 @@ class Cluster {
   Result<std::unique_ptr<RespConnection>> connect();
   // True if the cluster has answered at least once. Until then, a connection failure is treated as a wrong
   // address and is not retried.
-  bool is_known() const { return is_known_; }
+  bool has_answered() const { return has_answered_; }
   Result<Layout> layout();
   // Returns true if the address is the --one-redis address of a proxy.
   Result<bool> is_one_redis();
   // Makes layout() return `layout` from now on. A dry run uses this to simulate changes to the topology.
-  void pretend(Layout layout) { pretended_ = std::move(layout); }
+  void simulate_layout(Layout layout) { simulated_layout_ = std::move(layout); }
 
  private:
   Tasks& tasks_;
   Endpoint endpoint_;
-  bool is_known_ = false;
-  std::optional<Layout> pretended_;
+  bool has_answered_ = false;
+  std::optional<Layout> simulated_layout_;
 };
 
 // True if `reply` is an error after which a retry of the command may succeed.
@@ -78,8 +78,8 @@ class ShardLink {
 
   const ShardName& shard() const { return shard_; }
   // Sends a command and returns its reply. After a temporary failure, the command is retried for up to
-  // `patience`, so it must be safe to repeat. Other error replies are returned as replies.
-  Result<ReplyValue> call(Words words, std::chrono::microseconds patience = limits::kShardPatience);
+  // `timeout`, so it must be safe to repeat. Other error replies are returned as replies.
+  Result<ReplyValue> call(Words words, std::chrono::microseconds timeout = limits::kShardTimeout);
   Result<ReplyValue> call(std::initializer_list<std::string_view> words) {
     return call(Words(words.begin(), words.size()));
   }

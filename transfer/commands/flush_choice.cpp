@@ -129,7 +129,7 @@ void drop_own_deletions(const Context& context, std::vector<Candidate>& candidat
 
 // True if there is only one candidate, or if the newest candidate is the only FLUSHALL or FLUSHDB. Earlier
 // deletions by loads and tenant drops do not make the choice ambiguous.
-bool is_choice_plain(const std::vector<Candidate>& candidates) {
+bool is_choice_unambiguous(const std::vector<Candidate>& candidates) {
   const auto first = std::ranges::find(candidates, FlushCause::kCommand, &Candidate::cause);
   return candidates.size() == 1 || first == candidates.end() - 1;
 }
@@ -141,7 +141,7 @@ Result<FlushChoice> ask_for_flush(const Context& context, const std::vector<Cand
   const bool is_one = candidates.size() == 1;
   show_flushes(candidates, context.progress);
   if (knows_all && (request.yes || request.load.is_dry_run) &&
-      (forgets ? is_one : is_choice_plain(candidates)))
+      (forgets ? is_one : is_choice_unambiguous(candidates)))
     return FlushChoice{candidates.back()};
   // For a dropped tenant, ask now instead of at the plan, because the tenant is created again before the plan
   // exists.

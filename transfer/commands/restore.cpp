@@ -68,9 +68,9 @@ class HalfLoads {
       const std::string name = describe(found & wanted_, users.tenants());
       // In a restore of the whole cluster, one half-loaded tenant must not prevent the recovery of the
       // others.
-      const bool is_of_bystander =
+      const bool affects_only_tenants =
           request.to.empty() && request.load.selection.takes_all() && !found.meets(DatabaseSet::shared());
-      if (!request.partial && !is_of_bystander) {
+      if (!request.partial && !affects_only_tenants) {
         outcome =
             Error{fmt::format("{}. To restore all but {}, say --partial", outcome.error().message, name)};
         return false;
@@ -106,7 +106,7 @@ Result<OpenedSource> open_cut(const Context& context, ObjectStore& store, const 
   OpenedSource opened{.moment = (*source)->cut().time,
                       .moment_by_clock = (*source)->time_by_clock(),
                       .same_if = is_relative_time(cut.to) ? SameLoad::kAlways : SameLoad::kByMoment,
-                      .is_past = true};
+                      .is_earlier_state = true};
   Selection selection = context.request.load.selection;
   const bool has_one_tenant = !selection.source_tenant().empty();
   if (context.request.users || (cut.databases.meets(DatabaseSet::for_tenants()) && (*source)->has_tenants()))
@@ -118,9 +118,9 @@ Result<OpenedSource> open_cut(const Context& context, ObjectStore& store, const 
   // Undoing a FLUSHDB must not roll back what clients have written to the other databases since.
   if (equals_ignore_case(cut.to, kBeforeFlush) && is_same_cluster(target, (*source)->cluster()) &&
       selection.source_tenant() == selection.target_tenant()) {
-    const Result<void> newest =
-        moment != 0 ? Result<void>()
-                    : check_no_newer_flush(context.cluster, target.layout, **source, (*source)->flushable());
+    const Result<void> newest = moment != 0 ? Result<void>()
+                                            : check_no_newer_flush(context.cluster, target.layout, **source,
+                                                                   (*source)->databases_for_flushes());
     if (!newest) return newest.error();
     const DatabaseSet flushed = (*source)->flushed();
     if (flushed.any() && flushed != cut.databases) {
@@ -139,7 +139,7 @@ Result<OpenedSource> open_cut(const Context& context, ObjectStore& store, const 
   opened.after_check = [&context, &users, &archive = **source](
                            const Target& now, const Contents& /*contents*/, LoadRun::Options& run) {
     if (users.text().empty()) users = archive.users_seen();
-    run.left_out_users = users_to_miss(context, users, now.layout);
+    run.left_out_users = left_out_users_to_record(context, users, now.layout);
     return Result<void>();
   };
   opened.source = std::move(*source);
@@ -173,7 +173,7 @@ std::optional<OpenedSource> open_flush_of_shards(const Context& context, ObjectS
 // Users are restored last, because they may take permissions away from the user who runs the restore.
 Result<Report> with_users(const Context& context, const SourceUsers& users, Result<Report> report) {
   if (!report || !report->failure.empty()) return report;
-  if (const Result<void> done = settle_users(context, users, *report); !done)
+  if (const Result<void> done = restore_or_report_users(context, users, *report); !done)
     report->failure = done.error().message;
   return report;
 }
@@ -231,13 +231,13 @@ Result<Report> restore_server_files(const Context& context) {
       return found.error();
     half.apply_to(selection);
     const auto after_check = [&](const Target& now, const Contents& /*contents*/, LoadRun::Options& run) {
-      run.left_out_users = users_to_miss(context, users, now.layout);
+      run.left_out_users = left_out_users_to_record(context, users, now.layout);
       return Result<void>();
     };
     return OpenedSource{.source = std::move(files->source),
                         .moment = files->time,
                         .moment_by_clock = files->time,
-                        .is_past = true,
+                        .is_earlier_state = true,
                         .selection = std::move(selection),
                         .after_check = after_check};
   };

@@ -57,7 +57,7 @@ void advise_on_staying_keys(const Context& context, const Candidate& one, const 
   std::vector<std::string> commands;
   one.databases.for_each([&](Database source) {
     const std::optional<Database> place = selection.target_of(source_database(source));
-    if (!place || plan.in_both.count(*place) == 0) return;
+    if (!place || plan.keys_in_both.count(*place) == 0) return;
     const Tenant* tenant = plan.tenants.owner(*place);
     const std::vector<int> free = free_numbers(target, plan, tenant);
     const std::size_t next = given[tenant]++;
@@ -74,7 +74,7 @@ void advise_on_staying_keys(const Context& context, const Candidate& one, const 
   context.progress.warn(
       fmt::format("clients or loads have written {} again, whose old content does not come back. {} "
                   "would put the old state in place of the present one",
-                  counted(plan.in_both.count(), "key"),
+                  counted(plan.keys_in_both.count(), "key"),
                   plan.may_replace && !context.request.partial ? "--replace" : "--merge overwrite"));
 }
 
@@ -88,7 +88,7 @@ Result<OpenedSource> source_of(const Context& context, const Candidate& one, Dat
                       .moment = moment,
                       .moment_by_clock = moment,
                       .same_if = SameLoad::kByMoment,
-                      .is_past = true,
+                      .is_earlier_state = true,
                       .scope = {.known_empty = selection.targets_of(replaced)},
                       .selection = selection};
   if (undoes_in_place(selection) && one.missing().empty())
@@ -98,7 +98,7 @@ Result<OpenedSource> source_of(const Context& context, const Candidate& one, Dat
 
 Result<void> check_complete(const Context& context, const Candidate& one) {
   const std::string missing = one.missing();
-  if (const std::string unknown = one.flush->what_is_unknown(one.databases);
+  if (const std::string unknown = one.flush->describe_unknown(one.databases);
       missing.empty() && !unknown.empty()) {
     if (context.request.load.existing == Existing::kReplace)
       return Error{
@@ -207,7 +207,8 @@ Result<Report> run_undo_flush(const Context& context) {
   const Result<KeptFlushes> found =
       layout ? find_kept_flushes(context.cluster, *layout, request.places, request.partial) : layout.error();
   if (!found) return found.error();
-  for (const std::string& why : found->unheard) context.progress.warn(why + "; it may know further flushes");
+  for (const std::string& why : found->replica_errors)
+    context.progress.warn(why + "; it may know further flushes");
   std::vector<Candidate> candidates = candidates_of(*found, request.load.selection, *layout);
   std::erase_if(candidates, [](const Candidate& one) {
     return one.keys() + one.libraries() == 0 || one.flush->is_forgotten();
@@ -218,7 +219,8 @@ Result<Report> run_undo_flush(const Context& context) {
     return Error{
         "the shards keep no such flush. Caches keep none, and durable shards for --keep-flushed; a backup "
         "may have the keys"};
-  const Result<FlushChoice> choice = choose_flush(context, std::move(candidates), found->unheard.empty());
+  const Result<FlushChoice> choice =
+      choose_flush(context, std::move(candidates), found->replica_errors.empty());
   if (!choice) return choice.error();
   return request.load.forgets ? forget(context, {choice->candidate}) : undo(context, *choice);
 }
@@ -250,8 +252,9 @@ std::optional<OpenedSource> open_newest_flush(const Context& context, const Layo
   if (candidates.empty() || candidates.back().flush->time < not_before) return std::nullopt;
   // A later flush may be known only to a replica that does not answer, or that has left the topology since.
   const KeptFlush& last = *candidates.back().flush;
-  const bool is_newest = found->unheard.empty() && last.first().epoch == layout.version().epoch.value &&
-                         context.tasks.wall_ms() - last.time < found->least_keep.count();
+  const bool is_newest = found->replica_errors.empty() &&
+                         last.first().epoch == layout.version().epoch.value &&
+                         context.tasks.wall_ms() - last.time < found->min_keep_time.count();
   if (!is_newest && moment == 0) {
     context.progress.say(
         fmt::format("the shards keep a flush of {}, which may not be the newest: see `ringhold undo-flush`",
@@ -264,7 +267,7 @@ std::optional<OpenedSource> open_newest_flush(const Context& context, const Layo
     return one.keys() > 0 && are_one_flush(newest, {one.flush->time, one.databases});
   });
   if (first == candidates.end() || !first->missing().empty() ||
-      !first->flush->what_is_unknown(first->databases).empty())
+      !first->flush->describe_unknown(first->databases).empty())
     return std::nullopt;
   context.progress.say(
       fmt::format("the archive does not reach the flush of {}: taking its keys from the shards",

@@ -28,7 +28,7 @@ acl::UserSet selected_users(const Context& context, const SourceUsers& users) {
 }
 
 // `words` are the arguments of an ACL command.
-Result<void> pretend_change(Cluster& cluster, acl::Words words) {
+Result<void> simulate_acl_change(Cluster& cluster, acl::Words words) {
   Result<Layout> layout = cluster.layout();
   if (!layout) return layout.error();
   // The users of a standalone server are not available here, so the change cannot be simulated.
@@ -48,7 +48,7 @@ Result<void> pretend_change(Cluster& cluster, acl::Words words) {
   Topology topology = *layout->topology;
   set_users(topology, next.encode());
   layout->topology = std::make_shared<const Topology>(std::move(topology));
-  cluster.pretend(std::move(*layout));
+  cluster.simulate_layout(std::move(*layout));
   return {};
 }
 
@@ -120,7 +120,7 @@ Result<void> change_users(const Context& context, const std::string& line) {
         fmt::format("the cluster refuses ACL {} {}: {}", to_upper(words[1]), printable(words[2]), why)};
   };
   if (context.request.load.is_dry_run) {
-    const Result<void> good = pretend_change(context.cluster, acl::Words(words).subspan(1));
+    const Result<void> good = simulate_acl_change(context.cluster, acl::Words(words).subspan(1));
     return good ? good : refusal(good.error().message);
   }
   const Result<ReplyValue> reply =
@@ -129,8 +129,8 @@ Result<void> change_users(const Context& context, const std::string& line) {
   return reply->is_error() ? refusal(reply->text) : Result<void>();
 }
 
-std::optional<LeftOutUsers> users_to_miss(const Context& context, const SourceUsers& users,
-                                          const Layout& layout) {
+std::optional<LeftOutUsers> left_out_users_to_record(const Context& context, const SourceUsers& users,
+                                                     const Layout& layout) {
   const acl::UserSet set = selected_users(context, users);
   const LeftOutUsers left_out = !set.users.empty()     ? LeftOutUsers::kUsers
                                 : !set.revoked.empty() ? LeftOutUsers::kRevocations
@@ -139,7 +139,7 @@ std::optional<LeftOutUsers> users_to_miss(const Context& context, const SourceUs
                                                                              : std::optional(left_out);
 }
 
-Result<void> settle_users(const Context& context, const SourceUsers& users, Report& report) {
+Result<void> restore_or_report_users(const Context& context, const SourceUsers& users, Report& report) {
   const Request& request = context.request;
   if (request.no_users) {
     const Result<bool> waived =

@@ -15,13 +15,13 @@ Result<void> change_users(const Context& context, const std::string& line);
 
 // Returns what the shards should record about the backup's users, so that they can warn until the cluster has
 // users. This applies with --users too, because a restore may be killed before it has defined the users.
-std::optional<LeftOutUsers> users_to_miss(const Context& context, const SourceUsers& users,
-                                          const Layout& layout);
+std::optional<LeftOutUsers> left_out_users_to_record(const Context& context, const SourceUsers& users,
+                                                     const Layout& layout);
 
 // Called after the keys are loaded. With --users, it defines the backup's users and revocations. With
 // --no-users, it clears the warning about them. Otherwise it warns about the users and revocations that the
 // cluster lacks.
-Result<void> settle_users(const Context& context, const SourceUsers& users, Report& report);
+Result<void> restore_or_report_users(const Context& context, const SourceUsers& users, Report& report);
 
 // Implements `restore --no-users` without a source, which only clears the warning.
 Result<Report> waive_users(const Context& context);

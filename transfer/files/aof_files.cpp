@@ -13,9 +13,9 @@ namespace {
 
 // Collects the warnings about an RDB instead of forwarding them, because the RDB may be read more or less
 // often than its records are yielded.
-class WarningsKept final : public RecordSink {
+class WarningCollector final : public RecordSink {
  public:
-  WarningsKept(RecordSink& sink, std::set<std::string>& warnings) : sink_(sink), warnings_(warnings) {}
+  WarningCollector(RecordSink& sink, std::set<std::string>& warnings) : sink_(sink), warnings_(warnings) {}
   Result<void> take(const Record& record) override { return sink_.take(record); }
   Result<void> take_library(std::string_view code) override { return sink_.take_library(code); }
   Result<void> take_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause) override {
@@ -90,7 +90,7 @@ Result<void> AofFiles::read_file(std::size_t index, AofSink& sink, const ReadPie
   const RedisFile& file = files_[index];
   RdbSummary rdb;
   if (file.begins_with_rdb) {
-    WarningsKept records(sink, warnings_);
+    WarningCollector records(sink, warnings_);
     Result<RdbSummary> summary = read_rdb(read_piece, records, file.path + ": ");
     if (!summary) return summary.error();
     rdb = std::move(*summary);

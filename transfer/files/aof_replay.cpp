@@ -121,7 +121,7 @@ Result<void> AofReplay::dispatch(const Call& call) {
   if (row == nullptr && equals_ignore_case(call.words[0], "swapdb")) return swap_databases(call);
   if (row == nullptr && equals_ignore_case(call.words[0], "move")) return move_key(call);
   // The placeholder for a misfit is a stream, so stream commands would not fail on it with WRONGTYPE.
-  if ((row == nullptr || row->group == CommandGroup::kStream) && spreads_misfit(call)) return {};
+  if ((row == nullptr || row->group == CommandGroup::kStream) && propagate_misfit(call)) return {};
   if (row == nullptr)
     return Error{fmt::format("{} has a wrong number of arguments", to_upper(printable(call.words[0])))};
   return execute(call, *row);
@@ -296,7 +296,7 @@ Result<void> AofReplay::restore_key(const Call& call) {
 
 // If one of the command's keys is a misfit, marks all its keys as misfits and returns true. The command's
 // effect on them is unknown.
-bool AofReplay::spreads_misfit(const Call& call) {
+bool AofReplay::propagate_misfit(const Call& call) {
   if (!keys_.may_have_misfits()) return false;
   find_command_keys(call.words, positions_);
   const MisfitCause* found = nullptr;
@@ -313,7 +313,7 @@ bool AofReplay::spreads_misfit(const Call& call) {
 }
 
 Result<void> AofReplay::count_failure(const Call& call, std::string_view reply) {
-  if (mentions(reply, "WRONGTYPE") && spreads_misfit(call)) return {};
+  if (mentions(reply, "WRONGTYPE") && propagate_misfit(call)) return {};
   if (failed_.count++ > 0) return {};
   failed_.example = fmt::format("{} {}: {}", to_upper(printable(call.words[0])),
                                 call.words.size() > 1 ? printable(call.words[1]) : "", printable(reply, 200));

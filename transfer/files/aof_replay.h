@@ -64,7 +64,7 @@ class AofReplay final : public AofSink {
   Result<void> move_key(const Call& call);
   Result<void> copy_key(const Call& call);
   Result<void> restore_key(const Call& call);
-  bool spreads_misfit(const Call& call);
+  bool propagate_misfit(const Call& call);
   Result<void> count_failure(const Call& call, std::string_view reply);
   Result<void> check_size();
 

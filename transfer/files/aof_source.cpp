@@ -14,11 +14,11 @@ namespace ringhold::transfer {
 namespace {
 
 // A subrange of a reading's progress, which runs from 0 to 1.
-struct Stretch {
+struct ProgressRange {
   double begin = 0;
   double end = 1;
   double at(double part) const { return begin + (end - begin) * part; }
-  Stretch within(double from, double to) const { return {at(from), at(to)}; }
+  ProgressRange within(double from, double to) const { return {at(from), at(to)}; }
 };
 
 class AofSource final : public Source {
@@ -64,9 +64,9 @@ class AofSource final : public Source {
     return piece.file != nullptr ? static_cast<AofLog&>(*piece.file) : *files_;
   }
 
-  OnProgress progress_in(Stretch stretch) {
-    return [this, stretch](double part) {
-      progress_ = std::clamp(stretch.at(part), progress_, 1.0);
+  OnProgress progress_in(ProgressRange range) {
+    return [this, range](double part) {
+      progress_ = std::clamp(range.at(part), progress_, 1.0);
       sink_->advance(static_cast<std::uint64_t>(progress_ * static_cast<double>(files_->bytes())),
                      files_->bytes());
       tasks_.yield_if_due();
@@ -75,15 +75,15 @@ class AofSource final : public Source {
 
   Result<void> read_pieces() {
     if (whole_ != nullptr) return yield(*whole_, {});
-    Stretch all;
+    ProgressRange all;
     double before = 0;
     for (auto piece = pieces_.begin(); piece != pieces_.end();) {
-      const Stretch stretch = all.within(before, before + piece->share);
+      const ProgressRange range = all.within(before, before + piece->share);
       const std::optional<std::uint64_t> bound =
           piece->is_bounded ? std::optional(limits::kReplayBytes) : std::nullopt;
       auto replay = std::make_unique<AofReplay>(options_.now, bound, files_->flavour());
       double part_read = 0;
-      const OnProgress report = progress_in(stretch.within(0, 0.5));
+      const OnProgress report = progress_in(range.within(0, 0.5));
       Result<void> done =
           log_of(*piece).read(*replay, AofLog::Part::kAll, [&](double part) { report(part_read = part); });
       if (replay->is_too_large()) {
@@ -92,7 +92,7 @@ class AofSource final : public Source {
         if (before == 0) all.begin = progress_;
         continue;
       }
-      if (done) done = yield(*replay, stretch.within(0.5, 1));
+      if (done) done = yield(*replay, range.within(0.5, 1));
       if (!done) return done;
       if (piece->file == nullptr) whole_ = std::move(replay);
       before += piece++->share;
@@ -100,11 +100,11 @@ class AofSource final : public Source {
     return {};
   }
 
-  Result<void> yield(const AofReplay& replay, Stretch stretch) {
+  Result<void> yield(const AofReplay& replay, ProgressRange range) {
     for (const std::string& text : replay.warnings()) warnings_.add(text);
     if (failed_.count == 0) failed_.example = replay.failed().example;
     failed_.count += replay.failed().count;
-    return replay.yield(*sink_, progress_in(stretch));
+    return replay.yield(*sink_, progress_in(range));
   }
 
   // Replaces `piece` with its partitions, or removes its memory limit if it cannot be split. `part_read` is

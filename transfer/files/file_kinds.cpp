@@ -31,7 +31,7 @@ constexpr PackedFormat kPackedFormats[] = {
     {0, "\x1F\x8B", "gzipped twice"},
 };
 
-bool has_digit_behind(std::string_view bytes, std::string_view prefix) {
+bool has_digit_after(std::string_view bytes, std::string_view prefix) {
   return bytes.starts_with(prefix) && bytes.size() > prefix.size() && bytes[prefix.size()] >= '0' &&
          bytes[prefix.size()] <= '9';
 }
@@ -46,9 +46,9 @@ bool is_plain_text(std::string_view bytes) {
 
 FileKind kind_of_file(std::string_view beginning) {
   if (beginning.empty()) return FileKind::kEmpty;
-  if (has_digit_behind(beginning, "REDIS") || has_digit_behind(beginning, "VALKEY")) return FileKind::kRdb;
+  if (has_digit_after(beginning, "REDIS") || has_digit_after(beginning, "VALKEY")) return FileKind::kRdb;
   if (beginning.starts_with("RINGHOLD")) return FileKind::kRinghold;
-  if (has_digit_behind(beginning, "*") || has_digit_behind(beginning, "#TS:")) return FileKind::kAof;
+  if (has_digit_after(beginning, "*") || has_digit_after(beginning, "#TS:")) return FileKind::kAof;
   const std::string_view sample = beginning.substr(0, kFileSampleBytes);
   if (sample.starts_with('#') && sample.find("\r\n*") != std::string_view::npos) return FileKind::kAof;
   return is_plain_text(sample) && aof::is_manifest(sample) ? FileKind::kManifest : FileKind::kOther;

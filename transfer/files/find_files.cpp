@@ -61,7 +61,7 @@ std::optional<std::pair<std::string_view, std::uint64_t>> number_of_part(std::st
   return std::pair(name.substr(0, point), *number);
 }
 
-Error is_ringholds(const std::string& path, std::string_view what) {
+Error ringhold_file_error(const std::string& path, std::string_view what) {
   return {fmt::format("{} is {} of Ringhold, not of Redis: use `ringhold restore {}`", path, what, path)};
 }
 
@@ -98,7 +98,7 @@ class FileFinder {
 
   Result<void> add_file(const Sample& sample) {
     if (sample.kind == FileKind::kManifest) return add_manifest(sample);
-    if (sample.kind == FileKind::kRinghold) return is_ringholds(sample.path, "a backup");
+    if (sample.kind == FileKind::kRinghold) return ringhold_file_error(sample.path, "a backup");
     if (sample.kind != FileKind::kRdb && sample.kind != FileKind::kAof)
       return Error{fmt::format("{} is no RDB or append-only file: it is {}", sample.path,
                                describe_other_file(sample.beginning))};
@@ -203,13 +203,13 @@ class FileFinder {
   // Follows Redis's order of preference: a manifest, then a single append-only file, then an RDB.
   Result<void> add_directory(const std::string& directory) {
     if (disk_.file_exists(path_in(directory, "raft/identity")))
-      return is_ringholds(directory, "a data directory");
+      return ringhold_file_error(directory, "a data directory");
     Result<Samples> samples = sample_directory(directory);
     if (!samples) return samples.error();
     if (const std::string inner = path_in(directory, kAofDirectory); disk_.file_exists(inner)) {
       Result<Samples> more = sample_directory(inner);
       if (!more) return more.error();
-      if (!more->empty() && !more->contains(FileKind::kManifest)) return has_no_manifest(inner);
+      if (!more->empty() && !more->contains(FileKind::kManifest)) return no_manifest_error(inner);
       for (Sample& one : (*more)[FileKind::kManifest])
         (*samples)[FileKind::kManifest].push_back(std::move(one));
     } else if (const std::string other = other_aof_directory(directory); !other.empty()) {
@@ -221,7 +221,8 @@ class FileFinder {
     for (const FileKind kind : {FileKind::kManifest, FileKind::kAof, FileKind::kRdb}) {
       if (samples->contains(kind)) return add_choice(directory, *samples, kind);
     }
-    if (samples->contains(FileKind::kRinghold)) return is_ringholds(directory, "a directory with backups");
+    if (samples->contains(FileKind::kRinghold))
+      return ringhold_file_error(directory, "a directory with backups");
     return Error{
         fmt::format("{} has no RDB file, no append-only file and no {}: name the file or its directory. For "
                     "backups of Ringhold, use `ringhold restore`",
@@ -240,7 +241,7 @@ class FileFinder {
     return {};
   }
 
-  static Error has_no_manifest(const std::string& directory) {
+  static Error no_manifest_error(const std::string& directory) {
     return {fmt::format("{} has parts of an append-only file, but not their manifest: copy that, too",
                         directory)};
   }
@@ -248,7 +249,7 @@ class FileFinder {
   Result<void> add_choice(const std::string& directory, const Samples& samples, FileKind kind) {
     const std::vector<Sample>& choices = samples.at(kind);
     const std::string& path = choices.front().path;
-    if (kind != FileKind::kManifest && is_named_as_part(path)) return has_no_manifest(directory);
+    if (kind != FileKind::kManifest && is_named_as_part(path)) return no_manifest_error(directory);
     if (choices.size() > 1)
       return Error{fmt::format("{} has both {} and {}: name the one to be imported", directory, path,
                                choices[1].path)};

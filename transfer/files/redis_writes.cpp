@@ -27,7 +27,7 @@ struct Rewriting {
 
   void add(Words more) const { out.insert(out.end(), more.begin(), more.end()); }
   // Rewrites the command as `name`, followed by the original key and by `rest`.
-  WriteKind become(std::string_view name, Words rest) const {
+  WriteKind rewrite_as(std::string_view name, Words rest) const {
     out.emplace_back(name);
     out.emplace_back(words[1]);
     add(rest);
@@ -95,7 +95,7 @@ WriteKind rewrite_msetex(const Rewriting& command) {
 }
 
 WriteKind rewrite_msetnx(const Rewriting& command) {
-  return command.words.size() % 2 == 1 ? command.become("MSET", command.words.subspan(2))
+  return command.words.size() % 2 == 1 ? command.rewrite_as("MSET", command.words.subspan(2))
                                        : WriteKind::kUnknown;
 }
 
@@ -104,25 +104,25 @@ WriteKind rewrite_setex(const Rewriting& command) {
   const auto deadline = absolute_ms(command.words[2], IsSeconds, command.now);
   if (!deadline || command.words.size() != 4) return WriteKind::kUnknown;
   const std::string_view rest[] = {command.words[3], "PXAT", *deadline};
-  return command.become("SET", rest);
+  return command.rewrite_as("SET", rest);
 }
 
 template <bool IsSeconds>
 WriteKind rewrite_expire(const Rewriting& command) {
   const auto deadline = absolute_ms(command.words[2], IsSeconds, command.now);
   if (!deadline) return WriteKind::kUnknown;
-  command.become("PEXPIREAT", {});
+  command.rewrite_as("PEXPIREAT", {});
   command.out.push_back(*deadline);
   command.add(command.words.subspan(3));
   return WriteKind::kWrite;
 }
 
 WriteKind rewrite_delex(const Rewriting& command) {
-  return command.become("DEL", {});
+  return command.rewrite_as("DEL", {});
 }
 
 WriteKind rewrite_restore_asking(const Rewriting& command) {
-  return command.become("RESTORE", command.words.subspan(2));
+  return command.rewrite_as("RESTORE", command.words.subspan(2));
 }
 
 WriteKind check_bitop(const Rewriting& command) {
@@ -148,7 +148,7 @@ Words counted_words(Words words, std::size_t at, std::string_view word, std::siz
 
 WriteKind rewrite_hgetdel(const Rewriting& command) {
   const Words fields = counted_words(command.words, 2, "fields", 1);
-  return fields.empty() ? WriteKind::kUnknown : command.become("HDEL", fields);
+  return fields.empty() ? WriteKind::kUnknown : command.rewrite_as("HDEL", fields);
 }
 
 // The time is capped, because Valkey allows later expiry times than Redis and Ringhold do.
@@ -158,7 +158,7 @@ WriteKind rewrite_hexpire(const Rewriting& command) {
   if (!deadline) return WriteKind::kUnknown;
   if (parse_int64(*deadline) > limits::kFieldDeadlineMax)
     deadline = std::to_string(limits::kFieldDeadlineMax);
-  command.become("HPEXPIREAT", {});
+  command.rewrite_as("HPEXPIREAT", {});
   command.out.push_back(*deadline);
   command.add(command.words.subspan(3));
   return WriteKind::kFieldDeadlines;
@@ -168,8 +168,8 @@ WriteKind rewrite_hsetex(const Rewriting& command) {
   const FieldOptions options =
       parse_field_access(command.words, FieldAccess::kReplicatedSet, command.now, kOwnLevel);
   if (!options.error.empty()) return WriteKind::kUnknown;
-  if (!options.deadline && !options.keeps_deadlines) return command.become("HSET", options.fields);
-  command.become("HSETEX", {});
+  if (!options.deadline && !options.keeps_deadlines) return command.rewrite_as("HSET", options.fields);
+  command.rewrite_as("HSETEX", {});
   command.out.emplace_back(options.keeps_deadlines ? "KEEPTTL" : "PXAT");
   if (!options.keeps_deadlines) command.out.push_back(std::to_string(*options.deadline));
   command.out.insert(command.out.end(), {"FIELDS", std::to_string(options.fields.size() / 2)});
@@ -190,7 +190,7 @@ WriteKind rewrite_stream_options(const Rewriting& command) {
   const StreamTrim& trim = add->trim;
   if (!add->idempotence && trim.references != GroupReferences::kKeep && (!trim.limit || trim.is_about))
     return WriteKind::kWrite;
-  command.become(command.words[0], trim.threshold);
+  command.rewrite_as(command.words[0], trim.threshold);
   if (trim.limit && trim.is_about)
     command.out.insert(command.out.end(), {"LIMIT", std::to_string(*trim.limit)});
   if (trim.references == GroupReferences::kDelete) command.out.emplace_back("DELREF");
@@ -206,7 +206,7 @@ WriteKind rewrite_xdelex(const Rewriting& command) {
   const bool is_acked = equals_ignore_case(command.words[2], "acked");
   const bool has_mode = is_acked || equals_ignore_case(command.words[2], "keepref");
   const Words ids = counted_words(command.words, has_mode ? 3 : 2, "ids", 1);
-  return ids.empty() || (is_acked && ids.size() > 1) ? WriteKind::kWrite : command.become("XDEL", ids);
+  return ids.empty() || (is_acked && ids.size() > 1) ? WriteKind::kWrite : command.rewrite_as("XDEL", ids);
 }
 
 // --- dispatch by command name ---

@@ -16,7 +16,7 @@ namespace {
 
 // A placeholder stream has this count of added entries, which is more than XSETID accepts. Its last ID holds
 // the index of its cause.
-constexpr std::uint64_t kStandInMark = std::numeric_limits<std::uint64_t>::max();
+constexpr std::uint64_t kPlaceholderMark = std::numeric_limits<std::uint64_t>::max();
 // Causes differ in the names of types and commands. Beyond this number, new causes are distinguished only by
 // their reason.
 constexpr std::size_t kMisfitCausesMax = 256;
@@ -168,7 +168,7 @@ void ScratchKeys::set_misfit(Store& store, std::string_view key, const MisfitCau
   streams::Stream stream(store, key, now_, Use::kWrite);
   stream.create();
   stream.edit([index](CountedHeap&, StreamValue& value) {
-    value.marks = {.last = {index, 0}, .added = kStandInMark};
+    value.marks = {.last = {index, 0}, .added = kPlaceholderMark};
   });
   if (deadline == kNoDeadline) return;
   const HashedKey hashed = store.hash(key);
@@ -183,7 +183,8 @@ const MisfitCause* ScratchKeys::misfit(const Store& store, std::string_view key)
 const MisfitCause* ScratchKeys::cause_of(const Entry* entry) const {
   if (entry == nullptr || entry->type() != ValueType::kStream) return nullptr;
   const StreamMarks& marks = static_cast<const StreamValue&>(*entry->collection()).marks;
-  return marks.added == kStandInMark && marks.last.ms < causes_.size() ? &causes_[marks.last.ms] : nullptr;
+  return marks.added == kPlaceholderMark && marks.last.ms < causes_.size() ? &causes_[marks.last.ms]
+                                                                           : nullptr;
 }
 
 std::uint64_t ScratchKeys::bytes() const {

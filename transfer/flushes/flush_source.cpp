@@ -78,7 +78,7 @@ class FlushSource final : public Source {
   // Waits until the replica has stored the files for `part`. The returned list contains only the point of
   // `part`.
   Result<KeptList> wait_until_kept(Keeper& keeper, const FlushPart& part) {
-    for (const MonoTime until = tasks_.now() + limits::kShardPatience;; tasks_.sleep(kPendingPause)) {
+    for (const MonoTime until = tasks_.now() + limits::kShardTimeout;; tasks_.sleep(kPendingPause)) {
       Result<KeptList> list = keeper.list();
       if (!list) return list;
       std::erase_if(list->points, [&part](const KeptPoint& point) {

@@ -100,7 +100,7 @@ class DirectoryKeeper final : public Keeper {
   DirectoryKeeper(Disk& disk, std::string folder) : disk_(disk), folder_(std::move(folder)) {}
 
   std::string name() const override { return folder_; }
-  bool runs() const override { return false; }
+  bool is_running() const override { return false; }
 
   Result<raft_io::KeptList> list() override {
     constexpr std::size_t kListBytesMax = 16 * limits::kMiB;

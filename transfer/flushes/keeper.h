@@ -20,7 +20,7 @@ class Keeper {
   virtual Result<std::unique_ptr<ReadableFile>> open(const raft_io::KeptList& list,
                                                      const std::string& file) = 0;
   // True if the replica is running, so that a pending point will soon be stored.
-  virtual bool runs() const { return true; }
+  virtual bool is_running() const { return true; }
 };
 
 // Returns a Keeper for the shard's current leader, reached through the cluster's address.

@@ -17,7 +17,7 @@ namespace ringhold::transfer {
 namespace {
 
 // The timeout is short, because the servers' own addresses may be unreachable from this machine.
-constexpr std::chrono::seconds kReplicaPatience{3};
+constexpr std::chrono::seconds kReplicaListTimeout{3};
 
 std::uint64_t keys_in(const FlushPart& part, DatabaseSet databases) {
   std::uint64_t sum = 0;
@@ -53,12 +53,12 @@ class FlushSearch {
   Result<void> ask_leaders(bool is_partial) {
     return tasks_.run_all(layout_.shards.size(), limits::kShardsAtOnce, [&](std::size_t at) {
       if (layout_.topology != nullptr && !layout_.topology->shards[at].is_durable()) {
-        if (layout_.units_of(at).any()) least_keep_ = {};
+        if (layout_.units_of(at).any()) min_keep_time_ = {};
         return Result<void>();
       }
       Result<void> asked = ask(leader_keeper(cluster_, layout_.shards[at]));
       if (asked || (!is_partial && layout_.units_of(at).any())) return asked;
-      unheard_.push_back(asked.error().message);
+      replica_errors_.push_back(asked.error().message);
       return Result<void>();
     });
   }
@@ -72,8 +72,8 @@ class FlushSearch {
     static_cast<void>(tasks_.run_all(addresses.size(), limits::kShardsAtOnce, [&](std::size_t at) {
       Result<void> asked = Error{addresses[at].text() + " does not answer"};
       const auto task = tasks_.spawn([&] { asked = ask(server_keeper(cluster_, addresses[at])); });
-      tasks_.wait_for([&task] { return task->has_ended(); }, kReplicaPatience);
-      if (!asked) unheard_.push_back(asked.error().message);
+      tasks_.wait_for([&task] { return task->has_ended(); }, kReplicaListTimeout);
+      if (!asked) replica_errors_.push_back(asked.error().message);
       return Result<void>();
     }));
   }
@@ -90,7 +90,7 @@ class FlushSearch {
   KeptFlushes result() {
     std::vector<FlushPart> parts;
     for (auto& [place, part] : parts_) parts.push_back(std::move(part));
-    return {join_parts(std::move(parts)), std::move(unheard_), least_keep_};
+    return {join_parts(std::move(parts)), std::move(replica_errors_), min_keep_time_};
   }
 
  private:
@@ -99,7 +99,7 @@ class FlushSearch {
     if (!list) return list.error();
     if (layout_.topology != nullptr && !list->cluster.is_none() && list->cluster != layout_.topology->cluster)
       return Error{keeper->name() + " belongs to another cluster"};
-    least_keep_ = std::min(least_keep_, list->keep);
+    min_keep_time_ = std::min(min_keep_time_, list->keep);
     for (const std::string& member : list->members) {
       const Result<Address> address = parse_address(member);
       if (address && list->members.size() > 1 && layout_.topology == nullptr) replicas_.insert(*address);
@@ -115,7 +115,8 @@ class FlushSearch {
       part.record.loaded.add(record->loaded);
       part.record.undone.add(record->undone);
       part.record.is_forgotten = part.record.is_forgotten || record->is_forgotten;
-      if (point.state != raft_io::KeptPoint::State::kKept && !(point.has_files() && keeper->runs())) continue;
+      if (point.state != raft_io::KeptPoint::State::kKept && !(point.has_files() && keeper->is_running()))
+        continue;
       part.kept_until = std::max(part.kept_until, part.record.time + list->keep.count());
       part.keepers.push_back(keeper);
     }
@@ -132,8 +133,8 @@ class FlushSearch {
   const Layout& layout_;
   std::map<std::tuple<Id128, raft::LogIndex, std::uint32_t>, FlushPart> parts_;
   std::set<Address> replicas_;
-  std::vector<std::string> unheard_;
-  std::chrono::milliseconds least_keep_ = std::chrono::milliseconds::max();
+  std::vector<std::string> replica_errors_;
+  std::chrono::milliseconds min_keep_time_ = std::chrono::milliseconds::max();
 };
 
 }  // namespace
@@ -185,7 +186,7 @@ UnixMs KeptFlush::kept_until(DatabaseSet databases) const {
   return until;
 }
 
-std::string KeptFlush::what_is_unknown(DatabaseSet databases) const {
+std::string KeptFlush::describe_unknown(DatabaseSet databases) const {
   std::uint64_t slots = 0;
   DatabaseSet unknown = this->databases() & databases;
   for (const FlushPart& part : parts) {
@@ -197,13 +198,13 @@ std::string KeptFlush::what_is_unknown(DatabaseSet databases) const {
   return unknown.has({}) ? counted(kSlotCount - slots, "slot") : "some of its databases";
 }
 
-std::string KeptFlush::what_is_missing(DatabaseSet databases) const {
+std::string KeptFlush::describe_missing(DatabaseSet databases) const {
   for (const FlushPart& part : parts) {
     if (const std::uint64_t keys = keys_in(part, databases); keys > 0 && part.kept_until == 0)
       return fmt::format("shard '{}' has given up its {}", part.shard_name, counted(keys, "key"));
   }
   // A flush that was sent directly to one data server cleared only that shard, so nothing is missing.
-  const std::string unknown = first().id != 0 || parts.size() > 1 ? what_is_unknown(databases) : "";
+  const std::string unknown = first().id != 0 || parts.size() > 1 ? describe_unknown(databases) : "";
   return unknown.empty() ? "" : "no replica knows what it did to " + unknown;
 }
 

@@ -42,9 +42,9 @@ struct KeptFlush {
   // Returns when the first of the kept files expires, or 0 if no keys are kept.
   UnixMs kept_until(DatabaseSet databases) const;
   // Describes the slots or databases that no part covers. Returns an empty string if all are covered.
-  std::string what_is_unknown(DatabaseSet databases) const;
+  std::string describe_unknown(DatabaseSet databases) const;
   // Returns the reason why some keys cannot be brought back, or an empty string if all can.
-  std::string what_is_missing(DatabaseSet databases) const;
+  std::string describe_missing(DatabaseSet databases) const;
 };
 
 // Groups the parts into flushes, in ascending order of time. This function is pure.
@@ -54,9 +54,9 @@ struct KeptFlushes {
   std::vector<KeptFlush> flushes;
   // The errors of the replicas that have not answered. Those replicas may know more flushes, because a
   // replica that was initialised from a snapshot does not know earlier flushes.
-  std::vector<std::string> unheard;
+  std::vector<std::string> replica_errors;
   // The shortest time for which a shard with keys keeps its flushes. It is 0 if any such shard is a cache.
-  std::chrono::milliseconds least_keep{};
+  std::chrono::milliseconds min_keep_time{};
 };
 
 // Asks each leader, every other replica at its own address, and `places`, which are addresses or data

@@ -25,47 +25,47 @@ constexpr std::size_t kTableItemOverheadBytes = 16;
 constexpr std::size_t kPackedItemsMax = 256;
 // The estimate never exceeds the real memory use by this factor. It can be too high because integers take
 // less space than their digits.
-constexpr std::uint64_t kSureFactor = 4;
+constexpr std::uint64_t kEstimateErrorFactor = 4;
 constexpr std::size_t kNumberDigitsMax = 20;
 
 // Returns a lower bound for the memory of an item. An item that looks like a number may be stored in one
 // byte.
-std::size_t least_item_bytes(std::string_view item) {
+std::size_t min_item_bytes(std::string_view item) {
   const bool may_be_number =
       !item.empty() && item.size() <= kNumberDigitsMax && item.back() >= '0' && item.back() <= '9';
   return may_be_number ? 1 : item.size();
 }
 
 // Stream entries may share their field names, so only the values are counted.
-std::size_t least_stream_item_bytes(std::string_view bytes) {
+std::size_t min_stream_item_bytes(std::string_view bytes) {
   const std::optional<StreamItem> item = decode_stream_item(bytes);
   if (!item || item->kind != StreamItem::Kind::kEntry || !StreamFields::check(item->rest)) return 0;
   std::size_t least = 0;
   std::size_t index = 0;
   StreamFields::visit(
       item->rest, [](std::uint64_t /*count*/) {},
-      [&](std::string_view text) { least += index++ % 2 == 1 ? least_item_bytes(text) : 0; });
+      [&](std::string_view text) { least += index++ % 2 == 1 ? min_item_bytes(text) : 0; });
   return least;
 }
 
-std::size_t least_timed_field_bytes(std::string_view item, std::string_view value, UnixMs now) {
+std::size_t min_timed_field_bytes(std::string_view item, std::string_view value, UnixMs now) {
   const std::optional<FieldItem> field = decode_field_item(item);
   if (!field || (field->deadline != kNoDeadline && field->deadline <= now)) return 0;
-  return least_item_bytes(field->name) + least_item_bytes(value);
+  return min_item_bytes(field->name) + min_item_bytes(value);
 }
 
 // Returns a lower bound for the memory that the record takes in the store.
-std::size_t least_record_bytes(const Record& record, UnixMs now) {
+std::size_t min_record_bytes(const Record& record, UnixMs now) {
   std::size_t least = record.is_first ? record.key.size() : 0;
   const auto& items = record.items;
   if (record.type == ValueType::kStream) {
-    for (const std::string_view item : items) least += least_stream_item_bytes(item);
+    for (const std::string_view item : items) least += min_stream_item_bytes(item);
   } else if (record.has_field_deadlines) {
     for (std::size_t i = 0; i + 1 < items.size(); i += 2)
-      least += least_timed_field_bytes(items[i], items[i + 1], now);
+      least += min_timed_field_bytes(items[i], items[i + 1], now);
   } else {
     const std::size_t step = record.type == ValueType::kZset ? 2 : 1;  // Skip the scores.
-    for (std::size_t i = 0; i < items.size(); i += step) least += least_item_bytes(items[i]);
+    for (std::size_t i = 0; i < items.size(); i += step) least += min_item_bytes(items[i]);
   }
   return least;
 }
@@ -90,8 +90,8 @@ std::string lack_of_memory(const TargetShard& shard, std::uint64_t added, Databa
                      format_bytes(staying + added), format_bytes(most));
 }
 
-Result<void> judge_memory(const Contents& contents, const Target& target, DatabaseSet replaced,
-                          Progress& progress, Report& report) {
+Result<void> check_shard_memory(const Contents& contents, const Target& target, DatabaseSet replaced,
+                                Progress& progress, Report& report) {
   Result<void> verdict;
   std::vector<JsonObject> shards;
   for (std::size_t index = 0; index < target.shards.size(); ++index) {
@@ -103,7 +103,7 @@ Result<void> judge_memory(const Contents& contents, const Target& target, Databa
     const std::string text = lack_of_memory(shard, added, replaced);
     if (text.empty()) continue;
     progress.warn(text);
-    if (std::max(added / kSureFactor, contents.least_bytes[index]) > most)
+    if (std::max(added / kEstimateErrorFactor, contents.min_bytes[index]) > most)
       verdict = Error{text + kMemoryAdvice};
   }
   report.fields.list("shards", shards);
@@ -112,11 +112,11 @@ Result<void> judge_memory(const Contents& contents, const Target& target, Databa
 
 // Checks the tenants' memory quotas leniently, because a tenant's own backup may be somewhat above its quota.
 // A quota never prevents the restore of a whole cluster.
-Result<void> judge_quotas(const Contents& contents, const Selection& selection, Progress& progress) {
+Result<void> check_quotas(const Contents& contents, const Selection& selection, Progress& progress) {
   for (const Tenant& tenant : selection.written_tenants()) {
     std::uint64_t needed = 0;
     tenant.all_databases().for_each(
-        [&](Database one) { needed = std::max(needed, contents.least_by_database[one.number]); });
+        [&](Database one) { needed = std::max(needed, contents.min_bytes_by_database[one.number]); });
     const std::uint64_t quota = tenant.settings.memory;
     if (quota == 0 || needed <= quota) continue;
     const std::string text = fmt::format(
@@ -134,7 +134,7 @@ FitCheck::FitCheck(Tasks& tasks, Progress& progress, const Selection& selection,
                    const Options& options)
     : tasks_(tasks), progress_(progress), selection_(selection), target_(target), options_(options) {
   contents_.bytes.resize(target.shards.size());
-  contents_.least_bytes.resize(target.shards.size());
+  contents_.min_bytes.resize(target.shards.size());
 }
 
 FitCheck::~FitCheck() = default;
@@ -219,11 +219,11 @@ Result<void> FitCheck::take(const Record& record) {
   const bool is_packed = is_whole && record.items.size() <= kPackedItemsMax;
   const bool is_expired = record.deadline != kNoDeadline && record.deadline <= options_.now;
   if (!is_expired) {
-    const std::size_t least = least_record_bytes(record, options_.now);
+    const std::size_t least = min_record_bytes(record, options_.now);
     if (options_.probe != nullptr) options_.probe->take(record, *database, shard, bytes);
     contents_.keys_by_database[database->number] += record.is_last ? 1 : 0;
-    contents_.least_bytes[shard] += least;
-    contents_.least_by_database[database->number] += least;
+    contents_.min_bytes[shard] += least;
+    contents_.min_bytes_by_database[database->number] += least;
     contents_.bytes[shard] +=
         bytes + (record.is_first ? record.key.size() + kKeyOverheadBytes : 0) +
         record.items.size() * (is_packed || record.type == ValueType::kList ? kPackedItemOverheadBytes
@@ -275,10 +275,10 @@ Result<void> check_estimated_memory(const Contents& contents, const Target& targ
   return {};
 }
 
-Result<void> judge_fit(const Contents& contents, const Selection& selection, const Target& target,
+Result<void> check_fit(const Contents& contents, const Selection& selection, const Target& target,
                        DatabaseSet replaced, Progress& progress, Report& report) {
-  Result<void> verdict = judge_memory(contents, target, replaced, progress, report);
-  if (verdict) verdict = judge_quotas(contents, selection, progress);
+  Result<void> verdict = check_shard_memory(contents, target, replaced, progress, report);
+  if (verdict) verdict = check_quotas(contents, selection, progress);
   std::vector<JsonObject> named;
   for (const NamedMisfit& misfit : contents.named) {
     report.lines.push_back(name_misfit(misfit));

@@ -38,10 +38,10 @@ struct NamedMisfit {
 struct Contents {
   DatabaseSet databases;  // The target databases that receive keys.
   std::uint64_t keys = 0;
-  std::uint64_t expired = 0;               // How many of `keys` have expired.
-  std::vector<std::uint64_t> bytes;        // For each shard, the estimated memory of its new keys.
-  std::vector<std::uint64_t> least_bytes;  // For each shard, a lower bound for the memory of its new keys.
-  std::array<std::uint64_t, kWholeDatabases + 1> least_by_database{};
+  std::uint64_t expired = 0;             // How many of `keys` have expired.
+  std::vector<std::uint64_t> bytes;      // For each shard, the estimated memory of its new keys.
+  std::vector<std::uint64_t> min_bytes;  // For each shard, a lower bound for the memory of its new keys.
+  std::array<std::uint64_t, kWholeDatabases + 1> min_bytes_by_database{};
   std::array<std::uint64_t, kWholeDatabases + 1> keys_by_database{};  // Excludes expired keys.
   FunctionLibraries::Codes libraries;
   std::map<Misfit, std::uint64_t> misfits;
@@ -97,7 +97,7 @@ class FitCheck final : public RecordSink {
 // Adds the misfits and each shard's memory requirement to `report`. Returns an error if a shard is much too
 // small, or if there are misfits that --skip does not cover. The error names the first of those misfits.
 // `replaced` is the set of databases whose current keys the load deletes.
-Result<void> judge_fit(const Contents& contents, const Selection& selection, const Target& target,
+Result<void> check_fit(const Contents& contents, const Selection& selection, const Target& target,
                        DatabaseSet replaced, Progress& progress, Report& report);
 // Returns an error if a shard is probably too small. Only a dry run checks this. A real run tries the load,
 // and stops if the memory runs out.

@@ -21,9 +21,9 @@ void KeyProbe::take(const Record& record, Database database, std::size_t shard, 
     return;
   }
   if (const auto before = open_.extract(key)) bytes += before.mapped();
-  unasked_bytes_ += key.name.size() + bytes;
-  unasked_[{shard, database}].push_back({database, std::move(key.name), bytes});
-  if (++unasked_keys_ >= kProbedKeysMax || unasked_bytes_ >= kProbedBytesMax) ask_all();
+  pending_bytes_ += key.name.size() + bytes;
+  pending_[{shard, database}].push_back({database, std::move(key.name), bytes});
+  if (++pending_keys_ >= kProbedKeysMax || pending_bytes_ >= kProbedBytesMax) ask_all();
 }
 
 Result<ExistingKeys> KeyProbe::finish() {
@@ -33,12 +33,12 @@ Result<ExistingKeys> KeyProbe::finish() {
 }
 
 void KeyProbe::ask_all() {
-  for (const auto& [place, keys] : unasked_) {
+  for (const auto& [place, keys] : pending_) {
     if (outcome_) outcome_ = ask(place.first, keys);
   }
-  unasked_.clear();
-  unasked_keys_ = 0;
-  unasked_bytes_ = 0;
+  pending_.clear();
+  pending_keys_ = 0;
+  pending_bytes_ = 0;
 }
 
 Result<void> KeyProbe::ask(std::size_t shard, const std::vector<ExistingKeys::Key>& keys) {

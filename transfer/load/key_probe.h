@@ -34,9 +34,9 @@ class KeyProbe {
   std::map<std::size_t, ShardLink> links_;
   std::map<NamedKey, std::uint64_t> open_;  // For each value that is split into parts, the bytes seen so far.
   // The keys that have not been looked up yet, by shard and database.
-  std::map<std::pair<std::size_t, Database>, std::vector<ExistingKeys::Key>> unasked_;
-  std::size_t unasked_keys_ = 0;
-  std::uint64_t unasked_bytes_ = 0;
+  std::map<std::pair<std::size_t, Database>, std::vector<ExistingKeys::Key>> pending_;
+  std::size_t pending_keys_ = 0;
+  std::uint64_t pending_bytes_ = 0;
   ExistingKeys found_;
   Result<void> outcome_;
 };

@@ -54,12 +54,12 @@ KeySender::KeySender(Tasks& tasks, Progress& progress, LoadRun& run, const Selec
     const bool counts = !options_.position && stored.starts_with(kCountOfPieces);
     const std::uint64_t count = counts ? parse_uint64(stored.substr(1, stored.find(':') - 1)).value_or(0) : 0;
     applied_.push_back(run.is_done(shard) ? std::numeric_limits<std::uint64_t>::max() : count);
-    if (count > 0) unproved_.emplace(count, stored);
+    if (count > 0) unverified_positions_.emplace(count, stored);
   }
 }
 
 std::string KeySender::position() const {
-  return fmt::format("{}{}:{:x}", kCountOfPieces, pieces_, order_);
+  return fmt::format("{}{}:{:x}", kCountOfPieces, pieces_, order_digest_);
 }
 
 // Counts a piece and adds it to the digest. Skipping pieces by count is correct only if the digest matches
@@ -67,7 +67,7 @@ std::string KeySender::position() const {
 Result<void> KeySender::count_piece(const Record& piece) {
   constexpr std::uint64_t kOddMultiplier = 0x9e3779b97f4a7c15;
   const auto mix = [this](std::uint64_t number) {
-    order_ = (std::rotl(order_, 31) ^ number) * kOddMultiplier;
+    order_digest_ = (std::rotl(order_digest_, 31) ^ number) * kOddMultiplier;
   };
   mix(checksum(piece.key));
   mix(piece.database);
@@ -75,14 +75,15 @@ Result<void> KeySender::count_piece(const Record& piece) {
     for (const std::string_view item : piece.items) mix(checksum(item));
   }
   ++pieces_;
-  for (; !unproved_.empty() && unproved_.begin()->first == pieces_; unproved_.erase(unproved_.begin())) {
-    if (unproved_.begin()->second != position()) return check_order();
+  for (; !unverified_positions_.empty() && unverified_positions_.begin()->first == pieces_;
+       unverified_positions_.erase(unverified_positions_.begin())) {
+    if (unverified_positions_.begin()->second != position()) return check_order();
   }
   return {};
 }
 
 Result<void> KeySender::check_order() {
-  has_other_order_ = !unproved_.empty();
+  has_other_order_ = !unverified_positions_.empty();
   return has_other_order_ ? Error{"the source gives its keys in another order than before"} : Result<void>();
 }
 

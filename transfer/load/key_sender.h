@@ -68,9 +68,9 @@ class KeySender final : public RecordSink {
   // For each shard, the number of the first piece that the shard has not applied.
   std::vector<std::uint64_t> applied_;
   std::map<SourceKey, OpenValue> open_;
-  std::uint64_t order_ = 0;  // A digest of the pieces so far.
+  std::uint64_t order_digest_ = 0;  // A digest of the pieces so far.
   // The shards' stored positions that the reading has not reached and verified yet, by their count of pieces.
-  std::multimap<std::uint64_t, std::string> unproved_;
+  std::multimap<std::uint64_t, std::string> unverified_positions_;
   bool has_other_order_ = false;
 };
 

@@ -19,7 +19,8 @@ DatabaseSet emptied_by(const LoadPlan& plan) {
 }
 
 Result<std::string> find_why_not_kept(Cluster& cluster, const Target& target, const LoadPlan& plan) {
-  const SlotSet units = plan.losing().any() ? units_of(plan.losing()) : ~SlotSet();
+  const SlotSet units =
+      plan.databases_losing_keys().any() ? units_of(plan.databases_losing_keys()) : ~SlotSet();
   for (std::size_t index = 0; index < target.shards.size(); ++index) {
     const TargetShard& shard = target.shards[index];
     if ((target.layout.units_of(index) & units).none()) continue;
@@ -41,7 +42,7 @@ std::vector<DatabasePlan> LoadPlan::databases() const {
   std::vector<DatabasePlan> plans;
   const DatabaseSet emptied = emptied_by(*this);
   DatabaseSet::all().for_each([&](Database database) {
-    const std::uint64_t both = std::min(in_both.count(database), incoming[database.number]);
+    const std::uint64_t both = std::min(keys_in_both.count(database), incoming[database.number]);
     // Clients keep writing during a merge, so `both` may exceed the earlier count.
     const std::uint64_t had = std::max(present[database.number], both);
     DatabasePlan plan{.database = database, .loaded = incoming[database.number]};
@@ -55,12 +56,12 @@ std::vector<DatabasePlan> LoadPlan::databases() const {
   return plans;
 }
 
-DatabaseSet LoadPlan::losing() const {
-  DatabaseSet losing;
+DatabaseSet LoadPlan::databases_losing_keys() const {
+  DatabaseSet databases_losing_keys;
   for (const DatabasePlan& plan : databases()) {
-    if (plan.deleted > 0) losing.add(plan.database);
+    if (plan.deleted > 0) databases_losing_keys.add(plan.database);
   }
-  return losing;
+  return databases_losing_keys;
 }
 
 std::vector<std::string> LoadPlan::lost_libraries() const {
@@ -71,8 +72,9 @@ std::vector<std::string> LoadPlan::lost_libraries() const {
   return lost;
 }
 
-DatabaseSet LoadPlan::in_the_way() const {
-  return existing == Existing::kRefuse ? with_replace().losing() & scope.needed : DatabaseSet();
+DatabaseSet LoadPlan::blocking_databases() const {
+  return existing == Existing::kRefuse ? with_replace().databases_losing_keys() & scope.needed
+                                       : DatabaseSet();
 }
 
 LoadPlan LoadPlan::with_replace() const {
@@ -92,7 +94,7 @@ void LoadPlan::bind(LoadRun::Options& run) const {
 
 void LoadPlan::count(const Target& target) {
   DatabaseSet::all().for_each(
-      [&](Database database) { present[database.number] = target.keys_of_clients(database); });
+      [&](Database database) { present[database.number] = target.preexisting_keys(database); });
 }
 
 Result<LoadPlan> make_plan(Cluster& cluster, const Target& target, const LoadRequest& request,

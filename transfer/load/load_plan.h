@@ -35,13 +35,13 @@ struct LoadPlan {
   // Returns the plan for each database that has keys or receives keys.
   std::vector<DatabasePlan> databases() const;
   // Returns the databases that lose keys.
-  DatabaseSet losing() const;
+  DatabaseSet databases_losing_keys() const;
   std::vector<std::string> lost_libraries() const;
-  bool deletes() const { return losing().any() || !lost_libraries().empty(); }
+  bool deletes() const { return databases_losing_keys().any() || !lost_libraries().empty(); }
   // True if `ringhold undo-flush` can bring back what this plan deletes.
   bool is_undoable() const { return existing == Existing::kReplace && why_not_kept.empty(); }
   // Returns the databases whose existing keys cause the load to be refused.
-  DatabaseSet in_the_way() const;
+  DatabaseSet blocking_databases() const;
   // Returns the plan that the same command would have with --replace.
   LoadPlan with_replace() const;
   // Sets the databases of `run`, and allows the run to delete keys only where this plan deletes keys.
@@ -56,7 +56,7 @@ struct LoadPlan {
   TenantTable tenants;
   KeyCounts present{};  // The number of keys in each database of the target.
   KeyCounts incoming{};
-  ExistingKeys in_both;  // For a merge, the keys that exist in both the source and the target.
+  ExistingKeys keys_in_both;  // For a merge, the keys that exist in both the source and the target.
   // The target's libraries for which the source has different code.
   std::vector<std::string> differing_libraries;
   // The target's libraries that the source lacks. Set only if `scope.has_all_functions` is true.
@@ -67,7 +67,7 @@ struct LoadPlan {
   std::string point_in_time;  // A line of text that says which point in time is loaded. It may be empty.
 };
 
-// Builds the plan, but leaves `in_both` empty. This must be called from a task.
+// Builds the plan, but leaves `keys_in_both` empty. This must be called from a task.
 Result<LoadPlan> make_plan(Cluster& cluster, const Target& target, const LoadRequest& request,
                            const SourceScope& scope, const Contents& contents);
 

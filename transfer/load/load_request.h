@@ -28,7 +28,7 @@ struct LoadRequest {
   bool again = false;
   bool forgets = false;  // If true, the shards do not keep the deleted data for undo-flush.
   // If true, the job records the source's number of keys. See LoadSpec::total_keys.
-  bool notes_total_keys = false;
+  bool records_total_keys = false;
   // Asks the user a question, and returns true if the user agrees. It may block. If it is null, the load
   // proceeds without asking.
   std::function<bool(std::string_view question)> confirm = {};

@@ -80,7 +80,7 @@ SlotSet units_to_move(const Target& target, const LoadSpec& spec) {
   return topology == nullptr ? SlotSet() : units_wanted_elsewhere(*topology) & spec.pinned();
 }
 
-Error has_not_ended(const LoadSpec& other, std::string_view consequence) {
+Error unfinished_job_error(const LoadSpec& other, std::string_view consequence) {
   return Error{
       fmt::format("`ringhold {}` has not ended, and {}: wait for it. If it has stopped, repeat that command, "
                   "or give it up "
@@ -95,7 +95,7 @@ Result<Target> begin_at_rest(Cluster& cluster, Progress& progress, const LoadRun
   constexpr auto kLookAgain = std::chrono::milliseconds(250);
   Tasks& tasks = cluster.tasks();
   std::uint32_t left = 0;
-  for (MonoTime changed_at = tasks.now(); tasks.now() - changed_at < limits::kShardPatience;
+  for (MonoTime changed_at = tasks.now(); tasks.now() - changed_at < limits::kShardTimeout;
        tasks.sleep(kLookAgain)) {
     const Result<Target> target = survey(cluster, spec.name);
     if (!target) return target.error();
@@ -185,10 +185,10 @@ Result<void> LoadRun::check_no_other_job(const Target& target, const LoadSpec& s
     if (other.name == spec.name) continue;
     if (other.conflicts_with(spec)) {
       const DatabaseSet both = other.databases & spec.databases;
-      return has_not_ended(other, "also loads " + (both.any() ? describe(both) : "functions"));
+      return unfinished_job_error(other, "also loads " + (both.any() ? describe(both) : "functions"));
     }
     if (!takes_several)
-      return has_not_ended(other, "loads run side by side only once all servers are upgraded");
+      return unfinished_job_error(other, "loads run side by side only once all servers are upgraded");
   }
   return {};
 }
@@ -200,7 +200,7 @@ Result<void> LoadRun::check_moves_can_end(const Target& target, const LoadSpec& 
     return Error{"a resize is paused, and a load cannot begin during one: say `ringhold cluster resume`"};
   for (const LoadSpec& other : target.all_open_jobs()) {
     if ((other.pinned() & moving).any())
-      return has_not_ended(other, "holds up a resize that this load has to wait for");
+      return unfinished_job_error(other, "holds up a resize that this load has to wait for");
   }
   return {};
 }
@@ -282,13 +282,13 @@ Result<std::unique_ptr<LoadRun>> LoadRun::resume(Cluster& cluster, Target target
 
 LoadRun::LoadRun(Cluster& cluster, Target target, LoadSpec spec, const Options& options, std::uint64_t token)
     : cluster_(cluster), target_(std::move(target)), spec_(std::move(spec)), marks_(options.marks) {
-  const std::size_t share = limits::kStepWindowsBytes / target_.shards.size();
+  const std::size_t share = limits::kStepWindowTotalBytes / target_.shards.size();
   const bool merges = spec_.mode != LoadMode::kClose;
-  step_bytes_ = std::min(limits::kStepBytes / (merges ? limits::kMergeStepShare : 1), share / 2);
+  step_bytes_ = std::min(limits::kStepBytes / (merges ? limits::kMergeStepDivisor : 1), share / 2);
   window_bytes_ = merges ? 2 * step_bytes_ : std::min(limits::kStepWindowBytes, share);
   for (std::size_t index = 0; index < target_.shards.size(); ++index) {
     const TargetShard& shard = target_.shards[index];
-    ShardFeed::Options feed{.token = token, .life = shard.info.life, .patience = options.patience};
+    ShardFeed::Options feed{.token = token, .life = shard.info.life, .timeout = options.timeout};
     feed.piece_bytes_max = std::clamp<std::uint64_t>(shard.info.value_bytes_max, 1, feed.piece_bytes_max);
     feed.may_leave = (target_.layout.units_of(index) & units_of(spec_.databases)).none();
     if (has_run(shard, spec_.run)) {

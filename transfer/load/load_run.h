@@ -31,7 +31,7 @@ class LoadRun {
     LoadSpec spec;  // begin() fills in `spec.run` and `spec.mode`.
     Existing existing = Existing::kRefuse;
     // How long to retry when a shard accepts no steps.
-    std::chrono::microseconds patience = limits::kShardPatience;
+    std::chrono::microseconds timeout = limits::kShardTimeout;
     // The tenants that the load writes to. See Selection::written_tenants().
     std::vector<Tenant> tenants = {};
     // If set, the shards record whether the restore has left out users.

@@ -70,7 +70,7 @@ class SourceLoad {
   Result<Report> run(const OpenSource& open) {
     const LoadJob* job = target_.open_job();
     if (is_partly_done(target_) && all_are_complete() && !request_.is_dry_run)
-      return end_the_rest(job->spec.run);
+      return end_remaining_shards(job->spec.run);
     // A job that has to start over still loads the point in time that its first run chose.
     Result<OpenedSource> opened = open(target_, job != nullptr ? LoadNote::of(*job).moment : 0);
     if (!opened) return opened.error();
@@ -89,7 +89,7 @@ class SourceLoad {
       return free.error();
     if (const Result<void> read = check(); !read) return read.error();
     if (const LoadJob* done = completed_job(); done != nullptr) return report_completed(*done);
-    if (const Result<void> fits = judge(); !fits) {
+    if (const Result<void> fits = validate(); !fits) {
       report_.failure = fits.error().message;
       return std::move(report_);
     }
@@ -106,7 +106,7 @@ class SourceLoad {
   // of the target have keys, the user does not intend to roll them back. In that case, this returns a
   // selection of only the renamed databases.
   std::optional<Selection> only_renamed() const {
-    if (!opened_.is_past || !request_.selection.renames() || request_.selection.chooses_databases())
+    if (!opened_.is_earlier_state || !request_.selection.renames() || request_.selection.chooses_databases())
       return std::nullopt;
     Selection meant = selection();
     if (!meant.renames()) return meant;
@@ -136,7 +136,7 @@ class SourceLoad {
     });
   }
 
-  Result<Report> end_the_rest(std::uint64_t run) {
+  Result<Report> end_remaining_shards(std::uint64_t run) {
     if (const Result<void> ended = end_run(cluster_, target_, run, /*is_done=*/true); !ended)
       return ended.error();
     report_counts(counts_of(target_, run), report_);
@@ -159,7 +159,7 @@ class SourceLoad {
     if (Result<void> read = opened_.source->read(fit); !read) return read;
     Result<ExistingKeys> found = probe.finish();
     if (!found) return found.error();
-    in_both_ = std::move(*found);
+    keys_in_both_ = std::move(*found);
     contents_ = std::move(fit.contents());
     note_ = {opened_.source->fingerprint(), opened_.moment, later};
     options_.forgets = request_.forgets;
@@ -207,13 +207,13 @@ class SourceLoad {
 
   // The line includes the age, so that the user notices a mistaken time zone.
   std::string point_in_time() const {
-    if (!opened_.is_past || opened_.moment_by_clock == 0) return {};
+    if (!opened_.is_earlier_state || opened_.moment_by_clock == 0) return {};
     const UnixMs age = std::max<UnixMs>(cluster_.tasks().wall_ms() - opened_.moment_by_clock, 0);
     return fmt::format("point in time: {} (UTC), {} ago", format_time(opened_.moment_by_clock),
                        format_period(std::chrono::milliseconds(age)));
   }
 
-  Result<void> settle_plan() {
+  Result<void> finalize_plan() {
     // Read the target again, because clients have kept writing while the source was read.
     const Result<Target> now = survey(cluster_, request_.name());
     if (!now) return now.error();
@@ -221,7 +221,7 @@ class SourceLoad {
                                              : make_plan(cluster_, *now, request_, opened_.scope, contents_);
     if (!plan) return plan.error();
     plan_ = std::move(*plan);
-    plan_.in_both = std::move(in_both_);
+    plan_.keys_in_both = std::move(keys_in_both_);
     plan_.point_in_time = point_in_time();
     plan_.bind(options_);
     // On the shards that have ended the job, the existing keys are the job's own keys.
@@ -241,28 +241,28 @@ class SourceLoad {
 
   void add_plan_to_report() {
     report_plan(plan_, request_.is_dry_run, report_);
-    if (opened_.advise && request_.existing == Existing::kKeep && plan_.in_both.count() > 0)
+    if (opened_.advise && request_.existing == Existing::kKeep && plan_.keys_in_both.count() > 0)
       opened_.advise(target_, plan_, report_);
   }
 
-  Result<void> judge() {
+  Result<void> validate() {
     if (Result<void> free = LoadRun::check_no_other_job(target_, options_.spec); !free) return free;
     const bool merges = is_merge(request_.existing);
-    if (Result<void> fits = judge_fit(contents_, selection(), target_,
+    if (Result<void> fits = check_fit(contents_, selection(), target_,
                                       merges ? DatabaseSet() : options_.spec.databases, progress_, report_);
         !fits)
       return fits;
-    if (Result<void> allowed = settle_plan(); !allowed) return allowed;
+    if (Result<void> allowed = finalize_plan(); !allowed) return allowed;
     Result<FunctionPlan> plan =
         plan_functions(cluster_, contents_.libraries, request_.existing, plan_.scope.has_all_functions);
     if (!plan) return plan.error();
     functions_ = std::move(*plan);
     options_.spec.has_functions = !functions_.is_empty();
-    return request_.is_dry_run ? foresee(merges) : Result<void>();
+    return request_.is_dry_run ? predict_errors(merges) : Result<void>();
   }
 
   // Returns the errors that a real run would encounter, so that a dry run can report them.
-  Result<void> foresee(bool merges) const {
+  Result<void> predict_errors(bool merges) const {
     if (job_to_resume() != nullptr || (is_partly_done(target_) && all_are_complete())) return {};
     if (is_partly_done(target_)) return Error{kPartlyDone};
     Result<void> good = LoadRun::check_no_other_job(target_, options_.spec);
@@ -302,7 +302,7 @@ class SourceLoad {
     }
     if (is_partly_done(target_)) return Error{kPartlyDone};
     if (const Result<void> agreed = announce_plan(plan_, request_, progress_); !agreed) return agreed.error();
-    options_.spec.note = note_.encode(request_.notes_total_keys ? contents_.keys : 0);
+    options_.spec.note = note_.encode(request_.records_total_keys ? contents_.keys : 0);
     return LoadRun::begin(cluster_, progress_, options_);
   }
 
@@ -329,7 +329,7 @@ class SourceLoad {
     report_counts(*counts, report_);
     if (opened_.moment_by_clock != 0)
       report_.lines.back() += ", as of " + format_time(opened_.moment_by_clock);
-    if (target_.has_level(kLevelOfKeptDeletions)) plan_.in_both = run_->existing_keys();
+    if (target_.has_level(kLevelOfKeptDeletions)) plan_.keys_in_both = run_->existing_keys();
     add_plan_to_report();
     return std::move(report_);
   }
@@ -342,7 +342,7 @@ class SourceLoad {
   bool has_other_order_ = false;
   OpenedSource opened_;
   Contents contents_;
-  ExistingKeys in_both_;  // Holds the probe's result until it is moved into `plan_`.
+  ExistingKeys keys_in_both_;  // Holds the probe's result until it is moved into `plan_`.
   LoadPlan plan_;
   LoadNote note_;
   LoadRun::Options options_;

@@ -35,7 +35,7 @@ struct OpenedSource {
   SameLoad same_if = SameLoad::kByFingerprint;
   // True if the source is an earlier state of a Ringhold cluster. Loading more databases than the user
   // intended would then undo writes.
-  bool is_past = false;
+  bool is_earlier_state = false;
   SourceScope scope = {};
   // If set, this replaces the selection of the request.
   std::optional<Selection> selection;

@@ -54,7 +54,7 @@ std::string losses_of(const LoadPlan& plan) {
 
 std::span<const ExistingKeys::Key> staying_keys(const LoadPlan& plan) {
   if (plan.existing != Existing::kKeep) return {};
-  return plan.in_both.largest();
+  return plan.keys_in_both.largest();
 }
 
 void add_staying_keys(const LoadPlan& plan, std::vector<std::string>& lines) {
@@ -64,8 +64,8 @@ void add_staying_keys(const LoadPlan& plan, std::vector<std::string>& lines) {
   for (const ExistingKeys::Key& key : keys)
     lines.push_back(fmt::format("{:>10}  '{}' of {}", format_bytes(key.bytes), printable(key.name, 200),
                                 describe(key.database, plan.tenants)));
-  if (plan.in_both.count() > keys.size())
-    lines.push_back(fmt::format("  and {} more", plan.in_both.count() - keys.size()));
+  if (plan.keys_in_both.count() > keys.size())
+    lines.push_back(fmt::format("  and {} more", plan.keys_in_both.count() - keys.size()));
 }
 
 std::vector<std::string> lines_of_plan(const LoadPlan& plan, const PlanVerbs& verbs) {
@@ -91,7 +91,7 @@ std::vector<std::string> lines_of_plan(const LoadPlan& plan, const PlanVerbs& ve
 // Describes what prevents the load. Returns an empty string if nothing does.
 std::string obstacle_of(const LoadPlan& plan, bool follows) {
   if (plan.existing != Existing::kRefuse) return {};
-  if (plan.in_the_way().any()) return "keys in " + describe(plan.in_the_way(), plan.tenants);
+  if (plan.blocking_databases().any()) return "keys in " + describe(plan.blocking_databases(), plan.tenants);
   if (!plan.differing_libraries.empty())
     return fmt::format("another library '{}'", plan.differing_libraries.front());
   if (!follows || plan.surplus_libraries.empty()) return {};
@@ -130,8 +130,9 @@ Result<void> announce_plan(const LoadPlan& plan, const LoadRequest& request, Pro
 void report_plan(const LoadPlan& plan, bool is_dry_run, Report& report) {
   const std::vector<DatabasePlan> databases = plan.databases();
   if (is_dry_run && !plan.point_in_time.empty()) report.lines.push_back(plan.point_in_time);
-  if (is_dry_run && plan.existing == Existing::kReplace && plan.losing().any())
-    report.lines.push_back("would first delete the keys of " + describe(plan.losing(), plan.tenants));
+  if (is_dry_run && plan.existing == Existing::kReplace && plan.databases_losing_keys().any())
+    report.lines.push_back("would first delete the keys of " +
+                           describe(plan.databases_losing_keys(), plan.tenants));
   // For a load into one database of an empty cluster, the total is enough, so the details are omitted.
   if (plan.deletes() || databases.size() > 1 || (!databases.empty() && databases.front().left > 0)) {
     for (std::string& line : lines_of_plan(plan, is_dry_run ? kVerbsBefore : kVerbsAfter))

@@ -78,11 +78,11 @@ class Selection {
   std::set<SourceDatabase> named_databases() const;
   bool chooses_databases() const { return !only_.empty(); }
   bool has_match() const { return match_.has_value(); }
-  bool has_only() const { return !only_.empty() || !source_tenant_.empty(); }
+  bool has_database_filter() const { return !only_.empty() || !source_tenant_.empty(); }
   // True if nothing is filtered or renamed. Only then does a restore include all tenants.
   bool takes_all() const { return !is_partial() && renamed_.empty(); }
   // True if only a part of the source is selected. A partial load does not change the function libraries.
-  bool is_partial() const { return has_match() || has_only(); }
+  bool is_partial() const { return has_match() || has_database_filter(); }
   bool skips(Misfit reason) const { return skipped_.contains(reason); }
   // Returns the selection as command-line options, each preceded by a space. --skip is omitted. Equal
   // selections give equal text.

@@ -46,7 +46,7 @@ void ShardFeed::run() {
     const Error why = connection ? send_on(**connection) : connection.error();
     if (steps_.empty() || error_) continue;
     failing_since_ = failing_since_.value_or(tasks.now());
-    if (tasks.now() - *failing_since_ >= options_.patience) error_ = why;
+    if (tasks.now() - *failing_since_ >= options_.timeout) error_ = why;
     tasks.sleep(limits::kTransferRetryPause);
   }
 }
@@ -97,7 +97,7 @@ Error ShardFeed::on_error(const ReplyValue& reply, bool is_first) {
     return why;
   }
   if (has_code(reply, "OOM")) {
-    if (!failing_since_ || cluster_.tasks().now() - *failing_since_ < limits::kLoadMemoryPatience) return why;
+    if (!failing_since_ || cluster_.tasks().now() - *failing_since_ < limits::kLoadMemoryTimeout) return why;
     why = Error{fmt::format(
         "the memory of shard '{}' is full: raise it (CONFIG SET maxmemory) and repeat the command, "
         "or give up with --abort",

@@ -24,7 +24,7 @@ class ShardFeed {
     std::size_t piece_bytes_max = limits::kStepPieceBytes;
     bool may_leave = false;  // True if the shard owns none of the job's slots, so it may leave the cluster.
     bool has_ended = false;  // True if the shard has already ended the job. It then receives no steps.
-    std::chrono::microseconds patience = limits::kShardPatience;
+    std::chrono::microseconds timeout = limits::kShardTimeout;
   };
   ShardFeed(Cluster& cluster, ShardName shard, Options options);
 

@@ -46,7 +46,7 @@ DatabaseSet Target::filled(DatabaseSet databases) const {
   return filled;
 }
 
-std::uint64_t Target::keys_of_clients(Database database) const {
+std::uint64_t Target::preexisting_keys(Database database) const {
   std::uint64_t keys = 0;
   for (const TargetShard& shard : shards)
     keys += shard.cleared_by_job().has(database) ? 0 : shard.status.keys[database.number];
@@ -56,7 +56,7 @@ std::uint64_t Target::keys_of_clients(Database database) const {
 DatabaseSet Target::in_use(DatabaseSet databases) const {
   DatabaseSet used;
   databases.for_each([&](Database database) {
-    if (keys_of_clients(database) > 0) used.add(database);
+    if (preexisting_keys(database) > 0) used.add(database);
   });
   return used;
 }

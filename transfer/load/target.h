@@ -32,8 +32,8 @@ struct Target {
   DatabaseSet filled(DatabaseSet databases) const;
   // Returns the number of keys in `database`. Shards on which the chosen job has cleared the database are not
   // counted.
-  std::uint64_t keys_of_clients(Database database) const;
-  // Returns the subset of `databases` for which keys_of_clients() is not 0.
+  std::uint64_t preexisting_keys(Database database) const;
+  // Returns the subset of `databases` for which preexisting_keys() is not 0.
   DatabaseSet in_use(DatabaseSet databases) const;
   bool has_level(ReleaseLevel level) const;
   // True if the shard that owns `key` supports expiry times on hash fields.

@@ -21,8 +21,8 @@ std::vector<ShardPosition> stored_positions(const LoadRun& run, std::size_t mast
   return positions;
 }
 
-Target survey_patiently(Cluster& cluster, Progress& progress, std::uint64_t job_name) {
-  for (;; cluster.tasks().sleep(limits::kFollowBeat)) {
+Target survey_with_retries(Cluster& cluster, Progress& progress, std::uint64_t job_name) {
+  for (;; cluster.tasks().sleep(limits::kFollowHeartbeat)) {
     Result<Target> target = survey(cluster, job_name);
     if (target) return std::move(*target);
     progress.warn(target.error().message + "; waiting for the cluster");
@@ -139,7 +139,7 @@ Result<void> Applier::replace_copy(std::size_t master) {
   Result<void> good = send(1);
   if (good) good = run_.drain();
   if (!good) return good;
-  const Target target = survey_patiently(following_.cluster, progress, run_.spec().name);
+  const Target target = survey_with_retries(following_.cluster, progress, run_.spec().name);
   progress.begin("checking");
   FitCheck fit(tasks_, progress, following_.selection, target, {});
   MastersSink sink(following_.source, fit, replication->copy->size());
@@ -151,7 +151,7 @@ Result<void> Applier::replace_copy(std::size_t master) {
   Report report;
   good = check_not_emptied(following_.cluster, target, following_.source.slots(master), fit.contents().keys);
   if (good)
-    good = judge_fit(fit.contents(), following_.selection, target, run_.spec().databases, progress, report);
+    good = check_fit(fit.contents(), following_.selection, target, run_.spec().databases, progress, report);
   if (!good) return good;
   for (const std::string& line : report.lines) progress.warn(line);
   return load_copy(master, replication, fit.contents());
@@ -473,7 +473,7 @@ Result<void> Applier::send(std::size_t bytes_min) {
 // Sends empty steps to idle shards, so that their positions stay within the master's backlog. These steps
 // also detect a cache that has restarted, and show `--finish` that the importer is alive.
 Result<void> Applier::renew_positions() {
-  if (tasks_.now() - renewed_at_ < limits::kFollowBeat) return {};
+  if (tasks_.now() - renewed_at_ < limits::kFollowHeartbeat) return {};
   renewed_at_ = tasks_.now();
   for (const std::size_t shard : shards_) {
     if (run_.unacknowledged_bytes(shard) > 0) continue;

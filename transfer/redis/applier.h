@@ -33,7 +33,7 @@ struct Following {
 // Returns the stored positions of the shards that take part in the run.
 std::vector<ShardPosition> stored_positions(const LoadRun& run, std::size_t masters);
 // Like survey(), but retries forever, with a warning, while shards are unavailable.
-Target survey_patiently(Cluster& cluster, Progress& progress, std::uint64_t job_name);
+Target survey_with_retries(Cluster& cluster, Progress& progress, std::uint64_t job_name);
 // True if every shard on which the job is open allows clients to read.
 bool is_readable_everywhere(const Target& target);
 

@@ -46,7 +46,7 @@ Result<FinishRequest> CutOver::read_request(ShardLink& link) const {
   return job != nullptr && job->spec.run == run_.spec().run ? job->finish : FinishRequest();
 }
 
-Result<void> CutOver::run_beside(const std::function<void()>& work) {
+Result<void> CutOver::run_while_applying(const std::function<void()>& work) {
   const std::unique_ptr<Task> task = tasks_.spawn(work);
   return applier_.work_until([&task] { return task->has_ended(); });
 }
@@ -109,7 +109,7 @@ Result<CutOver::Refusal> CutOver::decide(bool is_forced) {
 
 Result<CutOver::Refusal> CutOver::wait_for_stale_keys() {
   for (std::size_t left = applier_.stale_key_count(); left > 0; left = applier_.stale_key_count()) {
-    const MonoTime until = tasks_.now() + limits::kCatchUpPatience;
+    const MonoTime until = tasks_.now() + limits::kCatchUpTimeout;
     const auto has_ended = [&] { return applier_.stale_key_count() < left || tasks_.now() >= until; };
     if (const Result<void> worked = applier_.work_until(has_ended); !worked) return worked.error();
     if (applier_.stale_key_count() >= left) return applier_.describe_stale_keys();
@@ -130,12 +130,12 @@ std::uint64_t CutOver::bytes_missing(const std::vector<StreamMark>& ends) const 
 
 Result<CutOver::Refusal> CutOver::catch_up(std::vector<StreamMark>& ends) {
   Result<std::vector<StreamMark>> asked = Error{};
-  if (const Result<void> ran = run_beside([&] { asked = following_.source.ends_of_streams(); }); !ran)
+  if (const Result<void> ran = run_while_applying([&] { asked = following_.source.ends_of_streams(); }); !ran)
     return ran.error();
   if (!asked) return "the source cannot say how much it has written: " + asked.error().message;
   ends = std::move(*asked);
   for (std::uint64_t missing = bytes_missing(ends); missing > 0;) {
-    const MonoTime until = tasks_.now() + limits::kCatchUpPatience;
+    const MonoTime until = tasks_.now() + limits::kCatchUpTimeout;
     const auto has_ended = [&] { return bytes_missing(ends) < missing || tasks_.now() >= until; };
     if (const Result<void> worked = applier_.work_until(has_ended); !worked) return worked.error();
     if (bytes_missing(ends) >= missing) return Refusal("the source has writes that do not arrive here");

@@ -37,7 +37,7 @@ class CutOver {
 
   Result<FinishRequest> read_request(ShardLink& link) const;
   // Runs `work` in another task, and keeps the applier running until `work` ends.
-  Result<void> run_beside(const std::function<void()>& work);
+  Result<void> run_while_applying(const std::function<void()>& work);
   Result<Refusal> decide(bool is_forced);
   Result<Refusal> catch_up(std::vector<StreamMark>& ends);
   // Waits until no key is stale, or until the number of stale keys stops falling.

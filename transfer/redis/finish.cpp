@@ -81,7 +81,7 @@ class FinishCall {
       if (!job->finish.refusal.empty()) return Error{"the import goes on: " + job->finish.refusal};
       // An outage of the shard does not count as the importer's silence.
       heard_at +=
-          tasks_.now() - asked_at > limits::kFollowBeat ? tasks_.now() - asked_at : MonoTime::duration();
+          tasks_.now() - asked_at > limits::kFollowHeartbeat ? tasks_.now() - asked_at : MonoTime::duration();
       if (std::exchange(step, job->next_step) != job->next_step) heard_at = tasks_.now();
       if (tasks_.now() - heard_at >=
           (job->finish.is_answered ? limits::kFinishSilenceMax : limits::kFinishAnswerTime))
@@ -144,8 +144,8 @@ Result<void> end_without_importer(Cluster& cluster, Progress& progress, const Lo
   return ended ? Result<void>() : ended.error();
 }
 
-Result<void> have_import_ended(Cluster& cluster, Progress& progress, const Target& target,
-                               const LoadSpec& spec, bool is_forced) {
+Result<void> request_finish(Cluster& cluster, Progress& progress, const Target& target, const LoadSpec& spec,
+                            bool is_forced) {
   if (!is_readable_everywhere(target))
     return Error{
         fmt::format("the copy of the source is not complete yet: wait until `ringhold {}` is in step, or "
@@ -175,7 +175,7 @@ Result<Report> finish_import(Cluster& cluster, Progress& progress, const JobChoi
   const LoadJob* job = target->open_job();
   if (is_forced) warn_of_stale_keys(*job, progress);
   Result<void> ended;
-  if (!is_partly_done(*target)) ended = have_import_ended(cluster, progress, *target, job->spec, is_forced);
+  if (!is_partly_done(*target)) ended = request_finish(cluster, progress, *target, job->spec, is_forced);
   // End the job on the remaining shards, in case the importer dies first. Once one shard has ended the job,
   // all shards have received their last step.
   if (ended) ended = end_run(cluster, *target, job->spec.run, /*is_done=*/true);

@@ -86,7 +86,7 @@ LoadRun::Options options_to_follow(const LoadRequest& request, const RedisSource
                    .title = request.command(),
                    .note = encode_source_note(source.shape())},
           .existing = request.existing,
-          .patience = limits::kFollowPatience,
+          .timeout = limits::kFollowShardTimeout,
           .tenants = request.selection.written_tenants(),
           .forgets = request.forgets};
 }
@@ -137,20 +137,20 @@ class FollowAttempt {
       found = {};
     }
     if (!found) {
-      is_passing_ = !is_first;
+      is_failure_temporary_ = !is_first;
       return found.error();
     }
     watcher_ = tasks_.spawn([this] {
-      for (;; tasks_.sleep(limits::kFollowBeat)) source_.look_for_failover();
+      for (;; tasks_.sleep(limits::kFollowHeartbeat)) source_.look_for_failover();
     });
     const bool goes_on = job != nullptr && known && known->has_slots_of(source_.shape().masters);
     Result<void> begun = goes_on ? resume(target) : begin(target, is_first);
     if (begun) {
       Result<Report> report = follow();
-      name_stale_keys();
+      report_stale_keys();
       return report;
     }
-    if (run_ == nullptr && !is_passing_) {
+    if (run_ == nullptr && !is_failure_temporary_) {
       report_.failure = begun.error().message;
       return std::move(report_);
     }
@@ -161,7 +161,7 @@ class FollowAttempt {
     return (run_ != nullptr && run_->has_lost_steps()) || (applier_ && applier_->has_lost_steps());
   }
   // True if the error may be caused by a temporary outage.
-  bool is_passing() const { return is_passing_; }
+  bool is_failure_temporary() const { return is_failure_temporary_; }
   std::uint64_t run_number() const { return run_ == nullptr ? 0 : run_->spec().run; }
 
  private:
@@ -188,7 +188,7 @@ class FollowAttempt {
   Result<void> resume(const Target& target) {
     Result<std::unique_ptr<LoadRun>> run =
         LoadRun::resume(cluster_, target, options_to_follow(request_, source_));
-    is_passing_ = !run;
+    is_failure_temporary_ = !run;
     if (!run) return run.error();
     run_ = std::move(*run);
     announced_.add(run_->spec().databases);
@@ -210,7 +210,7 @@ class FollowAttempt {
     if (Result<void> chosen = check_selection_to_follow(request_, source_); !chosen) return chosen;
     if (Result<void> allowed = LoadRun::check_no_other_job(target, options.spec); !allowed) return allowed;
     Result<void> good = source_.confirm_masters();
-    is_passing_ = !good && !is_first && !source_.resharding();
+    is_failure_temporary_ = !good && !is_first && !source_.resharding();
     if (good) good = receive_copies();
     if (!good) return good;
     std::vector<std::shared_ptr<Replication>> copies;
@@ -224,14 +224,14 @@ class FollowAttempt {
     if (!good) return good;
     if (is_first) announced_ = options.spec.databases;
     options.replaced = options.replaced & announced_;
-    const Target now = survey_patiently(cluster_, progress_, request_.name());
+    const Target now = survey_with_retries(cluster_, progress_, request_.name());
     if (has_import_ended_since(target, now, options.spec.databases))
       return Error{
           "an import has been finished or given up while this one was receiving its copy; nothing was "
           "changed"};
     if (Result<void> allowed = LoadRun::check_existing(now, options); !allowed) return allowed;
     Result<std::unique_ptr<LoadRun>> run = LoadRun::begin(cluster_, progress_, options);
-    is_passing_ = !run && !is_first;
+    is_failure_temporary_ = !run && !is_first;
     if (!run) return run.error();
     run_ = std::move(*run);
     if (target.open_job() == nullptr) plan_.count(run_->target());
@@ -266,7 +266,7 @@ class FollowAttempt {
   // Checks the copies, makes the plan, and applies the plan to `options`.
   Result<Contents> check_copies(const std::vector<std::shared_ptr<Replication>>& copies,
                                 LoadRun::Options& options) {
-    const Target target = survey_patiently(cluster_, progress_, request_.name());
+    const Target target = survey_with_retries(cluster_, progress_, request_.name());
     progress_.begin("checking");
     std::uint64_t bytes = 0;
     for (const std::shared_ptr<Replication>& copy : copies) bytes += copy->copy->size();
@@ -288,14 +288,14 @@ class FollowAttempt {
           "leaving {} alone, where only the cluster has keys; a write of the source there would "
           "stop the import. Empty databases take no writes until --finish, unless --database leaves them out",
           describe(left, plan_.tenants)));
-    good = judge_fit(fit.contents(), request_.selection, target, options.spec.databases, progress_, report_);
+    good = check_fit(fit.contents(), request_.selection, target, options.spec.databases, progress_, report_);
     if (!good) return good.error();
     return std::move(fit.contents());
   }
 
   // Lists the stale keys in warnings. No other process knows them, and `--finish --force` leaves them
   // inexact.
-  void name_stale_keys() {
+  void report_stale_keys() {
     const std::vector<SourceKey> named = applier_->stale_keys(KeyWarnings::kKeysNamedMax);
     for (const auto& [database, key] : named)
       progress_.warn(
@@ -339,7 +339,7 @@ class FollowAttempt {
   std::unique_ptr<Task> watcher_;
   LoadPlan plan_;  // The plan of the first copy. Empty if another process has loaded that copy.
   Report report_;  // Collects the misfits.
-  bool is_passing_ = false;
+  bool is_failure_temporary_ = false;
 };
 
 // Returns the command's result if the import has already ended, or nullopt if the source should be followed.
@@ -378,7 +378,8 @@ Result<Report> follow_to_the_end(Cluster& cluster, Progress& progress, const Loa
       FollowAttempt attempt(cluster, progress, request, options, space, announced);
       Result<Report> report = attempt.run(*target, /*is_first=*/run == 0);
       run = attempt.run_number() != 0 ? attempt.run_number() : run;
-      const bool tries_again = attempt.is_passing() && (run != 0 || attempts < limits::kLoadAttempts);
+      const bool tries_again =
+          attempt.is_failure_temporary() && (run != 0 || attempts < limits::kLoadAttempts);
       if (report || !(attempt.has_lost_steps() || tries_again)) return report;
       if (attempt.has_lost_steps())
         progress.warn("a shard has lost a part of what it was sent: sending it again");
@@ -386,7 +387,7 @@ Result<Report> follow_to_the_end(Cluster& cluster, Progress& progress, const Loa
         progress.warn(warned + "; trying again");
     }
     cluster.tasks().sleep(limits::kReconnectPauseMax);
-    target = survey_patiently(cluster, progress, request.name());
+    target = survey_with_retries(cluster, progress, request.name());
   }
 }
 
@@ -397,8 +398,8 @@ Result<void> check_selection_to_follow(const LoadRequest& request, const RedisSo
   return Error{"--database selects no database that the source can have"};
 }
 
-Result<LoadPlan> foresee_following(Cluster& cluster, const Target& target, const LoadRequest& request,
-                                   const RedisSource& source, const Contents& contents, Report& report) {
+Result<LoadPlan> preview_follow_plan(Cluster& cluster, const Target& target, const LoadRequest& request,
+                                     const RedisSource& source, const Contents& contents, Report& report) {
   const bool is_new = target.open_job() == nullptr;
   if (const auto finished = is_new && !request.again ? report_if_finished(target, request) : std::nullopt)
     return finished->failure.empty() ? Result<LoadPlan>(LoadPlan()) : Error{finished->failure};

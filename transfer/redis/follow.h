@@ -20,7 +20,7 @@ Result<void> check_selection_to_follow(const LoadRequest& request, const RedisSo
 
 // Returns the plan that `--follow` would have, or the error that would stop it. A dry run uses this, because
 // it reads the source like an import without --follow.
-Result<LoadPlan> foresee_following(Cluster& cluster, const Target& target, const LoadRequest& request,
-                                   const RedisSource& source, const Contents& contents, Report& report);
+Result<LoadPlan> preview_follow_plan(Cluster& cluster, const Target& target, const LoadRequest& request,
+                                     const RedisSource& source, const Contents& contents, Report& report);
 
 }  // namespace ringhold::transfer

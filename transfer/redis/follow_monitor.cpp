@@ -24,7 +24,8 @@ FollowMonitor::FollowMonitor(const Following& following, const LoadRun& run, con
     for (Tasks& tasks = following_.cluster.tasks();;) {
       look_at_masters();
       look_at_shards();
-      tasks.sleep(announced_copies_ == applier_.copies() ? limits::kFollowBeat : limits::kFinishPollInterval);
+      tasks.sleep(announced_copies_ == applier_.copies() ? limits::kFollowHeartbeat
+                                                         : limits::kFinishPollInterval);
     }
   });
 }

@@ -80,7 +80,7 @@ class SpooledRedis {
       ReplicaConnection connection(tasks_, source_, master);
       const Result<ReplicaConnection::Answer> answer = connection.open(std::nullopt, 0);
       Result<void> received = answer ? connection.receive_copy(*copies_[master], advance) : answer.error();
-      if (received || connection.is_hopeless()) return received;
+      if (received || connection.is_failure_permanent()) return received;
       if (attempt == limits::kCopyAttempts)
         return Error{received.error().message + "; see the source's log, or read it key by key with --scan"};
       progress_.warn(received.error().message + "; asking for the copy again");
@@ -159,8 +159,8 @@ bool is_followed_in_another_form(std::string_view name) {
 Result<void> add_unfollowed_commands(RedisNode& node, std::set<std::string>& names) {
   const Result<ReplyValue> stats = node.call({"INFO", "commandstats"});
   if (!stats) return stats.error();
-  for (const auto& [name, figures] : RedisInfo(stats->text).fields_with("cmdstat_")) {
-    if (figures.starts_with("calls=0,") || is_followed_in_another_form(name)) continue;
+  for (const auto& [name, calls] : RedisInfo(stats->text).fields_with("cmdstat_")) {
+    if (calls.starts_with("calls=0,") || is_followed_in_another_form(name)) continue;
     if (name == "move" || name == "swapdb") names.insert(name);
     if (find_row(name) != nullptr) continue;
     const Result<ReplyValue> about = node.call({"COMMAND", "INFO", name});
@@ -198,7 +198,7 @@ Result<Report> import_once(Cluster& cluster, Progress& progress, const LoadReque
   decltype(OpenedSource::own_plan) own_plan;
   if (options.follow) {
     own_plan = [&](const Target& target, const Contents& contents, Report& report) {
-      return foresee_following(cluster, target, request, redis.source(), contents, report);
+      return preview_follow_plan(cluster, target, request, redis.source(), contents, report);
     };
   }
   Result<Report> report = load_source(

@@ -68,7 +68,7 @@ Result<void> KeyReader::scan(SourceDatabase database, const std::function<Result
   return {};
 }
 
-Result<KeyReader::Keys> KeyReader::absent_ones(SourceDatabase database, Keys keys) {
+Result<KeyReader::Keys> KeyReader::missing_keys(SourceDatabase database, Keys keys) {
   const Result<bool> selected = select(database);
   if (!selected) return selected.error();
   if (!*selected) return keys;
@@ -106,12 +106,12 @@ Result<void> KeyReader::print_documents(
 // If the node refuses MEMORY USAGE, all sizes are 0, so that every key is read with DUMP.
 Result<std::vector<std::uint64_t>> KeyReader::sizes_of(std::span<const std::string> keys) {
   std::vector<std::uint64_t> sizes(keys.size());
-  if (!tells_sizes_) return sizes;
+  if (!reports_sizes_) return sizes;
   for (const std::string& key : keys) node_.connection().send({"MEMORY", "USAGE", key});
   for (std::uint64_t& size : sizes) {
     const Result<ReplyValue> reply = node_.receive();
     if (!reply) return reply.error();
-    tells_sizes_ = tells_sizes_ && !reply->is_error();
+    reports_sizes_ = reports_sizes_ && !reply->is_error();
     size = static_cast<std::uint64_t>(std::max<std::int64_t>(reply->integer, 0));
   }
   return sizes;

@@ -40,7 +40,7 @@ class KeyReader {
   Result<void> scan(SourceDatabase database, const std::function<Result<void>(Keys)>& visit);
   // Passes `keys` to `sink`. Keys that do not exist are skipped.
   Result<void> read(SourceDatabase database, std::span<const std::string> keys, RecordSink& sink);
-  Result<Keys> absent_ones(SourceDatabase database, Keys keys);
+  Result<Keys> missing_keys(SourceDatabase database, Keys keys);
   // Calls `visit` with each key's reply to JSON.GET, which may be an error.
   Result<void> print_documents(SourceDatabase database, const Keys& keys,
                                const std::function<void(const std::string&, const ReplyValue&)>& visit);
@@ -63,7 +63,7 @@ class KeyReader {
   RedisNode node_;
   RedisInfo info_;
   bool has_exact_deadlines_ = false;
-  bool tells_sizes_ = true;
+  bool reports_sizes_ = true;
   SourceDatabase database_ = 0;
 };
 

@@ -132,7 +132,7 @@ Result<KeyStates::Keys> KeyStates::absent_at_source(SourceDatabase database, con
   std::vector<Keys> groups = by_master(keys);
   Keys absent = std::move(groups.back());
   for (std::size_t master = 0; master < readers_.size(); ++master) {
-    const Result<Keys> more = readers_[master].absent_ones(database, std::move(groups[master]));
+    const Result<Keys> more = readers_[master].missing_keys(database, std::move(groups[master]));
     if (!more) return more.error();
     absent.insert(absent.end(), more->begin(), more->end());
   }
@@ -143,7 +143,7 @@ Result<std::vector<StatePair>> KeyStates::read(SourceDatabase from, Database to,
   Tasks& tasks = cluster_.tasks();
   std::vector<StatePair> states(keys.size());
   if (const Result<void> read = read_source(from, to, keys, states); !read) return read.error();
-  for (const MonoTime until = tasks.now() + limits::kShardPatience;;
+  for (const MonoTime until = tasks.now() + limits::kShardTimeout;;
        tasks.sleep(limits::kTransferRetryPause)) {
     const Result<bool> found = read_target(to, keys, states);
     if (!found) return found.error();
@@ -169,7 +169,7 @@ Result<void> KeyStates::read_source(SourceDatabase from, Database to, const Keys
   for (std::size_t master = 0; master < readers_.size(); ++master) {
     const auto read_keys = [&](std::span<const std::string> some) {
       const Result<void> read = readers_[master].read(from, some, sink);
-      return read ? compare_with_printed(readers_[master], from, sink, print_refusal_) : read;
+      return read ? compare_with_printed(readers_[master], from, sink, json_get_error_) : read;
     };
     Result<void> read = read_keys(groups[master]);
     for (const std::string& key : std::exchange(sink.postponed, {})) {

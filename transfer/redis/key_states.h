@@ -39,7 +39,7 @@ class KeyStates {
   Result<Keys> absent_at_source(SourceDatabase database, const Keys& keys);
   bool are_equal(const KeyState& a, const KeyState& b) const;
   // Returns the source's error if it has refused JSON.GET, and otherwise an empty string.
-  const std::string& print_refusal() const { return print_refusal_; }
+  const std::string& json_get_error() const { return json_get_error_; }
 
  private:
   // Groups `keys` by master. An extra last group has the keys whose slots no master owns.
@@ -53,7 +53,7 @@ class KeyStates {
   Cluster& cluster_;
   const RedisSource& source_;
   std::vector<KeyReader> readers_;
-  std::string print_refusal_;
+  std::string json_get_error_;
   Target target_;
   std::vector<ShardLink> links_;  // One link for each shard.
 };

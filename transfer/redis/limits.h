@@ -48,10 +48,10 @@ inline constexpr int kReplicaChainMax = 4;
 
 // --- Following ---
 // How long an import waits for an unavailable shard. It stands for "forever", which would overflow the clock.
-inline constexpr auto kFollowPatience = std::chrono::hours(24 * 365 * 20);
+inline constexpr auto kFollowShardTimeout = std::chrono::hours(24 * 365 * 20);
 // The interval at which the importer acknowledges the masters, updates the positions of idle shards, and
 // checks the source for failovers.
-inline constexpr auto kFollowBeat = std::chrono::seconds(1);
+inline constexpr auto kFollowHeartbeat = std::chrono::seconds(1);
 // Writes are batched for this long, so that a busy master does not cause one step for each write.
 inline constexpr auto kFollowBatchTime = std::chrono::milliseconds(2);
 // A warning names a shard that has accepted no steps for this long.
@@ -79,7 +79,7 @@ inline constexpr auto kFinishSilenceMax = std::chrono::seconds(30);
 // The source must have no writes for this long before the cut-over.
 inline constexpr auto kFinishQuietTime = std::chrono::seconds(1);
 // The importer refuses the cut-over if it gets no closer to the master's offset for this long.
-inline constexpr auto kCatchUpPatience = std::chrono::seconds(5);
+inline constexpr auto kCatchUpTimeout = std::chrono::seconds(5);
 
 // The maximum number of stale keys that a refusal lists.
 inline constexpr std::size_t kStaleKeysRefusedMax = 10;
@@ -96,7 +96,7 @@ inline constinit Knob kRangeItems = 1000;
 // A mismatching key counts as a difference once neither side has changed it for this long.
 inline constexpr auto kVerifySettleTime = std::chrono::seconds(2);
 // A mismatching key that keeps changing counts as undecided after this long.
-inline constexpr auto kVerifyPatience = std::chrono::seconds(5);
+inline constexpr auto kVerifyTimeout = std::chrono::seconds(5);
 inline constexpr auto kVerifyPause = std::chrono::milliseconds(200);
 // The maximum number of mismatching keys that wait to be read again.
 inline constexpr std::size_t kSuspectsMax = 100'000;

@@ -47,7 +47,7 @@ void MasterLink::run() {
       progress_.say(fmt::format("receiving from {} again", source_.address(options_.master).text()));
     const Error why = begun ? stream(connection) : begun.error();
     is_streaming_ = false;
-    if (connection.is_hopeless()) {
+    if (connection.is_failure_permanent()) {
       error_ = why;
       return;
     }
@@ -102,7 +102,7 @@ Error MasterLink::stream(ReplicaConnection& connection) {
   for (MonoTime due = tasks.now();;) {
     if (tasks.now() >= due) {
       connection.acknowledge();
-      interval = std::min<std::chrono::microseconds>(2 * interval, limits::kFollowBeat);
+      interval = std::min<std::chrono::microseconds>(2 * interval, limits::kFollowHeartbeat);
       due = tasks.now() + interval;
     }
     const Result<std::size_t> bytes = connection.wait_for_writes(due - tasks.now());

@@ -22,10 +22,10 @@ std::vector<std::string_view> pieces_between(std::string_view text, std::string_
 }
 
 // Returns one field of a keyspace line such as "keys=3,expires=0".
-std::uint64_t keyspace_figure(std::string_view line, std::string_view name) {
-  for (const std::string_view figure : pieces_between(line, ",")) {
-    const std::size_t equals = figure.find('=');
-    if (figure.substr(0, equals) == name) return parse_uint64(figure.substr(equals + 1)).value_or(0);
+std::uint64_t keyspace_stat(std::string_view line, std::string_view name) {
+  for (const std::string_view field : pieces_between(line, ",")) {
+    const std::size_t equals = field.find('=');
+    if (field.substr(0, equals) == name) return parse_uint64(field.substr(equals + 1)).value_or(0);
   }
   return 0;
 }
@@ -90,7 +90,7 @@ std::map<SourceDatabase, std::uint64_t> RedisInfo::databases() const {
   for (const auto& [name, line] : fields_with("db")) {
     if (const std::optional<std::uint64_t> database = parse_uint64(name);
         database && *database < kOneRedisSource)
-      databases[static_cast<SourceDatabase>(*database)] = keyspace_figure(line, "keys");
+      databases[static_cast<SourceDatabase>(*database)] = keyspace_stat(line, "keys");
   }
   return databases;
 }
@@ -98,8 +98,8 @@ std::map<SourceDatabase, std::uint64_t> RedisInfo::databases() const {
 bool RedisInfo::has_field_deadlines() const {
   const std::map<std::string, std::string> lines = fields_with("db");
   return !has_keyspace_ || std::any_of(lines.begin(), lines.end(), [](const auto& line) {
-    return keyspace_figure(line.second, "subexpiry") > 0 ||
-           keyspace_figure(line.second, "keys_with_volatile_items") > 0;
+    return keyspace_stat(line.second, "subexpiry") > 0 ||
+           keyspace_stat(line.second, "keys_with_volatile_items") > 0;
   });
 }
 

@@ -23,10 +23,10 @@ std::string read_delete_statistics(RedisNode& node) {
   const Result<ReplyValue> reply = node.call({"INFO", "commandstats"});
   if (!reply) return {};
   const RedisInfo info(reply->text);
-  std::string figures;
+  std::string stats;
   for (const std::string_view name : {"del", "unlink", "getdel", "delex", "delifeq", "hdel", "hgetdel"})
-    figures.append(info.text(fmt::format("cmdstat_{}", name))).append("\n");
-  return figures;
+    stats.append(info.text(fmt::format("cmdstat_{}", name))).append("\n");
+  return stats;
 }
 
 }  // namespace
@@ -112,12 +112,12 @@ Result<void> RedisSource::log_in(RedisNode& node, bool is_sentinel) {
 // --- the masters ---
 
 Result<void> RedisSource::discover(const std::vector<Address>& remembered) {
-  std::vector<Address> guides = options_.url.addresses;
-  guides.insert(guides.end(), remembered.begin(), remembered.end());
+  std::vector<Address> seeds = options_.url.addresses;
+  seeds.insert(seeds.end(), remembered.begin(), remembered.end());
   std::optional<Error> first;
-  for (next_guide_ = 0; next_guide_ < guides.size(); ++next_guide_) {
-    const Address& guide = guides[next_guide_];
-    const Result<Address> node = options_.url.sentinel_name.empty() ? guide : ask_sentinel(guide);
+  for (next_seed_ = 0; next_seed_ < seeds.size(); ++next_seed_) {
+    const Address& seed = seeds[next_seed_];
+    const Result<Address> node = options_.url.sentinel_name.empty() ? seed : ask_sentinel(seed);
     const Result<void> found = node ? discover_at(*node) : node.error();
     if (found) return {};
     first = first.value_or(found.error());
@@ -201,12 +201,12 @@ Result<void> RedisSource::learn_from(const Address& address) {
 void RedisSource::look_for_failover() {
   // The nodes are asked in rotation, because a partitioned node does not learn that it was replaced.
   if (shape_.is_cluster && !shape_.nodes.empty())
-    static_cast<void>(learn_from(Address(shape_.nodes[next_guide_++ % shape_.nodes.size()])));
+    static_cast<void>(learn_from(Address(shape_.nodes[next_seed_++ % shape_.nodes.size()])));
   if (options_.url.sentinel_name.empty()) return;
   const std::vector<Address>& sentinels = options_.url.addresses;
-  const Result<Address> master = ask_sentinel(sentinels[next_guide_ % sentinels.size()]);
+  const Result<Address> master = ask_sentinel(sentinels[next_seed_ % sentinels.size()]);
   if (master) shape_.masters.front().address = *master;
-  if (!master) ++next_guide_;
+  if (!master) ++next_seed_;
 }
 
 Result<void> RedisSource::confirm_by_sentinels() {
@@ -214,7 +214,7 @@ Result<void> RedisSource::confirm_by_sentinels() {
   for (std::size_t index = 0; index < options_.url.addresses.size(); ++index) {
     const Result<Address> master = ask_sentinel(options_.url.addresses[index]);
     if (master && *master != address(0)) {
-      next_guide_ = index;
+      next_seed_ = index;
       return Error{fmt::format("a failover from {} to {} is going on", address(0).text(), master->text())};
     }
     if (!outcome) outcome = master ? Result<void>() : master.error();

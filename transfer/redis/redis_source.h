@@ -107,7 +107,7 @@ class RedisSource {
   Tasks& tasks_;
   const RedisSourceOptions& options_;
   SourceShape shape_;
-  std::size_t next_guide_ = 0;
+  std::size_t next_seed_ = 0;
   bool is_locked_out_ = false;
   bool cluster_has_databases_ = false;
   JsonFlavour flavour_ = JsonFlavour::kRedisStack;

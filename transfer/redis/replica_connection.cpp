@@ -17,7 +17,7 @@ constexpr std::size_t kReplicationLineBytesMax = 1024;
 // The newest Valkey release whose RDB format this program reads.
 constexpr std::string_view kValkeyVersionRead = "9.0.0";
 
-bool is_passing_refusal(std::string_view code) {
+bool is_temporary_refusal(std::string_view code) {
   return code == "LOADING" || code == "NOMASTERLINK" || code == "MASTERDOWN" || code == "TRYAGAIN" ||
          code == "BUSY";
 }
@@ -70,12 +70,12 @@ Result<ReplicaConnection::Answer> ReplicaConnection::read_answer(const std::opti
       return Answer{true, {std::string(line.substr(kCopy.size(), kReplicationIdBytes)), *offset}};
   }
   has_save_failed_ = kind_of_error(line.substr(1)) == ErrorKind::kSaveFailed;
-  is_hopeless_ = !has_save_failed_ && !is_passing_refusal(code_of_error(line.substr(1)));
-  return Error{
-      fmt::format("{} has refused PSYNC ({}){}", node_->address().text(), printable(line.substr(1), 200),
-                  is_hopeless_ ? ": allow this user PSYNC and REPLCONF, or read it key by key with --scan, "
-                                 "which cannot follow"
-                               : "")};
+  is_failure_permanent_ = !has_save_failed_ && !is_temporary_refusal(code_of_error(line.substr(1)));
+  return Error{fmt::format(
+      "{} has refused PSYNC ({}){}", node_->address().text(), printable(line.substr(1), 200),
+      is_failure_permanent_ ? ": allow this user PSYNC and REPLCONF, or read it key by key with --scan, "
+                              "which cannot follow"
+                            : "")};
 }
 
 // A master sends empty lines while it prepares a copy.
@@ -89,11 +89,11 @@ Result<std::string> ReplicaConnection::read_line() {
       return line;
     }
     if (front.size() == kReplicationLineBytesMax) {
-      is_hopeless_ = true;
+      is_failure_permanent_ = true;
       return Error{fmt::format("{} does not answer PSYNC like a Redis: try --scan, without --follow",
                                node_->address().text())};
     }
-    if (const Result<bool> came = wait_for_more_than(front.size(), limits::kFollowBeat); !came)
+    if (const Result<bool> came = wait_for_more_than(front.size(), limits::kFollowHeartbeat); !came)
       return came.error();
   }
 }
@@ -115,7 +115,8 @@ Result<void> ReplicaConnection::receive_copy(
     if (Result<void> kept = keep(is_whole ? end : bytes.size() - held, spool); !kept) return kept;
     advance(spool.size(), size);
     if (is_whole) break;
-    if (const Result<bool> came = wait_for_more_than(held, limits::kFollowBeat); !came) return came.error();
+    if (const Result<bool> came = wait_for_more_than(held, limits::kFollowHeartbeat); !came)
+      return came.error();
   }
   input().consume(mark.size());
   return {};
@@ -134,7 +135,7 @@ Result<void> ReplicaConnection::keep(std::size_t bytes, Spool& spool) {
   Result<void> kept = spool.append(input().view().substr(0, bytes));
   input().consume(bytes);
   stream.resume_reading();
-  is_hopeless_ = !kept;
+  is_failure_permanent_ = !kept;
   return kept;
 }
 

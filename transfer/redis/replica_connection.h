@@ -45,7 +45,7 @@ class ReplicaConnection {
   // Returns the master's offset just before PSYNC.
   std::uint64_t first_offset() const { return first_offset_; }
   // True if the last error would also occur on a new connection.
-  bool is_hopeless() const { return is_hopeless_; }
+  bool is_failure_permanent() const { return is_failure_permanent_; }
   // True if the master could not start its full copy.
   bool has_save_failed() const { return has_save_failed_; }
 
@@ -62,7 +62,7 @@ class ReplicaConnection {
   std::optional<RedisNode> node_;
   MonoTime heard_at_{};
   std::uint64_t first_offset_ = 0;
-  bool is_hopeless_ = false;
+  bool is_failure_permanent_ = false;
   bool has_save_failed_ = false;
 };
 

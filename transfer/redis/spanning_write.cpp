@@ -105,7 +105,7 @@ Result<ReplyValue> SpanningReader::read(std::string_view what, std::string_view 
   const ShardName& name = run_.target().shards[shard].name;
   if (links_[shard] == nullptr) links_[shard] = std::make_unique<ShardLink>(cluster_, name);
   const std::string_view words[] = {"LOAD", "READ", name.id, what, key};
-  Result<ReplyValue> reply = links_[shard]->call(words, limits::kFollowPatience);
+  Result<ReplyValue> reply = links_[shard]->call(words, limits::kFollowShardTimeout);
   if (!reply) return reply;
   if (has_kind(*reply, ErrorKind::kUnknownSubcommand))
     return Error{fmt::format(

@@ -54,10 +54,10 @@ class Verification {
     if (done) done = settle();
     if (done && !selection_.is_partial()) done = compare_libraries();
     if (!done) return done.error();
-    if (!states_.print_refusal().empty())
+    if (!states_.json_get_error().empty())
       progress_.warn(
           "documents are compared only as the import reads them, since the source has refused JSON.GET: " +
-          printable(states_.print_refusal(), 200));
+          printable(states_.json_get_error(), 200));
     return make_report();
   }
 
@@ -106,7 +106,7 @@ class Verification {
       const StatePair& pair = (*states)[at];
       if (!pair.source.exists) continue;
       ++compared_;
-      if (is_in_order(pair)) continue;
+      if (matches_or_is_skipped(pair)) continue;
       place ? suspect(database, keys[at], pair) : add_difference(database, keys[at], pair);
     }
     return suspect_count_ < limits::kSuspectsMax ? Result<void>() : settle();
@@ -156,7 +156,7 @@ class Verification {
         if (shard.status.keys[pair.second.number] == 0) continue;
         Result<void> done = scan_shard(link, pair.second, [&](KeyStates::Keys keys) {
           progress_.advance(std::min(scanned += keys.size(), total), total);
-          return suspect_absent_ones(pair.first, std::move(keys));
+          return suspect_missing_keys(pair.first, std::move(keys));
         });
         if (!done) return done;
       }
@@ -164,7 +164,7 @@ class Verification {
     return {};
   }
 
-  Result<void> suspect_absent_ones(SourceDatabase database, KeyStates::Keys keys) {
+  Result<void> suspect_missing_keys(SourceDatabase database, KeyStates::Keys keys) {
     std::erase_if(keys, [&](const std::string& key) { return !selection_.takes(database, key); });
     const Result<KeyStates::Keys> absent = states_.absent_at_source(database, keys);
     if (!absent) return absent.error();
@@ -173,7 +173,7 @@ class Verification {
   }
 
   // True if both sides are equal, or if --skip covers the key. A skipped key is counted.
-  bool is_in_order(const StatePair& pair) {
+  bool matches_or_is_skipped(const StatePair& pair) {
     if (states_.are_equal(pair.source, pair.target)) return true;
     const bool is_skipped = pair.source.misfit && selection_.skips(*pair.source.misfit);
     skipped_ += is_skipped ? 1 : 0;
@@ -187,7 +187,7 @@ class Verification {
   Result<void> settle() {
     const MonoTime began = tasks_.now();
     while (suspect_count_ > 0) {
-      const bool is_last = tasks_.now() - began >= limits::kVerifyPatience;
+      const bool is_last = tasks_.now() - began >= limits::kVerifyTimeout;
       for (auto& [database, suspects] : suspects_) {
         for (auto next = suspects.begin(); next != suspects.end();) {
           if (Result<void> read = read_again(database, suspects, next, began, is_last); !read) return read;
@@ -213,7 +213,7 @@ class Verification {
       const bool is_new_in_cluster = !states_.are_equal(pair.target, suspect.states.target);
       if (is_new_in_cluster || !states_.are_equal(pair.source, suspect.states.source))
         suspect = {pair, now, is_new_in_cluster || suspect.has_changed_in_cluster};
-      const bool is_good = is_in_order(pair);
+      const bool is_good = matches_or_is_skipped(pair);
       const bool is_at_rest = now - std::max(suspect.changed_at, began) >= limits::kVerifySettleTime;
       // A key that never changes in the cluster is not being replicated, so it differs even if the source
       // keeps changing it.

@@ -24,7 +24,7 @@ std::string_view without_blanks(std::string_view text) {
 
 // Strips quotes and a trailing comment. A secret may contain '#' or ';', so these begin a comment only after
 // whitespace.
-std::string bare_setting(std::string_view value) {
+std::string unquoted_setting(std::string_view value) {
   for (const char* comment : {" #", "\t#", " ;", "\t;"}) value = value.substr(0, value.find(comment));
   value = without_blanks(value);
   const bool is_quoted =
@@ -34,7 +34,7 @@ std::string bare_setting(std::string_view value) {
 
 // A heading has the form [KIND NAME]. The heading of a profile may also be [NAME].
 bool is_aws_heading(std::string_view heading, const std::string& kind, const std::string& name) {
-  if (heading.starts_with(kind + ' ')) return bare_setting(heading.substr(kind.size())) == name;
+  if (heading.starts_with(kind + ' ')) return unquoted_setting(heading.substr(kind.size())) == name;
   return kind == "profile" && heading == name;
 }
 
@@ -52,7 +52,7 @@ struct AwsLines {
     const std::string name = to_lower(without_blanks(line.substr(0, sign)));
     if (indent <= parent_indent) parent.clear();
     settings[parent + name] = without_blanks(line.substr(sign + 1));
-    if (parent.empty() && bare_setting(line.substr(sign + 1)).empty()) {
+    if (parent.empty() && unquoted_setting(line.substr(sign + 1)).empty()) {
       parent = name + '.';
       parent_indent = indent;
     }
@@ -83,7 +83,7 @@ Result<AwsLines> parse_aws_section(std::string_view text, const std::string& kin
 
 std::string AwsSection::get(const std::string& setting) const {
   const auto found = settings.find(setting);
-  return found == settings.end() ? "" : bare_setting(found->second);
+  return found == settings.end() ? "" : unquoted_setting(found->second);
 }
 
 Result<AwsSettings> AwsSettings::read(const std::string& file, Variables variables, Disk& disk) {

@@ -19,12 +19,12 @@ namespace ringhold::transfer {
 namespace {
 
 // Sets a flag for its lifetime, so that the flag is cleared even if the task is cancelled.
-class RaisedFlag {
+class ScopedFlag {
  public:
-  explicit RaisedFlag(bool& flag) : flag_(flag) { flag_ = true; }
-  ~RaisedFlag() { flag_ = false; }
-  RaisedFlag(const RaisedFlag&) = delete;
-  RaisedFlag& operator=(const RaisedFlag&) = delete;
+  explicit ScopedFlag(bool& flag) : flag_(flag) { flag_ = true; }
+  ~ScopedFlag() { flag_ = false; }
+  ScopedFlag(const ScopedFlag&) = delete;
+  ScopedFlag& operator=(const ScopedFlag&) = delete;
 
  private:
   bool& flag_;
@@ -100,7 +100,7 @@ bool CredentialKeeper::replace(const S3Credentials& refused) {
 }
 
 void CredentialKeeper::fetch() {
-  const RaisedFlag fetching(is_fetching_);
+  const ScopedFlag fetching(is_fetching_);
   is_failure_temporary_ = false;
   // Another program may have renewed the keys with which a role is assumed.
   if (!options_.source.assumed.empty()) {

@@ -6,17 +6,17 @@ namespace ringhold::transfer {
 
 void ReadAhead::expect(const std::string& name) {
   // The cache grows this large only through objects that were prefetched but never taken, so drop everything.
-  if (weight_ > 2 * limits::kSmallObjectsKeptBytes) {
+  if (weight_ > 2 * limits::kSmallObjectCacheBytes) {
     std::erase_if(objects_, [](const auto& item) { return item.second.has_arrived; });
     weight_ = 0;
   }
   if (!objects_.try_emplace(name).second) return;
   queue_.push_back(name);
   if (workers_.size() < limits::kSmallObjectsAtOnce)
-    workers_.push_back(tasks_.spawn([this] { fetch_for_ever(); }));
+    workers_.push_back(tasks_.spawn([this] { run_worker(); }));
 }
 
-void ReadAhead::fetch_for_ever() {
+void ReadAhead::run_worker() {
   constexpr std::size_t kNodeBytes = 160;
   for (;;) {
     tasks_.wait([this] { return !queue_.empty(); });
@@ -36,7 +36,7 @@ std::optional<std::string> ReadAhead::take(const std::string& name) {
     return found == objects_.end() || found->second.has_arrived;
   });
   if (found == objects_.end()) return std::nullopt;
-  if (weight_ <= limits::kSmallObjectsKeptBytes) return found->second.bytes;
+  if (weight_ <= limits::kSmallObjectCacheBytes) return found->second.bytes;
   weight_ -= found->second.weight;
   return std::move(objects_.extract(found).mapped().bytes);
 }

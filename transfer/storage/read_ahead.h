@@ -34,7 +34,7 @@ class ReadAhead {
     std::size_t weight = 0;  // The memory that the object takes once it has arrived.
   };
 
-  void fetch_for_ever();
+  void run_worker();
 
   Tasks& tasks_;
   Fetch fetch_;

@@ -17,7 +17,7 @@ constexpr std::size_t kAssumedRolesMax = 8;
 
 // As in AWS's own libraries, plain HTTP is allowed only for this machine and for the addresses of ECS and
 // EKS.
-bool may_hand_out_credentials(std::string_view url) {
+bool is_allowed_credentials_url(std::string_view url) {
   constexpr std::string_view kPlain = "http://";
   if (!url.starts_with(kPlain)) return url.starts_with("https://");
   url.remove_prefix(kPlain.size());
@@ -107,7 +107,7 @@ class CredentialSearch {
     std::string url =
         relative.empty() ? value("AWS_CONTAINER_CREDENTIALS_FULL_URI") : "http://169.254.170.2" + relative;
     if (url.empty()) return std::nullopt;
-    if (!may_hand_out_credentials(url)) {
+    if (!is_allowed_credentials_url(url)) {
       return Error{
           "the container's endpoint for credentials must use https://, or be on this machine or at the "
           "address "
@@ -167,12 +167,12 @@ class CredentialSearch {
                              profile.get("aws_session_token"), origin};
     if (!keys.key_id.empty() && !keys.secret.empty()) return with_keys(keys);
     const auto command = profile.settings.find("credential_process");
-    if (command == profile.settings.end()) return why_none_in(profile);
+    if (command == profile.settings.end()) return no_credentials_error(profile);
     return CredentialSource{{.origin = "the credential_process of " + origin},
                             S3Role{.kind = S3Role::Kind::kProcess, .address = command->second}};
   }
 
-  Error why_none_in(const AwsSection& profile) const {
+  Error no_credentials_error(const AwsSection& profile) const {
     if (const auto& why = settings_.unreadable())
       return {"cannot read the credentials for S3: " + why->message};
     if (!profile.path.empty()) {

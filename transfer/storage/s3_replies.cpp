@@ -14,13 +14,13 @@ namespace {
 constexpr std::size_t kS3QuotedBytesMax = 300;
 
 // The fields of an S3 error reply. All are empty if the body is not an S3 error.
-struct S3Complaint {
+struct S3ErrorBody {
   std::string code;
   std::string message;
   std::string region;
 };
 
-S3Complaint complaint_in(const S3Reply& reply) {
+S3ErrorBody parse_error_body(const S3Reply& reply) {
   pugi::xml_document document;
   if (!document.load_buffer(reply.body.data(), reply.body.size())) return {};
   const pugi::xml_node error = document.child("Error");
@@ -28,10 +28,10 @@ S3Complaint complaint_in(const S3Reply& reply) {
 }
 
 // Returns an empty string if there is no advice for this error.
-std::string advice_for(const S3Reply& reply, const S3Complaint& complaint, const S3Place& place,
+std::string advice_for(const S3Reply& reply, const S3ErrorBody& error_body, const S3Place& place,
                        const std::string& origin) {
-  const std::string& code = complaint.code;
-  const std::string& region = complaint.region.empty() ? reply.bucket_region : complaint.region;
+  const std::string& code = error_body.code;
+  const std::string& region = error_body.region.empty() ? reply.bucket_region : error_body.region;
   if (!region.empty() && region != place.region && reply.status < 500) {
     return fmt::format("the bucket is in the region {0}, not {1}; set AWS_REGION={0}", printable(region),
                        place.region);
@@ -64,15 +64,15 @@ std::string advice_for(const S3Reply& reply, const S3Complaint& complaint, const
 
 }  // namespace
 
-bool says_no_such_key(const S3Reply& reply) {
-  return reply.status == 404 && complaint_in(reply).code == "NoSuchKey";
+bool is_no_such_key(const S3Reply& reply) {
+  return reply.status == 404 && parse_error_body(reply).code == "NoSuchKey";
 }
 
 bool is_worth_retrying(const S3Reply& reply) {
   if (!reply.failure.empty()) return reply.is_failure_temporary;
   if (reply.status == 408 || reply.status == 429 || (reply.status >= 500 && reply.status != 501)) return true;
   if (reply.status != 400 && reply.status != 409) return false;
-  const std::string code = complaint_in(reply).code;
+  const std::string code = parse_error_body(reply).code;
   return code == "RequestTimeout" || code == "OperationAborted" || code == "BadDigest" ||
          code == "IncompleteBody";
 }
@@ -80,13 +80,13 @@ bool is_worth_retrying(const S3Reply& reply) {
 std::string describe_failure(const S3Reply& reply, const S3Place& place, const S3Credentials& credentials) {
   if (reply.lacks_credentials) return reply.failure;
   if (!reply.failure.empty()) return fmt::format("{}: {}", place.server, reply.failure);
-  const S3Complaint complaint = complaint_in(reply);
+  const S3ErrorBody error_body = parse_error_body(reply);
   std::string answer = fmt::format("{} answered with status {}", place.server, reply.status);
-  if (!complaint.code.empty()) {
-    const std::string words = complaint.code + (complaint.message.empty() ? "" : ": ") + complaint.message;
+  if (!error_body.code.empty()) {
+    const std::string words = error_body.code + (error_body.message.empty() ? "" : ": ") + error_body.message;
     answer += ", " + printable(without_credentials(words, credentials), kS3QuotedBytesMax);
   }
-  const std::string advice = advice_for(reply, complaint, place, credentials.origin);
+  const std::string advice = advice_for(reply, error_body, place, credentials.origin);
   return advice.empty() ? answer : fmt::format("{} ({})", advice, answer);
 }
 

@@ -11,7 +11,7 @@ namespace ringhold::transfer {
 
 // True only for S3's error code NoSuchKey. A plain 404 may also refer to the bucket, or come from another web
 // server.
-bool says_no_such_key(const S3Reply& reply);
+bool is_no_such_key(const S3Reply& reply);
 // True if the same request may succeed later.
 bool is_worth_retrying(const S3Reply& reply);
 // Explains why the request has failed, and what to do. The text contains no credentials.

@@ -149,7 +149,7 @@ Result<std::optional<std::string>> S3Store::get(const std::string& name) {
   if (std::optional<std::string> bytes = read_ahead_.take(name)) return bytes;
   S3Reply reply = send(request_for(S3Method::kGet, name));
   if (reply.status == 200) return std::optional(std::move(reply.body));
-  if (says_no_such_key(reply)) return std::optional<std::string>();
+  if (is_no_such_key(reply)) return std::optional<std::string>();
   return failure("read", name, reply);
 }
 
@@ -193,7 +193,7 @@ Result<std::vector<std::string>> S3Store::list(const std::string& folder) {
 
 Result<void> S3Store::remove(const std::string& name) {
   const S3Reply reply = send(request_for(S3Method::kDelete, name));
-  if (reply.status == 204 || reply.status == 200 || says_no_such_key(reply)) return {};
+  if (reply.status == 204 || reply.status == 200 || is_no_such_key(reply)) return {};
   return failure("remove", name, reply);
 }
 
