@@ -1,7 +1,10 @@
-// Starts the dashboard, and shows the view that the address names.
+// Starts the dashboard, and shows the view that the URL names.
 //
-// A view has a section of the same name in index.html, and may have: enter(parameters), also called when only they change;
-// leave(); show(), called when the cluster's status is new; isDetailed, if it shows the alerts in full.
+// Each view has a section with the same name in index.html. A view may define these members:
+// - enter(parameters) is called when the view opens, and again when only its parameters change.
+// - leave() is called when the view closes.
+// - show() is called when the cluster's status has been updated.
+// - isDetailed is true if the view shows the alerts in full.
 
 import {activityView} from './activity/view.js';
 import {backupsView} from './backups/view.js';
@@ -22,7 +25,7 @@ const VIEWS = {overview: overviewView, keys: keysView, queues: queuesView, conso
                backups: backupsView, events: eventsView};
 let viewName = null;
 
-// A user who may not see the cluster gets the overview in place of the views of it.
+// A user who may not see the cluster gets the overview instead of the cluster's views.
 function wantedView() {
   const {view} = presentRoute(), isClosed = (page.tenant || page.isRefused) && $(view)?.classList.contains('of-cluster');
   return Object.hasOwn(VIEWS, view) && !isClosed ? view : 'overview';
@@ -41,7 +44,7 @@ function followAddress() {
 }
 
 onRedraw(() => {
-  // Views begin when it is known who the user is.
+  // The first view opens only once it is known who the user is.
   if (viewName ? wantedView() !== viewName : page.answeredAt || page.lostAt) return followAddress();
   showHeader(VIEWS[viewName]?.isDetailed ?? false);
   VIEWS[viewName]?.show?.();

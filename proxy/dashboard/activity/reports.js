@@ -1,4 +1,4 @@
-// Slow commands, busy and large keys, and clients: each as {heads, lines, note}.
+// The reports on slow commands, busy keys, large keys and clients. Each report returns {heads, lines, note}.
 
 import {keyLink, nameNode} from '../keys/facts.js';
 import {fromJson, nameText, percentEncoded} from '../lib/bytes.js';
@@ -11,9 +11,10 @@ export const KEYS_DRAWN = 300, LINES_SHOWN = 100;
 const ONE_REDIS = 16;
 
 const readable = value => nameText(fromJson(value));
-// A key is a link only if this address reaches its database under that number.
+// A key is shown as a link only if this address can reach its database under the same number.
 const sampledKey = (key, db) => db > 0 && db < ONE_REDIS ? keyLink(db, key) : nameNode(key);
-// Entries with the same command and the same prefix of its first argument, as [{name, entries}], those with the most time first.
+// Groups the entries by command and by the prefix of the first argument. Returns [{name, entries}], sorted by
+// total time, longest first.
 function slowGroups(log) {
   const groups = new Map();
   for (const [, at, took, raw, client, clientName] of log) {
@@ -39,7 +40,8 @@ export async function slowCommands() {
 }
 export async function busyKeys() {
   const [uses, age, keys] = JSON.parse(await ask('/busykeys'));
-  const busy = keys.filter(([, , times]) => times >= Math.max(3, uses / 200));  // fewer are chance
+  // A lower count could be chance.
+  const busy = keys.filter(([, , times]) => times >= Math.max(3, uses / 200));
   const sample = 'a sample of ' + plural(uses, 'command') + ' through this proxy within the last ' + span(age * 1000) + '.';
   return {heads: ['Key', 'Database', 'Share'], note: !uses ? 'No command on keys has been sampled yet; one of 64 is.' : busy.length ? 'Of ' + sample
             : 'No key stands out in ' + sample,
@@ -57,15 +59,16 @@ export async function clientsNow() {
           lines: clients.slice(0, LINES_SHOWN).map(client => [el('span', {class: 'mono'}, clientText(client)), client.user, doing(client),
                                                               span(client.idle * 1000), span(client.age * 1000), bytes(Number(client['tot-mem']))])};
 }
-// No server has a list of its largest keys. So some are drawn at random, and only if the user says so.
+// No server keeps a list of its largest keys, so the page samples random keys when the user asks for it.
 export const drawn = {sizes: new Map(), tries: 0, busy: false, error: ''};
 async function drawKey() {
   const key = fromJson(JSON.parse(await ask('/randomkey')));
-  if (drawn.sizes.has(key) || key === '.' || key === '..') return;  // browsers take those for a folder
+  // Browsers treat these names as directories in a URL.
+  if (drawn.sizes.has(key) || key === '.' || key === '..') return;
   try {
     drawn.sizes.set(key, JSON.parse(await ask('/memory/' + percentEncoded(key))));
   } catch (error) {
-    if (error.status !== 404) throw error;  // it has just expired
+    if (error.status !== 404) throw error;  // A 404 means that the key has just expired.
   }
 }
 export async function drawKeys() {

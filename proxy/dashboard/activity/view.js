@@ -1,4 +1,5 @@
-// Activity at this proxy: #/activity?show=clients. Each report is asked for only while it is shown.
+// The Activity view of this proxy, at URLs such as #/activity?show=clients. A report is fetched only while it
+// is shown.
 
 import {REFUSED_POLL_MS} from '../cluster/poll.js';
 import {POLL_MS} from '../cluster/state.js';

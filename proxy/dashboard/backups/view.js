@@ -1,4 +1,5 @@
-// Backups: where they are, how old the newest is, what is being copied, restored or moved, and which flush can be undone.
+// The Backups view: the archives, the age of the newest backup, running copies, restores and slot migrations,
+// and the flush that can be undone.
 
 import {REFUSED_POLL_MS} from '../cluster/poll.js';
 import {ARCHIVE_STALE_MS} from '../cluster/problems.js';
@@ -45,12 +46,14 @@ function backupSummary({backup, flushes}) {
   return lines;
 }
 
-// Only the events know the archives: the newest event of each has its location, and the start of the period that it covers.
+// The archives are known only from events. An archive's newest event has its location, and the start of the
+// period that it covers.
 let backupEvents = [];
 function archiveRows({backup}) {
   const newest = new Map();
   for (const event of backupEvents) if (event.archive && event.covers_from_ms && !newest.has(event.archive)) newest.set(event.archive, event);
-  // The cluster reports only the age of its newest backup, which may be a single one that was made after the continuous one had stopped.
+  // The cluster reports only the age of its newest backup. That may be a one-time backup that was made after
+  // the continuous backup had stopped.
   const isNewest = event => Math.abs(Date.now() - backup.age_ms - event.time_ms) < ARCHIVE_STALE_MS / 12;
   const isFollowed = backup?.follows && isNumber(backup.age_ms) && !backupEvents.some(event => event.continuous === false && isNewest(event));
   const current = isFollowed ? [...newest.values()].find(event => event.continuous) : null;

@@ -1,13 +1,13 @@
-// What this page has noticed since it was opened.
+// Records the changes that this page has observed since it was opened.
 
 import {announce} from '../lib/dom.js';
 import {names, plural, sum} from '../lib/format.js';
 import {isDown, isUp, replicasOf, stateOf} from './state.js';
 
 const NOTES_KEPT = 200;
-export const notes = [];  // the newest first
+export const notes = [];  // The newest note comes first.
 
-// `isRecorded`: the cluster's own events tell it, too.
+// `isRecorded` is true if the cluster's own events also report this change.
 export function tell(level, text, isRecorded = false) {
   notes.unshift({t: Date.now(), level, text, isRecorded});
   notes.length = Math.min(notes.length, NOTES_KEPT);

@@ -1,4 +1,5 @@
-// Asks the proxy for the cluster's status and metrics, or a tenant's user for its tenant's figures.
+// Polls the proxy for the cluster's status and metrics. For a tenant's user, it polls the tenant's statistics
+// instead.
 
 import {collator, plural, span} from '../lib/format.js';
 import {databasesIn, readInfo} from '../net/databases.js';
@@ -9,7 +10,8 @@ import {POLL_MS, page, redraw} from './state.js';
 import {COARSE_MS, WINDOW_MS, fillGap, remember, scrapes, timeline} from './timeline.js';
 
 const HIDDEN_POLL_MS = 10000, HISTORY_MS = 30000;
-export const REFUSED_POLL_MS = 30000;  // each refusal is a line in the proxy's log
+// The interval after a refusal. It is long, because the proxy logs each refusal.
+export const REFUSED_POLL_MS = 30000;
 
 function takeCluster(cluster) {
   if (!cluster || !Array.isArray(cluster.shards)) throw new Error('/cluster is not what this page understands');
@@ -37,7 +39,8 @@ function noteRise(metrics, name, level, what, thing) {
   if (more > 0) tell(level, plural(more, thing) + ' ' + what);
 }
 async function readHistory(from, to) {
-  const history = await ask('/history', HISTORY_MS).then(JSON.parse).catch(() => []);  // without it, the charts have a gap
+  // If this fails, the charts only have a gap.
+  const history = await ask('/history', HISTORY_MS).then(JSON.parse).catch(() => []);
   fillGap(history, from, to);
   redraw();
 }
@@ -54,7 +57,7 @@ async function pollCluster() {
   remember(t);
   if (t - last > COARSE_MS) readHistory(last, t);
 }
-// False if the user has no tenant.
+// Resolves to false if the user has no tenant.
 async function pollTenant() {
   const info = await readInfo('tenant');
   const number = name => Number(info.get('tenant_' + name));
@@ -82,7 +85,7 @@ async function poll() {
     page.lostWhy = error.message;
   }
 }
-// One poll at a time. While nobody looks, now and then: the tab's title and icon show trouble.
+// Only one poll runs at a time. A hidden tab keeps polling slowly, because its title and icon show problems.
 let timer = 0, asking = false;
 export function turnLater(delay) {
   clearTimeout(timer);

@@ -1,11 +1,11 @@
-// What needs attention, from the status and the metrics: {bad, title, lines, file, more, page}.
+// Derives alerts from the status and the metrics. An alert is {bad, title, lines, file, more, page}.
 
 import {bytes, clock, count, names, percent, plural} from '../lib/format.js';
 import {metric} from './prometheus.js';
 import {isDown, page, replicasOf, stateOf} from './state.js';
 import {slope} from './timeline.js';
 
-// ---- Certificates of this proxy: the first of each file to expire ----
+// This proxy's certificates. For each file, the metrics report the certificate that expires first.
 const WARN_DAYS = 30;
 export const certificatesNow = () => (metric(page.metrics, 'ringhold_certificate_expiry_timestamp_seconds') ?? [])
   .map(({labels, value}) => ({file: labels.file, days: (value * 1000 - Date.now()) / 86400000,
@@ -15,10 +15,11 @@ const certificateAlerts = () => certificatesNow().filter(one => one.days < WARN_
   {bad: days <= 0, title: 'A certificate of this proxy ' + (days > 0 ? 'expires on ' : 'expired on ') + date, lines: [], file,
    more: 'Replace it in that file: the proxy takes it up by itself.', page: 'operations#certificates'}));
 
-export const ARCHIVE_STALE_MS = 60000;  // an archive that follows is a few seconds behind
+export const ARCHIVE_STALE_MS = 60000;  // A healthy continuous backup is only a few seconds behind.
 function transferAlerts({backup, job: only, jobs = only ? [only] : []}) {
   const list = [];
-  // Its age is in the header: an alert that changed every second would be read aloud every second.
+  // The alert omits the backup's age, which the header shows. A screen reader would announce an alert again
+  // each time it changed.
   if (backup?.follows && backup.age_ms > ARCHIVE_STALE_MS) {
     list.push({bad: true, title: 'The continuous backup is more than a minute behind', lines: ['Newer writes are in no backup.'],
                more: 'See whether "ringhold backup --follow" still runs, and what it reports.', page: 'metrics#the-age-of-backups'});
@@ -33,7 +34,8 @@ function transferAlerts({backup, job: only, jobs = only ? [only] : []}) {
   }
   return list;
 }
-// Those warnings of the status that have no alert of their own: kind → title, and the page about it.
+// The warnings in the status that have no dedicated alert. Each kind maps to a title and a page of the
+// manual.
 const WARNINGS = {
   'quorum': ['A shard cannot lose another server', 'replace-a-server'],
   'leaving': ['A removed server is still a member of its shard', 'replace-a-server#if-you-replaced-the-wrong-address'],
@@ -56,7 +58,7 @@ const WARNINGS = {
   'behind': ['servers.json is behind', 'servers-json#several-proxies'],
 };
 function warningAlerts({warnings = [], shards}) {
-  // The alert of a shard that is down names its replicas.
+  // Skip the replicas of a shard that is down, because that shard's alert already names them.
   const named = shards.filter(isDown).flatMap(shard => replicasOf(shard).map(replica => replica.addr + ' '));
   return Object.entries(WARNINGS).flatMap(([kind, [title, page]]) => {
     const lines = warnings.filter(one => one.kind === kind).map(one => one.text)
@@ -65,7 +67,7 @@ function warningAlerts({warnings = [], shards}) {
                             more: lines.length > 5 ? 'And more: see "ringhold status --check".' : ''}] : [];
   });
 }
-// A shard that evicts is meant to be full, unless writes are refused all the same.
+// A shard that evicts keys is expected to be full, so it causes an alert only if writes are refused.
 function memoryAlerts({shards}) {
   const areRefused = slope('ringhold_error_replies_total', {error: 'OOM'}) > 0;
   const isFull = ({bytes: used, max_bytes: most, evicted}) => most > 0 && (areRefused ? used >= .95 * most : used >= most && !evicted);
@@ -101,7 +103,7 @@ export function alertsNow() {
                lines: [pending.error, pending.note].filter(Boolean), file: pending.file, page: 'errors#edits-of-serversjson'});
   }
   const down = cluster.shards.filter(isDown);
-  // These name the servers whose start would bring a shard back.
+  // These warnings name the servers that must be started to bring a shard back.
   const cures = (cluster.warnings ?? []).filter(one => one.kind === 'shard-down').map(one => one.text);
   if (down.length > 3) {
     list.push({bad: true, title: plural(down.length, 'shard') + ' are down', lines: [names(down.map(shard => shard.name)), ...cures.slice(0, 5)],

@@ -1,4 +1,4 @@
-// Reads /metrics, which has the text format of Prometheus.
+// Parses /metrics, which is in the Prometheus text format.
 
 import {sum} from '../lib/format.js';
 
@@ -9,7 +9,8 @@ function labelsOf(text) {
   if (text) for (const [, name, value] of text.matchAll(LABEL)) labels[name] = value.replace(/\\(.)/g, (_, c) => c === 'n' ? '\n' : c);
   return labels;
 }
-// Name → [{labels, value}]; and of the histograms, name → label value → {bounds, counts}, cumulative as they come.
+// Returns {plain, histograms}. `plain` maps a metric's name to [{labels, value}]. `histograms` maps a name
+// and then a label value to {bounds, counts}, where the counts are cumulative.
 export function parseMetrics(text) {
   const plain = new Map(), histograms = new Map();
   for (const line of text.split('\n')) {
@@ -31,8 +32,8 @@ export function parseMetrics(text) {
   }
   return {plain, histograms};
 }
-// What this page, `ringhold status` and Prometheus ask is counted with what clients do, and once more apart: without it, an idle
-// cluster is idle.
+// Requests from this page, `ringhold status` and Prometheus are included in the client metrics, and are also
+// counted separately. They are subtracted here, so that an idle cluster looks idle.
 const MONITORING = [['ringhold_connected_clients', 'ringhold_monitoring_clients'],
                   ['ringhold_command_duration_seconds_count', 'ringhold_monitoring_duration_seconds_count'],
                   ['ringhold_network_received_bytes_total', 'ringhold_monitoring_received_bytes_total'],
@@ -54,7 +55,8 @@ export function total(metrics, name, labels) {
   const samples = metric(metrics, name, labels);
   return samples && samples.length ? sum(samples.map(sample => sample.value)) : null;
 }
-// What was observed between two scrapes; everything, if the process has started anew in between.
+// Returns the histogram of the observations between two scrapes. It is empty if the process has restarted in
+// between.
 export function since(now, before) {
   if (!now) return null;
   const same = before && before.counts.length === now.counts.length && now.counts.every((value, i) => value >= before.counts[i]);
@@ -66,7 +68,7 @@ export function merge(histograms) {
   return {bounds: parts[0].bounds, counts: parts[0].counts.map((_, i) => sum(parts.map(part => part.counts[i] ?? 0)))};
 }
 export const observed = histogram => histogram && histogram.counts.length ? histogram.counts[histogram.counts.length - 1] : 0;
-// As histogram_quantile of Prometheus: linear within the bucket.
+// Interpolates linearly within the bucket, like histogram_quantile in Prometheus.
 export function quantile(histogram, q) {
   const all = observed(histogram);
   if (!all) return null;

@@ -1,11 +1,11 @@
-// Which shard has a key.
+// Finds the shard that owns a key.
 
 import {toText} from '../lib/bytes.js';
 import {call, ifAllowed, reach} from '../net/databases.js';
 import {pairsOf} from '../net/resp.js';
 import {SLOTS, page} from './state.js';
 
-// CRC16-XMODEM of the key or its {tag}.
+// The slot is computed from the CRC16-XMODEM of the key, or of its {hash tag}.
 export function slotOf(key) {
   const open = key.indexOf('{'), close = open < 0 ? -1 : key.indexOf('}', open + 1), hashed = close > open + 1 ? key.slice(open + 1, close) : key;
   let crc = 0;
@@ -19,7 +19,7 @@ export function slotOf(key) {
 export const isSpread = db => db === 0 && !reach.isStandalone && !page.tenant;
 let owners = [], ownersVersion = '';
 
-// Asks again only when the topology has changed.
+// Fetches the owner of each slot, but only if the topology has changed.
 export async function readOwners() {
   const {cluster} = page, version = cluster && [cluster.cluster, cluster.generation, cluster.epoch].join();
   if (!cluster || version === ownersVersion) return;
@@ -31,7 +31,7 @@ export async function readOwners() {
   [owners, ownersVersion] = [table, version];
 }
 
-// Null if the user may not know.
+// Returns the name of the key's shard, or null if the user may not see the cluster.
 export function shardOf(db, key) {
   if (!page.cluster || db === 0 && !reach.isKnown) return null;
   if (isSpread(db)) return owners[slotOf(key)] ?? null;
@@ -39,5 +39,6 @@ export function shardOf(db, key) {
   return page.cluster.shards.find(shard => shard.databases?.some(one => String(one.database) === name))?.name ?? null;
 }
 
-// How much of a database lies before a cursor of SCAN, from 0 to 1. A cursor begins with its slot (dataserver/store/keyspace/scan_position.h).
+// Returns the fraction of a database that precedes a SCAN cursor, from 0 to 1. The high bits of a cursor are
+// its slot (see dataserver/store/keyspace/scan_position.h).
 export const scannedPart = (db, cursor) => cursor === '0' ? 1 : Math.min(.99, Number(BigInt(cursor) >> 39n) / (isSpread(db) ? SLOTS : 1024));

@@ -1,4 +1,4 @@
-// What the page knows of the cluster, and what the user has chosen to see of it.
+// The page's shared state: the latest data about the cluster, and the user's display choices.
 
 export const SLOTS = 16384, POLL_MS = 1000;
 export const page = {cluster: null, tenant: null, metrics: null, metricsError: '', lostAt: 0, lostWhy: '', isRefused: false, answeredAt: 0,
@@ -13,7 +13,7 @@ export const stateOf = replica => {
   const text = String(replica.state ?? 'unknown'), colon = text.indexOf(':');
   return colon < 0 ? {word: text, why: ''} : {word: text.slice(0, colon), why: text.slice(colon + 1).trim()};
 };
-// With the members that servers.json no longer lists, since the shard may depend on them.
+// Includes the replicas that servers.json no longer lists, because the shard may still depend on them.
 export const replicasOf = shard => [shard.replicas, shard.leaving_replicas].flatMap(list => Array.isArray(list) ? list : []);
 export const isUp = shard => replicasOf(shard).some(replica => stateOf(replica).word === 'up' && replica.role === 'leader');
 export const isDown = shard => !isUp(shard) && replicasOf(shard).every(replica => stateOf(replica).word !== 'connecting');

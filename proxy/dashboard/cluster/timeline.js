@@ -1,15 +1,21 @@
-// The last hour of rates and latencies. The proxy's history fills the time in which the page has not looked.
+// Keeps the last hour of rates and latencies. The proxy's history fills in the periods in which the page was
+// not polling.
 
 import {isNumber, sum} from '../lib/format.js';
 import {merge, quantile, since, total} from './prometheus.js';
 import {POLL_MS, page} from './state.js';
 
-export const WINDOW_MS = 5000, COARSE_MS = 10000;  // the proxy's samples are COARSE_MS apart, too
-const KEEP_MS = 3600000, FINE_MS = 600000;  // after ten minutes, one sample of ten seconds is kept
-export const timeline = [];  // one sample per poll, at most KEEP_MS old; the first page.coarse of them are COARSE_MS apart
-export const scrapes = [];  // {t, metrics}, of the last seconds: rates and quantiles come from differences
+// The samples of the proxy's history are also COARSE_MS apart.
+export const WINDOW_MS = 5000, COARSE_MS = 10000;
+// Samples older than FINE_MS are thinned out to one per COARSE_MS.
+const KEEP_MS = 3600000, FINE_MS = 600000;
+// One sample for each poll, at most KEEP_MS old. The first `page.coarse` samples are COARSE_MS apart.
+export const timeline = [];
+// The scrapes of the last few seconds, as {t, metrics}. Rates and quantiles come from their differences.
+export const scrapes = [];
 
-// The newest entry that is at least `age` older than the last, or else the oldest: what differences are taken against.
+// Returns the baseline for a difference: the newest entry that is at least `age` older than the last entry,
+// or else the oldest entry within `limit`.
 export function earlier(list, age, limit = Infinity) {
   const last = list[list.length - 1];
   let best = null;
@@ -25,7 +31,7 @@ export function hitRate(from, to, name) {
   for (const [shard, now] of to.shards) {
     const before = from.shards.get(shard);
     if (name !== undefined && shard !== name || !before || !isNumber(now.hits) || !isNumber(before.hits)) continue;
-    if (now.hits < before.hits || now.misses < before.misses) continue;  // it has started anew
+    if (now.hits < before.hits || now.misses < before.misses) continue;  // The shard has restarted.
     hits += now.hits - before.hits;
     misses += now.misses - before.misses;
   }
@@ -36,7 +42,8 @@ export function slope(name, labels) {
   const to = total(now?.metrics, name, labels), from = total(before?.metrics, name, labels);
   return to === null || from === null || to < from ? null : (to - from) * 1000 / (now.t - before.t);
 }
-export function recent(family) {  // label value → what was observed in the last seconds
+// Returns a map from each label value to the histogram of the last few seconds.
+export function recent(family) {
   const now = scrapes[scrapes.length - 1]?.metrics.histograms.get(family) ?? new Map();
   const before = scrapes.length > 1 ? earlier(scrapes, WINDOW_MS).metrics.histograms.get(family) : null;
   return new Map([...now].map(([key, histogram]) => [key, before ? since(histogram, before.get(key)) : null]));
@@ -63,7 +70,8 @@ export function remember(t) {
   thinOut(t);
   addHitRates(sample, earlier(timeline, WINDOW_MS, 4 * WINDOW_MS));
 }
-// Inserts the samples of /history between two times. They have ages, since the proxy's clock may differ from the browser's.
+// Inserts the samples of /history that lie between `from` and `to`. The samples carry ages instead of times,
+// because the proxy's clock may differ from the browser's.
 export function fillGap(history, from, to) {
   const now = Date.now(), samples = history.map(({age_ms: age, shards: rows, ...figures}) => {
     const shards = new Map(rows.map(([name, ops, hits, misses, p50, p99]) => [name, {ops, hits, misses, p50, p99}]));
@@ -75,7 +83,8 @@ export function fillGap(history, from, to) {
   page.coarse = 0;
   thinOut(edge());
 }
-// Of ten seconds long ago the one with the greatest latency remains: that is what one looks for later.
+// Thins out old samples. In each period of ten seconds, the sample with the highest latency is kept, because
+// users look for spikes.
 function thinOut(t) {
   while (t - timeline[0].t > KEEP_MS) { timeline.shift(); page.coarse = Math.max(0, page.coarse - 1); }
   const slot = sample => Math.floor(sample.t / COARSE_MS);
@@ -85,12 +94,12 @@ function thinOut(t) {
     timeline.splice((next.p99 ?? 0) > (last.p99 ?? 0) ? page.coarse - 1 : page.coarse, 1);
   }
 }
-// How far from this sample another may lie without a gap between them.
+// Returns the largest distance from `sample` to a neighbour that does not count as a gap.
 export const apart = sample => sample.isCoarse || edge() - sample.t > FINE_MS - COARSE_MS ? 3 * COARSE_MS : 4 * POLL_MS;
 export const isGap = (before, after) => after.t - before.t > Math.max(apart(before), apart(after));
 
 export const edge = () => timeline.length ? timeline[timeline.length - 1].t : Date.now();
-// What the charts show: the time that was chosen, or, while less is known, as much as it needs.
+// Returns the time range of the charts. It is the chosen range, or a shorter range while there is less data.
 export function shown() {
   const age = timeline.length ? edge() - timeline[0].t : 0;
   return Math.min(page.range, [60000, 120000, 300000, 600000, 1800000].find(range => range >= age) ?? page.range);

@@ -1,10 +1,12 @@
-// The server's command table: help, completion, and which commands need a question first.
+// The server's command table, which provides help and completion, and decides which commands need
+// confirmation.
 
 import {toText} from '../lib/bytes.js';
 import {call, ifAllowed} from '../net/databases.js';
 import {objectOf, pairsOf} from '../net/resp.js';
 
-export const commandTable = new Map();  // "client list" → {name, summary, syntax, group, complexity, tokens, isDangerous}
+// Maps a name such as "client list" to {name, summary, syntax, group, complexity, tokens, isDangerous}.
+export const commandTable = new Map();
 let isTableRead = false;
 
 function syntaxOf(pairs) {
@@ -43,7 +45,7 @@ export async function readCommandTable() {
 const lookUp = (table, words) => table.get(words.slice(0, 2).join(' ').toLowerCase()) ?? table.get(words[0]?.toLowerCase());
 export const commandOf = words => lookUp(commandTable, words);
 
-// The words that may end `text`.
+// Returns the possible completions of the last word of `text`.
 export function completions(text) {
   const words = text.trimStart().split(/\s+/), begun = words.pop().toUpperCase(), command = commandOf(words);
   const isSubcommand = words.length === 1 && command?.syntax === '';
@@ -52,7 +54,7 @@ export function completions(text) {
   return [...new Set(all)].filter(word => word.startsWith(begun)).sort();
 }
 
-// These ask even if the table cannot be read, and say more than it does.
+// These commands need confirmation even if the table cannot be read, and have a more specific warning.
 const CONSEQUENCES = new Map(Object.entries({
   'flushall': 'It deletes all keys of all databases.',
   'flushdb': 'It deletes all keys of the selected database.',
@@ -65,10 +67,10 @@ const CONSEQUENCES = new Map(Object.entries({
 }));
 // Commands in @dangerous that change nothing, or only the key that they name.
 const HARMLESS = /^(INFO|ROLE|SORT|SORT_RO|RESTORE|LASTSAVE|EVENTS|METRICS|BUSYKEYS|MONITOR|LATENCY (?!RESET).*|\S+ (GET|GETUSER|LIST|LEN|LOG|USERS|TENANTS|REVOKED|DRYRUN|SHOW|PLAN|STATUS|INFO|HELP))$/;
-// Without the table, everything of these asks that is not harmless.
+// If the table cannot be read, these commands need confirmation unless they match HARMLESS.
 const ADMINISTRATION = /^(ACL(?! WHOAMI)|CLIENT (KILL|PAUSE)|CLUSTER|CONFIG|DEBUG|MEMBER|LOAD)\b/;
 
-// What to tell the user before the command is sent; null if it needs no question.
+// Returns the warning to show before the command is sent, or null if it needs no confirmation.
 export function warningOf(words) {
   const command = commandOf(words), name = command?.name ?? words.slice(0, 2).join(' ').toUpperCase();
   const isDangerous = (command ? command.isDangerous : !commandTable.size && ADMINISTRATION.test(name)) && !HARMLESS.test(name);

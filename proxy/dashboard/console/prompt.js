@@ -57,7 +57,8 @@ function moveInHistory(step) {
   setLine(typing.back ? typedLines.at(-typing.back) : typing.draft);
 }
 
-// False if the key keeps its usual meaning. Tab leaves the field when there is nothing to complete.
+// Handles a key press, and returns false if the key keeps its default action. Tab leaves the field when there
+// is nothing to complete.
 function takeKey({key, shiftKey, isComposing}) {
   const {choices, chosen} = typing, step = {ArrowDown: 1, ArrowUp: -1}[key];
   if (isComposing || shiftKey) return false;

@@ -1,4 +1,4 @@
-// Replies as redis-cli prints them.
+// Formats replies as redis-cli prints them.
 
 import {indentedJson} from '../keys/value.js';
 import {escapeBytes, toText} from '../lib/bytes.js';
@@ -6,7 +6,7 @@ import {bytes, whole} from '../lib/format.js';
 import {Cut, Plain, ReplyError, pairsOf} from '../net/resp.js';
 import {quoted} from './words.js';
 
-// More is dropped while it arrives.
+// The part of a reply beyond these limits is discarded as it arrives.
 export const CONSOLE_LIMITS = {stringBytes: 64 << 10, replyBytes: 512 << 10, elements: 2000};
 
 function scalarText(reply, isProse) {
@@ -19,7 +19,7 @@ function scalarText(reply, isProse) {
   return isProse ? indentedJson(toText(reply)) ?? escapeBytes(reply.replaceAll('\r\n', '\n').trimEnd()) : quoted(reply);
 }
 
-// `isProse`: a string is text for people, as that of INFO.
+// `isProse` is true if a string is human-readable text, such as the reply to INFO, and should not be quoted.
 export function replyLines(reply, isProse = false) {
   if (!Array.isArray(reply)) return [scalarText(reply, isProse)];
   const {type = '*', omitted = 0} = /** @type {any} */ (reply), isMap = type === '%';

@@ -1,4 +1,4 @@
-// The console's own connection, and what its commands have made of it: database, user, transaction, subscription.
+// The console's own connection, and its state: the database, the user, the transaction and the subscription.
 
 import {nameText} from '../lib/bytes.js';
 import {Connection} from '../net/connection.js';
@@ -6,21 +6,22 @@ import {ReplyError} from '../net/resp.js';
 import {CONSOLE_LIMITS, replyLines} from './replies.js';
 
 const LISTENS = /^([ps]?subscribe|monitor)$/, PROSE = /^(info|lolwut|metrics|events|client (list|info)|cluster (info|nodes|status|show)|(memory|latency) doctor)\b/;
-// The commands that follow one of these rely on it.
+// Later commands depend on these commands, so they are not sent if one of these fails.
 const PREPARES = /^(select|auth|hello|watch|multi)$/, ENDS = /^(exec|discard)$/;
 const ABORTED = 'The transaction is aborted: nothing is sent up to its EXEC or DISCARD.';
 
 export class ConsoleSession {
-  // print(kind, text), with the kinds 'reply', 'error' and 'note'.
+  // `print(kind, text)` writes to the console. `kind` is 'reply', 'error' or 'note'.
   constructor(print, onChange) {
     this.print = print;
     this.onChange = onChange;
     this.connection = null;
     this.user = '';
     this.db = 0;
-    this.transaction = null;  // after MULTI: {db, isAborted}; EXEC will select db
-    this.watch = 'none';  // or 'active', or 'lost' with its connection
-    this.state = 'idle';  // or 'waiting' for a reply, or 'listening'
+    // After MULTI, this is {db, isAborted}. `db` is the database that will be selected after EXEC.
+    this.transaction = null;
+    this.watch = 'none';  // 'none', 'active', or 'lost' if the connection has closed since WATCH.
+    this.state = 'idle';  // 'idle', 'waiting' for a reply, or 'listening'.
     this.hasHeard = false;
   }
 
@@ -44,14 +45,15 @@ export class ConsoleSession {
     this.onChange();
   }
 
-  // Why the console cannot do that; null if it can.
+  // Returns the reason why the console cannot run the command, or null if it can.
   refusalOf(name, words) {
     if (name === 'client' && words[1]?.toLowerCase() === 'reply') return 'The console needs a reply to each command.';
     if (/^[ps]?unsubscribe$/.test(name)) return 'The console has no subscription now. Stop ends one.';
     return LISTENS.test(name) && this.transaction ? 'The console cannot listen within a transaction.' : null;
   }
 
-  // Takes the name of each command that is not executed. Nothing of its transaction may be executed then.
+  // Called with the name of each command that is not executed. This aborts the command's transaction, so that
+  // no part of the transaction runs.
   async skip(name) {
     if (name === 'watch' && !this.transaction) this.watch = 'lost';
     if (name === 'multi') this.transaction ??= {db: this.db};
@@ -66,7 +68,7 @@ export class ConsoleSession {
     this.onChange();
   }
 
-  // Resolves to whether further commands may follow.
+  // Runs a command, and resolves to true if further commands may follow.
   async run(words) {
     const name = words[0].toLowerCase(), refusal = this.refusalOf(name, words);
     let isDone = false;
@@ -106,7 +108,8 @@ export class ConsoleSession {
     }
   }
 
-  // `transaction` is the one that was open before the command.
+  // Updates the session's state after a reply. `transaction` is the transaction that was open before the
+  // command.
   async follow(name, words, reply, transaction) {
     if (name === 'unwatch' && !transaction) this.watch = 'none';
     if (reply instanceof ReplyError) return;
@@ -126,7 +129,8 @@ export class ConsoleSession {
     this.hasHeard = true;
   }
 
-  // No command can be taken back, so the connection ends. The server then takes no item for it.
+  // A command cannot be cancelled, so this closes the connection. The server then pops no item for a blocked
+  // command.
   stop() {
     if (this.connection?.isOpen) this.connection.close();
     else this.setState('idle');

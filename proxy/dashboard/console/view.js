@@ -1,4 +1,4 @@
-// The console: sends what is typed, and prints what comes back.
+// The Console view: sends the typed commands, and prints the replies.
 
 import {nameText, toText} from '../lib/bytes.js';
 import {openDialog} from '../lib/dialog.js';
@@ -15,7 +15,7 @@ const HAS_PASSWORD = /^(auth|hello .* auth|acl setuser|config set .*(pass|auth)\
 const output = {unprinted: [], skipped: 0, timer: 0};
 let isSending = false;
 
-// MONITOR may bring more lines than a page can draw, so they are gathered.
+// Output is buffered, because MONITOR may deliver lines faster than the page can draw them.
 function printBlock(kind, text) {
   if (output.unprinted.push({kind, text}) > 2 * BLOCKS_KEPT) output.skipped += output.unprinted.splice(0, BLOCKS_KEPT).length;
   output.timer ||= setTimeout(flushOutput, session.state === 'listening' ? 4 * PRINT_MS : 0);
@@ -86,7 +86,7 @@ export const consoleView = {
     if (!isSending) session.user ||= nameText(await call(0, 'ACL', 'WHOAMI').catch(() => ''), 40);
     showSession();
   },
-  // A blocking command would take an item that nobody sees.
+  // Stop a running command, because a blocking command would pop an item that nobody sees.
   leave() { if (session.state !== 'idle') session.stop(); },
 };
 

@@ -8,7 +8,8 @@ const WORD = /([^\s"']*)(?:"((?:[^"\\]|\\[^])*)"|'((?:\\'|[^'])*)')?/y;
 const unquoted = text => fromText(text).replace(/\\(?:x([0-9a-fA-F]{2})|([^]))/g,
   (all, digits, letter) => digits ? byteOf(all, digits) : LINE_ESCAPES[letter] ?? letter);
 
-// [{line, words}]: a line break outside of quotes ends a command. Throws if a quote is not closed, or text follows it.
+// Returns [{line, words}]. A line break outside of quotes ends a command. Throws if a quote is not closed, or
+// is directly followed by text.
 export function splitCommands(text) {
   const commands = [];
   let words = [], begin = 0;
@@ -28,7 +29,7 @@ export function splitCommands(text) {
   return commands;
 }
 
-// The way back: bytes in double quotes.
+// The inverse of unquoted(): formats bytes as a double-quoted string.
 const QUOTED_ESCAPES = {'\\x0a': '\\n', '\\x0d': '\\r', '\\x09': '\\t', '"': '\\"'};
 export const quoted = data => '"' + data.split('\\').map(part =>
   escapeBytes(part, /\p{C}/u).replace(/\\x0[ad9]|"/g, found => QUOTED_ESCAPES[found])).join('\\\\') + '"';

@@ -1,4 +1,4 @@
-// The cluster's events, together with what only this page has noticed.
+// Lists the cluster's events, together with the changes that only this page has observed.
 
 import {notes} from '../cluster/notes.js';
 import {page} from '../cluster/state.js';
@@ -11,9 +11,9 @@ import {ask} from '../net/http.js';
 export const EVENT_KINDS = {flush: 'Flushes', leader: 'Leaders', server: 'Servers', edit: 'Edits', move: 'Slot migrations', backup: 'Backups',
   restore: 'Restores', users: 'Users', config: 'Settings'};
 const EVENT_LEVELS = {info: 'info', good: 'good', warning: 'warn', error: 'badly'};
-const FLUSH_SHOWN_MS = 86400000;  // as long as the shards keep flushed keys
+const FLUSH_SHOWN_MS = 86400000;  // By default, the shards keep flushed keys for this long.
 
-// {events, more, restricted, now_ms}; or {events: [], error}.
+// Resolves to {events, more, restricted, now_ms}, or to {events: [], error} on failure.
 export async function readEvents(kind, most) {
   try {
     return JSON.parse(await ask('/events?count=' + most + (kind ? '&kind=' + percentEncoded(kind) : '')));
@@ -22,7 +22,7 @@ export async function readEvents(kind, most) {
   }
 }
 
-// [{t, level, text, event}], the newest first.
+// Returns [{t, level, text, event}], with the newest first.
 export function withNotes({events, error = null}) {
   const noticed = notes.filter(note => error || !note.isRecorded);
   return [...events.map(event => ({t: event.last_ms, level: EVENT_LEVELS[event.severity] ?? 'info', text: event.text, event})), ...noticed].sort((a,
@@ -44,7 +44,7 @@ export function eventItem({t, level, text, event = null}) {
       event ? el('span', {class: 'badge'}, event.kind) : el('span'));
 }
 
-// The last flush that has emptied this database of the user's, within a day.
+// Resolves to the latest flush of the user's `database` within the last day, or to null.
 export async function latestFlush(database) {
   const {events, now_ms: now} = await readEvents('flush', 100);
   return events.find(one => (one.database === database || one.database === 'all' && database !== 'one-redis') && (page.tenant || !one.tenant) &&

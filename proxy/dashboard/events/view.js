@@ -1,4 +1,4 @@
-// Events: #/events?kind=flush
+// The Events view, at URLs such as #/events?kind=flush.
 
 import {REFUSED_POLL_MS} from '../cluster/poll.js';
 import {page} from '../cluster/state.js';
@@ -34,7 +34,7 @@ export const eventsView = {
     Object.assign(eventsShown, {kind: Object.hasOwn(EVENT_KINDS, kind) ? kind : '', most: FIRST_EVENTS});
     showChoiceLinks($('event-kinds'), kinds.map(([id, label]) => [label, addressOf('events', {kind: id || null})]),
       kinds.findIndex(([id]) => id === eventsShown.kind));
-    setAttr($('event-kinds'), 'hidden', page.tenant !== null);  // it has only flushes
+    setAttr($('event-kinds'), 'hidden', page.tenant !== null);  // A tenant sees only flushes.
     eventPoller.start();
   },
   leave() { eventPoller.stop(); },

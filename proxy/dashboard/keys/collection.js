@@ -1,4 +1,4 @@
-// A list, hash, set, sorted set or stream, a page at a time.
+// Shows a list, hash, set, sorted set or stream, one page at a time.
 
 import {patternOf} from '../lib/bytes.js';
 import {openDialog, textInput} from '../lib/dialog.js';
@@ -41,20 +41,22 @@ function itemButtons(opened, kind, item) {
     action('Delete', () => opened.change(() => dialogs().remove()), {class: 'plain danger'}));
 }
 
-// A form of one field, which Enter sends.
+// Returns a form with one field, which is submitted with Enter.
 function quickForm(attributes, send) {
   const input = textInput({'aria-label': attributes.placeholder, ...attributes}), form = el('form', {}, input);
   form.addEventListener('submit', event => { event.preventDefault(); send(input.value); });
   return form;
 }
 
-// `opened`: see OpenKey. Returns {node, load}.
+// `opened` is an OpenKey. Returns {node, load}.
 export function collectionView(opened) {
   const {db, key, facts: {type}} = opened, kind = ITEM_TYPES[type], units = KEY_TYPES[type].units;
   const query = {db, key, size: PAGE_ITEMS, pattern: '', isReversed: false}, content = el('div', {class: 'items', 'data-type': type}),
     pager = el('div', {class: 'row spread pager'});
   const first = kind.hasIndexes ? 0 : null;
-  let trail = [first], round = 0;  // the positions of the pages up to this one; only this one's, if they are indexes
+  // `trail` has the positions of all pages up to the current page. If positions are indexes, it has only the
+  // current position.
+  let trail = [first], round = 0;
   const go = positions => opened.attempt(() => load(positions));
   const load = async (positions = trail) => {
     const length = opened.facts.length ?? Infinity, mine = ++round;

@@ -1,4 +1,5 @@
-// A JSON document as a tree. A branch is made when it is opened, and a long one a page at a time.
+// Shows a JSON document as a tree. A branch is rendered when it is opened, and a long branch is rendered one
+// page at a time.
 
 import {fromText, percentEncoded, toText} from '../lib/bytes.js';
 import {action, el, notice, put, quiet} from '../lib/dom.js';
@@ -10,7 +11,8 @@ import {EDITED_BYTES_MAX, choiceButtons, indentedJson} from './value.js';
 
 const PAGE = 200, SHOWN_CHARACTERS = 2000, OPEN_AT_FIRST = 100;
 
-// The [name, text] of each child in compact text; an element has no name. JSON.parse would round integers of 64 bits.
+// Returns the [name, text] of each child of a compact JSON object or array. The name of an array element is
+// null. JSON.parse is not used, because it would round 64-bit integers.
 export function childrenOf(text) {
   const children = [];
   let depth = 0, start = 1, name = null;
@@ -28,7 +30,7 @@ export function childrenOf(text) {
 const kindOf = text => ({'{': 'object', '[': 'array', '"': 'string', t: 'word', f: 'word', n: 'word'})[text[0]] ?? 'number';
 const shortened = text => text.length > SHOWN_CHARACTERS ? text.slice(0, SHOWN_CHARACTERS) + ' …' : text;
 
-// `room`: {lines} that may still be opened without a click.
+// `room.lines` is the number of lines that may still be expanded automatically.
 function nodeOf(label, text, room) {
   const kind = kindOf(text), name = label === null ? null : el('span', {class: 'name'}, shortened(label) + ': ');
   if ((kind !== 'object' && kind !== 'array') || text.length === 2) return el('div', {class: 'leaf'}, name, el('span', {'data-kind': kind}, shortened(text)));
@@ -50,13 +52,14 @@ function nodeOf(label, text, room) {
   return details;
 }
 
-// `opened`: see OpenKey. Returns {node, load}.
+// `opened` is an OpenKey. Returns {node, load}.
 export function documentView(opened) {
   const {db, key} = opened, formats = el('span'), content = el('div'), address = urlOf('/key/' + percentEncoded(key) + '?db=' + db);
-  // Browsers take "." and ".." for folders, and a request's head is limited.
+  // Some keys have no URL. Browsers treat "." and ".." as directories, and the size of a request's header is
+  // limited.
   const hasAddress = key !== '.' && key !== '..' && key.length <= 8192;
   let format = 'Tree';
-  // A reply to a command is cut at a megabyte.
+  // A command's reply is truncated if it is very large, so such a document is fetched by HTTP instead.
   const read = async () => {
     const reply = await call(db, 'JSON.GET', key);
     if (typeof reply === 'string') return toText(reply);

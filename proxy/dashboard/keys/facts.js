@@ -1,4 +1,4 @@
-// What is known of a key without reading its value, and how that is shown.
+// Reads and formats a key's metadata, without reading its value.
 
 import {nameText} from '../lib/bytes.js';
 import {el, quiet} from '../lib/dom.js';
@@ -18,25 +18,26 @@ export const KEY_TYPES = {
 };
 
 export const numberOrNull = reply => reply === null ? null : Number(reply);
-// {type, ttl, bytes}: the type is 'none' if there is no such key, and what the user may not ask is null.
+// Resolves to {type, ttl, bytes}. The type is 'none' if the key does not exist. A field is null if the user
+// may not read it.
 export async function readFacts(db, key) {
   const [type, ttl, size] = await Promise.all([call(db, 'TYPE', key), ifAllowed(call(db, 'PTTL', key)), ifAllowed(call(db, 'MEMORY', 'USAGE', key))]);
   return {type: String(type), ttl: numberOrNull(ttl), bytes: numberOrNull(size)};
 }
-// The same with `length`, which is null if the key has just changed its type.
+// Like readFacts(), with the additional field `length`. It is null if the key has just changed its type.
 export async function readFactsAndLength(db, key) {
   const facts = await readFacts(db, key), command = KEY_TYPES[facts.type]?.length;
   const length = command ? await call(db, ...command.split(' '), key).catch(error => { if (error instanceof ReplyError) return null; throw error; }) : null;
   return {...facts, length};
 }
-// How many items of a key to read at a time, so that a reply has about a megabyte.
+// Returns how many items of a key to read at a time, so that a reply has about a megabyte.
 export const itemsAtOnce = ({bytes: size, length}, most) => size && length ? clamp(Math.floor(2 ** 20 * length / size), 1, most) : most;
 
 export const typeBadge = type => el('span', {class: 'badge type', 'data-type': type}, KEY_TYPES[type]?.label ?? type);
 export const lengthText = (type, length) => count(length) + ' ' + KEY_TYPES[type].units[length === 1 ? 0 : 1];
 export const ttlText = ttl => ttl === null ? NONE : ttl < 0 ? 'none' : span(ttl);
 const keyAddress = (db, key) => addressOf('keys', {db, key});
-// A name or a value within a line.
+// Returns an element that shows a name or a value inline.
 export function nameNode(data, most = 300) {
   if (data instanceof Cut) return el('span', {class: 'mono'}, nameText(data.start, most), quiet(' (' + bytes(data.length) + ')'));
   return data === '' ? el('em', {class: 'quiet'}, '(empty)') : el('span', {class: 'mono'}, nameText(data, most));

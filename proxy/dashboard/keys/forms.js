@@ -1,4 +1,5 @@
-// The dialogs that create, change and delete keys. Each resolves to whether something was changed.
+// The dialogs that create, change and delete keys. Unless noted otherwise, a dialog resolves to true if it
+// has changed something.
 
 import {fromText, nameText, unescapeBytes} from '../lib/bytes.js';
 import {openDialog, selectOf, textInput, withLabel} from '../lib/dialog.js';
@@ -42,7 +43,7 @@ export function askForNewItem(db, key, type) {
     body: [keyLine(db, key), ...editors.map(editor => editor.node)], submit: () => addItem(db, key, type, editors.map(editor => editor.read()))});
 }
 
-// `old` null: the value is too long to be edited, and is replaced.
+// `old` is null if the value is too long to be edited, in which case the dialog replaces it.
 export async function askForString(db, key, old) {
   const editor = valueEditor('Value', old ?? '', 14);
   let unchanged = old === null ? await hasPresentDigest(db, key) : hasValue(old);
@@ -58,7 +59,7 @@ export async function askForString(db, key, old) {
     body: [keyLine(db, key), warning, editor.node, el('p', {class: 'quiet'}, 'The key keeps its time to live.')]});
 }
 
-// `old`: the document as the server has sent it; `shown`: the same in lines.
+// `old` is the document as the server has sent it, and `shown` is the indented text to edit.
 export function askForDocument(db, key, old, shown) {
   const editor = valueEditor('JSON', shown, 18);
   return openDialog({title: 'Edit the JSON', confirm: 'Save', isBroad: true, submit: async () => { await setDocument(db, key, old, editor.read()); },
@@ -70,7 +71,7 @@ export async function askForDeadline(db, key) {
   const amount = el('input', {type: 'number', min: '0.001', max: '1e9', step: 'any', placeholder: 'never', 'aria-label': 'Expires in'});
   const unit = selectOf([[1000, 'seconds'], [60000, 'minutes'], [3600000, 'hours'], [86400000, 'days']], {'aria-label': 'Unit'});
   if (ttl > 0) amount.value = Math.ceil(ttl / 1000);
-  // What the dialog shows at first may get out of date, so saving it untouched changes nothing.
+  // The initial time to live becomes outdated, so saving the dialog without an edit changes nothing.
   let isEdited = false;
   for (const control of [amount, unit]) control.addEventListener('input', () => { isEdited = true; });
   const submit = async () => { if (isEdited) await setDeadline(db, key, amount.value === '' ? null : BigInt(Math.ceil(amount.value * unit.value))); };
@@ -78,7 +79,8 @@ export async function askForDeadline(db, key) {
     body: [keyLine(db, key), el('div', {class: 'row'}, 'Expires in', amount, unit), el('p', {class: 'quiet'}, 'Leave it empty to keep the key for ever.')]});
 }
 
-// UNLINK frees a large value in the background; some users may only DEL.
+// Prefers UNLINK, which frees a large value in the background. It falls back to DEL for users who may not run
+// UNLINK.
 export function askToDelete(db, key, {type, length}) {
   const what = KEY_TYPES[type] && length !== null ? 'It is a ' + KEY_TYPES[type].label.toLowerCase() + ' of ' + lengthText(type, length) + '. ' : '';
   return openDialog({title: 'Delete this key?', body: [keyLine(db, key), el('p', {}, what + 'This cannot be undone.')], confirm: 'Delete', isDangerous: true,

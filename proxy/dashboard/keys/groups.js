@@ -1,4 +1,4 @@
-// The consumer groups of a stream; of one of them, the consumers and the pending entries.
+// Shows the consumer groups of a stream, and the consumers and pending entries of the selected group.
 
 import {el, quiet, update} from '../lib/dom.js';
 import {count, span} from '../lib/format.js';
@@ -11,7 +11,7 @@ import {showPager} from './string.js';
 
 const PENDING_SHOWN = 10, CONSUMERS_SHOWN = 20;
 
-// `opened`: see OpenKey. Returns {node, show}; show() takes the groups of a StreamWatch.
+// `opened` is an OpenKey. Returns {node, show}, where show() takes the groups of a StreamWatch.
 export function groupsView(opened) {
   const {db, key} = opened, table = label => el('table', {class: 'cards', 'aria-label': label});
   const [all, consumers, pending] = ['Consumer groups', 'Consumers', 'Pending entries'].map(table);

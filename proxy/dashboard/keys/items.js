@@ -1,7 +1,7 @@
 // How the items of lists, hashes, sets, sorted sets and streams are read, shown and changed.
 //
-// read({db, key, size, pattern, isReversed}, position) resolves to {items, next}. A position is an index if the type `hasIndexes`;
-// else it is null at first, and `next` is null at the end.
+// read({db, key, size, pattern, isReversed}, position) resolves to {items, next}. If the type has
+// `hasIndexes`, a position is an index. Otherwise the first position is null, and `next` is null at the end.
 
 import {el, quiet} from '../lib/dom.js';
 import {collator, count, dateAndTime, span, whole} from '../lib/format.js';
@@ -13,7 +13,7 @@ import {removalBy, removeListItem, setHashField, setListItem, setScore} from './
 
 const SCAN_CALLS_MAX = 200, FIELDS_IN_A_LINE = 8;
 
-// With a pattern that few items match, a page may be empty though there is more to search.
+// If few items match the pattern, a page may be empty although the scan is not finished.
 async function scanItems(command, {db, key, size, pattern}, position) {
   const found = [];
   let cursor = position ?? '0';
@@ -34,7 +34,7 @@ async function readHash(query, position) {
   return {items, next};
 }
 
-// The time within an entry's ID, unless its writer has chosen an ID that is none.
+// Returns the timestamp in a stream entry's ID, or null if the ID does not look like a time.
 export function timeOfEntry(id) {
   const ms = Number(id.split('-')[0]);
   return ms > 1e12 && ms < Date.now() + 86400000 ? ms : null;
@@ -49,7 +49,8 @@ const fieldsNode = fields => el('span', {class: 'fields'},
   fields.length > FIELDS_IN_A_LINE ? quiet('and ' + count(fields.length - FIELDS_IN_A_LINE) + ' more') : null);
 const entryId = id => el('span', {}, el('span', {class: 'mono id'}, id), timeOfEntry(id) ? el('small', {class: 'quiet'}, dateAndTime(timeOfEntry(id))) : null);
 
-// `parts`: [label, bytes] of all that an item has. `edited`: the label of the part that `set` changes.
+// `parts` returns the [label, bytes] of each part of an item. `edited` is the label of the part that `set`
+// changes.
 export const ITEM_TYPES = {
   list: {
     heads: ['Index', '<<Item'], hasIndexes: true, edited: 'Item', set: setListItem, remove: removeListItem,

@@ -1,4 +1,5 @@
-// The list of folders and keys, a page at a time. Only the keys on that page are asked for their facts.
+// The list of folders and keys, one page at a time. Metadata is fetched only for the keys on the current
+// page.
 
 import {shardOf} from '../cluster/slots.js';
 import {page} from '../cluster/state.js';
@@ -15,7 +16,8 @@ const PAGE_ROWS = 50, PAINT_MS = 400;
 /** @type {any} */
 export const listed = {listing: null, parameters: {}, exact: null, at: 0, entries: [], facts: new Map(), paintedAt: 0};
 
-// `exact`: a key that is named in full, and listed first if it exists. So a user without SCAN finds it, too.
+// `exact` is a complete key name or null. If that key exists, it is listed first, so that a user who may not
+// run SCAN can also find it.
 export function beginListing(listing, exact) {
   listed.listing?.stop();
   Object.assign(listed, {listing, exact: null, at: 0, entries: [], facts: new Map(), paintedAt: 0});

@@ -1,4 +1,4 @@
-// The keys of a database that match a search, found with SCAN in steps that can be stopped and continued.
+// Finds the keys of a database that match a search. It uses SCAN, and can be stopped and continued.
 
 import {scannedPart} from '../cluster/slots.js';
 import {globEscaped} from '../lib/bytes.js';
@@ -6,20 +6,22 @@ import {collator} from '../lib/format.js';
 import {call} from '../net/databases.js';
 import {Cut} from '../net/resp.js';
 
-export const FIRST_MATCHES = 10000;  // after so many, the user decides whether to go on
-const CALLS_MAX = 1000, COUNT_MAX = 4000;  // of one run; a shard needs about a millisecond for that count
+export const FIRST_MATCHES = 10000;  // After this many matches, the user decides whether to continue.
+// The limits of one run. A shard needs about a millisecond for a SCAN with COUNT_MAX.
+const CALLS_MAX = 1000, COUNT_MAX = 4000;
 const ENTRIES_MAX = 50000, NAME_BYTES_MAX = 32 << 20;
 
 export class Listing {
-  // `separator`: keys with the same next part of their name are counted as one folder. Empty: none are.
+  // Keys that share their name up to the next `separator` are grouped into one folder. An empty separator
+  // disables folders.
   constructor({db, prefix = '', pattern = '*', type = '', separator = ''}) {
     this.db = db;
     this.prefix = prefix;
     this.separator = separator;
     this.options = ['MATCH', globEscaped(prefix) + pattern, ...(type ? ['TYPE', type] : [])];
     this.keys = new Set();
-    this.folders = new Map();  // prefix → {count, first}
-    this.cursor = null;  // text: it has more bits than a number
+    this.folders = new Map();  // Maps a prefix to {count, first}.
+    this.cursor = null;  // A string, because a cursor has more bits than a number can hold.
     this.matches = this.nameBytes = this.tooLong = this.round = 0;
     this.isRunning = false;
     this.error = null;
@@ -29,7 +31,7 @@ export class Listing {
   get isFull() { return this.keys.size + this.folders.size >= ENTRIES_MAX || this.nameBytes >= NAME_BYTES_MAX; }
   get part() { return this.cursor === null ? 0 : scannedPart(this.db, this.cursor); }
 
-  // Goes on until `more` further keys have matched. Calls `onStep` after each step, and at the end.
+  // Scans until `more` further keys have matched. Calls `onStep` after each step, and at the end.
   async run(more, onStep = () => {}) {
     const round = ++this.round, goal = this.matches + more;
     Object.assign(this, {isRunning: true, error: null});
@@ -74,7 +76,8 @@ export class Listing {
     if (this.keys.delete(key) || folder?.count === 1 && folder.first === key && this.folders.delete(name)) --this.matches;
   }
 
-  // Folders as {prefix, count}, then keys as {key}. A folder with one key is that key, once that is certain.
+  // Returns the folders as {prefix, count}, followed by the keys as {key}. Once the scan is complete, a
+  // folder with a single key is replaced by that key.
   entries() {
     const folders = [], keys = [...this.keys];
     for (const [prefix, {count, first}] of this.folders) {

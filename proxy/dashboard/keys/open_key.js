@@ -1,4 +1,5 @@
-// The key that is open beside the list. Its facts and its diagnosis follow the key; its value stays until it is refreshed.
+// The key that is open next to the list. Its metadata and its diagnosis update automatically, but its value
+// changes only on a refresh.
 
 import {REFUSED_POLL_MS} from '../cluster/poll.js';
 import {isSpread, shardOf, slotOf} from '../cluster/slots.js';
@@ -18,7 +19,7 @@ import {stringView} from './string.js';
 const FACTS_MS = 2000;
 
 export class OpenKey {
-  // `onFacts(facts)` tells the list.
+  // `onFacts(facts)` is called with the key's new metadata, so that the list can update.
   constructor(db, key, onFacts) {
     this.db = db;
     this.key = key;
@@ -46,7 +47,7 @@ export class OpenKey {
     return this.poller.start();
   }
 
-  // Runs what the user has asked for, and shows why it has failed.
+  // Runs an action of the user, and shows its error if it fails.
   async attempt(task) {
     try {
       put(this.parts.failure);
@@ -56,7 +57,7 @@ export class OpenKey {
     }
   }
 
-  // `dialog` resolves to whether it has changed the key.
+  // `dialog` resolves to true if it has changed the key.
   async change(dialog) {
     if (!await this.attempt(dialog)) return;
     await this.refresh();

@@ -1,4 +1,4 @@
-// A string, a part at a time.
+// Shows a string value, one part at a time.
 
 import {percentEncoded} from '../lib/bytes.js';
 import {action, el, put} from '../lib/dom.js';
@@ -9,7 +9,8 @@ import {EDITED_BYTES_MAX, valueViewer} from './value.js';
 
 const PART_BYTES = 32768;
 
-// Buttons for the first, previous, next and last page: [label, handler or null]. The one that had the focus gets it back.
+// Shows the paging buttons. Each of `steps` is [label, handler], with a falsy handler for a disabled button.
+// The button that had the focus keeps it.
 export function showPager(node, text, steps) {
   const focused = node.contains(document.activeElement) ? document.activeElement.textContent : null;
   const buttons = steps.some(([, go]) => go) ? steps.map(([label, go]) => action(label, go || null, {disabled: !go})) : [];
@@ -21,7 +22,7 @@ export const indexSteps = (at, size, length, go) => [
   ['First', at > 0 && (() => go(0))], ['Previous', at > 0 && (() => go(Math.max(0, at - size)))],
   ['Next', at + size < length && (() => go(at + size))], ['Last', at + size < length && (() => go(Math.floor((length - 1) / size) * size))]];
 
-// `opened`: see OpenKey. Returns {node, load}.
+// `opened` is an OpenKey. Returns {node, load}.
 export function stringView(opened) {
   const {db, key} = opened, formats = el('span'), content = el('div'), pager = el('div', {class: 'row spread pager'}), part = {offset: 0, isPartial: false};
   const load = async (offset = part.offset) => {
@@ -37,7 +38,8 @@ export function stringView(opened) {
     const data = await call(db, 'GETRANGE', key, 0, EDITED_BYTES_MAX);
     return askForString(db, key, data.length > EDITED_BYTES_MAX ? null : data);
   };
-  // Browsers take "." and ".." for folders, and a request's head is limited.
+  // Some keys have no URL. Browsers treat "." and ".." as directories, and the size of a request's header is
+  // limited.
   const download = key === '.' || key === '..' || key.length > 8192 ? null
     : el('a', {href: 'key/' + percentEncoded(key) + '?db=' + db, download: key.replace(/[^\w.-]/g, '_').slice(0, 100) || 'value', class: 'small'}, 'Download');
   const tools = el('div', {class: 'row spread tools'}, formats, el('span', {class: 'row'}, download, action('Edit', () => opened.change(edit))));

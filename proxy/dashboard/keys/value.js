@@ -1,4 +1,5 @@
-// Shows a value as text, JSON or hex, and edits one without changing a byte that the user has not changed.
+// Shows a value as text, JSON or hex, and edits a value without altering the bytes that the user has not
+// changed.
 
 import {escapeBytes, fromHex, fromText, isText, toHex, toText, unescapeBytes} from '../lib/bytes.js';
 import {selectOf} from '../lib/dialog.js';
@@ -8,7 +9,7 @@ import {Cut} from '../net/resp.js';
 
 export const SHOWN_BYTES = 65536, EDITED_BYTES_MAX = 1 << 20;
 
-// The server writes 17 digits.
+// Shortens a score, which the server prints with 17 digits.
 export const scoreText = score => Number.isFinite(Number(score)) ? String(Number(score)) : score;
 
 function hexDump(data, offset) {
@@ -20,7 +21,8 @@ function hexDump(data, offset) {
   return lines.join('\n');
 }
 
-// Null if it is no JSON object or array. Its tokens stay as they are: JSON.stringify would round integers of 64 bits.
+// Returns the indented text, or null if `text` is not a JSON object or array. The tokens are kept unchanged,
+// because JSON.stringify would round 64-bit integers.
 export function indentedJson(text) {
   try {
     if (!/^\s*[[{]/.test(text) || !JSON.parse(text)) return null;
@@ -36,7 +38,7 @@ export function indentedJson(text) {
   });
 }
 
-// Buttons of which one is pressed. `choose` may throw to refuse.
+// Returns a group of buttons of which exactly one is pressed. `choose` may throw to reject a choice.
 export function choiceButtons(label, choices, chosen, choose) {
   const group = el('span', {class: 'choice', role: 'group', 'aria-label': label}, ...choices.map(name => action(name, () => {
     choose(name);
@@ -45,7 +47,8 @@ export function choiceButtons(label, choices, chosen, choose) {
   return group;
 }
 
-// Returns {formats, text}. `part`: {offset, format} if `data` is a part of a longer value; a format that the user chooses is kept there.
+// Returns {formats, text}. If `data` is part of a longer value, `part` is {offset, format}, and stores the
+// format that the user chooses.
 export function valueViewer(data, part = null) {
   // A part may begin and end within a character.
   const isReadable = isText(part ? data.replace(/^[\x80-\xbf]{1,3}|[\xc2-\xf4][\x80-\xbf]{0,3}$/g, '') : data);
@@ -60,7 +63,7 @@ export function valueViewer(data, part = null) {
   return {text, formats: choiceButtons('Format', Object.keys(formats), first, name => { show(name); if (part) part.format = name; })};
 }
 
-// A text area turns CR LF into LF, so only text without CR is edited as it is.
+// A text area turns CR LF into LF, so only text without CR can be edited unescaped.
 const isEditableText = data => isText(data) && !data.includes('\r');
 const NOTATIONS = {
   'Text': {write: toText, read: fromText},
@@ -68,7 +71,7 @@ const NOTATIONS = {
   'Hex': {write: toHex, read: fromHex},
 };
 
-// Returns {node, read}; read() gives the bytes, or throws.
+// Returns {node, read}. read() returns the edited bytes, or throws if the input is invalid.
 export function valueEditor(label, data = '', rows = 8) {
   let notation = isEditableText(data) ? 'Text' : isText(data) ? 'Text with \\xNN' : 'Hex';
   const area = el('textarea', {class: 'mono', rows, spellcheck: 'false', autocapitalize: 'off', 'aria-label': label}),
@@ -92,7 +95,7 @@ export function valueEditor(label, data = '', rows = 8) {
   return {read, node: el('div', {class: 'editor'}, el('div', {class: 'row spread'}, label, why, choice), area)};
 }
 
-// The beginning of a value, for a dialog.
+// Returns elements that show the beginning of a value in a dialog.
 export function valuePreview(value) {
   const data = (value instanceof Cut ? value.start : value).slice(0, SHOWN_BYTES), isPartial = data.length < value.length;
   const {formats, text} = valueViewer(data, isPartial ? {offset: 0, isPartial} : null);

@@ -1,4 +1,5 @@
-// Keys: #/keys?db=0&match=cart*&type=hash&prefix=cart:&by=:&key=cart:17&group=workers
+// The Keys view, at URLs such as
+// #/keys?db=0&match=cart*&type=hash&prefix=cart:&by=:&key=cart:17&group=workers.
 
 import {readOwners} from '../cluster/slots.js';
 import {page} from '../cluster/state.js';
@@ -35,7 +36,7 @@ function showPath() {
     match ? el('span', {}, 'matching ', nameNode(patternOf(toText(match)), 60)) : null);
 }
 
-// Somebody who misses keys should not have to think of the events.
+// Shows a recent flush here, so that a user who is missing keys need not look in the Events view.
 async function showRecentFlush(db, isCurrent) {
   const flush = await latestFlush(db === 0 && reach.isStandalone && !page.tenant ? 'one-redis' : String(db));
   if (isCurrent()) update($('key-flush'), flush && flushNotice(flush));
@@ -85,7 +86,7 @@ export const keysView = {
   },
 };
 
-// The same search once more reads the keys again.
+// Repeating the same search reads the keys again.
 function goToKeys(changes) {
   const address = addressOf('keys', {...listed.parameters, ...changes});
   searchShown = null;

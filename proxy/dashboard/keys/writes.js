@@ -1,4 +1,5 @@
-// The commands by which the dashboard changes keys. None of them touches a deadline that it is not about, or overwrites another type.
+// The commands with which the dashboard changes keys. A change of a value preserves the expiry time, and
+// never overwrites a key of another type.
 
 import {call, connectTo} from '../net/databases.js';
 import {ReplyError} from '../net/resp.js';
@@ -7,14 +8,17 @@ import {EDITED_BYTES_MAX, scoreText} from './value.js';
 const GONE = 'It is no longer there. Nothing was changed.';
 const expect = (isSo, otherwise) => { if (!isSo) throw new Error(otherwise); };
 
-// Conditions of SET: that the string is still the one that the user has seen, or that it is any string.
+// Conditions for SET. They require that the string still has the value that the user has seen, or that the
+// key is any string.
 export const hasValue = old => ['IFEQ', old];
 export const hasPresentDigest = async (db, key) => ['IFDEQ', await call(db, 'DIGEST', key) ?? '0'.repeat(16)];
-// With GET, SET refuses other types. But it sends the old value back, so a long one is compared by its digest.
+// With GET, SET rejects keys of other types. But GET returns the old value, so a long value is compared by
+// its digest instead.
 export const isAnyString = async (db, key) => await call(db, 'STRLEN', key) <= EDITED_BYTES_MAX ? ['XX', 'GET'] : hasPresentDigest(db, key);
 export const replaceString = async (db, key, value, condition) => await call(db, 'SET', key, value, ...condition, 'KEEPTTL') !== null;
 
-// Runs the commands, unless `check` throws or the key changes after it. Resolves to their replies.
+// Runs `commands` in a transaction, unless `check` throws. It retries if the key changes after the check.
+// Resolves to the commands' replies.
 async function changeChecked(db, key, check, commands) {
   const connection = await connectTo(db);
   try {
@@ -33,16 +37,17 @@ async function changeChecked(db, key, check, commands) {
   }
 }
 
-// In a queue, indexes move all the time.
+// Checks that the item is still at its index, because the indexes in a queue shift constantly.
 function changeListItem(db, key, {index, value: old}, commands) {
   const check = async connection =>
     expect(await connection.call('LINDEX', key, index) === old, 'The list has changed, and another item is at this index. Nothing was changed.');
   return changeChecked(db, key, check, commands);
 }
 export const setListItem = (db, key, item, value) => changeListItem(db, key, item, [['LSET', key, item.index, value]]);
-// No command removes by index, so the item is first replaced by a value that no other has.
+// No command removes an item by index, so the item is first replaced with a unique value.
 export function removeListItem(db, key, item) {
-  const mark = 'ringhold-deleted-' + crypto.getRandomValues(new Uint32Array(4)).join('-');  // randomUUID needs HTTPS
+  // crypto.randomUUID would need HTTPS.
+  const mark = 'ringhold-deleted-' + crypto.getRandomValues(new Uint32Array(4)).join('-');
   return changeListItem(db, key, item, [['LSET', key, item.index, mark], ['LREM', key, 1, mark]]);
 }
 
@@ -64,8 +69,9 @@ export function setDocument(db, key, old, text) {
 }
 export const removalBy = command => async (db, key, {name}) => expect(await call(db, command, key, name), GONE);
 
-// For each type: what a new item consists of, the command that adds it or creates the key, and why that may add nothing.
-// `toExisting` is a command that creates no key; a busy queue would fail the check that the other types need.
+// For each type: the fields of a new item, the command that adds the item or creates the key, and the message
+// if the command adds nothing. `toExisting` is a variant that never creates the key. Queues need it, because
+// a busy queue would always fail the WATCH that the other types use.
 export const ADDITIONS = {
   string: {fields: ['Value'], command: (key, value) => ['SET', key, value, 'NX'], refusal: 'This key exists already.'},
   list: {fields: ['Item'], command: (key, item) => ['RPUSH', key, item], toExisting: (key, item) => ['RPUSHX', key, item]},
@@ -81,14 +87,15 @@ export async function createKey(db, key, type, values) {
   expect(await call(db, ...ADDITIONS[type].command(key, ...values)), ADDITIONS[type].refusal);
 }
 
-// A key that has expired meanwhile must not come back without its deadline.
+// Adds an item only if the key still exists. Otherwise a key that has just expired would come back without
+// its expiry time.
 export async function addItem(db, key, type, values) {
   const {command, toExisting, refusal} = ADDITIONS[type], check = async connection => expect(await connection.call('EXISTS', key), GONE);
   if (toExisting) expect(await call(db, ...toExisting(key, ...values)), GONE);
   else expect((await changeChecked(db, key, check, [command(key, ...values)]))[0], refusal);
 }
 
-// `ms` null: the key no longer expires.
+// If `ms` is null, the expiry time is removed.
 export async function setDeadline(db, key, ms) {
   if (ms !== null) expect(await call(db, 'PEXPIRE', key, ms), GONE);
   else if (!await call(db, 'PERSIST', key)) expect(String(await call(db, 'TYPE', key)) !== 'none', GONE);

@@ -1,5 +1,6 @@
-// Names and values are bytes, not text. Here they are strings with one character for each byte, so that they compare, sort and
-// serve as keys of a Map. They become text only to be shown, and what is shown can be typed in again.
+// Key names and values are bytes, not text. They are represented as strings with one character per byte, so
+// that they can be compared, sorted and used as keys of a Map. They are converted to text only for display,
+// and the displayed text can be typed back in.
 
 const utf8Decoder = new TextDecoder('utf-8', {ignoreBOM: true});
 
@@ -15,20 +16,20 @@ export function toArray(data) {
 }
 export const fromText = text => fromArray(new TextEncoder().encode(text));
 export const toText = data => utf8Decoder.decode(toArray(data));
-// HTTP's JSON has text or, for bytes that are none, {base64: …}.
+// The proxy's JSON replies contain text, or {base64: …} for bytes that are not valid text.
 export const fromJson = value => value?.base64 === undefined ? fromText(String(value)) : atob(value.base64);
 
 const hexOf = byte => byte.charCodeAt(0).toString(16).padStart(2, '0');
 export const byteOf = (_, digits) => String.fromCharCode(parseInt(digits, 16));
 const hexEscapes = data => data.replace(/[^]/g, byte => '\\x' + hexOf(byte));
 
-// A character of several bytes (RFC 3629, 4), or one byte that is not printable ASCII.
+// Matches a multi-byte UTF-8 character (RFC 3629, section 4), or one byte that is not printable ASCII.
 const NOT_PLAIN = new RegExp([
   '[\xc2-\xdf][\x80-\xbf]', '(?:\xe0[\xa0-\xbf]|[\xe1-\xec\xee\xef][\x80-\xbf]|\xed[\x80-\x9f])[\x80-\xbf]',
   '(?:\xf0[\x90-\xbf]|[\xf1-\xf3][\x80-\xbf]|\xf4[\x80-\x8f])[\x80-\xbf]{2}', '[^ -~]'].join('|'), 'g');
 const UNSEEN_IN_NAMES = /[\p{C}\p{Z}]/u, UNSEEN_IN_VALUES = /(?![\t\n])\p{Cc}/u;
 
-// Text in which \xNN stands for each byte that could not be seen. Every other backslash is itself.
+// Converts bytes to text, with \xNN for each invisible byte. Any other backslash in the result is literal.
 export function escapeBytes(data, unseen = UNSEEN_IN_VALUES) {
   return data.replace(/\\(?=x[0-9a-f]{2})/gi, '\\x5c').replace(NOT_PLAIN, found => {
     const character = found.length === 1 && found >= '\x80' ? null : toText(found);
@@ -36,7 +37,7 @@ export function escapeBytes(data, unseen = UNSEEN_IN_VALUES) {
   });
 }
 export const unescapeBytes = text => fromText(text).replace(/\\x([0-9a-fA-F]{2})/g, byteOf);
-// Different names never give the same text.
+// Formats a name for display. Different names never produce the same text, unless they are truncated.
 export const nameText = (data, most = 300) =>
   escapeBytes(data.slice(0, most), UNSEEN_IN_NAMES).replace(/^ | $/g, '\\x20') + (data.length > most ? ' …' : '');
 export const isText = data => !/[\0-\x08\x0b\x0c\x0e-\x1f\x7f]/.test(data) && fromText(toText(data)) === data;
@@ -50,7 +51,8 @@ export function fromHex(text) {
 export const percentEncoded = data => data.replace(/[^\w.:*~-]/g, byte => '%' + hexOf(byte).toUpperCase());
 export const percentDecoded = text => fromText(text).replace(/%([0-9a-fA-F]{2})/g, byteOf);
 export const globEscaped = data => data.replace(/[\\*?[\]]/g, '\\$&');
-// What a user has typed into a search box, as a pattern for MATCH. Text without wildcards may stand anywhere in the name.
+// Converts the text of a search box into a pattern for MATCH. Text without wildcards matches anywhere in the
+// name.
 export const patternOf = typed => /[*?[]/.test(typed)
   ? fromText(typed).replace(/\\x([0-9a-fA-F]{2})/g, (all, digits) => globEscaped(byteOf(all, digits)))
   : '*' + globEscaped(unescapeBytes(typed)) + '*';

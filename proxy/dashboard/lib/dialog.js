@@ -1,9 +1,9 @@
-// A question or a form above the page.
+// Modal dialogs for questions and forms.
 
 import {action, el, notice, put} from './dom.js';
 
-// Resolves to whether the user has confirmed it. If `submit` throws, the dialog stays open and shows why. Without `confirm` it
-// only shows something.
+// Resolves to true if the user has confirmed the dialog. If `submit` throws, the dialog stays open and shows
+// the error. Without `confirm`, the dialog only displays information.
 export function openDialog({title, body, confirm = '', isDangerous = false, isBroad = false, submit = async () => {}}) {
   const failure = el('div', {hidden: true}), cancel = action(confirm ? 'Cancel' : 'Close', () => dialog.close(), {autofocus: isDangerous || !confirm});
   const accept = confirm ? el('button', {type: 'submit', class: isDangerous ? 'primary danger' : 'primary'}, confirm) : null;
@@ -26,7 +26,7 @@ export function openDialog({title, body, confirm = '', isDangerous = false, isBr
     event.preventDefault();
     if (accept && !accept.disabled) sent = send();
   });
-  // The second click of a double click would answer a warning that the user has not read.
+  // Ignore the second click of a double click, which would confirm a warning that the user has not read.
   accept?.addEventListener('click', event => { if (event.detail > 1) event.preventDefault(); });
   addEventListener('hashchange', leave);
   document.body.append(dialog);

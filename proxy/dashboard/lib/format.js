@@ -1,4 +1,4 @@
-// Figures as text.
+// Formats numbers, sizes and times as text.
 
 export const sum = numbers => numbers.reduce((total, number) => total + number, 0);
 export const isNumber = value => typeof value === 'number' && Number.isFinite(value);
@@ -36,6 +36,6 @@ export const plural = (number, word) => count(number) + ' ' + word + (number ===
 export const names = list => list.length > 6 ? list.slice(0, 5).join(', ') + ' and ' + (list.length - 5) + ' more' : list.join(', ');
 export const shorten = (text, most) => text.length > most ? text.slice(0, most) + ' …' : text;
 export const dateAndTime = ms => new Date(ms).toLocaleDateString('en-GB', {day: 'numeric', month: 'short', timeZone: 'UTC'}) + ', ' + clock(ms);
-// Like span(), but it changes at most once a minute.
+// Like span(), but the text changes at most once a minute.
 export const ago = ms => ms < 60000 ? 'just now' : (ms < 3600000 ? Math.floor(ms / 60000) + ' min' : span(ms)) + ' ago';
 export const within = (text, value, limit) => text(value) + (limit ? ' of ' + text(limit) : '');

@@ -2,11 +2,12 @@
 
 import {page} from '../cluster/state.js';
 
-// A task that takes long is repeated less often, but at least this often.
+// A slow task is repeated less often, but the pause that this adds never exceeds this maximum.
 const REST_MS_MAX = 15000;
 
 export class Poller {
-  // `task(isCurrent)` may return the least time in ms until its next run. It handles its own errors.
+  // `task(isCurrent)` may return the minimum time in milliseconds until its next run. It must handle its own
+  // errors.
   constructor(task, everyMs) {
     this.task = task;
     this.everyMs = everyMs;
@@ -14,7 +15,7 @@ export class Poller {
     this.timer = 0;
   }
 
-  // Runs it now. A run that is under way is no longer current.
+  // Runs the task now. For a run that is already in progress, isCurrent() becomes false.
   async start() {
     this.stop();
     const round = this.round, isCurrent = () => round === this.round, begin = performance.now();

@@ -1,5 +1,6 @@
-// The proxy's paths as the browser sees them: a gateway may have put a prefix before them.
+// Builds the URLs of the proxy as the browser sees them. A gateway may have added a path prefix.
 
 export const PREFIX = new URL('../..', import.meta.url).pathname.slice(0, -1);
-// With the origin, since a relative URL would inherit a password in the page's own, which fetch refuses.
+// The URL includes the origin. A relative URL would inherit a password from the page's URL, and fetch rejects
+// such URLs.
 export const urlOf = path => location.origin + PREFIX + path;

@@ -1,9 +1,10 @@
-// Addresses of views: #/keys?db=3&key=cart:17. Values are bytes. An address only ever shows something, and changes nothing.
+// Builds and parses the URLs of views, such as #/keys?db=3&key=cart:17. Parameter values are bytes. Opening a
+// URL never changes any data.
 
 import {percentDecoded, percentEncoded} from './bytes.js';
 import {el, put, setAttr} from './dom.js';
 
-// Longer values do not go into the address bar: their addresses work only until the page is left.
+// A longer value is replaced with a token in the URL, so such a URL works only until the page is closed.
 const VALUE_BYTES_MAX = 8192, LONG_VALUES_KEPT = 100;
 const longValues = new Map();
 let longValuesMade = 0;
@@ -30,7 +31,8 @@ export function presentRoute() {
   return {view, parameters: Object.fromEntries(pairs)};
 }
 
-// Links of which one is chosen: [label, address]. They stay the same elements, and keep the focus.
+// Shows `links`, each given as [label, address], and marks the chosen link. The elements are reused, so that
+// they keep the focus.
 export function showChoiceLinks(node, links, chosen) {
   if (!node.children.length) put(node, ...links.map(([label, href]) => el('a', {href}, label)));
   links.forEach((_, i) => setAttr(node.children[i], 'aria-current', i === chosen ? 'true' : null));

@@ -1,8 +1,10 @@
-// Tables of text and links. They keep their roles when the style sheet turns their rows into cards.
+// Tables of text and links. They have explicit ARIA roles, which remain when the style sheet turns the rows
+// into cards.
 
 import {el, setAttr, update} from './dom.js';
 
-// A head that begins with "<" is of a column of words, which stands at the left; with "<<", of long ones.
+// A heading that begins with "<" marks a left-aligned text column. "<<" marks a left-aligned column of long
+// texts.
 function columnOf(head) {
   const label = head.replace(/^<+/, '');
   return {label, cls: ['', 'left', 'left long'][head.length - label.length] || null};

@@ -1,4 +1,5 @@
-// Shows a page of the manual: at /docs/metrics the file /docs/metrics.md. The navigation is that of docs/README.md.
+// Shows a page of the manual. For example, /docs/metrics shows the file /docs/metrics.md. The navigation is
+// built from docs/README.md.
 
 import {$, el, put, setAttr} from '../lib/dom.js';
 import {pageOfLink, readTitles, renderPage} from './pages.js';
@@ -6,7 +7,7 @@ import {searchManual} from './search.js';
 
 const FRONT = 'README';
 
-// A group for each heading of the front page, with the pages that are first named below it.
+// Makes a group for each heading of the front page. A page belongs to the group in which it is first linked.
 function showNavigation(front, titles, present) {
   const named = new Set([FRONT]), nodes = [];
   for (const block of front) {
@@ -48,7 +49,7 @@ async function showManual() {
     $('search').addEventListener('input', () => showResults(titles));
     $('results').addEventListener('click', event => { if (event.target.closest('a')?.pathname === location.pathname) setTimeout(showAnchor); });
     showAnchor();
-    // Pictures move the text when they arrive.
+    // Scroll to the anchor again after the images have loaded, because they shift the text.
     await Promise.allSettled([...$('page').querySelectorAll('img')].map(picture => picture.decode()));
     if (!$('search').value) showAnchor();
   } catch (error) {
@@ -56,7 +57,8 @@ async function showManual() {
   }
 }
 
-// Copies of an earlier alerts.yml link to this section. The proxy cannot redirect it: it never sees a fragment.
+// Redirects for old links, such as those in copies of an earlier alerts.yml. The proxy cannot redirect them,
+// because it never sees a URL's fragment.
 if ((location.pathname + location.hash).endsWith('/operations#resize')) history.replaceState(null, '', 'resizing');
 if ((location.pathname + location.hash).endsWith('/operations#backups-of-caches')) history.replaceState(null, '', 'caches#save-the-keys');
 if ((location.pathname + location.hash).endsWith('/guarantees#writes')) history.replaceState(null, '', 'guarantees#what-to-do-about-errors');

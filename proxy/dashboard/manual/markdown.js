@@ -1,11 +1,11 @@
-// Turns Markdown into elements. It knows as much of it as the files of docs/ use.
+// Converts Markdown into elements. It supports only the syntax that the files in docs/ use.
 
 import {el} from '../lib/dom.js';
 
-// As GitHub makes them.
+// Returns the same anchor for a heading as GitHub does.
 export const anchorOf = text => text.toLowerCase().replace(/[^\p{L}\p{N}\s_-]/gu, '').trim().replace(/\s/g, '-');
 
-// Where a link of the manual leads: null if the program does not have it.
+// Returns the URL for a link in the manual, or null if the proxy does not serve the target.
 function targetOf(link) {
   if (/^https?:\/\//.test(link) || link.startsWith('#')) return link;
   const found = /^([\w-]+)\.(md|yml|json)(#.*)?$/.exec(link);
@@ -36,7 +36,8 @@ function tableBlock(lines) {
 }
 const ITEM = /^(\s*)([-*]|\d+\.) +/;
 const inList = line => ITEM.test(line) || /^\s+\S/.test(line);
-function listBlock(lines) {  // an item goes on in the lines that are indented
+// A list item continues over the indented lines that follow it.
+function listBlock(lines) {
   const [first, indent] = ITEM.exec(lines[0]), items = [];
   for (const line of lines) {
     const found = ITEM.exec(line);

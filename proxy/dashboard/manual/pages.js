@@ -11,9 +11,9 @@ export async function readPage(name) {
 }
 export const renderPage = async name => renderBlocks((await readPage(name)).split('\n'));
 
-// The page that a link leads to; null for other links.
+// Returns the name of the page that a link leads to, or null for other links.
 export const pageOfLink = link => /^\.\/([\w-]+)(#|$)/.exec(link.getAttribute('href'))?.[1] ?? null;
-// Name → title.
+// Resolves to a map from each page's name to its title.
 export async function readTitles() {
   const links = el('div', {}, ...await renderPage('index')).querySelectorAll('a');
   return new Map([...links].map(link => [pageOfLink(link), link.textContent]));

@@ -22,8 +22,8 @@ async function sectionsOf(name) {
   return found;
 }
 
-// Elements for the sections that have all the words. A word counts most in a page's title, then in a heading, then in the text.
-// Words that stand together as they were typed count extra.
+// Returns elements for the sections that contain all the words. A word scores highest in a page's title, then
+// in a heading, and lowest in the text. An exact match of the whole phrase scores extra.
 export async function searchManual(pages, typed) {
   sections ??= Promise.all(pages.map(sectionsOf)).then(all => all.flat(), error => { sections = null; throw error; });
   const words = typed.toLowerCase().split(/\s+/).filter(Boolean), times = (text, word) => text.toLowerCase().split(word).length - 1;

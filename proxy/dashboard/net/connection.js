@@ -1,4 +1,5 @@
-// One RESP connection to the proxy, in a WebSocket. The proxy treats it as any other client of the same user.
+// A RESP connection to the proxy over a WebSocket. The proxy treats it like any other client of the same
+// user.
 
 import {toArray} from '../lib/bytes.js';
 import {urlOf} from '../lib/root.js';
@@ -6,10 +7,10 @@ import {ask} from './http.js';
 import {ReplyError, ReplyReader, encodeCommand} from './resp.js';
 
 const CONNECT_MS = 10000;
-const CONNECT_TRIES = 5;  // a load balancer may choose a proxy that does not know the ticket
+const CONNECT_TRIES = 5;  // A load balancer may choose a proxy that does not know the ticket.
 const DATA_LIMITS = {stringBytes: 4 << 20, replyBytes: 32 << 20, elements: 500000};
 
-// Resolves to null if it fails; browsers do not say why.
+// Resolves to null on failure. Browsers do not report the reason.
 function trySocket(url, timeoutMs) {
   const socket = new WebSocket(url), timer = setTimeout(() => socket.close(), timeoutMs);
   return new Promise(resolve => {
@@ -30,7 +31,7 @@ async function openSocket() {
 }
 
 export class Connection {
-  // `onPush` gets what no command waits for.
+  // `onPush` receives push messages, and replies that no command is waiting for.
   static async open({limits = DATA_LIMITS, onPush = _ => {}, onClose = () => {}} = {}) {
     return new Connection(await openSocket(), limits, onPush, onClose);
   }
@@ -50,7 +51,8 @@ export class Connection {
     socket.onclose = () => this.close();
   }
 
-  // For a command whose replies go to `onPush`. The commands of one moment leave in one message.
+  // Sends a command without waiting for a reply, so its replies go to `onPush`. Commands that are posted
+  // together are sent in one message.
   post(words) {
     const command = encodeCommand(words);
     if (!this.unsent) queueMicrotask(() => { if (this.isOpen) this.socket.send(toArray(this.unsent)); this.unsent = ''; });
@@ -66,7 +68,7 @@ export class Connection {
     });
   }
 
-  // Throws a ReplyError.
+  // Like send(), but throws if the reply is a ReplyError.
   async call(...words) {
     const reply = await this.send(words);
     if (reply instanceof ReplyError) throw reply;

@@ -1,4 +1,5 @@
-// The connections that the views share: one for each database in use, so that no command can run in the wrong one.
+// The connections that the views share. Each database has its own connection, so that no command can run in
+// the wrong database.
 
 import {page} from '../cluster/state.js';
 import {toText} from '../lib/bytes.js';
@@ -10,7 +11,7 @@ import {Connection} from './connection.js';
 import {ReplyError} from './resp.js';
 
 export const DATABASES = 16, IDLE_MS = 10000, INFO_MS = 10000;
-const shared = new Map();  // database → {opening, calls, timer}
+const shared = new Map();  // Maps a database to {opening, calls, timer}.
 
 export async function connectTo(db, onClose = () => {}) {
   const connection = await Connection.open({onClose});
@@ -23,7 +24,7 @@ export async function connectTo(db, onClose = () => {}) {
   }
 }
 
-// Throws a ReplyError, or an Error about the connection.
+// Runs a command in database `db`. Throws a ReplyError, or an Error if the connection fails.
 export async function call(db, ...words) {
   const forget = () => { if (shared.get(db) === entry) shared.delete(db); };
   const entry = shared.get(db) ?? {opening: connectTo(db, forget), calls: 0, timer: 0};
@@ -41,10 +42,10 @@ export async function call(db, ...words) {
   }
 }
 
-// Null in place of a reply that the user may not have.
+// Resolves to null instead of throwing if the user lacks the permission for the command.
 export const ifAllowed = reply => reply.catch(error => { if (error.isRefusal) return null; throw error; });
 
-// Name → value of these sections of INFO.
+// Resolves to a map of the fields in these sections of INFO.
 export async function readInfo(...sections) {
   const text = await new Promise((resolve, reject) => {
     const timer = setTimeout(() => reject(new Error('No answer within ' + INFO_MS / 1000 + ' s.')), INFO_MS);
@@ -52,12 +53,13 @@ export async function readInfo(...sections) {
   });
   return new Map([...toText(text).matchAll(/^(\w+):(.*)$/gm)].map(([, name, value]) => [name, value]));
 }
-// The lines "db3:keys=12,bytes=4096" as {db, keys, bytes}.
+// Parses lines such as "db3:keys=12,bytes=4096" into {db, keys, bytes}.
 /** @returns {any[]} */
 export const databasesIn = (info, prefix) => Array.from({length: DATABASES}, (_, db) => db).filter(db => info.has(prefix + db)).map(db => (
   {db, ...Object.fromEntries(info.get(prefix + db).split(',').map(pair => pair.split('=')).map(([name, value]) => [name, Number(value)]))}));
 
-// What the user reaches at this address. Without the right to INFO, `isKnown` is false and the numbers of keys are null.
+// Describes the databases that the user can reach at this address. If the user may not run INFO, `isKnown` is
+// false and the key counts are null.
 export const reach = {isKnown: false, isStandalone: false, port: 0, oneRedisPort: 0, databases: []};
 export async function readReach() {
   const info = await ifAllowed(readInfo('keyspace', 'cluster', 'ringhold')), filled = info ? databasesIn(info, 'db') : [];

@@ -4,7 +4,8 @@ import {urlOf} from '../lib/root.js';
 
 const TIMEOUT_MS = 2500;
 
-// The first request has no time limit, since the browser may be asking its user for a password. All others wait for its answer.
+// The first request has no timeout, because the browser may be asking the user for a password. All other
+// requests wait for its answer.
 let firstAnswer = null;
 
 async function fetchText(path, signal, timeoutMs = 0) {
@@ -19,7 +20,7 @@ async function fetchText(path, signal, timeoutMs = 0) {
   }
 }
 
-// An error has the `status` of the answer, if there was one.
+// Resolves to the text at `path`. If the proxy answers with an error, the thrown Error has the HTTP `status`.
 export async function ask(path, timeoutMs = TIMEOUT_MS) {
   if (!firstAnswer) {
     const answer = fetchText(path, null);

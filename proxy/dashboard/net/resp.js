@@ -1,18 +1,21 @@
-// RESP2 and RESP3. A reply of any size is read in bounded memory: what is beyond the limits is counted and dropped.
+// Encodes commands, and parses RESP2 and RESP3. A reply of any size is read in bounded memory, because data
+// beyond the limits is counted and discarded.
 //
-// Strings are bytes (lib/bytes.js). Integers are numbers or, beyond 2^53, BigInts. Aggregates are arrays, with `omitted` if they
-// lack elements, and `type` if it is not '*'.
+// Strings are bytes (see lib/bytes.js). Integers are numbers, or BigInts beyond 2^53. Aggregates are arrays.
+// An array has the property `omitted` if elements were discarded, and the property `type` if its RESP type is
+// not '*'.
 
 import {fromArray, toText} from '../lib/bytes.js';
 
 export class ReplyError extends Error {
   get isRefusal() { return this.message.startsWith('NOPERM'); }
 }
-// The beginning of a string that was too long. It is no string, so that it cannot be sent back in place of the whole.
+// The beginning of a string that was too long. It is not a JavaScript string, so that it cannot be sent back
+// in place of the whole value.
 export class Cut {
   constructor(start, length) { this.start = start; this.length = length; }
 }
-// A status, or a scalar that only RESP3 has.
+// A status reply, or a scalar type that only RESP3 has.
 export class Plain {
   constructor(type, text) { this.type = type; this.text = text; }
   toString() { return this.text; }
@@ -27,12 +30,12 @@ export const objectOf = pairs => Object.fromEntries(pairsOf(pairs));
 export const pairsOf = list => Array.from({length: Math.floor(list.length / 2)}, (_, i) => [list[2 * i], list[2 * i + 1]]);
 
 export class ReplyReader {
-  // `limits`: {stringBytes, replyBytes, elements}
+  // `limits` is {stringBytes, replyBytes, elements}.
   constructor(limits, onReply) {
     this.limits = limits;
     this.onReply = onReply;
     this.rest = '';
-    this.open = [];  // aggregates that lack elements: {items, left, isKept}
+    this.open = [];  // The incomplete aggregates, as {items, left, isKept}.
     this.bulk = null;
     this.keptBytes = this.keptElements = 0;
   }
@@ -105,6 +108,6 @@ export class ReplyReader {
     } else parent.items.omitted = (parent.items.omitted ?? 0) + 1;
     if (--parent.left > 0) return;
     this.open.pop();
-    if (parent.items.type !== '|') this.add(parent.items, parent.isKept);  // an attribute is no reply
+    if (parent.items.type !== '|') this.add(parent.items, parent.isKept);  // An attribute is not a reply.
   }
 }

@@ -1,4 +1,4 @@
-// The charts over time.
+// The time-series charts of the overview.
 
 import {POLL_MS, page, redraw} from '../cluster/state.js';
 import {apart, edge, isGap, shown, timeline} from '../cluster/timeline.js';
@@ -32,14 +32,16 @@ export const charts = [
              series: [{cls: 's1', label: 'in', read: sample => sample.received}, {cls: 's2', label: 'out', read: sample => sample.sent}]}),
 ];
 const MARGIN = {left: 58, right: 8, top: 8, bottom: 20};
-// The step of an axis: three to five of them reach `value`, and each is round in the unit that it is shown in.
+// Returns the step between an axis's ticks. Three to five steps reach `value`, and the step is a round number
+// in the displayed unit.
 function niceStep(value, base) {
   if (base === 1024) return value > 0 ? 2 ** Math.max(0, Math.ceil(Math.log2(value / 4))) : 1024;
   if (!(value > 0)) return base;
   const step = Math.max(value / 4, base), power = 10 ** Math.floor(Math.log10(step));
   return [1, 2, 2.5, 4, 5, 10].find(digit => digit * power >= step * .9999) * power;
 }
-// From 0 by even steps; or, where small and large matter alike, by 1, 3, 10 …: {ticks, at: value → 0..1 of the height}.
+// Returns {ticks, at}, where at(value) is the fraction of the chart's height. A linear scale starts at 0 with
+// even steps. A logarithmic scale has ticks at 1, 3, 10 and so on.
 export function scaleOf(chart, values) {
   if (chart.log) {
     const positive = values.filter(value => value > 0), least = positive.length ? Math.min(...positive) : 1e-4,
@@ -66,7 +68,7 @@ function nearest(samples, t) {
   const best = samples.reduce((a, b) => !a || Math.abs(b.t - t) < Math.abs(a.t - t) ? b : a, null);
   return best && Math.abs(best.t - t) < apart(best) ? best : null;
 }
-// A line breaks where nothing was measured: a proxy that was away, no commands.
+// The line has a gap where there is no measurement, for example while the proxy was down or had no commands.
 function linePath(points) {
   let path = '', before = null;
   for (const [x, y, sample] of points) {

@@ -1,4 +1,5 @@
-// A colour for each shard: by the order of names at first, and kept by each name while the page is open.
+// Assigns a colour to each shard. Colours are initially assigned in the order of the names, and a shard keeps
+// its colour while the page is open.
 
 const HUES = [262, 62, 172, 325, 215, 110, 295, 145, 5, 238, 45, 190];
 const TIERS = [0, -.1, .08, -.18];

@@ -1,10 +1,10 @@
-// Slots that move.
+// Shows the progress of a slot migration.
 
 import {page} from '../cluster/state.js';
 import {$, el, once, setAttr, setText} from '../lib/dom.js';
 import {bytes, count, plural} from '../lib/format.js';
 
-let mostToMove = 0;  // since none did
+let mostToMove = 0;  // The largest number of slots to move that was seen during the current migration.
 export function showMoves() {
   const {slots = 0, moves = [], paused = false, waits = [], total_slots: all = 0} = page.cluster.migration ?? {};
   mostToMove = slots && Math.max(mostToMove, slots, all);

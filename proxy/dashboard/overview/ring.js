@@ -7,7 +7,8 @@ import {colour} from './colours.js';
 
 export const ring = {angles: new Map(), target: new Map(), arcs: new Map(), frame: 0};
 const still = matchMedia('(prefers-reduced-motion: reduce)');
-function arcPath(x, y, inner, outer, from, to) {  // angles in turns, clockwise from the top
+// Angles are measured in turns, clockwise from the top.
+function arcPath(x, y, inner, outer, from, to) {
   const point = (radius, turn) => (x + radius * Math.sin(2 * Math.PI * turn)).toFixed(2) + ' ' + (y - radius * Math.cos(2 * Math.PI * turn)).toFixed(2);
   if (to - from > .9999) {
     const circle = radius => 'M' + point(radius, 0) + 'A' + [radius, radius, 0, 1, 1].join(' ') + ' ' + point(radius, .5) +
@@ -20,8 +21,8 @@ function arcPath(x, y, inner, outer, from, to) {  // angles in turns, clockwise 
          'A' + [inner, inner, 0, wide, 0].join(' ') + ' ' + point(inner, from) + 'Z';
 }
 const font = () => '12px ' + getComputedStyle(document.body).fontFamily;
-// Which shards get a label: all of them, or, where there is no room for so many, those that are down. The ring is as large as
-// they let it be.
+// Computes the ring's layout. All shards get a label if there is room, and otherwise only the shards that are
+// down. The ring takes the space that the labels leave.
 export function ringSize() {
   const box = $('ring').getBoundingClientRect(), width = Math.max(200, box.width), height = Math.max(200, box.height);
   const {shards} = page.cluster, two = shards.length <= 8, pitch = two ? 34 : 18, perSide = Math.floor((height - 8) / pitch);
@@ -33,7 +34,8 @@ export function ringSize() {
 }
 const shardText = shard => 'Shard ' + shard.name + ': ' + percent(shard.share) + ' of the ring, ' + plural(shard.slots, 'slot') +
   (isDown(shard) ? ', down' : isUp(shard) ? ', up, ' + plural(shard.keys, 'key') + ', ' + rate(shard.ops) + ' operations per second' : ', connecting');
-function aim() {  // where the arcs should be
+// Computes the target angles of the arcs, and animates the arcs towards them.
+function aim() {
   const target = new Map();
   let at = 0;
   for (const shard of page.cluster.shards) {
@@ -94,7 +96,8 @@ function makeArc(name) {
 }
 const pen = document.createElement('canvas').getContext('2d');
 const labelText = shard => (isDown(shard) ? '▲ ' : '') + shard.name;
-function fit(text, room, face = font()) {  // shortened at the front: names differ towards their end
+// Shortens `text` from the front to fit into `room`, because names usually differ at their end.
+function fit(text, room, face = font()) {
   pen.font = face;
   if (pen.measureText(text).width <= room) return text;
   for (let from = 1; from < text.length - 1; ++from) {
@@ -103,7 +106,8 @@ function fit(text, room, face = font()) {  // shortened at the front: names diff
   return '…';
 }
 const fitLabel = (shard, room) => isDown(shard) ? '▲ ' + fit(shard.name, room - 14) : fit(shard.name, room);
-// Labels stand in one column on each side, pushed apart until none touches another; one at the very top or bottom goes there.
+// Places the labels in one column on each side, and pushes them apart until they do not overlap. A label for
+// an arc at the very top or bottom is placed above or below the ring.
 function showLabels() {
   const size = ringSize(), {pitch, two} = size, sides = [[], []], poles = new Map();
   for (const shard of size.labelled) {
@@ -130,7 +134,8 @@ function poleNode({shard}, pole, size) {
   return draw('text', {x: size.x, y: size.y + pole * (size.outer + 16) + 4, 'text-anchor': 'middle', 'data-label': shard.name, class: down ? 'bad' : null},
     fitLabel(shard, size.width - 90), draw('tspan', {class: down ? 'bad' : 'share', dx: 7}, besides(shard)));
 }
-function balance(sides, most) {  // a side with too many gives those nearest to the middle line away
+// If one side has too many labels, moves those nearest to the vertical centre line to the other side.
+function balance(sides, most) {
   for (const [from, to] of [[0, 1], [1, 0]]) {
     sides[from].sort((a, b) => Math.abs(Math.sin(b.turn)) - Math.abs(Math.sin(a.turn)));
     while (sides[from].length > most && sides[to].length < most) sides[to].push(sides[from].pop());

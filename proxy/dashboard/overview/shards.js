@@ -59,7 +59,7 @@ function replicaNode(replica, alone) {
     isNumber(replica.disk_free_bytes) ? el('span', {class: 'quiet'}, bytes(replica.disk_free_bytes) + ' free on disk') : null,
     why ? el('span', {class: 'why'}, why) : null);
 }
-// A shard that evicts is meant to be full, so its bar keeps its colour.
+// A shard that evicts keys is expected to be full, so its bar shows no warning colour.
 function memoryNode({bytes: used, fill, room_bytes: room, evicts}) {
   return isNumber(fill) ? meter(fill, percent(fill, 0) + ' of ' + bytes(room), !evicts) : el('span', {}, bytes(used));
 }
@@ -70,7 +70,8 @@ function failoverOf(shard) {
   const ago = minutes < 1 ? 'less than a minute' : minutes < 120 ? minutes + ' min' : count(Math.floor(minutes / 60)) + ' h';
   return 'failed over ' + ago + ' ago; the failover took ' + seconds(last.took_ms / 1000);
 }
-function sparkline(node, name) {  // at most 60 points of the time that the charts show
+// Draws at most 60 points, over the same time range as the charts.
+function sparkline(node, name) {
   const range = shown(), from = edge() - range, bins = Array(60).fill(null);
   for (const sample of timeline) {
     const at = Math.floor((sample.t - from) / range * 60), ops = sample.shards.get(name)?.ops;
@@ -116,7 +117,8 @@ export function showShards() {
   const {shards} = page.cluster, last = timeline[timeline.length - 1], many = shards.length > ROWS_SHOWN + 4;
   let list = sorted(shards, last);
   for (const column of COLUMNS) setAttr(column.head, 'aria-sort', column.key === page.sort.key ? page.sort.down ? 'descending' : 'ascending' : null);
-  // Not all of very many; but never without those in trouble, or the one that was picked.
+  // If there are very many shards, show only some. The shards that are not up and the selected shard are
+  // always shown.
   if (many && !page.all) {
     const urgent = shard => !isUp(shard) || shard.name === page.picked;
     list = [...list.filter(urgent), ...list.filter(shard => !urgent(shard))].slice(0, Math.max(ROWS_SHOWN, list.filter(urgent).length));

@@ -1,4 +1,4 @@
-// The figures of now.
+// The tiles that show the current statistics.
 
 import {total} from '../cluster/prometheus.js';
 import {isUp, page, replicasOf, stateOf} from '../cluster/state.js';
@@ -18,14 +18,15 @@ function tile(id, label, value, unit, sub, bad) {
   setText(parts.value, value); setText(parts.unit, value === NONE ? '' : unit); setText(parts.sub, sub);
   parts.box.classList.toggle('bad', Boolean(bad));
 }
-function tileOf(id, label, text, sub, bad) {  // a figure with its unit, as '1.2 ms'
+// `text` is a number with its unit, such as '1.2 ms'.
+function tileOf(id, label, text, sub, bad) {
   const at = text.lastIndexOf(' ');
   tile(id, label, at < 0 ? text : text.slice(0, at), at < 0 ? '' : text.slice(at + 1), sub, bad);
 }
 export function showTiles() {
   const {shards} = page.cluster, last = timeline[timeline.length - 1], known = key => shards.map(shard => shard[key]).filter(isNumber);
   const add = key => known(key).length ? sum(known(key)) : null;
-  // Of a shard that does not answer nobody knows the figures: what they would add is not nothing.
+  // The statistics of a shard that does not answer are unknown, so the totals are shown as lower bounds.
   const unknown = shards.filter(shard => !isNumber(shard.keys)).map(shard => shard.name);
   const least = text => unknown.length && text !== NONE ? '≥ ' + text : text;
   const without = text => [unknown.length ? 'without ' + (unknown.length > 3 ? plural(unknown.length, 'shard') : names(unknown)) : '',

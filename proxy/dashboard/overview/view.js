@@ -1,4 +1,4 @@
-// The overview: of the cluster, or of the user's tenant.
+// The Overview view, which shows either the cluster or the user's tenant.
 
 import {REFUSED_POLL_MS} from '../cluster/poll.js';
 import {page} from '../cluster/state.js';

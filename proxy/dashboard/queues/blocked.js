@@ -1,4 +1,4 @@
-// Which clients of this proxy are blocked, and on which keys.
+// Finds the blocked clients of this proxy, and the keys that they wait for.
 
 import {REFUSED_POLL_MS} from '../cluster/poll.js';
 import {page} from '../cluster/state.js';
@@ -7,19 +7,20 @@ import {collator, plural} from '../lib/format.js';
 import {reach} from '../net/databases.js';
 import {ask} from '../net/http.js';
 
-// CLIENT LIST as objects.
+// Resolves to the lines of CLIENT LIST as objects.
 /** @returns {Promise<any[]>} */
 export const readClients = async () => (await ask('/clients')).split('\n').filter(Boolean).map(line =>
   Object.fromEntries(line.split(' ').map(field => [field.slice(0, field.indexOf('=')), field.slice(field.indexOf('=') + 1)])));
 export const clientText = client => [client.addr, client.name, client['lib-name']].filter(Boolean).join(' ');
-// A name that ends in "+" is cut short.
+// A name that ends in "+" is truncated, and is skipped.
 export const keysWaitedFor = client => client['blocked-on']?.split(',').filter(name => !name.endsWith('+')).map(percentDecoded) ?? [];
-// The proxy's own address and --one-redis each have a database 0.
+// The proxy's main address and its --one-redis address each have their own database 0.
 const isAtOtherAddress = client => client.db === '0' && reach.isKnown && !page.tenant && Number(client.laddr.split(':').pop()) !== reach.port;
 
 let refusedAt = -Infinity;
 
-// [{db, key, isElsewhere, clients}], with the key null for clients that wait for none. Null if the user may not see clients.
+// Resolves to [{db, key, isElsewhere, clients}], where `key` is null for clients that do not wait for a key.
+// Resolves to null if the clients cannot be listed.
 export async function readBlocked() {
   if (Date.now() - refusedAt < REFUSED_POLL_MS) return null;
   const waits = new Map(), clients = await readClients().catch(error => { if (error.status === 403) refusedAt = Date.now(); return null; });
@@ -38,7 +39,8 @@ export const isWaitFor = (wait, db, key) => wait.db === db && wait.key === key &
 export const placeOfWait = wait => !wait.isElsewhere ? 'database ' + wait.db
   : reach.isStandalone ? "database 0 of the proxy's own address" : 'the database of --one-redis';
 
-// Whether one name may be a slip for the other: they differ in at most two bytes, or one has a prefix more.
+// True if one name may be a typo of the other: they differ in at most two bytes, or one has an additional
+// prefix.
 function isSimilar(a, b) {
   const [shorter, longer] = [a.toLowerCase(), b.toLowerCase()].sort((x, y) => x.length - y.length);
   if (shorter.length >= 4 && longer.endsWith(shorter)) return true;
@@ -52,7 +54,7 @@ function isSimilar(a, b) {
   return row.at(-1) <= Math.min(2, Math.floor(shorter.length / 3));
 }
 
-// Sentences about consumers that seem to wait in the wrong place.
+// Returns sentences about consumers that seem to wait on the wrong key or in the wrong database.
 export function misplacedConsumers(blocked, db, key) {
   return (blocked ?? []).slice(0, 200).filter(wait => wait.key !== null && !isWaitFor(wait, db, key) && isSimilar(wait.key, key)).slice(0, 3).map(wait =>
     plural(wait.clients.length, 'client') + (wait.clients.length === 1 ? ' waits' : ' wait') +

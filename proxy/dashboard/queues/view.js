@@ -1,4 +1,5 @@
-// Queues: the lists and streams of all databases, those in trouble first, and the clients that are blocked.
+// The Queues view. It lists the lists and streams of all databases, with the problematic ones first, and the
+// blocked clients.
 
 import {readOwners, shardOf} from '../cluster/slots.js';
 import {isDown, page} from '../cluster/state.js';
@@ -14,11 +15,11 @@ import {bySeverity, watchOf} from './watch.js';
 
 const QUEUES_MS = 2000, SEARCH_MS = 30000;
 const QUEUE_TYPES = ['stream', 'list'];
-const CANDIDATES_MAX = 2000;  // of each type in a database
+const CANDIDATES_MAX = 2000;  // The limit applies to each type in each database.
 const QUEUES_WATCHED = 50, WAITS_SHOWN = 50;
 const sought = {queues: [], total: 0, isComplete: true, errors: [], listings: [], dueAt: 0, isRunning: false, round: 0};
 
-// Passes the queues of each step to `onFound`, with their lengths.
+// Scans for keys of one type. After each step, it passes the queues found and their lengths to `onFound`.
 async function searchType(db, type, onFound) {
   const listing = new Listing({db, type}), steps = [];
   const measure = key => call(db, KEY_TYPES[type].length, key).then(length => [{db, key, type, length}], () => []);
@@ -34,20 +35,23 @@ async function searchType(db, type, onFound) {
   return listing;
 }
 
-// Each type has its own places: streams are few, and can be stuck at any length. A later entry for a key replaces an earlier one.
+// Selects the longest queues of each type. Streams have their own quota, because there are few of them and
+// they can be stuck at any length. A later entry for a key replaces an earlier entry.
 function watchLongest(queues) {
   const distinct = [...new Map(queues.map(one => [one.db + ' ' + one.key, one])).values()];
   sought.queues = QUEUE_TYPES.flatMap(type => distinct.filter(one => one.type === type).sort((a, b) => b.length - a.length).slice(0, QUEUES_WATCHED));
   return distinct.length;
 }
 
-// The smallest first. While a shard is down, its keys are not counted.
+// Returns the databases with keys, smallest first. Database 0 is always included while a shard is down,
+// because that shard's keys are not counted.
 function databasesToSearch() {
   const isCounted = !page.cluster?.shards.some(isDown);
   return reach.databases.filter(one => one.keys !== 0 || !isCounted && one.db === 0).sort((a, b) => a.keys - b.keys);
 }
 
-// A search that takes long is repeated only when the user asks for it. The queues of the last search stay until it ends.
+// A slow search is repeated only when the user asks for it. The results of the previous search stay visible
+// until the new search ends.
 async function searchQueues() {
   const round = ++sought.round, isCurrent = () => round === sought.round, begin = Date.now(), found = [], errors = [];
   const onFound = queues => {
@@ -128,7 +132,8 @@ async function watchQueues(isCurrent) {
   fillTable($('blocked'), ['Waits for', '<Command', 'Clients', 'Longest wait', '<<Who'], (blocked ?? []).slice(0, WAITS_SHOWN).map(waitRow));
   setText($('blocked-note'), !blocked ? 'The clients are not shown: this user may not list them, or the proxy does not answer.'
     : (blocked.length ? '' : 'No client is blocked. ') + 'Consumers that poll, or that use another proxy or a data server, do not appear here.');
-  // About six commands for each queue, which take at most a tenth of a tenant's rate.
+  // Each queue needs about six commands. Slow down, so that they take at most a tenth of a tenant's rate
+  // limit.
   return page.tenant?.maxOps ? 1000 * 6 * queues.length / (page.tenant.maxOps / 10) : 0;
 }
 const queuePoller = new Poller(watchQueues, QUEUES_MS);

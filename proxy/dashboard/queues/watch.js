@@ -1,4 +1,4 @@
-// Watches lists and streams, and says whether they are being consumed: a verdict is {level, title, lines}.
+// Watches lists and streams, and judges whether they are being consumed. A verdict is {level, title, lines}.
 
 import {itemsAtOnce, lengthText, numberOrNull} from '../keys/facts.js';
 import {timeOfEntry} from '../keys/items.js';
@@ -9,7 +9,7 @@ import {call, ifAllowed} from '../net/databases.js';
 import {objectOf} from '../net/resp.js';
 import {isWaitFor, misplacedConsumers} from './blocked.js';
 
-const WATCHED_MS = 60000;  // how far back a verdict looks
+const WATCHED_MS = 60000;  // How far back a verdict looks.
 const JUDGED_AFTER_MS = 3500;
 const HELD_LONG_MS = 10000, HELD_TOO_LONG_MS = 60000, MANY_DELIVERIES = 5;
 const GROUPS_JUDGED = 10, GROUPS_SHOWN = 100, WATCHES_KEPT = 300;
@@ -29,7 +29,7 @@ class Series {
   growth(name) { return this.last[name] - this.samples[0][name]; }
   perSecond(name) { return this.ms ? this.growth(name) * 1000 / this.ms : null; }
 
-  // The samples since `isBreak(before, after)` was last true.
+  // Returns the samples since `isBreak(before, after)` was last true.
   since(isBreak) {
     let from = this.samples.length - 1;
     while (from > 0 && !isBreak(this.samples[from - 1], this.samples[from])) --from;
@@ -44,7 +44,8 @@ class ListWatch {
     this.series = new Series();
   }
 
-  // An item at an end that stays the same is not being taken. Large items are not read.
+  // Records the items at both ends, because an unchanged end shows that nothing is being popped there. Large
+  // items are not read.
   async measure(facts) {
     const readsEnds = itemsAtOnce(facts, 64) === 64;
     const ends = readsEnds ? await Promise.all([0, -1].map(at => ifAllowed(call(this.db, 'LINDEX', this.key, at)))) : [];
@@ -72,7 +73,7 @@ class ListWatch {
   }
 }
 
-// XINFO CONSUMERS, those that hold most first.
+// Converts the reply to XINFO CONSUMERS, and sorts the consumers by their pending entries, most first.
 export const pairsToConsumers = reply => reply.map(objectOf).map(({name, pending, idle}) => ({name, pending, idle: Number(idle)})).sort((a,
   b) => b.pending - a.pending);
 
@@ -157,7 +158,7 @@ export const bySeverity = (a, b) => SEVERITIES.indexOf(a.level) - SEVERITIES.ind
 export const verdictNotice = ({level, title, lines}) => el('div', {class: 'notice ' + level}, shape(LEVEL_SHAPES[level]),
   el('div', {}, el('b', {}, title), ...lines.map(line => el('p', {}, line))));
 
-// Queues and Keys share what has been seen. Null for a type that is no queue.
+// The Queues and Keys views share these watches. watchOf() returns null for a type that is not a queue.
 const watches = new Map();
 export function watchOf(db, key, type) {
   const Watch = {list: ListWatch, stream: StreamWatch}[type], id = db + ' ' + type + ' ' + key;

@@ -1,4 +1,4 @@
-// The proxy that has served this page.
+// Shows the statistics of the proxy that has served this page.
 
 import {certificatesNow} from '../cluster/problems.js';
 import {metric, total} from '../cluster/prometheus.js';
@@ -10,7 +10,7 @@ import {NONE, bytes, count, names, percent, span} from '../lib/format.js';
 export function showProxy() {
   const metrics = page.metrics, sumOf = (name, labels) => total(metrics, name, labels);
   const info = metric(metrics, 'ringhold_build_info')?.[0]?.labels, born = sumOf('process_start_time_seconds'), cpu = slope('process_cpu_seconds_total');
-  // Browsers break some off, though all is well.
+  // Failed handshakes are called "not completed", because browsers abort some handshakes in normal operation.
   const handshakes = [['full', 'full'], ['resumed', 'resumed'], ['failed', 'not completed']].map(
     ([result, word]) => count(sumOf('ringhold_tls_handshakes_total', {result})) + ' ' + word);
   const up = sumOf('ringhold_pool_connections', {state: 'up'}), pool = sumOf('ringhold_pool_connections');

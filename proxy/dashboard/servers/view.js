@@ -1,4 +1,4 @@
-// Servers: CPU, memory and disk of each data server, and the proxy's own figures.
+// The Servers view: the CPU, memory and disk of each data server, and the proxy's own statistics.
 
 import {page, replicasOf, stateOf} from '../cluster/state.js';
 import {$, el, levelMark, meter, quiet, setText} from '../lib/dom.js';

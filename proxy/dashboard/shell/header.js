@@ -29,11 +29,12 @@ const showAlerts = once(list => JSON.stringify(list), list => {
     shape(one.bad ? 'down' : 'other'), el('h2', {}, one.title), ...one.lines.map(line => el('p', {}, line)),
     one.file ? el('p', {class: 'more mono'}, one.file) : null, one.more ? el('p', {class: 'more'}, one.more) : null,
     one.page ? el('p', {class: 'more'}, el('a', {href: 'docs/' + one.page}, 'What to do')) : null)));
-  // Several clusters stand in several tabs, and of a narrow tab only the icon is seen.
+  // The title names the host, because a user may have a tab for each cluster. The icon also shows problems,
+  // because a narrow tab shows only its icon.
   document.title = (list.length ? '⚠ ' : '') + location.host + ' – Ringhold';
   setAttr($('icon'), 'href', list.length ? ICON_OF_TROUBLE : ICON);
 });
-// `isDetailed`: the view has room for the alerts themselves; otherwise one line names them.
+// If `isDetailed` is true, the alerts are shown in full. Otherwise one line lists their titles.
 export function showHeader(isDetailed) {
   showLink();
   const list = alertsNow(), urgent = page.isRefused && !isDetailed ? list.slice(1) : list;
