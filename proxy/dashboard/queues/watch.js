@@ -82,7 +82,7 @@ export class StreamWatch {
     this.db = db;
     this.key = key;
     this.series = new Series();
-    this.groups = [];  // those with the most work first
+    this.groups = [];  // Sorted so that the groups with the most work come first.
     this.groupSeries = new Map();
   }
 
@@ -99,7 +99,7 @@ export class StreamWatch {
     for (const {name, lag, lastId} of judged) this.groupSeries.get(name).add({lag, lastId});
   }
 
-  // After XDEL the lag is unknown, so the next entry tells whether there is one.
+  // After XDEL the lag is unknown, so the next entry is read to find out whether any entry is undelivered.
   async measureGroup(group, areEntriesSmall) {
     const {db, key} = this, [consumers, pending, unread] = await Promise.all([
       call(db, 'XINFO', 'CONSUMERS', key, group.name), group.pending ? call(db, 'XPENDING', key, group.name, '-', '+', 20) : [],
