@@ -83,7 +83,7 @@ void ProxyAdminCommands::execute(const CommandRow& row, Args args) {
     case CommandId::kClusterStatus:
     case CommandId::kMemberList:
     case CommandId::kMetrics:
-      return ask_for_status(question(row, args));
+      return ask_for_status(defer_command(row, args));
     case CommandId::kBgsave:
     case CommandId::kLastsave:
     case CommandId::kSave:
@@ -98,8 +98,8 @@ void ProxyAdminCommands::execute(const CommandRow& row, Args args) {
       return ask_shard_leader(row, args);
     case CommandId::kMemberAdd:
     case CommandId::kMemberRemove:
-      if (const Shard* shard = shard_meant(args))
-        change(question(row, args), {row.id, shard->name, {std::string(args.back())}});
+      if (const Shard* shard = find_target_shard(args))
+        change(defer_command(row, args), {row.id, shard->name, {std::string(args.back())}});
       return;
     case CommandId::kClusterAdd:
     case CommandId::kClusterApply:
@@ -113,7 +113,8 @@ void ProxyAdminCommands::execute(const CommandRow& row, Args args) {
     case CommandId::kClusterShow:
     case CommandId::kClusterUndrain: {
       const Result<ClusterChange> wanted = cluster_change_of(row, args);
-      wanted.ok() ? change(question(row, args), *wanted) : replies_.error("ERR " + wanted.error().message);
+      wanted.ok() ? change(defer_command(row, args), *wanted)
+                  : replies_.error("ERR " + wanted.error().message);
       return;
     }
     default:
@@ -124,9 +125,9 @@ void ProxyAdminCommands::execute(const CommandRow& row, Args args) {
     ClusterCommandContext context = cluster_context(row, args, writer);
     execute_cluster_command(context);
   } else if (shows_keys(row, args) || shows_backup(row, args)) {
-    ask_for_status(question(row, args));
+    ask_for_status(defer_command(row, args));
   } else {
-    gather_and_answer(question(row, args));
+    gather_and_answer(defer_command(row, args));
   }
 }
 
@@ -134,10 +135,10 @@ void ProxyAdminCommands::answer_events(const CommandRow& row, Args args) {
   const Result<events::EventQuery> query = events::parse_event_query(args, client_);
   if (!query) return replies_.error(query.error().message);
   replies_.hold();  // Allow one request at a time, because the reply may be long.
-  const auto answer_with = [this, asked = question(row, args)](const std::string& json) {
+  const auto answer_with = [this, deferred = defer_command(row, args)](const std::string& json) {
     ByteBuffer out;
     ReplyWriter(out, client_.version).bulk(json);
-    answer(asked, out.view());
+    answer(deferred, out.view());
     replies_.release();
   };
   worker_.host().post_events_request(worker_, *query, guard_.wrap(answer_with));
@@ -147,7 +148,7 @@ void ProxyAdminCommands::answer_ready(const CommandRow& row, Args args) {
   const std::optional<ReadyScope> scope = ready_scope_of(args);
   if (!scope) return replies_.error("ERR syntax error");
   if (worker_.host().is_stopping()) return replies_.error("NOTREADY this proxy is stopping");
-  if (scope == ReadyScope::kCluster) return ask_for_status(question(row, args));
+  if (scope == ReadyScope::kCluster) return ask_for_status(defer_command(row, args));
   worker_.topology() != nullptr ? replies_.write().simple("READY")
                                 : replies_.error("NOTREADY there is no topology yet");
 }
@@ -159,7 +160,7 @@ ClusterCommandContext ProxyAdminCommands::cluster_context(const CommandRow& row,
 
 // Returns the shard that MEMBER ... [SHARD] ADDRESS refers to. On an error, writes the error reply and
 // returns null.
-const Shard* ProxyAdminCommands::shard_meant(Args args) {
+const Shard* ProxyAdminCommands::find_target_shard(Args args) {
   const TopologyPtr& topology = worker_.topology();
   const Shard* shard = nullptr;
   if (topology == nullptr) {
@@ -178,72 +179,72 @@ const Shard* ProxyAdminCommands::shard_meant(Args args) {
 }
 
 void ProxyAdminCommands::ask_shard_leader(const CommandRow& row, Args args) {
-  const Shard* shard = shard_meant(args);
+  const Shard* shard = find_target_shard(args);
   if (shard == nullptr) return;
   const std::optional<Slot> slot = worker_.topology()->first_slot(*shard);
   if (!slot) return replies_.error(fmt::format("ERR shard '{}' has no slots yet", shard->name));
   cluster_.submit_admin(row, args, slot, replies_.defer());
 }
 
-void ProxyAdminCommands::change(const Question& asked, const ClusterChange& change) {
+void ProxyAdminCommands::change(const DeferredCommand& deferred, const ClusterChange& change) {
   replies_.hold();
-  const auto answer_with = [this, asked](const Result<std::string>& outcome) {
+  const auto answer_with = [this, deferred](const Result<std::string>& outcome) {
     ByteBuffer out;
     ReplyWriter writer(out, client_.version);
     if (!outcome.ok()) {
       const std::string& why = outcome.error().message;
       writer.error(code_of_error(why) == kTryAgain ? why : "ERR " + why);
     } else {
-      asked.row.id == CommandId::kClusterPlan || asked.row.id == CommandId::kClusterShow ||
-              asked.row.id == CommandId::kClusterBalance
+      deferred.row.id == CommandId::kClusterPlan || deferred.row.id == CommandId::kClusterShow ||
+              deferred.row.id == CommandId::kClusterBalance
           ? writer.bulk(*outcome)
           : writer.simple(escape_controls(*outcome));
     }
-    answer(asked, out.view());
+    answer(deferred, out.view());
     replies_.release();
   };
   worker_.host().post_change(worker_, change, guard_.wrap(answer_with));
 }
 
-void ProxyAdminCommands::answer(const Question& asked, std::string_view reply) {
-  if (replies_.was_slow(asked.ticket)) replies_.record_slow(asked.ticket, views(asked.args));
-  replies_.complete(asked.ticket, reply);
+void ProxyAdminCommands::answer(const DeferredCommand& deferred, std::string_view reply) {
+  if (replies_.was_slow(deferred.ticket)) replies_.record_slow(deferred.ticket, views(deferred.args));
+  replies_.complete(deferred.ticket, reply);
 }
 
-void ProxyAdminCommands::ask_for_status(const Question& asked) {
+void ProxyAdminCommands::ask_for_status(const DeferredCommand& deferred) {
   replies_.hold();  // Allow one request at a time, because unauthenticated clients may send READY.
-  const auto answer_with = [this, asked](const ClusterStatus& status) {
+  const auto answer_with = [this, deferred](const ClusterStatus& status) {
     auto whole = std::make_shared<ClusterStatus>(status);
     whole->tenants = tenant_statuses(worker_.users(), worker_.topology().get(), status.shards,
                                      worker_.world().clock.turn_time());
     whole->missing_users = still_left_out(status.shards, worker_.users().users());
-    answer_status({asked.row, asked.args, asked.ticket, std::move(whole)});
+    answer_status({deferred.row, deferred.args, deferred.ticket, std::move(whole)});
     replies_.release();
   };
-  worker_.host().post_status_request(worker_, shows_keys(asked.row, views(asked.args)),
+  worker_.host().post_status_request(worker_, shows_keys(deferred.row, views(deferred.args)),
                                      guard_.wrap(answer_with));
 }
 
-void ProxyAdminCommands::answer_status(const Question& asked) {
-  if (asked.row.id == CommandId::kMetrics || asked.row.id == CommandId::kInfo ||
-      asked.row.id == CommandId::kMemoryStats)
-    return gather_and_answer(asked);
+void ProxyAdminCommands::answer_status(const DeferredCommand& deferred) {
+  if (deferred.row.id == CommandId::kMetrics || deferred.row.id == CommandId::kInfo ||
+      deferred.row.id == CommandId::kMemoryStats)
+    return gather_and_answer(deferred);
   ByteBuffer out;
   ReplyWriter writer(out, client_.version);
-  if (asked.row.id == CommandId::kReady) {
-    const Result<void> ready = check_ready(*asked.status);
+  if (deferred.row.id == CommandId::kReady) {
+    const Result<void> ready = check_ready(*deferred.status);
     ready ? writer.simple("READY") : writer.error("NOTREADY " + ready.error().message);
-  } else if (asked.row.id == CommandId::kMemberList) {
-    write_member_list(writer, *asked.status, views(asked.args));
-  } else if (asked.args.size() == 3 && equals_ignore_case(asked.args[2], "history")) {
+  } else if (deferred.row.id == CommandId::kMemberList) {
+    write_member_list(writer, *deferred.status, views(deferred.args));
+  } else if (deferred.args.size() == 3 && equals_ignore_case(deferred.args[2], "history")) {
     writer.bulk(worker_.host().history().json(worker_.world().clock.turn_time()));
   } else {
-    const auto arg_views = views(asked.args);
-    ClusterCommandContext context = cluster_context(asked.row, arg_views, writer);
-    context.status = [this, &asked] { return with_failovers(*asked.status); };
+    const auto arg_views = views(deferred.args);
+    ClusterCommandContext context = cluster_context(deferred.row, arg_views, writer);
+    context.status = [this, &deferred] { return with_failovers(*deferred.status); };
     execute_cluster_command(context);
   }
-  answer(asked, out.view());
+  answer(deferred, out.view());
 }
 
 // Adds the failovers that this worker has seen.
@@ -261,16 +262,16 @@ ClusterStatus ProxyAdminCommands::with_failovers(ClusterStatus status) const {
   return status;
 }
 
-void ProxyAdminCommands::gather_and_answer(const Question& asked) {
-  const ServerNeeds needs = needs_of(asked.row);
-  if (needs.none()) return answer_about_process(asked, worker_.report(needs));
+void ProxyAdminCommands::gather_and_answer(const DeferredCommand& deferred) {
+  const ServerNeeds needs = needs_of(deferred.row);
+  if (needs.none()) return answer_about_process(deferred, worker_.report(needs));
   replies_.hold();  // The command's changes must take effect before this client's next command.
   std::vector<Worker*> workers = {&worker_};
   for (const auto& worker : worker_.host().workers()) {
     if (worker.get() != &worker_) workers.push_back(worker.get());
   }
-  const auto answer_with = guard_.wrap([this, asked](const WorkerReport& merged) {
-    answer_about_process(asked, merged);
+  const auto answer_with = guard_.wrap([this, deferred](const WorkerReport& merged) {
+    answer_about_process(deferred, merged);
     replies_.release();
   });
   auto gathering =
@@ -278,7 +279,7 @@ void ProxyAdminCommands::gather_and_answer(const Question& asked) {
   worker_.host().gatherings().add([gathering = std::move(gathering)] { gather(gathering); });
 }
 
-void ProxyAdminCommands::answer_about_process(const Question& asked, const WorkerReport& workers) {
+void ProxyAdminCommands::answer_about_process(const DeferredCommand& deferred, const WorkerReport& workers) {
   ClusterFigures cluster;
   cluster.enabled = !sees_standalone(client_);
   cluster.is_whole = true;
@@ -298,8 +299,8 @@ void ProxyAdminCommands::answer_about_process(const Question& asked, const Worke
       {"proxy_memory_rss", std::to_string(worker_.options().probe->usage().resident_bytes)}};
   if (const auto& one_redis = worker_.options().one_redis)
     extra.emplace_back("one_redis_port", std::to_string(one_redis->port));
-  if (asked.status != nullptr) {
-    const std::vector<ShardStatus>& shards = asked.status->shards;
+  if (deferred.status != nullptr) {
+    const std::vector<ShardStatus>& shards = deferred.status->shards;
     const auto has_job = [](const ShardStatus& shard) { return !shard.jobs.empty(); };
     add_archive_info(extra, archive_of(shards), std::any_of(shards.begin(), shards.end(), has_job));
   }
@@ -323,18 +324,18 @@ void ProxyAdminCommands::answer_about_process(const Question& asked, const Worke
                                 client_.first_database};
   ByteBuffer out;
   ReplyWriter writer(out, client_.version);
-  if (asked.row.id == CommandId::kMetrics) {
+  if (deferred.row.id == CommandId::kMetrics) {
     MetricsWriter metrics;
     write_process_metrics(metrics, process);
     worker_.host().wait_watch().write_metrics(metrics);
     write_upstream_metrics(metrics, workers.upstream);
-    write_cluster_metrics(metrics, *asked.status);
+    write_cluster_metrics(metrics, *deferred.status);
     writer.verbatim(metrics.take());
-    return answer(asked, out.view());
+    return answer(deferred, out.view());
   }
-  const auto arg_views = views(asked.args);
-  ServerCommandContext context{asked.row, arg_views,        writer,         client_,
-                               process,   worker_.config(), worker_.users()};
+  const auto arg_views = views(deferred.args);
+  ServerCommandContext context{deferred.row, arg_views,        writer,         client_,
+                               process,      worker_.config(), worker_.users()};
   execute_server_command(context);
   if (context.effects.reset_stats) worker_.host().reset_cluster_figures();
   const auto effects = std::make_shared<const ServerEffects>(context.effects);  // Every worker reads this.
@@ -345,25 +346,25 @@ void ProxyAdminCommands::answer_about_process(const Question& asked, const Worke
       worker->post([&worker = *worker, effects] { worker.apply(*effects); });
     }
   }
-  if (configure_leader_zones(asked, context.effects.config_changes)) return;
-  if (!configure_shards(asked, context.effects.config_changes)) answer(asked, out.view());
+  if (configure_leader_zones(deferred, context.effects.config_changes)) return;
+  if (!configure_shards(deferred, context.effects.config_changes)) answer(deferred, out.view());
 }
 
 // Sends leader-zones to all replicas, and then sends the other changes to the leaders. Returns false, and
 // does nothing, if leader-zones is not among the changes.
-bool ProxyAdminCommands::configure_leader_zones(const Question& asked,
+bool ProxyAdminCommands::configure_leader_zones(const DeferredCommand& deferred,
                                                 const std::vector<ConfigPair>& changes) {
   const auto zones = std::ranges::find_if(changes, [](const ConfigPair& change) {
     return equals_ignore_case(change.first, LeaderZones::kParameter);
   });
   if (zones == changes.end()) return false;
   replies_.hold();
-  const auto go_on = [this, asked, changes](const Result<std::string>& outcome) {
-    if (!outcome || !configure_shards(asked, changes)) {
+  const auto go_on = [this, deferred, changes](const Result<std::string>& outcome) {
+    if (!outcome || !configure_shards(deferred, changes)) {
       ByteBuffer out;
       ReplyWriter writer(out, client_.version);
       outcome ? writer.ok() : writer.error("ERR " + outcome.error().message);
-      answer(asked, out.view());
+      answer(deferred, out.view());
     }
     replies_.release();
   };
@@ -373,7 +374,8 @@ bool ProxyAdminCommands::configure_leader_zones(const Question& asked,
 
 // Sends the changes of CONFIG SET that concern data servers, whose answer becomes the reply. Returns false if
 // there are no such changes.
-bool ProxyAdminCommands::configure_shards(const Question& asked, const std::vector<ConfigPair>& changes) {
+bool ProxyAdminCommands::configure_shards(const DeferredCommand& deferred,
+                                          const std::vector<ConfigPair>& changes) {
   const CommandRow& row = command_row(CommandId::kSetParameters);
   const std::size_t shards = worker_.topology() == nullptr ? 1 : worker_.topology()->shards.size();
   std::vector<std::string> words = {std::string(row.name)};
@@ -382,7 +384,7 @@ bool ProxyAdminCommands::configure_shards(const Question& asked, const std::vect
       words.insert(words.end(), {name, *part});
   }
   if (words.size() == 1) return false;
-  cluster_.submit_admin(row, views(words), std::nullopt, asked.ticket);
+  cluster_.submit_admin(row, views(words), std::nullopt, deferred.ticket);
   return true;
 }
 

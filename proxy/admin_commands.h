@@ -23,32 +23,32 @@ class ProxyAdminCommands {
 
  private:
   // A command that needs information from other loops.
-  struct Question {
+  struct DeferredCommand {
     const CommandRow& row;
     std::vector<std::string> args;
     Ticket ticket;
     std::shared_ptr<const ClusterStatus> status;  // The control loop's answer, which all workers share.
   };
-  Question question(const CommandRow& row, Args args) {
+  DeferredCommand defer_command(const CommandRow& row, Args args) {
     return {row, {args.begin(), args.end()}, replies_.defer(), nullptr};
   }
-  void answer(const Question& asked, std::string_view reply);
+  void answer(const DeferredCommand& deferred, std::string_view reply);
 
   ClusterCommandContext cluster_context(const CommandRow& row, Args args, ReplyWriter& writer) const;
-  const Shard* shard_meant(Args args);
+  const Shard* find_target_shard(Args args);
   void ask_shard_leader(const CommandRow& row, Args args);
-  void change(const Question& asked, const ClusterChange& change);
+  void change(const DeferredCommand& deferred, const ClusterChange& change);
   void answer_events(const CommandRow& row, Args args);
   // Answers READY. For the scope of the whole cluster, it first gets the status from the control loop.
   void answer_ready(const CommandRow& row, Args args);
-  void ask_for_status(const Question& asked);
-  void answer_status(const Question& asked);
+  void ask_for_status(const DeferredCommand& deferred);
+  void answer_status(const DeferredCommand& deferred);
   ClusterStatus with_failovers(ClusterStatus status) const;
   // Collects the workers' reports, then answers.
-  void gather_and_answer(const Question& asked);
-  void answer_about_process(const Question& asked, const WorkerReport& workers);
-  bool configure_leader_zones(const Question& asked, const std::vector<ConfigPair>& changes);
-  bool configure_shards(const Question& asked, const std::vector<ConfigPair>& changes);
+  void gather_and_answer(const DeferredCommand& deferred);
+  void answer_about_process(const DeferredCommand& deferred, const WorkerReport& workers);
+  bool configure_leader_zones(const DeferredCommand& deferred, const std::vector<ConfigPair>& changes);
+  bool configure_shards(const DeferredCommand& deferred, const std::vector<ConfigPair>& changes);
 
   Worker& worker_;
   ClientState& client_;

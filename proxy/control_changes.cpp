@@ -131,7 +131,7 @@ void Control::note_left_shards(const Topology& before, const Topology& now) {
       given_up_.insert(given_up_.begin(), GivenUpShard{shard.name, std::move(replicas), last_keys(shard)});
       log::warn("shard '{}' was given up with its keys", shard.name);
     } else {
-      FlushFigures flushes;
+      FlushStats flushes;
       for (const Address& address : shard.replicas) {
         const auto server = servers_.find(address);
         if (server != servers_.end() && server->second.pong) flushes.add(server->second.pong->flushes);

@@ -14,7 +14,7 @@ namespace ringhold {
 namespace {
 
 // The interval at which the current edit polls the reconciler.
-constexpr std::chrono::milliseconds kEditLookPause{10};
+constexpr std::chrono::milliseconds kEditPollInterval{10};
 
 // Returns an error if the file is an outdated copy of CLUSTER SHOW's output. Unlike the proxy's own file,
 // such a copy may lack edits that were made at this same proxy.
@@ -31,12 +31,12 @@ std::string why_outdated(const Topology& running, const ServersFile& copy) {
 }  // namespace
 
 FileEdits::FileEdits(const World& world, ServersFileKeeper& file, const control::Reconciler& reconciler,
-                     const TopologyHolder& topology, std::function<void(const ServersFile&)> give)
+                     const TopologyHolder& topology, std::function<void(const ServersFile&)> apply_unsaved)
     : world_(world),
       file_(file),
       reconciler_(reconciler),
       topology_(topology),
-      give_(std::move(give)),
+      apply_unsaved_(std::move(apply_unsaved)),
       timer_(world.scheduler.make_timer([this] { proceed(); })) {}
 
 void FileEdits::add(ClusterChange change, Done done) {
@@ -48,10 +48,10 @@ void FileEdits::add(ClusterChange change, Done done) {
 
 void FileEdits::proceed() {
   if (edits_.empty()) return;
-  timer_->start(kEditLookPause);
+  timer_->start(kEditPollInterval);
   if (file_.is_saving()) return;
   Edit& edit = edits_.front();
-  if (edit.is_handed_over) return judge(edit);
+  if (edit.is_handed_over) return check_outcome(edit);
   file_.read_if_new();
   edit.running_before = running().specs();
   edit.change.command == CommandId::kClusterApply ? begin_apply(edit) : begin_command(edit);
@@ -93,7 +93,7 @@ void FileEdits::begin_apply(Edit& edit) {
     // A file with a revision is applied even if it cannot be saved. The revision keeps the older file, and
     // any older copy that arrives later, from undoing the edit.
     if (!saved && !edit.wanted.revision) return finish(saved.error());
-    if (!saved) give_(edit.wanted);
+    if (!saved) apply_unsaved_(edit.wanted);
     edit.has_written = saved.ok();
     hand_over(edit);
   });
@@ -104,7 +104,7 @@ void FileEdits::hand_over(Edit& edit) {
   edit.reports = file_.reports();
 }
 
-void FileEdits::judge(Edit& edit) {
+void FileEdits::check_outcome(Edit& edit) {
   const std::optional<control::Pending>& pending = reconciler_.pending();
   const bool is_late = world_.clock.turn_time() >= edit.deadline;
   const bool is_refused = pending && !pending->error.empty();

@@ -27,10 +27,10 @@ namespace ringhold {
 class FileEdits {
  public:
   using Done = std::function<void(const Result<std::string>&)>;
-  // The referenced objects must outlive this object. `give` passes content directly to the reconciler if it
+  // The referenced objects must outlive this object. `apply_unsaved` passes content directly to the reconciler if it
   // could not be saved to the file.
   FileEdits(const World& world, ServersFileKeeper& file, const control::Reconciler& reconciler,
-            const TopologyHolder& topology, std::function<void(const ServersFile&)> give);
+            const TopologyHolder& topology, std::function<void(const ServersFile&)> apply_unsaved);
 
   // Queues an edit. `done` is called exactly once, possibly before this function returns. Precondition: a
   // topology is known.
@@ -52,7 +52,7 @@ class FileEdits {
   void begin_command(Edit& edit);
   void begin_apply(Edit& edit);
   void hand_over(Edit& edit);
-  void judge(Edit& edit);
+  void check_outcome(Edit& edit);
   void refuse(const Error& why);
   void finish(const Result<std::string>& outcome);
   bool is_in_effect(const Edit& edit) const;
@@ -62,7 +62,7 @@ class FileEdits {
   ServersFileKeeper& file_;
   const control::Reconciler& reconciler_;
   const TopologyHolder& topology_;
-  std::function<void(const ServersFile&)> give_;
+  std::function<void(const ServersFile&)> apply_unsaved_;
   std::deque<Edit> edits_;  // The first edit is the one in progress.
   std::unique_ptr<Timer> timer_;
 };

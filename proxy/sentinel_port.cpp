@@ -39,10 +39,10 @@ class SentinelPort::Session final : public StreamHandler {
     client_.connected_at = client_.last_active_at = port.world_.clock.turn_time();
     port.users_.log_in(client_);
     stream_->set_handler(this);
-    if (const auto& patience = port.users_.patience()) {
+    if (const auto& users_timeout = port.users_.users_timeout()) {
       users_timer_ =
           port.world_.scheduler.make_timer([this] { close_with("CLUSTERDOWN no topology is known yet"); });
-      users_timer_->start(*patience);
+      users_timer_->start(*users_timeout);
     }
   }
 
@@ -66,7 +66,7 @@ class SentinelPort::Session final : public StreamHandler {
   }
 
   bool must_pause() const {
-    return port_.users_.patience().has_value() || stream_->unsent() > limits::kOutputHighBytes;
+    return port_.users_.users_timeout().has_value() || stream_->unsent() > limits::kOutputHighBytes;
   }
 
   // Executes one request. Returns false if no further request can be executed now.

@@ -31,7 +31,7 @@ Worker::Worker(World world, Place place, const ProxyOptions& options, WorkerHost
       next_id_(options.first_client_id + place.index) {
   topology_.on_change = [this](const TopologyPtr& before) {
     // First, since shards take a command's topology as that of the users who have allowed it.
-    if (!users_.patience() && has_topology_with_users() &&
+    if (!users_.users_timeout() && has_topology_with_users() &&
         (before == nullptr || before->users != topology()->users))
       take_users_of_topology(/*are_first=*/false);
     router_.on_topology_changed();

@@ -86,7 +86,7 @@ Result<void> Connection::flush() {
   Result<void> sent;
   while (sent.ok() && !unsent_.empty()) {
     const std::string_view piece = unsent_.view().substr(0, kPieceBytes);
-    sent = transport_->send(piece, patience());
+    sent = transport_->send(piece, wait_deadline());
     unsent_.consume(piece.size());
   }
   unsent_.clear();
@@ -112,8 +112,8 @@ Result<ReplyValue> Connection::receive_any() {
       return describe(fmt::format("what came is no reply: {}", parser_.error()));
     }
     if (status == ReplyParser::Status::kNeedMore) {
-      const auto received = transport_->receive(patience());
-      if (!received && has_ended_as_asked())
+      const auto received = transport_->receive(wait_deadline());
+      if (!received && is_closed_by_shutdown())
         return ReplyValue{.kind = ReplyValue::Kind::kSimple, .text = "OK"};
       if (!received) return received.error();
       continue;
@@ -126,7 +126,7 @@ Result<ReplyValue> Connection::receive_any() {
   }
 }
 
-bool Connection::has_ended_as_asked() const {
+bool Connection::is_closed_by_shutdown() const {
   return shutdown_ == received_ && transport_->said_goodbye();
 }
 
@@ -137,10 +137,10 @@ Result<void> Connection::discard_transaction() {
 }
 
 bool Connection::check() {
-  return transport_->take_arrived().ok();
+  return transport_->read_available().ok();
 }
 
-Deadline Connection::patience() const {
+Deadline Connection::wait_deadline() const {
   const Deadline silence = deadline_after(options_.timeout);
   if (!silence || !deadline_) return silence ? silence : deadline_;
   return std::min(silence, deadline_);

@@ -85,9 +85,9 @@ class Connection {
   Result<void> greet();
   Result<void> select();
   // Returns the deadline for a wait that begins now.
-  Deadline patience() const;
+  Deadline wait_deadline() const;
   Error describe(std::string_view what) const;
-  bool has_ended_as_asked() const;
+  bool is_closed_by_shutdown() const;
 
   std::unique_ptr<TlsConnection> transport_;
   ConnectionOptions options_;

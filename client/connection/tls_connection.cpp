@@ -22,7 +22,7 @@ Deadline deadline_after(std::chrono::milliseconds timeout) {
 namespace {
 
 // Returns the deadline for the first of `targets`, which gets an equal share of the remaining time.
-Deadline first_share(Deadline deadline, const addrinfo* targets) {
+Deadline deadline_for_first(Deadline deadline, const addrinfo* targets) {
   if (!deadline) return deadline;
   int count = 0;
   for (; targets != nullptr; targets = targets->ai_next) ++count;
@@ -47,7 +47,7 @@ Result<std::unique_ptr<TlsConnection>> TlsConnection::connect(const TlsContextPt
   bool reached = false;
   for (const addrinfo* target = targets; target != nullptr; target = target->ai_next) {
     std::unique_ptr<TlsConnection> connection(new TlsConnection(context, options));
-    const auto opened = connection->open(*target, first_share(deadline, target));
+    const auto opened = connection->open(*target, deadline_for_first(deadline, target));
     if (opened.ok()) return connection;
     // Prefer the error of a server that was reached, because it says more than a refused connection at the
     // next address.
@@ -72,10 +72,10 @@ Result<void> TlsConnection::open(const addrinfo& target, Deadline deadline) {
   const auto socket = tcp_connect(target, deadline, options_.interrupt);
   if (!socket) return describe(socket.error().message);
   socket_ = *socket;
-  return shake_hands(deadline);
+  return run_handshake(deadline);
 }
 
-Result<void> TlsConnection::shake_hands(Deadline deadline) {
+Result<void> TlsConnection::run_handshake(Deadline deadline) {
   const std::string& host = options_.server_name.empty() ? options_.address.host : options_.server_name;
   auto session = TlsSession::connect(*context_, {.host = host, .protocol = options_.protocol});
   while (true) {
@@ -123,7 +123,7 @@ Result<void> TlsConnection::receive(Deadline deadline) {
   return {};
 }
 
-Result<void> TlsConnection::take_arrived() {
+Result<void> TlsConnection::read_available() {
   while (true) {
     const auto got = read_some();
     if (!got) return got.error();
@@ -143,7 +143,7 @@ Result<void> TlsConnection::send_some() {
     // The server is gone. Its last words, such as a TLS alert, explain more than "broken pipe".
     const int code = errno;
     if (session_) {
-      if (const auto arrived = take_arrived(); !arrived) return arrived.error();
+      if (const auto arrived = read_available(); !arrived) return arrived.error();
     }
     return describe(fmt::format("the connection broke: {}", std::strerror(code)));
   }

@@ -54,7 +54,7 @@ class TlsConnection {
   // Waits until more data has been added to input().
   Result<void> receive(Deadline deadline);
   // Reads the data that has already arrived, without waiting. Fails if the server has closed the connection.
-  Result<void> take_arrived();
+  Result<void> read_available();
   ByteBuffer& input() { return input_; }
   // Returns true if the server closed the connection cleanly, as opposed to a crash or a network failure.
   bool said_goodbye() const { return said_goodbye_; }
@@ -76,7 +76,7 @@ class TlsConnection {
       : context_(std::move(context)), options_(options) {}
 
   Result<void> open(const addrinfo& target, Deadline deadline);
-  Result<void> shake_hands(Deadline deadline);
+  Result<void> run_handshake(Deadline deadline);
   // Sends the content of cipher_out_.
   Result<void> flush(Deadline deadline);
   // Reads once into cipher_in_, without waiting. Returns false if no data was available.

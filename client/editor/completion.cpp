@@ -166,7 +166,7 @@ std::string join_subcommands(const CommandRow& row) {
 }
 
 // Returns the syntax that follows `words`, all of which are complete.
-std::string rest_behind(const Views& words) {
+std::string syntax_after(const Views& words) {
   if (const OwnWord* own = find_own(words[0])) return words.size() == 1 ? std::string(own->syntax) : "";
   if (const Subcommand* own = find_own_subcommand(words[0]))
     return words.size() == 1 ? std::string(own->hint) : "";
@@ -228,7 +228,7 @@ std::string hint_for(std::string_view line) {
                     [&](const std::string& word) { return equals_ignore_case(word, words.back()); });
     if (!completion.words.empty() && !complete) return "";
   }
-  const std::string rest = rest_behind(words);
+  const std::string rest = syntax_after(words);
   if (rest.empty()) return "";
   return behind_blank ? rest : " " + rest;
 }

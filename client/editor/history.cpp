@@ -73,7 +73,7 @@ class File {
 
 // Returns false for a line with a carriage return, a zero byte or a byte-order mark, which would be read back
 // differently or corrupt other lines.
-bool fits_into_file(std::string_view line) {
+bool can_be_saved(std::string_view line) {
   const std::string written = std::string(line) + '\n';
   const Result<TextFile> again = read_text(written);
   return again && again->text == written;
@@ -94,8 +94,8 @@ void History::add(std::string_view line) {
   if (line.find('\n') != std::string_view::npos) return;
   if (!lines_.empty() && lines_.back() == line) return;
   lines_.emplace_back(line);
-  keep_bounds();
-  if (file_.empty() || !fits_into_file(line)) return;
+  drop_excess_lines();
+  if (file_.empty() || !can_be_saved(line)) return;
   append_to_file(line);
   if (lines_in_file_ > 2 * limits::kHistoryLinesMax) shorten_file();
 }
@@ -114,7 +114,7 @@ std::optional<std::size_t> History::search_forward(std::string_view text, std::s
   return std::nullopt;
 }
 
-void History::keep_bounds() {
+void History::drop_excess_lines() {
   while (lines_.size() > limits::kHistoryLinesMax) lines_.pop_front();
 }
 
@@ -133,7 +133,7 @@ void History::load() {
     if (!line.empty() && line.size() <= limits::kHistoryLineBytesMax) lines_.emplace_back(line);
     rest.remove_prefix(std::min(end + 1, rest.size()));
     ++lines_in_file_;
-    keep_bounds();
+    drop_excess_lines();
   }
   if (is_utf16 || lines_in_file_ > 2 * limits::kHistoryLinesMax) shorten_file();
 }
@@ -153,7 +153,7 @@ void History::shorten_file() {
   const std::string aside = target + ".new";
   std::string content;
   for (const std::string& line : lines_) {
-    if (fits_into_file(line)) content += line + '\n';
+    if (can_be_saved(line)) content += line + '\n';
   }
   {
     File file(aside, O_WRONLY | O_CREAT | O_TRUNC);

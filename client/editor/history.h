@@ -33,7 +33,7 @@ class History {
   void load();
   void append_to_file(std::string_view line);
   void shorten_file();
-  void keep_bounds();
+  void drop_excess_lines();
 
   std::string file_;
   std::deque<std::string> lines_;

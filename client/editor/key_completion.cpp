@@ -40,7 +40,7 @@ std::size_t start_of_last_word(std::string_view line) {
 
 }  // namespace
 
-std::optional<BegunKey> find_begun_key(std::string_view line) {
+std::optional<PartialKey> find_partial_key(std::string_view line) {
   std::string storage;
   std::vector<std::string_view> words;
   if (split_arguments(line, storage, words)) {
@@ -60,7 +60,7 @@ std::optional<BegunKey> find_begun_key(std::string_view line) {
   // In "blpop a b", b is a key if the timeout has not been typed yet.
   if (!is_key()) words.emplace_back("0");
   if (!is_key()) return std::nullopt;
-  return BegunKey{std::string(words[last]), line.size() - start_of_last_word(line)};
+  return PartialKey{std::string(words[last]), line.size() - start_of_last_word(line)};
 }
 
 std::string prefix_pattern(std::string_view prefix) {
@@ -79,7 +79,7 @@ void KeyMatches::add(std::string name) {
   if (first_.size() > kListedMax + 1) first_.erase(std::prev(first_.end()));
 }
 
-EditedLine::Candidates KeyMatches::candidates(const BegunKey& begun, bool are_all, bool unicode) const {
+EditedLine::Candidates KeyMatches::candidates(const PartialKey& begun, bool are_all, bool unicode) const {
   EditedLine::Candidates offered{.typed = begun.typed, .replacement = ""};
   for (const std::string& name : first_) {
     if (offered.words.size() == kListedMax) break;

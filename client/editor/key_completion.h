@@ -12,13 +12,13 @@
 
 namespace ringhold::client {
 
-struct BegunKey {
+struct PartialKey {
   std::string prefix;     // The part of the key's name that has been typed.
   std::size_t typed = 0;  // The length of that part in the line, including quotes and escapes.
 };
 // Returns a value if the last word of `line` is in a key position of its command. The word may have an
 // unclosed quote.
-std::optional<BegunKey> find_begun_key(std::string_view line);
+std::optional<PartialKey> find_partial_key(std::string_view line);
 
 // Returns the glob pattern for all names with this prefix.
 std::string prefix_pattern(std::string_view prefix);
@@ -33,7 +33,7 @@ class KeyMatches {
   std::uint64_t count() const { return count_; }
   // The word is extended only if `are_all` says that the search was complete, because an unseen key might
   // continue differently. `unicode` is passed to quoted().
-  EditedLine::Candidates candidates(const BegunKey& begun, bool are_all, bool unicode) const;
+  EditedLine::Candidates candidates(const PartialKey& begun, bool are_all, bool unicode) const;
 
  private:
   std::set<std::string> first_;  // The alphabetically first names. It keeps one more than is listed.

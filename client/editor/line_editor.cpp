@@ -30,7 +30,7 @@ LineEditor::LineEditor(Options options) : options_(std::move(options)), history_
 }
 
 LineEditor::Outcome LineEditor::read(std::string_view prompt, std::string& line) {
-  if (!Terminal::can_edit()) return read_plainly(prompt, line);
+  if (!Terminal::can_edit()) return read_without_editing(prompt, line);
   prompt_ = prompt;
   line_.begin();
   view_.forget();
@@ -65,7 +65,7 @@ LineEditor::Outcome LineEditor::read(std::string_view prompt, std::string& line)
     keys_.feed(bytes);
   }
   if (outcome == Outcome::kLine) take_rest_of_paste();
-  finish_picture(outcome == Outcome::kInterrupted ? "^C" : "");
+  finish_drawing(outcome == Outcome::kInterrupted ? "^C" : "");
   terminal_.set(Terminal::Mode::kQuiet);
   if (outcome != Outcome::kLine) return *outcome;
   line = line_.buffer().text();
@@ -128,7 +128,7 @@ void LineEditor::take_early_interrupt() {
 }
 
 // Reads a line with the kernel's line editing, for terminals that cannot move the cursor.
-LineEditor::Outcome LineEditor::read_plainly(std::string_view prompt, std::string& line) {
+LineEditor::Outcome LineEditor::read_without_editing(std::string_view prompt, std::string& line) {
   Terminal::write(prompt);
   line.clear();
   while (true) {
@@ -164,7 +164,7 @@ void LineEditor::draw(bool with_hint) {
   Terminal::write(out);
 }
 
-void LineEditor::finish_picture(std::string_view mark) {
+void LineEditor::finish_drawing(std::string_view mark) {
   line_.finish();
   draw(false);
   Terminal::write(std::string(mark) + "\r\n");

@@ -53,7 +53,7 @@ class LineEditor {
   void lend_terminal(const std::function<void()>& use);
 
  private:
-  Outcome read_plainly(std::string_view prompt, std::string& line);
+  Outcome read_without_editing(std::string_view prompt, std::string& line);
   // Returns false if no input arrived within the timeout.
   bool take_input(std::chrono::milliseconds timeout);
   void take_rest_of_paste();
@@ -62,7 +62,7 @@ class LineEditor {
   std::optional<Outcome> carry_out(EditedLine::Action action);
   void list(const std::vector<std::string>& words, const std::string& note);
   void draw(bool with_hint);
-  void finish_picture(std::string_view mark);  // `mark` is shown after the line.
+  void finish_drawing(std::string_view mark);  // `mark` is shown after the line.
 
   Options options_;
   Terminal terminal_;

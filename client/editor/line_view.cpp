@@ -77,7 +77,7 @@ class Rows {
 
 }  // namespace
 
-std::string LineView::draw(const LinePicture& picture, ScreenSize size) {
+std::string LineView::draw(const LineContent& picture, ScreenSize size) {
   Rows rows(std::max(size.columns, 2), picture.colours);
   rows.add(picture.prompt);
   rows.add(picture.text.substr(0, picture.cursor));

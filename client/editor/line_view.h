@@ -15,7 +15,7 @@ struct ScreenSize {
   int rows = 24;
 };
 
-struct LinePicture {
+struct LineContent {
   std::string_view prompt;
   std::string_view text;
   std::size_t cursor = 0;  // A byte offset in `text`, at a character boundary.
@@ -27,7 +27,7 @@ class LineView {
  public:
   // Returns the bytes that replace the previous drawing. Before the first drawing, the cursor must be at the
   // start of a row.
-  std::string draw(const LinePicture& picture, ScreenSize size);
+  std::string draw(const LineContent& picture, ScreenSize size);
   // Leaves the previous drawing on the screen. The next draw() starts a new one.
   void forget() { cursor_row_ = cursor_column_ = 0; }
 

@@ -28,7 +28,8 @@ Result<void> listen_until_interrupted(Connection& connection, const MessageSink&
 
 namespace {
 
-int run_about_channels(Connection& connection, const Session& session, const std::vector<std::string>& args) {
+int run_channel_command(Connection& connection, const Session& session,
+                        const std::vector<std::string>& args) {
   int code = kExitOk;
   const MessageSink show = [&](const ReplyValue& message) {
     if (confirms_subscription(args, message)) catch_interrupts();
@@ -36,7 +37,7 @@ int run_about_channels(Connection& connection, const Session& session, const std
     if (message.is_error() && session.stops_at_error) return write_stderr(message.text + "\n");
     return print(render_reply(message, {}, session.output));
   };
-  const auto listens = ask_about_channels(connection, args, show);
+  const auto listens = send_channel_command(connection, args, show);
   if (!listens) return report(listens.error());
   if (!*listens) return code;
   const auto ended = listen_until_interrupted(connection, show);
@@ -49,7 +50,7 @@ int run_one_shot(const Session& session, const std::vector<std::string>& args, c
                  const std::function<void(std::string_view)>& explain) {
   const auto connection = connect_for_batch(session);
   if (!connection) return report(session, connection.error());
-  if (is_about_channels(args)) return run_about_channels(**connection, session, args);
+  if (is_channel_command(args)) return run_channel_command(**connection, session, args);
   if (may_block(args)) (*connection)->set_timeout(std::chrono::milliseconds{0});
   int code = kExitOk;
   for (std::uint32_t i = 0; i < std::max(repetition.count, 1U); ++i) {

@@ -24,7 +24,7 @@ namespace ringhold::client {
 
 namespace {
 
-constexpr int kLookPauseMs = 200;
+constexpr int kPollPauseMs = 200;
 // The beginning of the reply to an edit that the cluster has not decided on yet.
 constexpr std::string_view kPendingReply = "PENDING ";
 
@@ -37,25 +37,25 @@ Result<std::string> read_file(const std::string& path) {
 
 // A status line on stderr that is redrawn in place. If stderr is not a terminal, a reason for waiting is
 // printed once, after it has lasted for several polls.
-class StandLine {
+class StatusLine {
  public:
-  ~StandLine() {
+  ~StatusLine() {
     if (is_terminal_) std::fputs("\r\x1b[K", stderr);
   }
   void say(const std::string& progress, const std::string& reason) {
     const std::string text =
         is_terminal_ ? progress + (progress.empty() || reason.empty() ? "" : "; ") + reason : reason;
-    looks_ = std::exchange(shown_, text) == text ? looks_ + 1 : 0;
-    if (is_terminal_ && looks_ == 0) std::fputs(("\r\x1b[K" + text).c_str(), stderr);
-    if (!is_terminal_ && looks_ == kLooksToTell && !text.empty())
+    polls_ = std::exchange(shown_, text) == text ? polls_ + 1 : 0;
+    if (is_terminal_ && polls_ == 0) std::fputs(("\r\x1b[K" + text).c_str(), stderr);
+    if (!is_terminal_ && polls_ == kPollsBeforePrinting && !text.empty())
       std::fputs(("waiting: " + text + "\n").c_str(), stderr);
   }
 
  private:
-  static constexpr int kLooksToTell = 10;
+  static constexpr int kPollsBeforePrinting = 10;
   const bool is_terminal_ = isatty(STDERR_FILENO) == 1;
   std::string shown_;
-  int looks_ = 0;
+  int polls_ = 0;
 };
 
 std::string bar(double left, double all) {
@@ -90,7 +90,7 @@ std::string removed_but_needed(const Json& status, bool is_strict) {
 
 // Returns an address that the topology has but `file`, which is in the long form, lacks. That happens if
 // another edit has won. Otherwise returns an empty string.
-std::string kept_against(const Json& file, const Json& status) {
+std::string address_kept_by_other_edit(const Json& file, const Json& status) {
   std::set<std::string> listed;
   for (const Json& shard : list_of(file, "servers")) {
     for (const Json& replica : list_of(shard, "replicas")) {
@@ -129,12 +129,12 @@ int wait_for_change(const Session& session, std::unique_ptr<Connection> connecti
                     const Json& file) {
   const double revision = number_of(file, "revision").value_or(0);
   catch_interrupts();
-  StandLine line;
+  StatusLine line;
   double all = 0;
-  int calm_looks = 0;
-  for (int looks = 0; !interrupted(); ++looks) {
+  int settled_polls = 0;
+  for (int polls = 0; !interrupted(); ++polls) {
     // The first poll needs no pause, because the proxy has just read the file.
-    if (looks > 0) (void)::poll(nullptr, 0, kLookPauseMs);
+    if (polls > 0) (void)::poll(nullptr, 0, kPollPauseMs);
     const Result<Json> asked = status_at(session, connection);
     if (!asked) return report(asked.error());
     const Json& status = *asked;
@@ -148,10 +148,10 @@ int wait_for_change(const Session& session, std::unique_ptr<Connection> connecti
     all = std::max(all, left);
     const std::string needed = removed_but_needed(status, wait == ClusterWait::kRemoved);
     const bool is_over = needed.empty() && (left == 0 || wait == ClusterWait::kRemoved);
-    calm_looks = is_over && (has_revision || pending.is_null()) ? calm_looks + 1 : 0;
-    if (calm_looks > 1 && looks > 1) {
+    settled_polls = is_over && (has_revision || pending.is_null()) ? settled_polls + 1 : 0;
+    if (settled_polls > 1 && polls > 1) {
       for (const Json& shard : list_of(status, "left")) std::fputs(kept_flush_text(shard).c_str(), stderr);
-      const std::string kept = wait == ClusterWait::kRemoved ? kept_against(file, status) : "";
+      const std::string kept = wait == ClusterWait::kRemoved ? address_kept_by_other_edit(file, status) : "";
       return kept.empty() ? kExitOk
                           : report(Error{fmt::format("another edit has kept {}: do not stop it", kept)});
     }
@@ -166,19 +166,19 @@ int wait_for_change(const Session& session, std::unique_ptr<Connection> connecti
 
 // Repeats the command while it is answered with TRYAGAIN.
 int drain(const Session& session, Connection& connection, const std::vector<std::string>& words) {
-  constexpr int kLooksMax = 5 * 60 * 1000 / kLookPauseMs;
+  constexpr int kPollsMax = 5 * 60 * 1000 / kPollPauseMs;
   catch_interrupts();
   std::string why;
   {
-    StandLine line;
-    for (int looks = 0; looks < kLooksMax && !interrupted(); ++looks) {
+    StatusLine line;
+    for (int polls = 0; polls < kPollsMax && !interrupted(); ++polls) {
       const auto reply = connection.call(words);
       if (!reply) return report(session, reply.error());
       if (reply->is_error() && !has_code(*reply, "TRYAGAIN")) return report(session, Error{reply->text});
       why = reply->is_error() ? printable(without_code(reply->text), kSentenceBytesMax) : "";
       if (why.empty()) break;
       line.say("", why);
-      (void)::poll(nullptr, 0, kLookPauseMs);
+      (void)::poll(nullptr, 0, kPollPauseMs);
     }
   }
   const std::string host = printable(words.back());

@@ -63,7 +63,7 @@ class Interactive {
   }
 
  private:
-  static constexpr std::string_view kRenewed = "The server had closed the connection; this is a new one.";
+  static constexpr std::string_view kReconnected = "The server had closed the connection; this is a new one.";
 
   std::string prompt() const {
     if (!connection_.connected()) return "not connected> ";
@@ -72,7 +72,7 @@ class Interactive {
   }
 
   EditedLine::Candidates complete(std::string_view line) {
-    if (const auto key = find_begun_key(line)) return keys_.complete(connection_.session(), *key);
+    if (const auto key = find_partial_key(line)) return keys_.complete(connection_.session(), *key);
     Completion found = complete_command(line);
     return {found.typed, std::move(found.words)};
   }
@@ -128,14 +128,14 @@ class Interactive {
   bool take(const std::string& line) {
     const auto command = parse_typed_command(line);
     if (!command) {
-      if (!may_bear_password(line)) editor_.remember(line);
+      if (!may_contain_password(line)) editor_.remember(line);
       refuse(line, command.error().message);
       if (may_continue(line)) drop_input(/*expects_more=*/true);
       return true;
     }
     const auto& args = command->args;
     if (args.empty()) return true;
-    if (!bears_password(args)) editor_.remember(line);
+    if (!contains_password(args)) editor_.remember(line);
     if (is_quit(args)) return false;
     if (!take_own_word(args) && is_confirmed(args)) {
       for (std::uint32_t i = 0; i < command->repeat; ++i) {
@@ -203,7 +203,7 @@ class Interactive {
   // Asks for confirmation. If the user declines a pasted command, the rest of the paste is dropped too,
   // because it may depend on that command.
   bool ask(std::string_view warning, const std::string& question) {
-    tell(warning, Colour::kYellow);
+    print_message(warning, Colour::kYellow);
     std::string answer;
     const bool is_answered = editor_.read(question + " (yes/no) ", answer) == LineEditor::Outcome::kLine;
     if (is_answered && (is(answer, "yes") || is(answer, "y"))) return true;
@@ -248,13 +248,13 @@ class Interactive {
       show_reply(*withheld, {});
       return false;
     }
-    if (is_about_channels(args)) return ask_about_channels(args);
+    if (is_channel_command(args)) return send_channel_command(args);
     const auto begun = std::chrono::steady_clock::now();
     ReplyValue reply;
     const auto failure = connection_.call(args, reply);
-    if (connection_.take_renewed()) say(kRenewed);
+    if (connection_.take_reconnected()) say(kReconnected);
     if (failure) {
-      tell(*failure, is_read(args) || connection_.transaction().is_open());
+      print_message(*failure, is_read(args) || connection_.transaction().is_open());
       return false;
     }
     const auto elapsed = std::chrono::steady_clock::now() - begun;
@@ -278,10 +278,10 @@ class Interactive {
   }
 
   // Runs SUBSCRIBE and similar commands. Ctrl-C closes the connection, which ends all subscriptions.
-  bool ask_about_channels(const std::vector<std::string>& args) {
+  bool send_channel_command(const std::vector<std::string>& args) {
     bool listens = false;
-    const auto failure = connection_.ask_about_channels(args, [&](const ReplyValue& message) {
-      if (connection_.take_renewed()) say(kRenewed);
+    const auto failure = connection_.send_channel_command(args, [&](const ReplyValue& message) {
+      if (connection_.take_reconnected()) say(kReconnected);
       const bool shown = show_reply(message, {});
       const bool begins = !listens && confirms_subscription(args, message);
       listens = listens || begins;
@@ -290,13 +290,13 @@ class Interactive {
     });
     if (!failure) return !interrupted();
     if (!listens) {
-      tell(*failure, /*read=*/true);
+      print_message(*failure, /*read=*/true);
     } else if (!interrupted()) {
       complain(failure->message + "; messages may be missing, and no more will come");
     } else {
       Terminal::write(colours_ ? "\x1b[0m^C\n" : "^C\n");
       say("Unsubscribed.");
-      connect_anew();
+      reconnect();
     }
     return false;
   }
@@ -306,7 +306,7 @@ class Interactive {
     return row != nullptr && row->is_read_only();
   }
 
-  void tell(const LiveConnection::Failure& failure, bool read) {
+  void print_message(const LiveConnection::Failure& failure, bool read) {
     if (!interrupted()) {
       if (!failure.sent) return complain("not sent: " + failure.message);
       return complain(failure.message +
@@ -315,29 +315,29 @@ class Interactive {
     Terminal::write("^C\n");
     if (!failure.sent) return;
     say(read ? "Interrupted." : "Interrupted; the command may still take effect.");
-    connect_anew();
+    reconnect();
   }
 
   // Reconnects after Ctrl-C, because the abandoned reply would still arrive on the old connection.
-  void connect_anew() {
+  void reconnect() {
     interrupted() = false;
     (void)connection_.connect();
     interrupted() = true;
   }
 
   void show_elapsed(std::chrono::steady_clock::duration elapsed) const {
-    constexpr auto kWorthTelling = std::chrono::milliseconds(500);
-    if (output_.format != OutputFormat::kTerminal || elapsed < kWorthTelling) return;
+    constexpr auto kShownTimeMin = std::chrono::milliseconds(500);
+    if (output_.format != OutputFormat::kTerminal || elapsed < kShownTimeMin) return;
     show(fmt::format("({:.2f}s)\n", std::chrono::duration<double>(elapsed).count()));
   }
 
   static void show(std::string_view text) { Terminal::write(text, &interrupted()); }
-  void say(std::string_view text) const { tell(text, Colour::kDim); }
+  void say(std::string_view text) const { print_message(text, Colour::kDim); }
   void complain(std::string_view text) {
     has_failed_ = true;
-    tell(text, Colour::kRed);
+    print_message(text, Colour::kRed);
   }
-  void tell(std::string_view text, Colour colour) const {
+  void print_message(std::string_view text, Colour colour) const {
     const std::string lines = wrapped(text, {.columns = Terminal::size().columns, .columns_of = &columns_of});
     Terminal::write((colours_ ? coloured(lines, colour) : lines) + "\n");
   }

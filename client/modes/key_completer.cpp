@@ -20,7 +20,7 @@ constexpr std::uint64_t kKeyMatchesMax = 20'000;
 
 }  // namespace
 
-EditedLine::Candidates KeyCompleter::complete(const Session& session, const BegunKey& begun) {
+EditedLine::Candidates KeyCompleter::complete(const Session& session, const PartialKey& begun) {
   if (!search_ || search_->prefix != begun.prefix || search_->scan.done()) {
     const KeyScan scan({.pattern = prefix_pattern(begun.prefix), .count = kKeySearchStep});
     search_ = Search{begun.prefix, scan, {}};

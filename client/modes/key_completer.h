@@ -15,7 +15,7 @@ namespace ringhold::client {
 
 class KeyCompleter {
  public:
-  EditedLine::Candidates complete(const Session& session, const BegunKey& begun);
+  EditedLine::Candidates complete(const Session& session, const PartialKey& begun);
   // Call this for every new line, because the previous line may have changed the keys, the database or the
   // server.
   void forget() { search_.reset(); }

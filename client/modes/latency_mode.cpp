@@ -20,7 +20,7 @@ namespace {
 using Clock = std::chrono::steady_clock;
 constexpr auto kRedrawLineAfter = std::chrono::milliseconds(100);
 constexpr auto kPingPause = std::chrono::milliseconds(10);
-constexpr std::uint32_t kCountElsewhere = 100;
+constexpr std::uint32_t kCountWithoutTerminal = 100;
 
 double ms(LatencyHistogram::Duration duration) {
   return std::chrono::duration<double, std::milli>(duration).count();
@@ -74,7 +74,7 @@ int run_latency(const Session& session, const Repetition& repetition) {
   const bool csv = session.output.format == OutputFormat::kCsv;
   const bool terminal = isatty(STDOUT_FILENO) == 1;
   const bool live = terminal && !json && !csv && Terminal::can_edit();
-  const std::uint32_t count = repetition.count == 0 && !terminal ? kCountElsewhere : repetition.count;
+  const std::uint32_t count = repetition.count == 0 && !terminal ? kCountWithoutTerminal : repetition.count;
 
   LatencyHistogram seen;
   std::optional<Error> lost;

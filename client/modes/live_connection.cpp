@@ -12,7 +12,7 @@ namespace ringhold::client {
 Result<void> LiveConnection::connect() {
   auto opened = Connection::open(session_.tls, session_.connection);
   if (!opened) return opened.error();
-  if (const auto agreed = agree_again(**opened); !agreed) return agreed.error();
+  if (const auto agreed = restore_session_state(**opened); !agreed) return agreed.error();
   connection_ = std::move(*opened);
   queued_database_.reset();
   connection_->set_timeout(std::chrono::milliseconds{0});  // The user can press Ctrl-C instead.
@@ -32,7 +32,7 @@ Result<void> LiveConnection::connect_to(const ConnectionOptions& to) {
   return connected;
 }
 
-Result<void> LiveConnection::agree_again(Connection& connection) const {
+Result<void> LiveConnection::restore_session_state(Connection& connection) const {
   // In TLS 1.3, a refusal of the client's certificate arrives only with the first reply, so send a PING.
   if (const auto pong = connection.call(std::vector<std::string>{"PING"}); !pong) return pong.error();
   if (name_.empty()) return {};
@@ -68,7 +68,7 @@ std::optional<LiveConnection::Failure> LiveConnection::connect_if_needed() {
     drop();
     return Failure{made.error().message, false};
   }
-  renewed_ = was_closed_;
+  has_reconnected_ = was_closed_;
   return std::nullopt;
 }
 
@@ -82,21 +82,21 @@ std::optional<LiveConnection::Failure> LiveConnection::call(std::span<const std:
   }
   reply = std::move(*got);
   if (reply.is_error() && transaction_.has_just_opened()) transaction_.abort();
-  note(args, reply);
+  record_session_state(args, reply);
   return std::nullopt;
 }
 
-std::optional<LiveConnection::Failure> LiveConnection::ask_about_channels(std::span<const std::string> args,
-                                                                          const MessageSink& show) {
+std::optional<LiveConnection::Failure> LiveConnection::send_channel_command(std::span<const std::string> args,
+                                                                            const MessageSink& show) {
   if (auto failure = connect_if_needed()) return failure;
-  const auto listens = client::ask_about_channels(*connection_, args, show);
+  const auto listens = client::send_channel_command(*connection_, args, show);
   if (listens && !*listens) return std::nullopt;
   const auto ended = listens ? listen(*connection_, show) : Result<void>(listens.error());
   drop();
   return Failure{ended ? "interrupted" : ended.error().message, true};
 }
 
-void LiveConnection::note(std::span<const std::string> args, const ReplyValue& reply) {
+void LiveConnection::record_session_state(std::span<const std::string> args, const ReplyValue& reply) {
   ConnectionOptions& options = session_.connection;
   if (equals_ignore_case(args[0], "exec") || equals_ignore_case(args[0], "discard")) {
     if (!reply.elements.empty()) options.database = next_database();

@@ -35,11 +35,11 @@ class LiveConnection {
 
   // Like call(), for SUBSCRIBE and similar commands. Returns nullopt once the command is complete. If the
   // command subscribes, messages are shown until Ctrl-C or until the connection is lost.
-  std::optional<Failure> ask_about_channels(std::span<const std::string> args, const MessageSink& show);
+  std::optional<Failure> send_channel_command(std::span<const std::string> args, const MessageSink& show);
 
   bool connected() const { return connection_ != nullptr; }
   // Returns true if call() found the connection closed and opened a new one, and clears that flag.
-  bool take_renewed() { return std::exchange(renewed_, false); }
+  bool take_reconnected() { return std::exchange(has_reconnected_, false); }
   const Address& address() const { return session_.connection.address; }
   std::uint32_t database() const { return session_.connection.database; }
   // Returns the database of the next command, which takes a SELECT that is queued in MULTI into account.
@@ -50,8 +50,8 @@ class LiveConnection {
  private:
   void drop();
   std::optional<Failure> connect_if_needed();
-  Result<void> agree_again(Connection& connection) const;
-  void note(std::span<const std::string> args, const ReplyValue& reply);
+  Result<void> restore_session_state(Connection& connection) const;
+  void record_session_state(std::span<const std::string> args, const ReplyValue& reply);
 
   Session session_;
   ConnectionOptions at_start_;
@@ -60,7 +60,7 @@ class LiveConnection {
   std::unique_ptr<Connection> connection_;        // Null if not connected.
   TransactionGuard transaction_;
   bool was_closed_ = false;  // True if the server has closed the connection since the last command.
-  bool renewed_ = false;
+  bool has_reconnected_ = false;
 };
 
 }  // namespace ringhold::client

@@ -27,7 +27,7 @@ bool confirms(const ReplyValue& answer, const std::string& command) {
 
 }  // namespace
 
-bool is_about_channels(std::span<const std::string> args) {
+bool is_channel_command(std::span<const std::string> args) {
   return is_one_of(kSubscribing, args) || is_one_of(kUnsubscribing, args);
 }
 
@@ -35,8 +35,8 @@ bool confirms_subscription(std::span<const std::string> args, const ReplyValue& 
   return is_one_of(kSubscribing, args) && confirms(answer, args[0]);
 }
 
-Result<bool> ask_about_channels(Connection& connection, std::span<const std::string> args,
-                                const MessageSink& show) {
+Result<bool> send_channel_command(Connection& connection, std::span<const std::string> args,
+                                  const MessageSink& show) {
   if (const auto sent = connection.send(args); !sent) return sent.error();
   const bool listens = is_one_of(kSubscribing, args);
   // UNSUBSCRIBE without a channel has one answer if there are no subscriptions. For SUBSCRIBE, only the first

@@ -14,18 +14,18 @@
 
 namespace ringhold::client {
 
-bool is_about_channels(std::span<const std::string> args);
+bool is_channel_command(std::span<const std::string> args);
 // Returns true if `answer` confirms a subscription, so that messages may follow.
 bool confirms_subscription(std::span<const std::string> args, const ReplyValue& answer);
 
 // Receives each answer and each message. It returns false to stop.
 using MessageSink = std::function<bool(const ReplyValue&)>;
 
-// Sends a command for which is_about_channels() is true, and shows the server's answers. Returns true if
+// Sends a command for which is_channel_command() is true, and shows the server's answers. Returns true if
 // messages may follow; the connection can then only be used for listen(). Precondition: the connection has no
 // subscriptions yet.
-Result<bool> ask_about_channels(Connection& connection, std::span<const std::string> args,
-                                const MessageSink& show);
+Result<bool> send_channel_command(Connection& connection, std::span<const std::string> args,
+                                  const MessageSink& show);
 
 // Shows messages until `show` returns false. Fails if the connection is lost or the wait is interrupted.
 Result<void> listen(Connection& connection, const MessageSink& show);

@@ -18,7 +18,7 @@ struct ClientMode {
         measures(options.latency || options.stat),
         sends_commands(options.subcommand == nullptr && !looks_at_keys && !measures),
         has_command(sends_commands && (!options.command.empty() || !options.script_file.empty())),
-        subscribes(has_command && options.script_file.empty() && is_about_channels(options.command)),
+        subscribes(has_command && options.script_file.empty() && is_channel_command(options.command)),
         prints_replies((sends_commands && !options.pipe) || options.scan ||
                        options.is(SubcommandKind::kRevocation)) {}
 

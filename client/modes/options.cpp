@@ -91,7 +91,7 @@ Result<TunnelOptions> tunnel_options(const CommandWords& words) {
 }
 
 // Options that are kept as text, and converted after all options have been read.
-struct Texts {
+struct UnparsedOptions {
   std::string watch;  // These durations are text so that --help shows no default for them.
   std::string interval;
   std::string duration;
@@ -126,7 +126,7 @@ void declare_script_options(CommandLine& line, ClientOptions& options) {
               "With --pipe: seconds to wait for a silent server; 0: for ever");
 }
 
-void declare(CommandLine& line, ClientOptions& options, Texts& texts) {
+void declare(CommandLine& line, ClientOptions& options, UnparsedOptions& texts) {
   line.address("addr", options.address, "HOST:PORT of a proxy or a data server");
   line.text("url,-u", texts.url, "rediss://USER:PASS@HOST:PORT/DB as in redis-cli; every part is optional");
   line.text("host", texts.host, "The host alone; also -h HOST, as in redis-cli");
@@ -236,7 +236,7 @@ Result<void> choose_certificate(ClientOptions& options, const Settings& settings
 
 // Each part of the URL acts like the corresponding option given at the position of -u. `all` holds all
 // options in order.
-Result<void> take_url(const std::vector<std::string>& all, const CommandWords& words, Texts& texts,
+Result<void> take_url(const std::vector<std::string>& all, const CommandWords& words, UnparsedOptions& texts,
                       ClientOptions& options) {
   if (texts.url.empty()) return {};
   const auto url = parse_server_url(texts.url);
@@ -264,7 +264,7 @@ Result<void> take_url(const std::vector<std::string>& all, const CommandWords& w
 }
 
 // Applies -h and -p, either of which may be given alone.
-Result<void> take_address(const Texts& texts, Address& address) {
+Result<void> take_address(const UnparsedOptions& texts, Address& address) {
   if (texts.host.empty() && texts.port.empty()) return {};
   const std::string host = texts.host.empty() ? address.host : texts.host;
   const std::string port = texts.port.empty() ? std::to_string(address.port) : texts.port;
@@ -279,7 +279,7 @@ Result<std::chrono::milliseconds> take_pause(const std::string& name, const std:
   if (!pause) return Error{name + ": " + pause.error().message};
   return pause;
 }
-Result<void> take_texts(const Texts& texts, ClientOptions& options) {
+Result<void> parse_remaining_options(const UnparsedOptions& texts, ClientOptions& options) {
   if (const auto taken = take_address(texts, options.address); !taken) return taken.error();
   if (!texts.password.empty()) options.password = texts.password;
   if (!texts.watch.empty()) {
@@ -405,7 +405,7 @@ std::string describe_misuse(const ClientOptions& options, const CommandWords& wo
 
 // Warns about settings in the environment or the configuration file that have no effect. `given` is the
 // command line.
-void warn_of_ignored_settings(const ClientOptions& options, const Texts& texts,
+void warn_of_ignored_settings(const ClientOptions& options, const UnparsedOptions& texts,
                               const std::vector<std::string>& given) {
   const auto warn_if_empty = [&given](const char* variable, std::initializer_list<std::string_view> rivals) {
     if (is_set_but_empty(variable) && !find_last_option(given, rivals))
@@ -447,7 +447,7 @@ std::variant<ClientOptions, int> parse_options(int argc, const char* const* argv
   options.ca_file = settings.ca_file();
   options.cert_file = settings.cert_file();
   options.key_file = settings.key_file();
-  Texts texts;
+  UnparsedOptions texts;
   declare(line, options, texts);
   declare_script_options(line, options);
   const std::vector<std::string> all = with_settings(words.options, settings);
@@ -457,7 +457,8 @@ std::variant<ClientOptions, int> parse_options(int argc, const char* const* argv
   if (!settings.wrong.empty()) return line.usage_error(settings.wrong);
   if (const auto taken = take_url(all, words, texts, options); !taken)
     return line.usage_error(taken.error().message);
-  if (const auto taken = take_texts(texts, options); !taken) return line.usage_error(taken.error().message);
+  if (const auto taken = parse_remaining_options(texts, options); !taken)
+    return line.usage_error(taken.error().message);
   if (int{options.json} + int{options.csv} + int{options.raw} + int{options.no_raw} > 1) {
     return line.usage_error("--json, --csv, --raw and --no-raw exclude each other");
   }

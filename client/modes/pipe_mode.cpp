@@ -51,7 +51,7 @@ Result<bool> run_line(std::string_view line, const LineReader& lines, bool is_te
         commands);
   };
   if (is_terminal && line.size() >= Terminal::kCutLineBytes) return stop("it is too long for a terminal");
-  if (lines.has_doubtful_end()) return stop("a carriage return outside of quotes");
+  if (lines.has_ambiguous_end()) return stop("a carriage return outside of quotes");
   const auto command = parse_typed_command(line);
   if (!command && may_continue(line)) return stop(command.error().message);
   if (!command) {
@@ -111,7 +111,7 @@ Result<bool> run_requests(ProtocolReader& reader, PipedCommands& commands) {
     // Skip CLIENT REPLY. No reply is printed anyway, and without replies errors would go unnoticed.
     if (args.size() == 3 && equals_ignore_case(args[0], "client") && equals_ignore_case(args[1], "reply"))
       continue;
-    const auto taken = is_about_channels(args)
+    const auto taken = is_channel_command(args)
                            ? commands.refuse(args[0], "--pipe cannot listen to messages", reader.commands())
                            : commands.add(args, reader.commands());
     if (!taken) return taken.error();
@@ -124,25 +124,25 @@ std::string counted(std::uint64_t number, std::string_view what) {
 }
 
 // Prints a summary if progress was shown, or if any command has failed.
-void sum_up(const ProgressFigures& figures, const Progress& progress) {
+void print_summary(const ProgressStats& stats, const Progress& progress) {
   const double seconds = std::max(progress.elapsed().count(), 1e-3);
-  if (figures.errors > kErrorsReportedMax) {
-    fmt::print(stderr, "ringhold: ... and {} more\n", counted(figures.errors - kErrorsReportedMax, "error"));
+  if (stats.errors > kErrorsReportedMax) {
+    fmt::print(stderr, "ringhold: ... and {} more\n", counted(stats.errors - kErrorsReportedMax, "error"));
   }
-  if (figures.errors > 0) {
-    fmt::print(stderr, "ringhold: {} of {} failed\n", count_text(static_cast<double>(figures.errors)),
-               counted(figures.commands, "command"));
+  if (stats.errors > 0) {
+    fmt::print(stderr, "ringhold: {} of {} failed\n", count_text(static_cast<double>(stats.errors)),
+               counted(stats.commands, "command"));
   } else if (progress.was_shown()) {
-    fmt::print(stderr, "{} in {:.1f} s, {}/s, no errors\n", counted(figures.commands, "command"), seconds,
-               count_text(static_cast<double>(figures.commands) / seconds));
+    fmt::print(stderr, "{} in {:.1f} s, {}/s, no errors\n", counted(stats.commands, "command"), seconds,
+               count_text(static_cast<double>(stats.commands) / seconds));
   }
 }
 
 int conclude(const Result<void>& done, PipedCommands& commands, const Progress& progress) {
   commands.finish();
-  if (done || commands.figures().errors > kErrorsReportedMax) sum_up(commands.figures(), progress);
+  if (done || commands.stats().errors > kErrorsReportedMax) print_summary(commands.stats(), progress);
   if (!done) return report(done.error());
-  return commands.figures().errors > 0 ? kExitFailed : kExitOk;
+  return commands.stats().errors > 0 ? kExitFailed : kExitOk;
 }
 
 }  // namespace
@@ -166,8 +166,8 @@ int run_protocol(const Session& session, int input, std::chrono::seconds timeout
   auto done = run_input(input, reader, commands, [&] { return run_requests(reader, commands); });
   const int code = conclude(done, commands, progress);
   // Scripts look for this line, which redis-cli prints.
-  const ProgressFigures& figures = commands.figures();
-  return print(fmt::format("errors: {}, replies: {}\n", figures.errors + (done ? 0 : 1), figures.commands))
+  const ProgressStats& stats = commands.stats();
+  return print(fmt::format("errors: {}, replies: {}\n", stats.errors + (done ? 0 : 1), stats.commands))
              ? code
              : kExitFailed;
 }

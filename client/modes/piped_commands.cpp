@@ -40,12 +40,12 @@ Result<void> PipedCommands::add(const std::vector<std::string>& args, std::uint6
         fmt::format("the connection was lost; {} {} was not sent, nor what follows", unit(), number)};
   if (const auto withheld = transaction_.admit(args)) {
     if (auto drained = drain(); !drained) return drained;
-    ++figures_.commands;
+    ++stats_.commands;
     show(withheld->reply, {number, 0, {}});
     return withheld->ends ? connection_.discard_transaction() : Result<void>();
   }
   if (transaction_.has_just_opened()) return open_transaction(args, number);
-  if (is_about_channels(args)) return ask_about_channels(args, number);
+  if (is_channel_command(args)) return send_channel_command(args, number);
   if (may_change_rights(args[0])) accepts_multi_ = false;
   if (input_ == Input::kLines && may_block(args)) connection_.set_timeout(std::chrono::milliseconds{0});
   return send(args, number);
@@ -98,11 +98,11 @@ Result<void> PipedCommands::refuse(std::string_view line, const std::string& why
 
 // SUBSCRIBE and similar commands have one answer for each channel, so they cannot be counted like other
 // replies.
-Result<void> PipedCommands::ask_about_channels(const std::vector<std::string>& args, std::uint64_t number) {
+Result<void> PipedCommands::send_channel_command(const std::vector<std::string>& args, std::uint64_t number) {
   if (auto drained = drain(); !drained) return drained;
   progress_.hide();
-  ++figures_.commands;
-  const auto listens = client::ask_about_channels(connection_, args, [&](const ReplyValue& message) {
+  ++stats_.commands;
+  const auto listens = client::send_channel_command(connection_, args, [&](const ReplyValue& message) {
     if (confirms_subscription(args, message)) catch_interrupts();
     show(message, {number, 0, {}});
     return print_pending().ok();
@@ -120,7 +120,7 @@ Result<void> PipedCommands::listen() {
 }
 
 void PipedCommands::count_error(const std::string& why, std::uint64_t number) {
-  ++figures_.commands;
+  ++stats_.commands;
   report_error(why, number);
 }
 
@@ -130,14 +130,14 @@ void PipedCommands::finish() {
   if (has_stopped() && !listens_)
     report(Error{fmt::format("stopped at {} {}: nothing after it was sent", unit(), last_number_)});
   if (!transaction_.is_open()) return;
-  figures_.errors = std::max<std::uint64_t>(figures_.errors, 1);
+  stats_.errors = std::max<std::uint64_t>(stats_.errors, 1);
   report(Error{fmt::format("the transaction ends at {} {} without EXEC: nothing of it was executed", unit(),
                            last_number_)});
 }
 
 void PipedCommands::record_bytes(std::uint64_t bytes) {
-  figures_.bytes = bytes;
-  progress_.update(figures_);
+  stats_.bytes = bytes;
+  progress_.update(stats_);
 }
 
 Result<void> PipedCommands::flush() {
@@ -156,7 +156,7 @@ Result<void> PipedCommands::receive_until(std::size_t commands, std::size_t byte
                                sent_.front().number)};
     }
     hide_echoed_url(*reply);
-    ++figures_.commands;
+    ++stats_.commands;
     show(*reply, sent_.front());
     ahead_bytes_ -= sent_.front().bytes;
     sent_.pop_front();
@@ -182,7 +182,7 @@ void PipedCommands::show(const ReplyValue& reply, const Sent& command) {
 // Prints the pending replies first, so that replies and errors appear in order on a terminal.
 void PipedCommands::report_error(const std::string& why, std::uint64_t number) {
   constexpr std::size_t kErrorBytesMax = 300;
-  if (figures_.errors++ >= kErrorsReportedMax) return;
+  if (stats_.errors++ >= kErrorsReportedMax) return;
   (void)print_pending();
   progress_.hide();
   report(Error{fmt::format("{} {}: {}", unit(), number, printable(why, kErrorBytesMax))});

@@ -35,7 +35,7 @@ class PipedCommands {
   Result<void> drain();
 
   // With --stop-at-error, returns true if a command has failed. The caller must then add no more commands.
-  bool has_stopped() const { return stops_at_error_ && figures_.errors > 0; }
+  bool has_stopped() const { return stops_at_error_ && stats_.errors > 0; }
 
   // After a subscription, listens() is true, and the caller may only call listen(), which runs until Ctrl-C.
   bool listens() const { return listens_; }
@@ -46,7 +46,7 @@ class PipedCommands {
   // Call this last. It reports a transaction without an EXEC as an error.
   void finish();
   void record_bytes(std::uint64_t bytes);
-  const ProgressFigures& figures() const { return figures_; }
+  const ProgressStats& stats() const { return stats_; }
 
  private:
   struct Sent {
@@ -58,7 +58,7 @@ class PipedCommands {
 
   Result<void> send(const std::vector<std::string>& args, std::uint64_t number);
   Result<void> open_transaction(const std::vector<std::string>& args, std::uint64_t number);
-  Result<void> ask_about_channels(const std::vector<std::string>& args, std::uint64_t number);
+  Result<void> send_channel_command(const std::vector<std::string>& args, std::uint64_t number);
   Result<void> flush();
   Result<void> receive_until(std::size_t commands, std::size_t bytes);
   void show(const ReplyValue& reply, const Sent& command);
@@ -80,7 +80,7 @@ class PipedCommands {
   std::size_t unsent_bytes_ = 0;
   std::size_t ahead_bytes_ = 0;
   std::string unprinted_;
-  ProgressFigures figures_;
+  ProgressStats stats_;
 };
 
 // The number of errors that are reported individually. More would not help with a file that is wrong

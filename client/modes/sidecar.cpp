@@ -44,7 +44,7 @@ int wait_until_detached(pid_t child) {
   return WIFEXITED(status) ? WEXITSTATUS(status) : EINTR;
 }
 
-int become_program(std::vector<std::string>& program) {
+int exec_program(std::vector<std::string>& program) {
   std::vector<char*> arguments(program.size() + 1);
   for (std::size_t i = 0; i < program.size(); ++i) arguments[i] = program[i].data();
   ::execvp(program.front().c_str(), arguments.data());
@@ -67,7 +67,7 @@ int exec_with_sidecar(std::vector<std::string> program, const std::function<void
     return kExitOk;
   }
   const int error = child < 0 ? errno : wait_until_detached(child);
-  return error == 0 ? become_program(program) : report_system_error("cannot start the tunnel", error);
+  return error == 0 ? exec_program(program) : report_system_error("cannot start the tunnel", error);
 }
 
 }  // namespace ringhold::client

@@ -19,14 +19,14 @@ namespace ringhold::client {
 
 namespace {
 
-using Figure = std::optional<std::uint64_t>;  // Nullopt if the server does not report the value.
+using StatValue = std::optional<std::uint64_t>;  // Nullopt if the server does not report the value.
 
-struct InfoFigures {
-  Figure keys, memory_bytes, clients, blocked, requests, connections;
+struct InfoStats {
+  StatValue keys, memory_bytes, clients, blocked, requests, connections;
 };
 
 // Returns the number in a line of the form "name:number".
-Figure figure(std::string_view line, std::string_view name) {
+StatValue value_in(std::string_view line, std::string_view name) {
   if (!line.starts_with(name) || line.substr(name.size(), 1) != ":") return std::nullopt;
   return parse_uint64(line.substr(name.size() + 1));
 }
@@ -40,28 +40,28 @@ std::uint64_t keys_of_database(std::string_view line) {
   return parse_uint64(line.substr(0, line.find(','))).value_or(0);
 }
 
-InfoFigures read_info(std::string_view text) {
-  InfoFigures figures;
+InfoStats read_info(std::string_view text) {
+  InfoStats stats;
   while (!text.empty()) {
     std::string_view line = text.substr(0, text.find('\n'));
     text.remove_prefix(std::min(line.size() + 1, text.size()));
     if (line.ends_with('\r')) line.remove_suffix(1);
-    if (line == "# Keyspace") figures.keys = 0;  // The section is empty if there are no keys.
-    if (figures.keys) *figures.keys += keys_of_database(line);
-    const auto take = [line](Figure& target, std::string_view name) {
-      if (const Figure found = figure(line, name)) target = found;
+    if (line == "# Keyspace") stats.keys = 0;  // The section is empty if there are no keys.
+    if (stats.keys) *stats.keys += keys_of_database(line);
+    const auto take = [line](StatValue& target, std::string_view name) {
+      if (const StatValue found = value_in(line, name)) target = found;
     };
-    take(figures.memory_bytes, "used_memory");
-    take(figures.clients, "connected_clients");
-    take(figures.blocked, "blocked_clients");
-    take(figures.requests, "total_commands_processed");
-    take(figures.connections, "total_connections_received");
+    take(stats.memory_bytes, "used_memory");
+    take(stats.clients, "connected_clients");
+    take(stats.blocked, "blocked_clients");
+    take(stats.requests, "total_commands_processed");
+    take(stats.connections, "total_connections_received");
   }
-  return figures;
+  return stats;
 }
 
-std::optional<double> as_double(const Figure& figure) {
-  return figure ? std::optional(static_cast<double>(*figure)) : std::nullopt;
+std::optional<double> as_double(const StatValue& value_in) {
+  return value_in ? std::optional(static_cast<double>(*value_in)) : std::nullopt;
 }
 
 constexpr const char* kLine = "{:>13}  {:>9}  {:>7}  {:>7}  {:>26}  {:>11}\n";
@@ -70,7 +70,7 @@ std::string render_titles() {
   return fmt::format(kLine, "keys", "memory", "clients", "blocked", "requests", "connections");
 }
 
-std::string render(const InfoFigures& now, const Figure& requests_before) {
+std::string render(const InfoStats& now, const StatValue& requests_before) {
   std::string requests = count_text(as_double(now.requests));
   if (now.requests && requests_before && *now.requests >= *requests_before) {
     requests += fmt::format(" (+{})", count_text(static_cast<double>(*now.requests - *requests_before)));
@@ -80,8 +80,8 @@ std::string render(const InfoFigures& now, const Figure& requests_before) {
                      count_text(as_double(now.connections)));
 }
 
-std::string render_json(const InfoFigures& now) {
-  const auto number = [](const Figure& figure) { return figure ? std::to_string(*figure) : "null"; };
+std::string render_json(const InfoStats& now) {
+  const auto number = [](const StatValue& value_in) { return value_in ? std::to_string(*value_in) : "null"; };
   return fmt::format(R"({{"keys":{},"memory_bytes":{},"clients":{},"blocked_clients":{},"requests":{},)"
                      R"("connections":{}}})"
                      "\n",
@@ -97,33 +97,33 @@ class Stat {
 
   // Returns false if the loop should stop.
   bool print_line() {
-    const auto figures = ask();
+    const auto stats = ask();
     if (interrupted()) return false;
-    failed_ = !figures;
-    if (!figures) {
-      report(figures.error());
+    failed_ = !stats;
+    if (!stats) {
+      report(stats.error());
       connection_.reset();
       requests_before_.reset();
       return lines_ > 0;
     }
     std::string text;
     if (session_.output.format == OutputFormat::kJson) {
-      text = render_json(*figures);
+      text = render_json(*stats);
     } else {
       // Repeat the column titles when they have scrolled off the screen.
       constexpr std::uint64_t kLinesOfScreen = 20;
       if (lines_ == 0 || (isatty(STDOUT_FILENO) == 1 && lines_ % kLinesOfScreen == 0)) text = render_titles();
-      text += render(*figures, requests_before_);
+      text += render(*stats, requests_before_);
     }
     ++lines_;
-    requests_before_ = figures->requests;
+    requests_before_ = stats->requests;
     return print(text);
   }
   std::uint64_t lines() const { return lines_; }
   bool failed() const { return failed_; }
 
  private:
-  Result<InfoFigures> ask() {
+  Result<InfoStats> ask() {
     if (!connection_) {
       auto opened = Connection::open(session_.tls, session_.connection);
       if (!opened) return opened.error();
@@ -137,7 +137,7 @@ class Stat {
 
   Session session_;
   std::unique_ptr<Connection> connection_;  // Null if not connected.
-  Figure requests_before_;
+  StatValue requests_before_;
   std::uint64_t lines_ = 0;
   bool failed_ = false;
 };

@@ -44,9 +44,9 @@ Result<std::string> render(const Session& session, const std::string& document) 
 }
 
 // Requests the status, and reuses its connection for as long as that works.
-class Asker {
+class StatusPoller {
  public:
-  explicit Asker(const Session& session) : session_(session) {
+  explicit StatusPoller(const Session& session) : session_(session) {
     session_.connection.interrupt = &interrupted();
   }
   Result<std::string> ask() {
@@ -97,7 +97,7 @@ class Watch {
   Watch(const Session& session, std::chrono::milliseconds interval)
       : session_(session),
         interval_(interval),
-        asker_(session),
+        poller_(session),
         keys_(isatty(STDIN_FILENO) == 1),
         live_(isatty(STDOUT_FILENO) == 1 && keys_ && session.output.format != OutputFormat::kJson &&
               Terminal::can_edit()) {}
@@ -120,7 +120,7 @@ class Watch {
 
  private:
   void ask() {
-    auto document = asker_.ask();
+    auto document = poller_.ask();
     if (interrupted()) return;
     failure_ = document ? "" : document.error().message;
     if (document) document_ = std::move(*document);
@@ -192,7 +192,7 @@ class Watch {
 
   const Session& session_;
   std::chrono::milliseconds interval_;
-  Asker asker_;
+  StatusPoller poller_;
   bool keys_;
   bool live_;
   bool quit_ = false;

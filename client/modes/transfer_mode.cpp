@@ -33,7 +33,7 @@ void wait_for_build(const std::string& log_path) {
 }
 
 // The program next to the client is preferred to one on the PATH, because it is from the same release.
-int become_transfer(std::vector<std::string> words) {
+int exec_transfer(std::vector<std::string> words) {
   const std::filesystem::path folder = std::filesystem::path(this_program()).parent_path();
   const std::string beside = (folder / kTransferProgram).string();
   const std::string build_log = beside + ".building";
@@ -72,11 +72,11 @@ int run_transfer(const ClientOptions& options, const std::optional<Credentials>&
   } else {
     unsetenv(kPasswordVariable);
   }
-  return become_transfer(std::move(words));
+  return exec_transfer(std::move(words));
 }
 
 int run_transfer_help(const std::string& verb) {
-  return become_transfer({verb, "--help"});
+  return exec_transfer({verb, "--help"});
 }
 
 }  // namespace ringhold::client

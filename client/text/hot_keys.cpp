@@ -13,8 +13,8 @@ namespace ringhold::client {
 namespace {
 
 struct MethodWords {
-  std::string_view name;    // The method's name in JSON.
-  std::string_view figure;  // The score's name in JSON.
+  std::string_view name;   // The method's name in JSON.
+  std::string_view score;  // The score's name in JSON.
   std::string_view column;
 };
 
@@ -32,7 +32,7 @@ std::string hot_keys_json(const HotKeys& hot) {
   for (const ScoredKey& key : hot.keys) {
     out += out.back() == '[' ? R"({"key":)" : R"(,{"key":)";
     append_json_bytes(out, key.key);
-    out += fmt::format(R"(,"{}":{}}})", words.figure, std::abs(key.score));
+    out += fmt::format(R"(,"{}":{}}})", words.score, std::abs(key.score));
   }
   return out + "]}\n";
 }
@@ -44,11 +44,11 @@ std::string hot_keys_table(const HotKeys& hot, Style style) {
   columns.push_back({"key"});
   TextTable table(std::move(columns));
   for (const ScoredKey& key : hot.keys) {
-    const auto figure = static_cast<double>(std::abs(key.score));
-    std::vector<Cell> row = {{count_text(figure)}};
+    const auto score = static_cast<double>(std::abs(key.score));
+    std::vector<Cell> row = {{count_text(score)}};
     if (has_rates) {
-      row.push_back({fmt::format("{:.1f}", figure / hot.seconds)});
-      row.push_back({fmt::format("{:.1f}%", 100 * figure / static_cast<double>(hot.seen))});
+      row.push_back({fmt::format("{:.1f}", score / hot.seconds)});
+      row.push_back({fmt::format("{:.1f}%", 100 * score / static_cast<double>(hot.seen))});
     }
     row.push_back({quoted(key.key, style.unicode_values)});
     table.add(std::move(row));

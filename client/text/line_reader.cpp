@@ -97,8 +97,8 @@ bool LineReader::next(std::string_view& line) {
   if (stretch.ends_with('\n')) stretch.remove_suffix(1);
   line = stretch.substr(0, end_of_command(stretch));
   constexpr std::string_view kBlanks(" \t\r\0", 4);
-  has_doubtful_end_ = has_newlines_ && !line.empty() &&
-                      stretch.find_first_not_of(kBlanks, line.size()) != std::string_view::npos;
+  has_ambiguous_end_ = has_newlines_ && !line.empty() &&
+                       stretch.find_first_not_of(kBlanks, line.size()) != std::string_view::npos;
   const std::size_t taken = std::min(line.size() + 1, stretch_);
   taken_ += taken;
   stretch_ -= taken;

@@ -30,7 +30,7 @@ class LineReader {
   bool next(std::string_view& line);
   // Returns true if the last line ended at a '\r' although other lines end with '\n'. That line may be only
   // the first half of a value.
-  bool has_doubtful_end() const { return has_doubtful_end_; }
+  bool has_ambiguous_end() const { return has_ambiguous_end_; }
 
   std::uint64_t lines() const { return lines_; }  // The number of lines returned so far.
   std::uint64_t bytes() const { return bytes_; }  // The number of bytes read so far.
@@ -50,7 +50,7 @@ class LineReader {
   std::uint64_t lines_ = 0;
   std::uint64_t bytes_ = 0;
   bool has_newlines_ = false;
-  bool has_doubtful_end_ = false;
+  bool has_ambiguous_end_ = false;
   bool at_end_ = false;
 };
 

@@ -12,7 +12,7 @@ namespace ringhold::client {
 
 namespace {
 
-std::string ways_text(const Json& object) {
+std::string move_table_text(const Json& object) {
   TextTable table({{"from"}, {"to"}, {"slots", true}, {"about keys", true}, {"memory", true}});
   const std::vector<Json>& moves = list_of(object, "moves");
   if (moves.empty()) return "";
@@ -75,7 +75,8 @@ std::string moves_text(const Json& migration) {
   std::string text;
   if (slots > 0) {
     text = fmt::format("{} slots have yet to move, with their keys{}\n{}", count_text(slots),
-                       is_paused ? "; none does until `ringhold cluster resume`" : "", ways_text(migration));
+                       is_paused ? "; none does until `ringhold cluster resume`" : "",
+                       move_table_text(migration));
   } else if (is_paused) {
     text = "slots do not move until `ringhold cluster resume`\n";
   }
@@ -115,7 +116,7 @@ std::string plan_text(const Json& plan) {
   if (slots == 0) return "no slot would move\n" + forecast_text(plan);
   return fmt::format("{} slots would move, with their keys, in about {}\n{}", count_text(slots),
                      duration_text(number_of(plan, "seconds").value_or(0)),
-                     ways_text(plan) + forecast_text(plan));
+                     move_table_text(plan) + forecast_text(plan));
 }
 
 }  // namespace ringhold::client

@@ -40,28 +40,28 @@ std::string seconds_text(double seconds) {
 
 }  // namespace
 
-std::string render_progress(const ProgressFigures& figures, std::uint64_t bytes_total,
+std::string render_progress(const ProgressStats& stats, std::uint64_t bytes_total,
                             std::chrono::duration<double> elapsed, int columns, bool unicode, bool colours) {
   const double seconds = std::max(elapsed.count(), 1e-3);
   const auto number = [](std::uint64_t value) { return count_text(static_cast<double>(value)); };
   std::string text;
   if (bytes_total > 0) {
     constexpr int kCells = 20;
-    const double part = std::min(1.0, static_cast<double>(figures.bytes) / static_cast<double>(bytes_total));
+    const double part = std::min(1.0, static_cast<double>(stats.bytes) / static_cast<double>(bytes_total));
     const int full = static_cast<int>(part * kCells);
     for (int i = 0; i < kCells; ++i) text += i < full ? (unicode ? "█" : "#") : (unicode ? "░" : ".");
     if (colours) text = coloured(text, Colour::kCyan);
     text += fmt::format(" {:3.0f}%  ", part * 100);
   }
-  text += fmt::format("{} commands  {}/s", number(figures.commands),
-                      number(static_cast<std::uint64_t>(static_cast<double>(figures.commands) / seconds)));
-  if (bytes_total > figures.bytes && figures.bytes > 0) {
-    const double left = static_cast<double>(bytes_total - figures.bytes) / static_cast<double>(figures.bytes);
+  text += fmt::format("{} commands  {}/s", number(stats.commands),
+                      number(static_cast<std::uint64_t>(static_cast<double>(stats.commands) / seconds)));
+  if (bytes_total > stats.bytes && stats.bytes > 0) {
+    const double left = static_cast<double>(bytes_total - stats.bytes) / static_cast<double>(stats.bytes);
     text += fmt::format("  {} left", seconds_text(left * seconds));
   }
-  if (figures.errors > 0) {
+  if (stats.errors > 0) {
     const std::string errors =
-        fmt::format("{} {}", number(figures.errors), figures.errors == 1 ? "error" : "errors");
+        fmt::format("{} {}", number(stats.errors), stats.errors == 1 ? "error" : "errors");
     text += "  " + (colours ? coloured(errors, Colour::kRed) : errors);
   }
   return cut_coloured(text, columns);
@@ -74,14 +74,13 @@ Progress::Progress(int input, bool unicode, bool colours)
       colours_(colours),
       bytes_total_(bytes_left(input)) {}
 
-void Progress::update(const ProgressFigures& figures) {
+void Progress::update(const ProgressStats& stats) {
   if (!enabled_) return;
   const auto now = std::chrono::steady_clock::now();
   if (now - begun_ < kFirstAfter || now - drawn_ < kRedrawProgressAfter) return;
   drawn_ = now;
-  fmt::print(
-      stderr, "\r{}\x1b[K",
-      render_progress(figures, bytes_total_, now - begun_, columns_of_stderr() - 1, unicode_, colours_));
+  fmt::print(stderr, "\r{}\x1b[K",
+             render_progress(stats, bytes_total_, now - begun_, columns_of_stderr() - 1, unicode_, colours_));
   std::fflush(stderr);
   shown_ = was_shown_ = true;
 }

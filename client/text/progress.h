@@ -7,7 +7,7 @@
 
 namespace ringhold::client {
 
-struct ProgressFigures {
+struct ProgressStats {
   std::uint64_t bytes = 0;  // The bytes of input consumed.
   std::uint64_t commands = 0;
   std::uint64_t errors = 0;
@@ -15,7 +15,7 @@ struct ProgressFigures {
 
 // Returns the progress line, cut to `columns`. If `bytes_total` is 0, the size is unknown and no bar is
 // drawn.
-std::string render_progress(const ProgressFigures& figures, std::uint64_t bytes_total,
+std::string render_progress(const ProgressStats& stats, std::uint64_t bytes_total,
                             std::chrono::duration<double> elapsed, int columns, bool unicode, bool colours);
 
 class Progress {
@@ -27,7 +27,7 @@ class Progress {
   Progress& operator=(const Progress&) = delete;
 
   // Redraws the line at a limited rate. Nothing is drawn for inputs that finish quickly.
-  void update(const ProgressFigures& figures);
+  void update(const ProgressStats& stats);
   // Erases the line. Call this before writing anything else to the terminal.
   void hide();
   // Erases the line only if stdout is also a terminal.

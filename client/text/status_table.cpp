@@ -116,14 +116,14 @@ Cell stop_cell(const Json& replica) {
 }
 
 // The statistics of one shard, or the totals of all shards.
-struct Figures {
+struct ShardStats {
   std::optional<double> slots, share, keys, bytes, hits, misses, ops;
   bool lacks_some = false;  // True if the totals omit a shard whose statistics are unknown.
 
   static void add(std::optional<double>& sum, std::optional<double> part) {
     if (part) sum = sum.value_or(0) + *part;
   }
-  void operator+=(const Figures& other) {
+  void operator+=(const ShardStats& other) {
     add(slots, other.slots);
     add(share, other.share);
     add(keys, other.keys);
@@ -134,7 +134,7 @@ struct Figures {
     lacks_some = lacks_some || !other.keys;
   }
 };
-Figures figures_of(const Json& shard) {
+ShardStats stats_of_shard(const Json& shard) {
   return {number_of(shard, "slots"), number_of(shard, "share"), number_of(shard, "keys"),
           number_of(shard, "bytes"), number_of(shard, "hits"),  number_of(shard, "misses"),
           number_of(shard, "ops")};
@@ -145,8 +145,8 @@ class Builder {
   Builder(const Layout& layout, bool unicode) : layout_(layout), unicode_(unicode), table_(titles(layout)) {}
 
   void add_shard(const Json& shard) {
-    const Figures figures = figures_of(shard);
-    all_ += figures;
+    const ShardStats stats = stats_of_shard(shard);
+    all_ += stats;
     ++shards_;
     std::vector<Json> replicas = servers_of(shard);
     if (replicas.empty()) replicas.emplace_back();
@@ -167,7 +167,7 @@ class Builder {
       row.push_back({dash_if_empty(state) + (is_leaving ? ", leaving" : ""), state_colour(state)});
       if (layout_.lag) row.push_back({lag_text(replicas[i], is_led)});
       if (layout_.stop) row.push_back(stop_cell(replicas[i]));
-      if (i == 0) add_figures(row, figures, true);
+      if (i == 0) add_stats(row, stats, true);
       table_.add(std::move(row));
     }
   }
@@ -181,7 +181,7 @@ class Builder {
     row.emplace_back();
     if (layout_.lag) row.emplace_back();
     if (layout_.stop) row.emplace_back();
-    add_figures(row, all_, false);
+    add_stats(row, all_, false);
     table_.add(std::move(row));
   }
   const TextTable& table() const { return table_; }
@@ -205,26 +205,26 @@ class Builder {
     return columns;
   }
 
-  void add_figures(std::vector<Cell>& row, const Figures& figures, bool with_bar) const {
-    if (layout_.slots) row.push_back({count_text(figures.slots)});
-    row.push_back({with_bar ? share_text(figures.share) : ""});
+  void add_stats(std::vector<Cell>& row, const ShardStats& stats, bool with_bar) const {
+    if (layout_.slots) row.push_back({count_text(stats.slots)});
+    row.push_back({with_bar ? share_text(stats.share) : ""});
     if (layout_.bar > 0) {
-      row.push_back({with_bar ? bar_text(figures.share, layout_.bar, unicode_) : "", Colour::kCyan});
+      row.push_back({with_bar ? bar_text(stats.share, layout_.bar, unicode_) : "", Colour::kCyan});
     }
-    row.push_back({at_least(figures, count_text(figures.keys))});
-    if (layout_.memory) row.push_back({at_least(figures, bytes_text(figures.bytes))});
-    if (layout_.hits) row.push_back({hits_text(figures.hits, figures.misses)});
-    if (layout_.operations) row.push_back({at_least(figures, count_text(figures.ops))});
+    row.push_back({at_least(stats, count_text(stats.keys))});
+    if (layout_.memory) row.push_back({at_least(stats, bytes_text(stats.bytes))});
+    if (layout_.hits) row.push_back({hits_text(stats.hits, stats.misses)});
+    if (layout_.operations) row.push_back({at_least(stats, count_text(stats.ops))});
   }
-  std::string at_least(const Figures& figures, const std::string& text) const {
-    if (!figures.lacks_some || text == "-") return text;
+  std::string at_least(const ShardStats& stats, const std::string& text) const {
+    if (!stats.lacks_some || text == "-") return text;
     return (unicode_ ? "≥" : ">=") + text;
   }
 
   Layout layout_;
   bool unicode_;
   TextTable table_;
-  Figures all_;
+  ShardStats all_;
   std::size_t shards_ = 0;
 };
 

@@ -24,7 +24,7 @@ std::string fitted(std::string_view text, int columns) {
 }
 
 // Reports the hit rate, expirations and evictions of all shards that provide them.
-std::string use_text(const std::vector<Json>& shards, int columns) {
+std::string hit_rate_text(const std::vector<Json>& shards, int columns) {
   double hits = 0;
   double misses = 0;
   double expired = 0;
@@ -91,9 +91,9 @@ std::string tenants_text(const std::vector<Json>& tenants) {
                    {"ops/s here", true},
                    {"clients here", true}});
   for (const Json& tenant : tenants) {
-    const auto of_limit = [&tenant](const Json& figures, const std::string& name, auto text) {
+    const auto of_limit = [&tenant](const Json& stats, const std::string& name, auto text) {
       const std::optional<double> limit = number_of(tenant, ("max_" + name).c_str());
-      return text(number_of(figures, name.c_str())) + (limit > 0.0 ? " of " + text(limit) : "");
+      return text(number_of(stats, name.c_str())) + (limit > 0.0 ? " of " + text(limit) : "");
     };
     const std::string name = text_of(tenant, "name") + (field(tenant, "removed") == true ? " (removed)" : "");
     for (const Json& one : list_of(tenant, "databases")) {
@@ -111,7 +111,7 @@ std::string tenants_text(const std::vector<Json>& tenants) {
 }
 
 // Names the shards that are missing from the totals.
-std::string lacking_text(const std::vector<Json>& shards, int columns) {
+std::string missing_totals_text(const std::vector<Json>& shards, int columns) {
   constexpr std::size_t kNamed = 5;
   std::vector<std::string> names;
   for (const Json& shard : shards) {
@@ -183,7 +183,7 @@ std::string failovers_text(const std::vector<Json>& shards, const StatusStyle& s
 }
 
 // Reports the shards whose clock for expiry is ahead of the real time.
-std::string times_text(const std::vector<Json>& shards, const StatusStyle& style) {
+std::string clock_ahead_text(const std::vector<Json>& shards, const StatusStyle& style) {
   std::string text;
   for (const Json& shard : shards) {
     const auto ahead = number_of(shard, "time_ahead_ms");
@@ -338,9 +338,9 @@ Result<std::string> render_status(std::string_view document, const StatusStyle& 
   const std::vector<Json>& shards = list_of(status, "shards");
   std::string out = headline(status, shards, count_replicas(shards), style);
   if (!shards.empty()) out += "\n" + render_shards(shards, style);
-  out += lacking_text(shards, style.columns);
+  out += missing_totals_text(shards, style.columns);
   out += fullest_text(shards, style.columns);
-  out += use_text(shards, style.columns);
+  out += hit_rate_text(shards, style.columns);
   out += databases_text(shards);
   out += tenants_text(list_of(status, "tenants"));
   out += backup_text(field(status, "backup"), shards, style);
@@ -351,7 +351,7 @@ Result<std::string> render_status(std::string_view document, const StatusStyle& 
   if (const auto revision = number_of(status, "revision"))
     out += fmt::format("\nservers.json: revision {:.0f}\n", *revision);
   out += failovers_text(shards, style);
-  out += times_text(shards, style);
+  out += clock_ahead_text(shards, style);
   out += differences_text(shards, style);
   out += reasons_text(shards, style);
   out += warnings_text(status, style);

@@ -86,16 +86,16 @@ std::string TextTable::render(bool colours) const {
   const std::vector<std::size_t> widths = this->widths();
   std::string out;
   const auto append_line = [&](const std::vector<Cell>& row) {
-    std::size_t owed = 0;  // Spaces that are written only if more text follows.
+    std::size_t pending_spaces = 0;  // Spaces that are written only if more text follows.
     for (std::size_t i = 0; i < row.size(); ++i) {
       const std::size_t padding = widths[i] - width_of(row[i].text);
-      if (columns_[i].right) owed += padding;
+      if (columns_[i].right) pending_spaces += padding;
       if (!row[i].text.empty()) {
-        out.append(owed, ' ');
-        owed = 0;
+        out.append(pending_spaces, ' ');
+        pending_spaces = 0;
         out += colours ? coloured(row[i].text, row[i].colour) : row[i].text;
       }
-      owed += (columns_[i].right ? 0 : padding) + 2;
+      pending_spaces += (columns_[i].right ? 0 : padding) + 2;
     }
     out += '\n';
   };

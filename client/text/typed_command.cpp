@@ -112,7 +112,7 @@ bool may_block(std::span<const std::string> args) {
                             row->id == CommandId::kShutdown);
 }
 
-bool bears_password(std::span<const std::string> args) {
+bool contains_password(std::span<const std::string> args) {
   if (args.empty()) return false;
   if (is(args[0], "auth") || std::any_of(args.begin(), args.end(), has_url_with_password)) return true;
   if (has_password_option(args)) return true;
@@ -132,7 +132,7 @@ bool bears_password(std::span<const std::string> args) {
   });
 }
 
-bool may_bear_password(std::string_view line) {
+bool may_contain_password(std::string_view line) {
   const std::string text = to_lower(line);
   return text.find("auth") != std::string::npos || text.find("pass") != std::string::npos ||
          text.find("acl") != std::string::npos || text.find(" -a ") != std::string::npos ||

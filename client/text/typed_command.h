@@ -35,9 +35,9 @@ bool may_block(std::span<const std::string> args);
 // Returns true if a command contains a password, and so must not be saved in the history. This covers AUTH,
 // HELLO ... AUTH, CONFIG SET of a password, ACL SETUSER, MIGRATE ... AUTH, a subcommand with -a or --pass,
 // and any command with a URL like redis://user:password@host.
-bool bears_password(std::span<const std::string> args);
-// Like bears_password(), for a line that could not be split. Any hint of a password counts.
-bool may_bear_password(std::string_view line);
+bool contains_password(std::span<const std::string> args);
+// Like contains_password(), for a line that could not be split. Any hint of a password counts.
+bool may_contain_password(std::string_view line);
 
 // A server's error for an unknown command repeats the arguments, for example after a mistyped `import`. This
 // function truncates the error at a URL, which may contain a password.

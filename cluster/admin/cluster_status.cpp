@@ -193,7 +193,7 @@ Json long_waits_json(const std::vector<WaitStatus>& waits) {
   return list;
 }
 
-Json flushes_json(const FlushFigures& flushes) {
+Json flushes_json(const FlushStats& flushes) {
   const auto time = [](UnixMs value) { return value == 0 ? Json(nullptr) : Json(value); };
   return {{"newest_ms", time(flushes.newest)},
           {"kept_until_ms", time(flushes.kept_until)},
@@ -318,7 +318,7 @@ std::string cluster_status_json(const ClusterStatus& status) {
                    {"warnings", warnings_json(status)}};
   if (!jobs.empty()) document["jobs"] = jobs_json(jobs);
   if (!status.long_waits.empty()) document["long_waits"] = long_waits_json(status.long_waits);
-  if (status.flushes != FlushFigures{}) document["flushes"] = flushes_json(status.flushes);
+  if (status.flushes != FlushStats{}) document["flushes"] = flushes_json(status.flushes);
   for (const TenantStatus& tenant : status.tenants) document["tenants"].push_back(tenant_json(tenant));
   return document.dump(-1, ' ', false, Json::error_handler_t::replace);
 }

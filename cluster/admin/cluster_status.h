@@ -201,7 +201,7 @@ struct ClusterStatus {
   LeftOutUsers missing_users = LeftOutUsers::kNone;  // see still_left_out()
   std::vector<TenantStatus> tenants;
   std::vector<WaitStatus> long_waits;  // the longest first
-  FlushFigures flushes;                // of all replicas
+  FlushStats flushes;                  // of all replicas
   std::uint64_t slots_of_move = 0;     // that had to move at its beginning; 0: not known
 };
 

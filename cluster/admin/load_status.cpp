@@ -34,7 +34,7 @@ std::vector<JobStatus> jobs_of(const std::vector<ShardStatus>& shards) {
 LeftOutUsers still_left_out(const std::vector<ShardStatus>& shards, const acl::UserSet& users) {
   LeftOutUsers left_out = LeftOutUsers::kNone;
   for (const ShardStatus& shard : shards) left_out = std::max(left_out, shard.left_out_users);
-  return users.makes_up_for(left_out) ? LeftOutUsers::kNone : left_out;
+  return users.has_replacement_for(left_out) ? LeftOutUsers::kNone : left_out;
 }
 
 void write_job_metrics(MetricsWriter& out, std::span<const JobStatus> jobs) {

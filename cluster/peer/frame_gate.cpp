@@ -68,7 +68,7 @@ bool FrameGate::make_room(Stream& stream, std::size_t missing, bool insists) {
   // A reply is not skipped for lack of memory. Nor does it wait for other links to free memory: on a data
   // server that has forwarded a command to itself, those links hold this very reply.
   const bool is_needed =
-      is_reply_frame(stream.input().view()) && (insists || memory_->in_common() > memory_->limit() / 2);
+      is_reply_frame(stream.input().view()) && (insists || memory_->common_bytes() > memory_->limit() / 2);
   if (!stream.reserve(room + room / 4) && !is_needed) {
     memory_->end_frame(bytes);
     return false;

@@ -303,7 +303,7 @@ struct PongMessage {
   TransferFigures transfers = {};
   SiteFigures site = {};
   std::vector<LongWait> long_waits = {};  // at most limits::kLongWaitsMax
-  FlushFigures flushes = {};
+  FlushStats flushes = {};
   // From kLevelOfEvents on. The keys of jobs and TransferFigures::copy are sent only with it.
   std::optional<ServerUsage> usage = {};
   // Sent only with `usage`, as are the timed hashes of `databases`. Only a leader counts its functions.

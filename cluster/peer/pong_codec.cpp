@@ -72,13 +72,13 @@ bool read_open_jobs(WireReader& in, TransferFigures& transfers) {
   return in.ok();
 }
 
-void write_flushes(WireWriter& out, const FlushFigures& flushes) {
+void write_flushes(WireWriter& out, const FlushStats& flushes) {
   for (const UnixMs time : {flushes.newest, flushes.kept_until, flushes.given_up})
     out.varint(static_cast<std::uint64_t>(time));
 }
 
-FlushFigures read_flushes(WireReader& in) {
-  FlushFigures flushes;
+FlushStats read_flushes(WireReader& in) {
+  FlushStats flushes;
   for (UnixMs* time : {&flushes.newest, &flushes.kept_until, &flushes.given_up})
     *time = std::max<UnixMs>(0, static_cast<UnixMs>(in.varint()));
   return flushes;
@@ -269,7 +269,7 @@ void write_message(ByteBuffer& out, const PongMessage& message) {
     writer.id(follower.replica);
     writer.varint(follower.votes ? follower.bytes : follower.bytes | kNoVote);
   }
-  const bool has_flushes = message.flushes != FlushFigures{} || message.usage;
+  const bool has_flushes = message.flushes != FlushStats{} || message.usage;
   const bool has_jobs = !message.transfers.jobs.empty() ||
                         message.transfers.left_out_users != LeftOutUsers::kNone || has_flushes;
   const bool has_long_waits = !message.long_waits.empty() || has_jobs;
@@ -366,7 +366,7 @@ bool read_message(std::string_view body, PongMessage& message) {
   if (in.left() > 0 && !read_site(in, message.site)) return false;
   if (in.left() > 0 && !read_long_waits(in, message.long_waits)) return false;
   if (in.left() > 0 && !read_open_jobs(in, message.transfers)) return false;
-  message.flushes = in.left() > 0 ? read_flushes(in) : FlushFigures{};
+  message.flushes = in.left() > 0 ? read_flushes(in) : FlushStats{};
   message.usage.reset();
   if (in.left() > 0) message.usage = read_usage(in, message.transfers);
   if (in.left() > 0) read_contents(in, message);

@@ -31,7 +31,7 @@ constexpr std::size_t kKeptArgumentBytes = 64 * limits::kKiB;
 bool is_concerned(const Topology& topology, const Shard& shard, Database database) {
   if (!database.is_for_tenants()) return topology.serves(shard);
   bool has_any = false;
-  TenantTable::of_users(topology.users).flushed_with(database).for_each([&](Database one) {
+  TenantTable::of_users(topology.users).databases_of_flushall(database).for_each([&](Database one) {
     has_any = has_any || &topology.shards[topology.owner_of_unit(unit_of(one))] == &shard;
   });
   return has_any;

@@ -172,7 +172,7 @@ bool ShardUpstream::congested(const Lane& lane) const {
   // What is in a link stays there when its client goes. A parked request counts for its client.
   const auto is_memory_short = [this] {
     const BufferMemory& memory = world_.network.memory();
-    return memory.in_common() > limits::link_share(memory.limit());
+    return memory.common_bytes() > limits::link_share(memory.limit());
   };
   const std::size_t unsent = lane.link->unsent();
   return (unsent > limits::kOutputHighBytes && is_memory_short()) ||

@@ -197,7 +197,7 @@ void UserKeeper::begin(Change& change) {
 // retried.
 std::string UserKeeper::why_refused(const UsersCommand& command) const {
   if (users_->change < command.directory.users().change) return {};
-  const ClientState client = command.directory.as_with(users_, command.client, world_.clock);
+  const ClientState client = command.directory.client_with_users(users_, command.client, world_.clock);
   const std::vector<std::string_view> args(command.args.begin(), command.args.end());
   return why_no_longer_allowed(client, command_row(command.id), args, client.database);
 }

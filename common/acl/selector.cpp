@@ -24,7 +24,7 @@ Error pattern_after_all(std::string_view kind, std::string_view list) {
 }
 
 // Returns the part of a pattern before its first special character.
-std::string_view plain_head(std::string_view pattern) {
+std::string_view literal_prefix(std::string_view pattern) {
   return pattern.substr(0, pattern.find_first_of("*?[\\"));
 }
 
@@ -77,7 +77,7 @@ Result<void> Selector::add_keys(std::string_view rule) {
   const std::string_view text = rule.substr(std::min(tilde + 1, rule.size()));
   const std::size_t known = keys_.size();
   Result<void> added = add_pattern(keys_, text, rights);
-  const std::string_view plain = plain_head(text);
+  const std::string_view plain = literal_prefix(text);
   if (keys_.size() > known && has_both && !plain.empty() && text.substr(plain.size()) == "*")
     prefixes_.emplace_back(plain);
   return added;
@@ -207,9 +207,9 @@ bool Selector::covers(const std::vector<Pattern>& wide, const std::vector<Patter
   for (const Pattern& one : wide) rights[one.text] = one.rights;
   return std::ranges::all_of(narrow, [&](const Pattern& one) {
     if ((one.rights & ~rights[one.text]) == 0) return true;
-    const std::string_view head = plain_head(one.text);
+    const std::string_view head = literal_prefix(one.text);
     return std::ranges::any_of(wide, [&](const Pattern& other) {
-      const std::string_view prefix = plain_head(other.text);
+      const std::string_view prefix = literal_prefix(other.text);
       if ((one.rights & ~other.rights) != 0 || !head.starts_with(prefix)) return false;
       return std::string_view(other.text).substr(prefix.size()) == "*" ||
              (head == one.text && other.glob.matches(head));

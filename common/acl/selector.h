@@ -35,7 +35,7 @@ class Selector {
   Denial check(const Request& request, CommandId checked_as) const;
   // A fast path for the usual case: a command with one key that a rule such as ~shop:* allows. If it returns
   // true, check() allows the command too. If it returns false, the caller must use check().
-  bool plainly_allows(const Request& request) const {
+  bool allows_by_fast_path(const Request& request) const {
     const KeySpec& keys = request.row.keys;
     const bool has_one_key =
         keys.first == 1 && keys.last == 1 && keys.numkeys_at == 0 && keys.store_flags == 0 && !keys.patterns;

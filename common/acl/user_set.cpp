@@ -85,7 +85,7 @@ bool UserSet::has_edits() const {
   }) || std::any_of(users.begin(), users.end(), [](const auto& one) { return one.second.is_edited; });
 }
 
-bool UserSet::makes_up_for(LeftOutUsers left_out) const {
+bool UserSet::has_replacement_for(LeftOutUsers left_out) const {
   return left_out == LeftOutUsers::kNone || !users.empty() || !deleted.empty() ||
          (left_out == LeftOutUsers::kRevocations && !revoked.empty());
 }

@@ -45,7 +45,7 @@ struct UserSet {
   // Returns true if commands have changed users or tenants since a file was last applied.
   bool has_edits() const;
   // Returns true if an operator has since defined the users or revocations that a restore left out.
-  bool makes_up_for(LeftOutUsers left_out) const;
+  bool has_replacement_for(LeftOutUsers left_out) const;
   // Returns null if there is no such user. The user `default` always exists. Unless it has been defined, it
   // may do everything and needs no password.
   const Entry* find(std::string_view name) const;

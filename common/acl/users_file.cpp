@@ -16,7 +16,7 @@ namespace {
 
 // Describes an error without revealing a password. An invalid word after a password may be the second half of
 // a password that contains a space.
-std::string describe_mistake(const RuleError& error, Words rules) {
+std::string describe_rule_error(const RuleError& error, Words rules) {
   const bool follows_password = error.index > 0 && rules[error.index - 1].find_first_of("><") == 0;
   const bool may_be_secret = error.rule.find_first_of("><#!") != std::string::npos ||
                              (error.rule.find_first_of("+-~%&(") != 0 && follows_password);
@@ -31,7 +31,7 @@ Result<void> parse_user(Words words, UserSet& set) {
   if (Result<void> good = check_user_name(words[1]); !good) return good;
   User user{std::string(words[1])};
   if (const auto error = user.apply(words.subspan(2)))
-    return Error{describe_mistake(*error, words.subspan(2))};
+    return Error{describe_rule_error(*error, words.subspan(2))};
   if (set.users.emplace(words[1], UserSet::Entry{std::make_shared<const User>(std::move(user))}).second)
     return {};
   return Error{fmt::format("Duplicate user '{}'", printable(words[1]))};

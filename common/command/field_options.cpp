@@ -109,7 +109,7 @@ class FieldOptionReader : public OptionReader {
 
 // Returns the error that Redis 7.4 gives for invalid arguments after the time of HEXPIRE. That version
 // expects the arguments in a fixed order.
-const char* hexpire_mistake(std::span<const std::string_view> words) {
+const char* hexpire_syntax_error(std::span<const std::string_view> words) {
   if (ExpireRule().flag_of(words.front()) != nullptr) words = words.subspan(1);
   if (!equals_ignore_case(words[0], "fields")) return kFieldsMisplaced;
   return parse_int64(words[1]).value_or(0) < 1 ? kNoFieldsToExpire : kFieldsMiscounted;
@@ -133,7 +133,7 @@ FieldOptions parse_hexpire(std::span<const std::string_view> args, TimeUnit unit
   while (in.has_more()) in.read_expire_option();
   in.finish();
   if (!options.error.empty() && options.deadline && level >= kLevelOfRedis74Results)
-    options.error = hexpire_mistake(args.subspan(3));
+    options.error = hexpire_syntax_error(args.subspan(3));
   return options;
 }
 

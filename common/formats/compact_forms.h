@@ -39,7 +39,7 @@ class CompactForm {
 
 class Intset : public CompactForm {
  public:
-  static constexpr std::string_view kMistake = "an intset is damaged";
+  static constexpr std::string_view kDamagedMessage = "an intset is damaged";
   explicit Intset(std::string_view bytes);
   bool next(Text& text);
 
@@ -49,7 +49,7 @@ class Intset : public CompactForm {
 
 class Listpack : public CompactForm {
  public:
-  static constexpr std::string_view kMistake = "a listpack is damaged";
+  static constexpr std::string_view kDamagedMessage = "a listpack is damaged";
   explicit Listpack(std::string_view bytes, Scope scope = Scope::kAll);
   bool next(Text& text);
   // Returns the size of the back-length field, which follows an item and repeats its size, as Redis 7.0
@@ -70,7 +70,7 @@ class Listpack : public CompactForm {
 // The encoding that Redis used before 7.0.
 class Ziplist : public CompactForm {
  public:
-  static constexpr std::string_view kMistake = "a ziplist is damaged";
+  static constexpr std::string_view kDamagedMessage = "a ziplist is damaged";
   explicit Ziplist(std::string_view bytes);
   bool next(Text& text);
 
@@ -81,7 +81,7 @@ class Ziplist : public CompactForm {
 // The hash encoding that Redis used before 2.6. Fields and values alternate.
 class Zipmap : public CompactForm {
  public:
-  static constexpr std::string_view kMistake = "a zipmap is damaged";
+  static constexpr std::string_view kDamagedMessage = "a zipmap is damaged";
   explicit Zipmap(std::string_view bytes);
   bool next(Text& text);
 

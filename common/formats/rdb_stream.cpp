@@ -29,7 +29,7 @@ class StreamParser {
 
   Stream read() && {
     for (std::uint64_t left = in_.length(); left > 0 && in_.ok(); --left) read_node();
-    read_marks();
+    read_counters();
     for (std::uint64_t left = in_.length(); left > 0 && in_.ok(); --left) read_group();
     if (!sort_uniquely(stream_.groups, &Group::name)) in_.fail("a stream has the same group twice");
     if (form_ >= Form::kStream4) in_.options().keeps_redis88 ? read_producers() : skip_producers();
@@ -77,7 +77,7 @@ class StreamParser {
     held_ = 0;
   }
 
-  void read_marks() {
+  void read_counters() {
     const std::uint64_t stated_length = in_.length();
     stream_.losses.wrong_length = stated_length != length_;
     stream_.last = id();
@@ -125,7 +125,7 @@ class StreamParser {
   // XNACK leaves entries pending without a consumer.
   void read_released(Group& group) {
     assign_pending(group, Pending::kReleased, in_.length());
-    if (!in_.options().keeps_redis88) group.give_released_to_nameless();
+    if (!in_.options().keeps_redis88) group.assign_released_to_unnamed_consumer();
   }
 
   void assign_pending(Group& group, std::size_t consumer, std::uint64_t count) {
@@ -196,7 +196,7 @@ class StreamParser {
 
 }  // namespace
 
-bool Group::give_released_to_nameless() {
+bool Group::assign_released_to_unnamed_consumer() {
   if (std::ranges::none_of(pending, &Pending::is_released)) return false;
   const auto index = static_cast<std::size_t>(std::ranges::find(consumers, std::string(), &Consumer::name) -
                                               consumers.begin());

@@ -64,7 +64,7 @@ struct Group {
   // Assigns all released entries to a consumer with an empty name, for readers that do not support released
   // entries. Dropping the entries would mean that they are never delivered again. Returns true if there were
   // any.
-  bool give_released_to_nameless();
+  bool assign_released_to_unnamed_consumer();
 };
 
 // The record that XADD with IDMP keeps to recognise a duplicate.

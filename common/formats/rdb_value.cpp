@@ -119,12 +119,12 @@ class ValueParser {
     while (in_.ok() && items.next(name_)) {
       Item item{name_.view()};
       if ((type == Type::kHash || type == Type::kZset) && !items.next(value_))
-        return in_.fail(Items::kMistake);
+        return in_.fail(Items::kDamagedMessage);
       if (type == Type::kHash) item.value = value_.view();
       if (type == Type::kZset) item.score = parse_score(value_.view());
       give(item);
     }
-    if (!items.ok()) in_.fail(Items::kMistake);
+    if (!items.ok()) in_.fail(Items::kDamagedMessage);
   }
 
   // Reads a list that is stored in nodes, each of which holds one item or a compact collection of items.
@@ -178,10 +178,10 @@ class ValueParser {
     Text time;
     while (in_.ok() && items.next(name_)) {
       const auto deadline = items.next(value_) && items.next(time) ? parse_int64(time.view()) : std::nullopt;
-      if (!deadline) return in_.fail(Listpack::kMistake);
+      if (!deadline) return in_.fail(Listpack::kDamagedMessage);
       give_timed_field(*deadline != 0, *deadline);
     }
-    if (!items.ok()) in_.fail(Listpack::kMistake);
+    if (!items.ok()) in_.fail(Listpack::kDamagedMessage);
   }
 
   void give_stream() {

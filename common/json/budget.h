@@ -14,14 +14,14 @@ class Budget {
  public:
   // The resource that ran out. Steps and matches run out at the same point on all replicas. Memory is limited
   // only where a single server decides the outcome.
-  enum class Lack : std::uint8_t { kNothing, kSteps, kMatches, kMemory };
+  enum class Shortage : std::uint8_t { kNothing, kSteps, kMatches, kMemory };
 
   explicit Budget(std::uint64_t memory_bytes = UINT64_MAX) : bytes_(memory_bytes) {}
 
   // These functions charge the budget, and return false if it is exhausted.
-  bool step(std::uint64_t count) { return take(steps_, count, Lack::kSteps); }
-  bool add_match() { return take(matches_, 1, Lack::kMatches); }
-  bool hold(std::uint64_t bytes) { return take(bytes_, bytes, Lack::kMemory); }
+  bool step(std::uint64_t count) { return take(steps_, count, Shortage::kSteps); }
+  bool add_match() { return take(matches_, 1, Shortage::kMatches); }
+  bool hold(std::uint64_t bytes) { return take(bytes_, bytes, Shortage::kMemory); }
   // Charges for one more item in a vector. A growing vector holds both its old and its doubled buffer, so
   // each item counts three times.
   template <typename Item>
@@ -40,13 +40,13 @@ class Budget {
   }
   void give_back_steps(std::uint64_t count) { steps_ += count; }
 
-  bool is_spent() const { return lack_ != Lack::kNothing; }
-  Lack lack() const { return lack_; }
+  bool is_spent() const { return shortage_ != Shortage::kNothing; }
+  Shortage shortage() const { return shortage_; }
 
  private:
-  bool take(std::uint64_t& left, std::uint64_t count, Lack lack) {
+  bool take(std::uint64_t& left, std::uint64_t count, Shortage shortage) {
     if (count > left && !is_spent()) [[unlikely]]
-      lack_ = lack;
+      shortage_ = shortage;
     left -= count;
     return !is_spent();
   }
@@ -54,7 +54,7 @@ class Budget {
   std::uint64_t steps_ = limits::kPathStepsMax;
   std::uint64_t matches_ = limits::kPathMatchesMax;
   std::uint64_t bytes_;
-  Lack lack_ = Lack::kNothing;
+  Shortage shortage_ = Shortage::kNothing;
 };
 
 }  // namespace ringhold::json

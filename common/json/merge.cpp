@@ -93,7 +93,7 @@ std::string merged(std::string_view value, std::string_view patch, Budget& budge
 
 void merge_into(std::string_view document, Matches values, std::string_view patch, Splices& splices,
                 Budget& budget) {
-  sort_by_place(values);
+  sort_by_offset(values);
   std::size_t added = 0;
   for (std::span<const Match> left = values; !left.empty() && !budget.is_spent();) {
     const Match value = left.front();

@@ -361,14 +361,14 @@ Matches select_parent(std::string_view document, const Path& path, Budget& budge
   return walk_within_bound(document, path, Steps(path.selectors).first(path.selectors.size() - 1), budget);
 }
 
-void sort_by_place(Matches& matches) {
+void sort_by_offset(Matches& matches) {
   std::ranges::sort(matches, {}, &Match::at);
   const auto is_same = [](const Match& one, const Match& other) { return one.at == other.at; };
   matches.erase(std::unique(matches.begin(), matches.end(), is_same), matches.end());
 }
 
 void keep_outermost(Matches& matches) {
-  sort_by_place(matches);
+  sort_by_offset(matches);
   std::size_t kept = 0;
   for (const Match& match : matches) {
     if (kept == 0 || match.at >= matches[kept - 1].end) matches[kept++] = match;

@@ -29,8 +29,8 @@ Matches select(std::string_view document, const Path& path, Budget& budget);
 Matches select_parent(std::string_view document, const Path& path, Budget& budget);
 
 // Sorts the matches by offset, and removes duplicates.
-void sort_by_place(Matches& matches);
-// Like sort_by_place(), but also removes matches that are nested in other matches.
+void sort_by_offset(Matches& matches);
+// Like sort_by_offset(), but also removes matches that are nested in other matches.
 void keep_outermost(Matches& matches);
 
 }  // namespace ringhold::json

@@ -46,10 +46,10 @@ void BusySignals::start() {
 
 void BusySignals::run() {
   std::unique_lock lock(mutex_);
-  while (!is_ending_) ended_.wait_for(lock, look());
+  while (!is_ending_) ended_.wait_for(lock, send_if_due());
 }
 
-std::chrono::microseconds BusySignals::look() {
+std::chrono::microseconds BusySignals::send_if_due() {
   // To keep an idle server cheap, the thread wakes up only once in each heartbeat interval.
   const std::optional<MonoTime> began = loop_.turn_began();
   if (!began) return limits::kHeartbeatInterval;
@@ -66,8 +66,8 @@ bool BusySignals::is_blocked(MonoTime now) {
   timespec used{};
   if (clock_gettime(cpu_clock_, &used) != 0) return true;  // The loop's thread has ended.
   const auto cpu_time = std::chrono::seconds(used.tv_sec) + std::chrono::nanoseconds(used.tv_nsec);
-  if (std::exchange(cpu_time_, cpu_time) != cpu_time) computed_at_ = now;
-  return now - computed_at_ >= limits::kBlockedAfter;
+  if (std::exchange(cpu_time_, cpu_time) != cpu_time) cpu_advanced_at_ = now;
+  return now - cpu_advanced_at_ >= limits::kBlockedAfter;
 }
 
 // Errors are not reported here. The loop encounters them when it next uses the stream.

@@ -52,7 +52,7 @@ class BusySignals {
   void start();
   void run();
   // Sends the signals if they are due. Returns the time to wait before the next check.
-  std::chrono::microseconds look();
+  std::chrono::microseconds send_if_due();
   bool is_blocked(MonoTime now);
   static void send(Line& line);
 
@@ -68,7 +68,7 @@ class BusySignals {
 
   // Only the signalling thread uses the following fields.
   std::chrono::nanoseconds cpu_time_{0};
-  MonoTime computed_at_;  // The time at which cpu_time_ was last seen to grow.
+  MonoTime cpu_advanced_at_;  // The time at which cpu_time_ was last seen to grow.
 };
 
 }  // namespace ringhold

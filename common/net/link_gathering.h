@@ -22,7 +22,7 @@ class LinkGathering {
   }
   // Call this at each flush while commands are waiting. Returns true to keep waiting, or false to send them
   // now.
-  bool goes_on(MonoTime turn_began, MonoTime now) {
+  bool keeps_waiting(MonoTime turn_began, MonoTime now) {
     // A single client causes two reads: its last reply and its next command.
     constexpr std::uint64_t kReadsOfOneClient = 2;
     constexpr int kFlushesPerPoll = 2;  // A loop flushes before and after it polls.

@@ -74,7 +74,7 @@ void StreamHub::flush_all() {
   // What a flush triggers (on_drained, and commands that run then) is flushed in the next turn, so that one
   // stream cannot hold the loop.
   flushing_.swap(urgent_);
-  if (!gathered_.empty() && !gathering_.goes_on(loop_.turn_time(), loop_.now())) {
+  if (!gathered_.empty() && !gathering_.keeps_waiting(loop_.turn_time(), loop_.now())) {
     flushing_.insert(flushing_.end(), gathered_.begin(), gathered_.end());
     gathered_.clear();
   }

@@ -40,7 +40,8 @@ void UserDirectory::take(acl::UserSetPtr users, const Clock& clock) {
   users_ = std::move(users);
 }
 
-ClientState UserDirectory::as_with(acl::UserSetPtr users, ClientState client, const Clock& clock) const {
+ClientState UserDirectory::client_with_users(acl::UserSetPtr users, ClientState client,
+                                             const Clock& clock) const {
   UserDirectory later = *this;
   later.take(std::move(users), clock);
   later.renew(client, /*are_first=*/false);

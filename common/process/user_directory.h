@@ -33,14 +33,14 @@ class UserDirectory {
   // Returns true if the default user has no password, so that `AUTH password` can only be a mistake.
   bool has_no_default_password() const;
 
-  // Makes commands that need the users wait until the first set of users arrives, for at most `patience`.
-  void await_users(std::chrono::milliseconds patience) { patience_ = patience; }
-  const std::optional<std::chrono::milliseconds>& patience() const { return patience_; }
+  // Makes commands that need the users wait until the first set of users arrives, for at most `users_timeout`.
+  void await_users(std::chrono::milliseconds users_timeout) { users_timeout_ = users_timeout; }
+  const std::optional<std::chrono::milliseconds>& users_timeout() const { return users_timeout_; }
   // Installs a new set of users. The owner must then call RespSession::on_users_changed() on its sessions.
   void replace(acl::UserSetPtr users, bool are_first, const Clock& clock) {
     take(std::move(users), clock);
     meters_.keep_only(users_->tenants);
-    if (are_first) patience_.reset();
+    if (are_first) users_timeout_.reset();
   }
 
   // Logs the client in by its certificate alone. Called when the client connects, and on RESET.
@@ -52,7 +52,7 @@ class UserDirectory {
   bool renew(ClientState& client, bool are_first) const;
   // Returns the state that the client would have after replace() and renew() with these users. It works on a
   // copy of the directory, so any thread may call it.
-  ClientState as_with(acl::UserSetPtr users, ClientState client, const Clock& clock) const;
+  ClientState client_with_users(acl::UserSetPtr users, ClientState client, const Clock& clock) const;
   bool is_revoked(const ClientState& client) const {
     return users_->revoked.contains(client.certificate_key);
   }
@@ -68,7 +68,7 @@ class UserDirectory {
   AclLog& log_;
   TenantMeters& meters_;
   acl::UserSetPtr users_ = std::make_shared<const acl::UserSet>();
-  std::optional<std::chrono::milliseconds> patience_;
+  std::optional<std::chrono::milliseconds> users_timeout_;
   MonoTime outdated_since_ = MonoTime::max();  // The time since which the previous set of users was outdated.
 };
 

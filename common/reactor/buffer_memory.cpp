@@ -8,7 +8,7 @@ namespace ringhold {
 
 namespace {
 
-constexpr std::size_t in_counted_steps(std::size_t bytes) {
+constexpr std::size_t round_down_to_step(std::size_t bytes) {
   return bytes - bytes % limits::kCountedStepBytes;
 }
 
@@ -32,10 +32,10 @@ bool BufferMemory::try_take(std::size_t bytes, std::size_t holding) {
 void BufferMemory::add(Use use, std::size_t change) {
   if (change == 0) return;
   if (use == Use::kReplication) {
-    of_replication_ += change;
+    replication_bytes_ += change;
     return;
   }
-  (use == Use::kClient ? of_clients_ : of_common_) += change;
+  (use == Use::kClient ? client_bytes_ : common_bytes_) += change;
   total_ += change;
 }
 
@@ -43,11 +43,11 @@ void BufferMemory::add(Use use, std::size_t change) {
 // reservations.
 std::size_t BufferMemory::clients_max() const {
   const std::size_t both_max = limit_ + limit_ / 8 * 3;
-  return std::clamp(both_max - std::min<std::size_t>(of_common_, both_max), limit_ / 4, limit_);
+  return std::clamp(both_max - std::min<std::size_t>(common_bytes_, both_max), limit_ / 4, limit_);
 }
 
 void BufferMemory::choose_clients(MonoTime now) {
-  if (of_clients_ <= clients_max()) return;
+  if (client_bytes_ <= clients_max()) return;
   const std::scoped_lock lock(accounts_mutex_);
   if (is_making_room()) return;
   std::vector<std::pair<std::size_t, Account*>> ranked;
@@ -68,7 +68,7 @@ void BufferMemory::choose_clients(MonoTime now) {
     // A shared text is freed only when all clients that lag equally far behind are closed, so choose them
     // all.
     const bool shares = shared > 0 && account->is_mostly_shared_ && weight >= shared - shared / 8;
-    if (!shares && of_clients_ <= clients_max() + leaving) continue;
+    if (!shares && client_bytes_ <= clients_max() + leaving) continue;
     if (!shares) leaving += weight;
     if (shared == 0 && account->is_mostly_shared_) shared = weight;
     choose(*account);
@@ -76,8 +76,8 @@ void BufferMemory::choose_clients(MonoTime now) {
 }
 
 // Clients that stay just below the limit must not block other clients' large values forever.
-void BufferMemory::choose_hoarder(std::size_t bytes, std::size_t holding, MonoTime now) {
-  if (bytes > 2 * message_bytes_max() || of_clients_ <= limit_ / 2) return;
+void BufferMemory::choose_long_holder(std::size_t bytes, std::size_t holding, MonoTime now) {
+  if (bytes > 2 * message_bytes_max() || client_bytes_ <= limit_ / 2) return;
   const std::scoped_lock lock(accounts_mutex_);
   if (is_making_room()) return;
   Account* largest = nullptr;
@@ -128,10 +128,10 @@ SharedText BufferMemory::share(std::string_view bytes, Use use) {
   return text;
 }
 
-bool BufferMemory::begin_frame(std::size_t bytes, bool insists) {
-  for (std::size_t others = of_frames_;
-       insists || others == 0 || others + bytes <= limits::link_share(limit_);) {
-    if (of_frames_.compare_exchange_weak(others, others + bytes)) return true;
+bool BufferMemory::begin_frame(std::size_t bytes, bool is_forced) {
+  for (std::size_t others = frame_bytes_;
+       is_forced || others == 0 || others + bytes <= limits::link_share(limit_);) {
+    if (frame_bytes_.compare_exchange_weak(others, others + bytes)) return true;
   }
   return false;
 }
@@ -146,7 +146,7 @@ BufferMemory::Account::Account(BufferMemory& memory, const Clock& clock, std::fu
 
 void BufferMemory::Account::update(Use use, std::size_t own, std::size_t shared) {
   if (memory_ == nullptr) return;
-  const std::size_t counted = in_counted_steps(own);
+  const std::size_t counted = round_down_to_step(own);
   if (use != use_) memory_->add(std::exchange(use_, use), 0 - std::exchange(counted_, 0));
   const std::size_t before = std::exchange(counted_, counted);
   memory_->add(use, counted - before);
@@ -168,10 +168,10 @@ void BufferMemory::Account::update(Use use, std::size_t own, std::size_t shared)
 
 bool BufferMemory::Account::reserve(std::size_t bytes) {
   if (memory_ == nullptr) return false;
-  const std::size_t wanted = in_counted_steps(expected_ + bytes);
+  const std::size_t wanted = round_down_to_step(expected_ + bytes);
   if (wanted > counted_ + reserved_) {
     if (!memory_->try_take(wanted - counted_ - reserved_, wanted)) {
-      memory_->choose_hoarder(bytes, weight_, clock_.turn_time());
+      memory_->choose_long_holder(bytes, weight_, clock_.turn_time());
       return false;
     }
     reserved_ = wanted - counted_;
@@ -193,12 +193,12 @@ void BufferMemory::Account::close() {
 // --- Reservation ---
 
 void BufferMemory::Reservation::resize(std::size_t bytes) {
-  const std::size_t counted = in_counted_steps(bytes);
+  const std::size_t counted = round_down_to_step(bytes);
   memory_->add(Use::kCommon, counted - std::exchange(bytes_, counted));
 }
 
 bool BufferMemory::Reservation::try_resize(std::size_t bytes) {
-  const std::size_t more = std::max(in_counted_steps(bytes), bytes_) - bytes_;
+  const std::size_t more = std::max(round_down_to_step(bytes), bytes_) - bytes_;
   if (more > 0 && memory_->total_ + more > memory_->limit_ / 2) return false;
   resize(bytes);
   return true;

@@ -42,14 +42,14 @@ class BufferMemory : public std::enable_shared_from_this<BufferMemory> {
 
   std::size_t limit() const { return limit_; }
   std::size_t message_bytes_max() const { return limits::message_bytes_max(limit_); }
-  std::size_t used() const { return total_ + of_replication_; }
-  std::size_t in_common() const { return of_common_; }
+  std::size_t used() const { return total_ + replication_bytes_; }
+  std::size_t common_bytes() const { return common_bytes_; }
   bool is_tight() const { return total_ > limit_ / 2; }
 
   // If clients hold too much memory, chooses some of them to be closed. Does nothing while previously chosen
   // clients are still open.
   void make_room(MonoTime now) {
-    if (of_clients_ > limit_ / 4 && !is_making_room()) choose_clients(now);
+    if (client_bytes_ > limit_ / 4 && !is_making_room()) choose_clients(now);
   }
   bool is_making_room() const { return chosen_ > 0; }
 
@@ -57,9 +57,9 @@ class BufferMemory : public std::enable_shared_from_this<BufferMemory> {
   SharedText share(std::string_view bytes, Use use);
 
   // Returns true if a link may start receiving a frame of this size in addition to the frames that are
-  // already arriving. With `insists`, it always returns true. An accepted frame is counted until end_frame().
-  bool begin_frame(std::size_t bytes, bool insists);
-  void end_frame(std::size_t bytes) { of_frames_ -= bytes; }
+  // already arriving. With `is_forced`, it always returns true. An accepted frame is counted until end_frame().
+  bool begin_frame(std::size_t bytes, bool is_forced);
+  void end_frame(std::size_t bytes) { frame_bytes_ -= bytes; }
 
  private:
   // Reserves `bytes` if they fit under the ceiling. `holding` is the caller's total afterwards. The more a
@@ -71,16 +71,16 @@ class BufferMemory : public std::enable_shared_from_this<BufferMemory> {
   void choose_clients(MonoTime now);
   // Called after a connection that holds `holding` bytes has failed to reserve `bytes` more. May choose a
   // larger, long-standing holder to be closed.
-  void choose_hoarder(std::size_t bytes, std::size_t holding, MonoTime now);
+  void choose_long_holder(std::size_t bytes, std::size_t holding, MonoTime now);
   void choose(Account& account);
   SharedText find_text(std::size_t key);
 
   const std::size_t limit_;
   std::atomic<std::size_t> total_{0};  // The memory of clients, common memory and reservations.
-  std::atomic<std::size_t> of_clients_{0};
-  std::atomic<std::size_t> of_common_{0};
-  std::atomic<std::size_t> of_replication_{0};
-  std::atomic<std::size_t> of_frames_{0};
+  std::atomic<std::size_t> client_bytes_{0};
+  std::atomic<std::size_t> common_bytes_{0};
+  std::atomic<std::size_t> replication_bytes_{0};
+  std::atomic<std::size_t> frame_bytes_{0};
   std::atomic<std::size_t> chosen_{0};  // The number of accounts that are chosen to be closed.
   std::mutex accounts_mutex_;
   std::unordered_set<Account*> accounts_;

@@ -71,28 +71,28 @@ void DiskShare::begin_save() {
   pause_factor_ = kDiskPauseFactorMin;
 }
 
-bool DiskShare::save_gives_way() const {
+bool DiskShare::should_throttle_save() const {
   return is_log_in_use() &&
          log_bytes_ * kSavedBytesPerLogByte <= saved_bytes_ + limits::kSlicedSnapshotBytesMin;
 }
 
 std::size_t DiskShare::begin_slice() {
   slice_began_ = now();
-  return save_gives_way() ? slice_bytes_ : limits::kDiskSliceBytesMax;
+  return should_throttle_save() ? slice_bytes_ : limits::kDiskSliceBytesMax;
 }
 
-void DiskShare::end_slice(std::size_t bytes, std::function<void()> go_on) {
-  const bool was_limited = bytes <= slice_bytes_ && save_gives_way();
+void DiskShare::end_slice(std::size_t bytes, std::function<void()> proceed) {
+  const bool was_limited = bytes <= slice_bytes_ && should_throttle_save();
   saved_bytes_ += bytes;
   record_slice(bytes, slice_began_);
-  if (!was_limited) return go_on();
+  if (!was_limited) return proceed();
   const std::chrono::duration<double> took = now() - slice_began_;
   const bool has_stalled = took > kDiskStallFactor * slice_time();
   pause_factor_ = std::clamp(has_stalled ? 2 * pause_factor_ : pause_factor_ - took.count(),
                              kDiskPauseFactorMin, kDiskPauseFactorMax);
   pause_owed_ += std::chrono::duration_cast<std::chrono::microseconds>(took * pause_factor_);
-  if (pause_owed_ < kDiskSliceTimeMin) return go_on();
-  pause_ = world_.scheduler.make_timer(std::move(go_on));
+  if (pause_owed_ < kDiskSliceTimeMin) return proceed();
+  pause_ = world_.scheduler.make_timer(std::move(proceed));
   pause_->start(std::min(std::exchange(pause_owed_, {}), kDiskPauseMax));
 }
 

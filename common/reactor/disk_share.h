@@ -38,11 +38,11 @@ class DiskShare {
   void record_log_write(MonoTime began);
 
   // Only one save may run at a time. Before each disk operation, the save calls begin_slice(), which returns
-  // the maximum size of the operation. Afterwards it calls end_slice(), which calls `go_on` either
+  // the maximum size of the operation. Afterwards it calls end_slice(), which calls `proceed` either
   // immediately or after a pause.
   void begin_save();
   std::size_t begin_slice();
-  void end_slice(std::size_t bytes, std::function<void()> go_on);
+  void end_slice(std::size_t bytes, std::function<void()> proceed);
 
   // read() is Disk::read_range() for a snapshot that is being sent. It reads in slices, but does not pause.
   using ReadDone = std::function<void(Result<std::string>)>;
@@ -53,7 +53,7 @@ class DiskShare {
 
   MonoTime now() const { return world_.clock.listening_time(); }
   bool is_log_in_use() const { return now() < log_idle_at_; }
-  bool save_gives_way() const;
+  bool should_throttle_save() const;
   std::chrono::microseconds slice_time() const;
   void record_slice(std::size_t bytes, MonoTime began);
   // `reading` is a shared_ptr because the disk's callback must be copyable.

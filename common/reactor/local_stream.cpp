@@ -141,12 +141,12 @@ void LocalStream::trim_buffers(std::size_t sent_bytes) {
 
 // --- writing ---
 
-void LocalStream::note_if_high() {
+void LocalStream::record_if_high() {
   if (unsent() > limits::kOutputHighBytes) was_high_ = true;
 }
 
 void LocalStream::flush() {
-  note_if_high();
+  record_if_high();
   if (state_ != State::kClosed && !std::exchange(is_flushed_, true)) hub_->add_flushed(*this);
 }
 
@@ -165,7 +165,7 @@ void LocalStream::set_busy_signal(std::string_view message) {
 // The other end's handler may write to this end, and may close or destroy it.
 void LocalStream::deliver() {
   const Guard::Watch life = guard_.watch();
-  note_if_high();
+  record_if_high();
   std::size_t sent = 0;
   while (!output_.empty() && other_ != nullptr && other_->has_room()) {
     // Each stream may send at least one chunk, however much other streams have sent in this turn.
@@ -204,7 +204,7 @@ void LocalStream::on_received(std::size_t bytes) {
 
 void LocalStream::pause_reading() {
   is_paused_ = true;
-  note_if_high();
+  record_if_high();
   wake_other();  // input_room() may have grown
 }
 

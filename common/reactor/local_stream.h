@@ -96,7 +96,7 @@ class LocalStream final : public Stream {
   void on_received(std::size_t bytes);
   void wake_other();
   void trim_buffers(std::size_t sent_bytes);
-  void note_if_high();
+  void record_if_high();
   void on_other_gone();
   void finish_at_timeout(const char* why);
   void finish(const char* why);

@@ -16,7 +16,7 @@ WatchedFiles::WatchedFiles(const World& world, std::function<void()> read,
       })) {}
 
 Result<void> WatchedFiles::watch(const std::string& path) {
-  auto watched = world_.disk.watch_file(path, [this] { on_sign_of_change(); });
+  auto watched = world_.disk.watch_file(path, [this] { on_change_event(); });
   if (!watched) return watched.error();
   watches_.push_back(std::move(*watched));
   return {};
@@ -26,7 +26,7 @@ void WatchedFiles::retry() {
   if (!timer_->active()) timer_->start(kRetryPause);
 }
 
-void WatchedFiles::on_sign_of_change() {
+void WatchedFiles::on_change_event() {
   const MonoTime now = world_.clock.turn_time();
   if (!changing_since_) changing_since_ = now;
   const std::chrono::microseconds quiet = limits::kFileDebounce;

@@ -40,7 +40,7 @@ class WatchedFiles {
   void retry();
 
  private:
-  void on_sign_of_change();
+  void on_change_event();
 
   World world_;
   std::function<void()> read_;

@@ -52,19 +52,19 @@ bool ClientAccess::must_wait(const CommandRow& row, Args args) {
       is_overdue_ = !replies_.stream().input().empty();
     });
   }
-  if (!timer_->active()) timer_->start(*environment_.users.patience());
+  if (!timer_->active()) timer_->start(*environment_.users.users_timeout());
   return true;
 }
 
 void ClientAccess::on_users_changed() {
-  awaits_users_ = environment_.users.patience().has_value();
+  awaits_users_ = environment_.users.users_timeout().has_value();
   if (!awaits_users_) timer_.reset();
 }
 
 bool ClientAccess::do_rules_allow(const CommandRow& row, Args args) const {
   const acl::Request request{row, args, client_.database_number()};
   return row.group != CommandGroup::kHttp &&
-         (client_.rules->selectors().front().plainly_allows(request) || !client_.rules->check(request));
+         (client_.rules->selectors().front().allows_by_fast_path(request) || !client_.rules->check(request));
 }
 
 acl::Denial ClientAccess::check(const CommandRow& row, Args args, Database database) const {

@@ -21,11 +21,11 @@ class ClientAccess {
       : environment_(environment),
         client_(client),
         replies_(replies),
-        awaits_users_(environment.users.patience().has_value()) {}
+        awaits_users_(environment.users.users_timeout().has_value()) {}
 
   // A fast check for a command on keys that is not a short form. If it returns false, the caller must ask
   // why_refused().
-  bool is_plainly_allowed(const CommandRow& row, Args args) const {
+  bool is_allowed_by_fast_path(const CommandRow& row, Args args) const {
     if (client_.role == Role::kNone || client_.role < row.role || awaits_users_ || client_.tenant != nullptr)
       return false;
     return client_.rules == nullptr || do_rules_allow(row, args);

@@ -14,7 +14,7 @@ namespace ringhold {
 namespace {
 
 // How long WAIT may continue after its client's input has ended. This is enough for a few commits.
-constexpr std::chrono::milliseconds kLastAnswerTime{1000};
+constexpr std::chrono::milliseconds kWaitGraceTime{1000};
 constexpr std::chrono::milliseconds kWatchInterval{100};
 
 }  // namespace
@@ -103,7 +103,7 @@ void BlockedCommand::leave(bool may_call_upstream) {
   has_left_ = is_finishing_ = true;
   if (waits_for_copies(*row_)) {
     // WAIT pops nothing, and would report too few replicas if it ended now.
-    if (timeout_.count() == 0 || timeout_ > kLastAnswerTime) end_after(kLastAnswerTime);
+    if (timeout_.count() == 0 || timeout_ > kWaitGraceTime) end_after(kWaitGraceTime);
     return;
   }
   if (may_call_upstream) return end();

@@ -107,7 +107,7 @@ void ClientPause::execute(const CommandRow& row, Args args) {
 }
 
 void ClientPause::answer_if_settled() {
-  constexpr std::chrono::milliseconds kLookInterval{5};
+  constexpr std::chrono::milliseconds kPollInterval{5};
   // If this command is part of an EXEC, that EXEC has already made its writes and is not waited for.
   const auto is_writing = [](RespSession& session) {
     const bool is_pausing = session.client().last_command == &command_row(CommandId::kClientPause);
@@ -116,9 +116,9 @@ void ClientPause::answer_if_settled() {
              (may_write(row) && !row.has(kBlocking) && !row.has(kMayBlock));
     });
   };
-  environment_.owner.visit(std::nullopt, is_writing, guard_.wrap([this, kLookInterval](bool any) {
+  environment_.owner.visit(std::nullopt, is_writing, guard_.wrap([this, kPollInterval](bool any) {
     if (any && environment_.pause.left(/*is_write=*/true, environment_.world.clock.turn_time()).count() > 0)
-      return settle_timer_->start(kLookInterval);
+      return settle_timer_->start(kPollInterval);
     replies_.release(/*resume=*/false);
     replies_.complete(ticket_, "+OK\r\n");
   }));

@@ -59,7 +59,7 @@ void ClientTracker::adopt(TrackingOptions options) {
   client_.tracking_redirect = options_.is_on ? static_cast<std::int64_t>(options_.redirect) : -1;
   client_.tracking_prefixes = options_.prefixes.size();
   client_.is_redirect_broken = false;
-  set_exception(false);
+  set_caching_override(false);
   options_.is_on && !options_.broadcasts ? keys_.join(client_.id, *this) : keys_.leave(client_.id);
   if (!options_.is_on) {
     queue_.clear();
@@ -99,28 +99,28 @@ void ClientTracker::choose_caching(std::string_view word) {
         fmt::format("ERR CLIENT CACHING {} is only valid when tracking is enabled in {} mode.",
                     to_upper(word), is_yes ? "OPTIN" : "OPTOUT"));
   }
-  if (!replies_.is_in_reply()) set_exception(true);
+  if (!replies_.is_in_reply()) set_caching_override(true);
   replies_.write().ok();
 }
 
 void ClientTracker::on_caching_queued(Args args) {
-  if (options_.opts_in && equals_ignore_case(args[2], "yes")) set_exception(true);
+  if (options_.opts_in && equals_ignore_case(args[2], "yes")) set_caching_override(true);
 }
 
-void ClientTracker::set_exception(bool is_exception) {
-  is_exception_ = is_exception;
+void ClientTracker::set_caching_override(bool is_overridden) {
+  is_caching_overridden_ = is_overridden;
   client_.tracking = 0;
   if (!options_.is_on) return;
   client_.tracking = kTracks;
   if (options_.no_loop) client_.tracking |= kTracksNoLoop;
-  if (!options_.broadcasts && options_.opts_in == is_exception) client_.tracking |= kTracksReads;
+  if (!options_.broadcasts && options_.opts_in == is_overridden) client_.tracking |= kTracksReads;
 }
 
 void ClientTracker::describe() const {
   std::vector<std::string_view> flags = {options_.is_on ? "on" : "off"};
   if (options_.broadcasts) flags.emplace_back("bcast");
   if (options_.opts_in || options_.opts_out) flags.emplace_back(options_.opts_in ? "optin" : "optout");
-  if (is_exception_) flags.emplace_back(options_.opts_in ? "caching-yes" : "caching-no");
+  if (is_caching_overridden_) flags.emplace_back(options_.opts_in ? "caching-yes" : "caching-no");
   if (options_.no_loop) flags.emplace_back("noloop");
   if (client_.is_redirect_broken) flags.emplace_back("broken_redirect");
   ReplyWriter reply = replies_.write();

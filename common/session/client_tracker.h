@@ -35,7 +35,7 @@ class ClientTracker final : private TrackedKeys::Cache, private SubscriptionHand
   void on_executed(const CommandRow& row, Args args);
   // Ends the effect of CLIENT CACHING.
   void end_command() {
-    if (is_exception_) set_exception(false);
+    if (is_caching_overridden_) set_caching_override(false);
   }
   void on_replies() { queue_.on_replies(); }
   std::size_t held_bytes() const { return queue_.held_bytes(); }
@@ -45,7 +45,7 @@ class ClientTracker final : private TrackedKeys::Cache, private SubscriptionHand
   void adopt(TrackingOptions options);
   void confirm(std::string_view reply);
   void choose_caching(std::string_view word);
-  void set_exception(bool is_exception);
+  void set_caching_override(bool is_overridden);
   void describe() const;
 
   void invalidate(std::string_view key, std::uint64_t mark) override { queue_.add({&key, 1}, mark); }
@@ -62,7 +62,8 @@ class ClientTracker final : private TrackedKeys::Cache, private SubscriptionHand
   TrackedKeys& keys_ = upstream_.tracked_keys();
   InvalidationQueue queue_{environment_, client_, replies_};
   TrackingOptions options_;
-  bool is_exception_ = false;       // True if CLIENT CACHING has overridden the default for the next command.
+  bool is_caching_overridden_ =
+      false;                        // True if CLIENT CACHING has overridden the default for the next command.
   bool has_read_ = false;           // True if the client has read a key since all keys were last invalidated.
   std::uint64_t last_read_ = 0;     // The ReplyQueue::mark() after the last read.
   std::uint64_t last_command_ = 0;  // The ReplyQueue::mark() after the last command that does not block.

@@ -15,7 +15,7 @@ namespace {
 // Stands in for the reply to a command whose client left before the reply arrived.
 constexpr std::string_view kUncertainReply = "-UNCERTAIN";
 // See EventCallers.
-constexpr std::chrono::seconds kIntroductionInterval{1};
+constexpr std::chrono::seconds kCallerRegistrationInterval{1};
 
 // Commands such as ACL DELUSER reply with the number of changes, so 0 means no effect.
 bool shows_no_effect(std::string_view reply) {
@@ -32,19 +32,20 @@ void EventRecorder::on_command(const CommandRow& row, Args args, Database databa
   if (row.id == CommandId::kMulti && client_.queued < 0) queued_.clear();
   if (row.id == CommandId::kExec && client_.queued >= 0) current_.drafts = std::exchange(queued_, {});
   if (is_script(row) || row.routing == Routing::kShard) {
-    introduce_client();
+    register_caller();
   } else if (std::optional<ClusterEvent> event = command_event(row, args, client_, database)) {
     is_queued ? queue(std::move(*event)) : current_.drafts.push_back({std::move(*event), std::nullopt});
   }
   watch_reply();
 }
 
-void EventRecorder::introduce_client() {
+void EventRecorder::register_caller() {
   const MonoTime now = client_.last_active_at;
-  if (introduced_at_ && now - *introduced_at_ < kIntroductionInterval && introduced_user_ == client_.user)
+  if (registered_at_ && now - *registered_at_ < kCallerRegistrationInterval &&
+      registered_user_ == client_.user)
     return;
-  introduced_at_ = now;
-  introduced_user_ = client_.user;
+  registered_at_ = now;
+  registered_user_ = client_.user;
   sink_.callers().add(client_.id, event_caller(client_));
 }
 

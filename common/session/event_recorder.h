@@ -44,7 +44,7 @@ class EventRecorder final : private ReplyFilter {
     ReplyFilter* next = nullptr;  // The next filter that needs to see the reply.
   };
 
-  void introduce_client();
+  void register_caller();
   void queue(ClusterEvent event);
   void watch_reply();
   void report(std::vector<Draft> drafts, std::string_view reply);
@@ -57,8 +57,8 @@ class EventRecorder final : private ReplyFilter {
   std::vector<Draft> queued_;  // The events of the commands since MULTI.
   Awaited current_;            // The events of the command that is being executed.
   std::map<Ticket, Awaited> awaited_;
-  std::optional<MonoTime> introduced_at_;
-  std::string introduced_user_;
+  std::optional<MonoTime> registered_at_;
+  std::string registered_user_;
 };
 
 }  // namespace ringhold

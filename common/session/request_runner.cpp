@@ -103,8 +103,9 @@ bool RequestRunner::run(Args args) {
   const CommandRow* row = find_command_row(args);
   if (row == nullptr || !is_plain(*row) ||
       (row->routing != Routing::kKeys && row->routing != Routing::kSplit) || row->has(kInternal) ||
-      row->is_short_form() || row->is_audited() || !access_.is_plainly_allowed(*row, args) ||
-      only_listens() || environment_.pause.is_possible() || parser_.consumed() >= limits::kCountedStepBytes)
+      row->is_short_form() || row->is_audited() || !access_.is_allowed_by_fast_path(*row, args) ||
+      is_in_subscriber_mode() || environment_.pause.is_possible() ||
+      parser_.consumed() >= limits::kCountedStepBytes)
     return run_other(args);
   if (backend_.must_wait(*row)) return false;
   begin_request();
@@ -137,7 +138,7 @@ bool RequestRunner::run_other(Args args) {
     client_.close_after_reply = true;
   } else if (row == nullptr) {
     refuse(found.rejected, found.error);
-  } else if (only_listens() && !is_allowed_while_listening(*row)) {
+  } else if (is_in_subscriber_mode() && !is_allowed_while_listening(*row)) {
     refuse(row, fmt::format("ERR Can't execute '{}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / "
                             "QUIT / RESET are allowed in this context",
                             row->name));
@@ -210,7 +211,7 @@ Args RequestRunner::with_hidden_types(const CommandRow& row, Args args, std::str
   return rewritten_;
 }
 
-bool RequestRunner::follow_tenant() {
+bool RequestRunner::update_tenant() {
   if (std::exchange(tenant_, client_.tenant_id) == client_.tenant_id) return true;
   limits_ = tenant_ == kNoTenant ? nullptr : std::make_unique<TenantLimits>(environment_, client_, replies_);
   client_.stamp = {};
@@ -219,7 +220,7 @@ bool RequestRunner::follow_tenant() {
 }
 
 bool RequestRunner::on_users_changed() {
-  if (!follow_tenant()) return false;
+  if (!update_tenant()) return false;
   access_.on_users_changed();
   has_new_rules_ = true;
   set_bulk_bytes_max(bulk_bytes_max_);
@@ -333,8 +334,8 @@ void RequestRunner::publish(const CommandRow& row, Args args) {
 void RequestRunner::dispatch(const CommandRow& row, Args args, const CommandRow& shown) {
   begin_command(shown, row.id);
   if (row.is_for_process()) timer_.settle();  // The reply may include the statistics of earlier commands.
-  const bool is_busy_ping =
-      row.id == CommandId::kPing && !only_listens() && replies_.queue().empty() && backend_.awaits_script();
+  const bool is_busy_ping = row.id == CommandId::kPing && !is_in_subscriber_mode() &&
+                            replies_.queue().empty() && backend_.awaits_script();
   if (row.routing == Routing::kConnection && !is_busy_ping) {
     if (!delegate(row, args)) answer_about_connection(row, args);
   } else if (row.id == CommandId::kWatch) {
@@ -391,7 +392,7 @@ ClientPause& RequestRunner::pause() {
 void RequestRunner::answer_about_connection(const CommandRow& row, Args args) {
   if (row.id == CommandId::kClientInfo) measure_buffers();
   ReplyWriter writer = replies_.write();
-  if (row.id == CommandId::kPing && only_listens()) {
+  if (row.id == CommandId::kPing && is_in_subscriber_mode()) {
     if (args.size() > 2) return writer.error(arity_error(row));
     writer.array(2);
     writer.bulk("pong");
@@ -411,7 +412,7 @@ void RequestRunner::answer_about_connection(const CommandRow& row, Args args) {
   write_own_reply(writer, args, [&context] { execute_connection_command(context); });
   if (client_.role != role_before) set_bulk_bytes_max(bulk_bytes_max_);
   if (row.id == CommandId::kReset) reset();
-  if (!follow_tenant()) {
+  if (!update_tenant()) {
     client_.role = Role::kNone;
     client_.close_after_reply = has_new_rules_ = true;
   }

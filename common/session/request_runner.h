@@ -47,7 +47,7 @@ class RequestRunner {
   bool on_users_changed();
   // Call this after a login. Returns false if the login changed the client's tenant while the client has
   // subscriptions, tracking, watched keys or queued commands.
-  bool follow_tenant();
+  bool update_tenant();
   // Called when replies have left the queue.
   void on_replies() {
     if (blocked_ != nullptr) blocked_->on_replies();
@@ -110,7 +110,7 @@ class RequestRunner {
   bool is_in_transaction() const { return transactions_ != nullptr && transactions_->is_open(); }
   // Returns true for a RESP2 client with subscriptions. It is restricted to a few commands, because it cannot
   // tell other replies from messages.
-  bool only_listens() const {
+  bool is_in_subscriber_mode() const {
     return subscriber_ != nullptr && client_.version == RespVersion::k2 && subscriber_->has_subscriptions();
   }
   TransactionRunner& transactions();
@@ -133,7 +133,7 @@ class RequestRunner {
   std::unique_ptr<ClientPause> pause_;
   std::unique_ptr<EventRecorder> events_;
   std::unique_ptr<TenantLimits> limits_;     // Null if the client has no tenant.
-  TenantId tenant_ = kNoTenant;              // The tenant at the last follow_tenant().
+  TenantId tenant_ = kNoTenant;              // The tenant at the last update_tenant().
   std::vector<std::string_view> rewritten_;  // Storage for an expanded short form or an internal command.
   std::size_t bulk_bytes_max_ = limits::kBulkBytesMax;
   // The memory of the last command that the process keeps or answers itself. It counts as held until the

@@ -39,7 +39,7 @@ RespSession::RespSession(std::uint64_t id, const Address& local, std::unique_ptr
   client_.certificate_key = peer.key_hash;
   client_.database = client_.first_database = environment_.first_database;
   if (!environment_.pages.is_health_only) environment_.users.log_in(client_);
-  runner_.follow_tenant();
+  runner_.update_tenant();
   client_.connected_at = client_.last_active_at = world().clock.turn_time();
   environment_.stats.record_connection();
   set_bulk_bytes_max(limits::kBulkBytesMax);

@@ -193,7 +193,8 @@ void Subscriber::on_replies() {
   }
 }
 
-ByteBuffer* Subscriber::place_to_wait(std::string_view channel, std::string_view text, std::size_t bytes) {
+ByteBuffer* Subscriber::waiting_buffer_for(std::string_view channel, std::string_view text,
+                                           std::size_t bytes) {
   if (change_ != nullptr && !broken("message-before-confirmation")) return &change_->messages;
   if (published_.empty()) return nullptr;
   // Messages keep their order. This message goes behind the last waiting message, unless it comes from one of
@@ -227,7 +228,7 @@ void Subscriber::on_subscription_message(std::uint64_t id, std::string_view chan
   const std::size_t waiting = bytes + delayed_bytes_ + replies_.unsent_with_messages() +
                               (change_ != nullptr ? change_->messages.size() : 0);
   if (!is_too_slow_for(waiting)) {
-    ByteBuffer* const place = place_to_wait(channel, text, bytes);
+    ByteBuffer* const place = waiting_buffer_for(channel, text, bytes);
     if (place == nullptr) return replies_.send_messages(pieces);
     if (!replies_.reserve_held(bytes)) return replies_.close_for_memory();
     for (const std::string_view piece : pieces) place->append(piece);

@@ -63,7 +63,7 @@ class Subscriber final : private SubscriptionHandler {
   };
 
   // Returns the buffer in which a message has to wait, or null if it can be sent now.
-  ByteBuffer* place_to_wait(std::string_view channel, std::string_view text, std::size_t bytes);
+  ByteBuffer* waiting_buffer_for(std::string_view channel, std::string_view text, std::size_t bytes);
   void subscribe(ChannelKind kind, Args names);
   void unsubscribe(ChannelKind kind, Args given);
   // Removes a subscription locally, if it exists.

@@ -8,18 +8,18 @@
 
 namespace ringhold {
 
-struct FlushFigures {
+struct FlushStats {
   UnixMs newest = 0;  // The time of the newest flush that deleted keys and can be undone.
   UnixMs kept_until = 0;
   UnixMs given_up = 0;  // The time of the newest non-routine flush whose kept data was deleted early.
 
   // Merges in the statistics of another replica.
-  void add(const FlushFigures& other) {
+  void add(const FlushStats& other) {
     newest = std::max(newest, other.newest);
     kept_until = std::max(kept_until, other.kept_until);
     given_up = std::max(given_up, other.given_up);
   }
-  bool operator==(const FlushFigures&) const = default;
+  bool operator==(const FlushStats&) const = default;
 };
 
 }  // namespace ringhold

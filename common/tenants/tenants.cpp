@@ -127,7 +127,7 @@ int TenantTable::number_of(Database database) const {
   return database == kOneRedis ? 0 : database.number;
 }
 
-DatabaseSet TenantTable::flushed_with(Database first) const {
+DatabaseSet TenantTable::databases_of_flushall(Database first) const {
   if (const Tenant* tenant = owner(first)) return tenant->all_databases();
   DatabaseSet databases;
   databases.add(first);
@@ -140,7 +140,7 @@ DatabaseSet TenantTable::flushed_with(Database first) const {
 std::uint8_t TenantTable::databases_in_use() const {
   // Databases are assigned in ascending order.
   std::uint8_t last = kSharedDatabases;
-  while (last < kWholeDatabases && (owners_[last + 1U] != 0 || clearings_[last + 1U] != 0)) ++last;
+  while (last < kWholeDatabases && (owners_[last + 1U] != 0 || clear_counts_[last + 1U] != 0)) ++last;
   return last;
 }
 
@@ -154,7 +154,7 @@ DatabaseSet TenantTable::cleared_since(const TenantTable& before) const {
     const Tenant* next = owner(database);
     const bool is_orphaned = last != nullptr && (next == nullptr || next->name != last->name ||
                                                  number_of(database) != before.number_of(database));
-    if (is_orphaned || clearings_[database.number] > before.clearings_[database.number])
+    if (is_orphaned || clear_counts_[database.number] > before.clear_counts_[database.number])
       cleared.add(database);
   });
   return cleared;
@@ -194,7 +194,7 @@ void TenantTable::remove(std::string_view name, bool is_edit) {
 
 void TenantTable::drop(std::string_view name) {
   const Tenant& tenant = entry(name);
-  tenant.all_databases().for_each([this](Database database) { ++clearings_[database.number]; });
+  tenant.all_databases().for_each([this](Database database) { ++clear_counts_[database.number]; });
   tenants_.erase(tenants_.begin() + (&tenant - tenants_.data()));
   index_owners();
 }
@@ -217,10 +217,10 @@ Result<void> TenantTable::check() const {
 Database TenantTable::take_free_database() {
   Database best;
   DatabaseSet::for_tenants().for_each([&](Database one) {
-    if (owner(one) == nullptr && (!best.is_whole() || clearings_[one.number] < clearings_[best.number]))
+    if (owner(one) == nullptr && (!best.is_whole() || clear_counts_[one.number] < clear_counts_[best.number]))
       best = one;
   });
-  if (clearings_[best.number] > 0) ++clearings_[best.number];
+  if (clear_counts_[best.number] > 0) ++clear_counts_[best.number];
   return best;
 }
 
@@ -248,8 +248,8 @@ std::string TenantTable::encode() const {
     text += fmt::format("tenant {} {} {:d} {:d} {} {}\n", tenant.name, tenant.id, tenant.is_removed,
                         tenant.is_edited, databases, tenant.settings.text());
   }
-  for (std::size_t number = 0; number < clearings_.size(); ++number) {
-    if (clearings_[number] > 0) text += fmt::format("cleared {} {}\n", number, clearings_[number]);
+  for (std::size_t number = 0; number < clear_counts_.size(); ++number) {
+    if (clear_counts_[number] > 0) text += fmt::format("cleared {} {}\n", number, clear_counts_[number]);
   }
   return text;
 }
@@ -272,14 +272,14 @@ TenantTable TenantTable::take(std::string_view& text, bool& is_partial) {
   while (text.starts_with("tenant ") || text.starts_with("cleared ")) {
     const std::vector<std::string_view> words = split_at(take_line(text), ' ');
     if (words[0] == "cleared" && words.size() == 3) {
-      table.clearings_[parse_tenant_database(words[1]).number] = parse_uint64(words[2]).value_or(0);
+      table.clear_counts_[parse_tenant_database(words[1]).number] = parse_uint64(words[2]).value_or(0);
     } else if (words[0] != "tenant" || !table.decode_tenant(words)) {
       is_partial = true;
     }
   }
   // Databases after a gap in the numbers would have no shard.
   for (std::size_t number = table.databases_in_use() + 1U; number <= kWholeDatabases; ++number) {
-    if (table.owners_[number] == 0 && table.clearings_[number] == 0) continue;
+    if (table.owners_[number] == 0 && table.clear_counts_[number] == 0) continue;
     is_partial = true;
     return {};
   }

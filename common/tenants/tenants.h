@@ -80,7 +80,7 @@ class TenantTable {
   // Returns the number by which clients know `database`.
   int number_of(Database database) const;
   // Returns the databases that FLUSHALL clears for a client whose database 0 is `first`.
-  DatabaseSet flushed_with(Database first) const;
+  DatabaseSet databases_of_flushall(Database first) const;
   // Returns the number of unsharded databases that need an owner in the topology.
   std::uint8_t databases_in_use() const;
   // Returns the databases whose keys a shard deletes when it switches from `before` to this table.
@@ -115,7 +115,7 @@ class TenantTable {
   // For each database, 1 plus the index of its owner in tenants_, or 0 if it has no owner.
   std::array<std::uint8_t, kWholeDatabases + 1> owners_{};
   // For each database, the number of times that it was emptied.
-  std::array<std::uint64_t, kWholeDatabases + 1> clearings_{};
+  std::array<std::uint64_t, kWholeDatabases + 1> clear_counts_{};
 };
 
 }  // namespace ringhold

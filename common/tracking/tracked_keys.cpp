@@ -15,7 +15,7 @@ void TrackedKeys::clear() {
   table_.remove_if([](Slot /*slot*/) { return true; }, [](const TrackingTable::Entry& /*entry*/) {});
 }
 
-void TrackedKeys::tell(std::string_view key, TrackingTable::Reader client) const {
+void TrackedKeys::notify_reader(std::string_view key, TrackingTable::Reader client) const {
   if (const auto cache = caches_.find(client.id); cache != caches_.end())
     cache->second->invalidate(key, client.mark);
 }
@@ -35,7 +35,7 @@ void TrackedKeys::on_invalidations(std::string_view encoded) {
       if (client.id == one.writer) {
         writer = client;
       } else {
-        tell(one.key, client);
+        notify_reader(one.key, client);
       }
     }
     table_.remove(*entry);

@@ -32,19 +32,19 @@ class TrackedKeys {
   void on_invalidations(std::string_view encoded);
   // Invalidates all keys in the slots that pass `test`. Use it when changes in those slots might go
   // unreported.
-  void invalidate_slots(const TrackingTable::SlotTest& test) { table_.remove_if(test, tell_readers_); }
+  void invalidate_slots(const TrackingTable::SlotTest& test) { table_.remove_if(test, notify_readers_); }
   void count_in(BufferMemory& memory, std::size_t tables) { table_.count_in(memory, tables); }
   void set_keys_max(std::size_t keys) { table_.set_keys_max(keys); }
   const TrackingTable& table() const { return table_; }
 
  private:
-  void tell(std::string_view key, TrackingTable::Reader client) const;
+  void notify_reader(std::string_view key, TrackingTable::Reader client) const;
   void clear();
 
-  const TrackingTable::Report tell_readers_ = [this](const TrackingTable::Entry& entry) {
-    for (const TrackingTable::Reader& client : entry.readers) tell(entry.key, client);
+  const TrackingTable::Report notify_readers_ = [this](const TrackingTable::Entry& entry) {
+    for (const TrackingTable::Reader& client : entry.readers) notify_reader(entry.key, client);
   };
-  TrackingTable table_{tell_readers_};
+  TrackingTable table_{notify_readers_};
   std::map<std::uint64_t, Cache*> caches_;
 };
 

@@ -18,15 +18,15 @@ bool JsonCommand::fail_at(std::string_view path, std::string_view more) {
 }
 
 bool JsonCommand::is_within_limits() {
-  switch (budget_.lack()) {
-    case json::Budget::Lack::kSteps:
+  switch (budget_.shortage()) {
+    case json::Budget::Shortage::kSteps:
       return fail("ERR the path takes too many steps in this document; make it narrower");
-    case json::Budget::Lack::kMatches:
+    case json::Budget::Shortage::kMatches:
       return fail(
           fmt::format("ERR the path has more than {} matches; make it narrower", limits::kPathMatchesMax));
-    case json::Budget::Lack::kMemory:
+    case json::Budget::Shortage::kMemory:
       return fail(kNoScratch);
-    case json::Budget::Lack::kNothing:
+    case json::Budget::Shortage::kNothing:
       break;
   }
   return !bound_.is_over();

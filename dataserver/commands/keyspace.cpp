@@ -46,7 +46,9 @@ void flush(CommandContext& context) {
              store.figures(store.database() == kOneRedis ? Database() : kOneRedis).keys == 0) {
     store.flush();
   } else {
-    store.tenants().flushed_with(store.database()).for_each([&store](Database one) { store.flush(one); });
+    store.tenants().databases_of_flushall(store.database()).for_each([&store](Database one) {
+      store.flush(one);
+    });
   }
   context.reply.ok();
 }

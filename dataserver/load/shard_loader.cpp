@@ -211,9 +211,10 @@ std::string_view ShardLoader::refusal_by(const LoadJob& job, const CommandRow& r
   if (!job.closes() || !is_about_keys) return {};
   if (row.id == CommandId::kFlushall) {
     const DatabaseSet loaded = job.spec.databases;
-    const bool is_apart = database.is_for_tenants() ? !loaded.meets(store_.tenants().flushed_with(database))
-                                                    : (loaded.any() || job.error == kTenantDropped) &&
-                                                          !loaded.meets(DatabaseSet::shared());
+    const bool is_apart =
+        database.is_for_tenants()
+            ? !loaded.meets(store_.tenants().databases_of_flushall(database))
+            : (loaded.any() || job.error == kTenantDropped) && !loaded.meets(DatabaseSet::shared());
     return is_apart ? std::string_view() : kLoadInProgress;
   }
   if (!job.spec.databases.has(database)) return {};

@@ -34,7 +34,7 @@ class FlushKeeper {
   // Must be called when a kept file is read. For a while afterwards, files are deleted only if disk space is
   // short.
   void on_read();
-  FlushFigures figures() const { return figures_; }
+  FlushStats figures() const { return figures_; }
 
  private:
   std::chrono::milliseconds keep() const { return kept_.list().keep; }
@@ -52,7 +52,7 @@ class FlushKeeper {
   raft_io::KeptHistory& kept_;
   DiskGauge disk_;
   std::vector<FlushRecord> flushes_;  // Has one element for each point of `kept_`.
-  FlushFigures figures_;
+  FlushStats figures_;
   MonoTime read_until_{};
   // When the files are next compared with their limits, unless disk space is short.
   MonoTime next_look_{};

@@ -154,7 +154,7 @@ void flush_again(const CommandRow& row, CommandContext& context, const SlotSet& 
   store.set_flush_witness(nullptr);
   flush_except(context, flushed);
   if (row.id == CommandId::kFlushall) {
-    store.tenants().flushed_with(own).for_each([&](Database database) {
+    store.tenants().databases_of_flushall(own).for_each([&](Database database) {
       if (database == own) return;
       store.select(database);
       flush_except(context, flushed);

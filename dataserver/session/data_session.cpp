@@ -67,7 +67,7 @@ void DataSession::prepare(std::span<const Args> requests) {
 bool DataSession::must_wait(const CommandRow& row) {
   if (backpressure_.must_wait(row, client().database_of(row))) return true;
   if (row.routing == Routing::kScatter) {
-    if (changes_what_moves(row) && backpressure_.awaits_hand_over()) return true;
+    if (changes_migrating_state(row) && backpressure_.awaits_hand_over()) return true;
     // Script management commands are answered or checked without the log, so they could overtake writes.
     if (submitted_ > 0 && row.group == CommandGroup::kScripting && !row.passes_scripts()) return true;
   }

@@ -129,7 +129,7 @@ std::string_view LinkMemory::Link::fitted(std::string_view reply, bool has_chang
   if (reply.size() < limits::kCountedStepBytes) return reply;
   if (!stream_.reserve(reply.size())) {
     stream_.count_memory();
-    const std::size_t bytes = all_.memory_.in_common() + reply.size();
+    const std::size_t bytes = all_.memory_.common_bytes() + reply.size();
     const bool has_spare = bytes - std::min(bytes, all_.memory_.limit()) <= spare_bytes;
     if (has_changed_nothing || !has_spare) return reply_too_large(has_changed_nothing);
   }
@@ -177,7 +177,7 @@ void LinkMemory::Link::close_if_stalled() {
   const bool has_moved = unsent < unsent_ || input.generation() != input_generation_ ||
                          (lacks_rest && (is_waiting_ || input.size() != input_bytes_));
   const bool has_listened = all_.world_.clock.listening_time() - watched_at_ >= limits::kStalledLinkTime / 2;
-  if (has_moved || !has_listened || all_.memory_.in_common() <= all_.memory_.limit() / 4)
+  if (has_moved || !has_listened || all_.memory_.common_bytes() <= all_.memory_.limit() / 4)
     return watch_progress();
   log::warn("{}: closing the link: it has made no progress for {} s, and --buffer-memory is short",
             stream_.peer().address.text(), limits::kStalledLinkTime.count());

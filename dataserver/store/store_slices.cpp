@@ -226,7 +226,7 @@ void Store::flush(Database database) {
 DatabaseSet flushed_databases(const Store& store, bool is_all) {
   DatabaseSet own;
   own.add(store.database());
-  return is_all ? store.tenants().flushed_with(store.database()) : own;
+  return is_all ? store.tenants().databases_of_flushall(store.database()) : own;
 }
 
 void Store::clear_slots(std::uint32_t first, std::uint32_t end) {

@@ -25,7 +25,7 @@ DatabaseSet flushed_by(Args args, Database database, const Topology* topology) {
     if (!is_flush(inner) || !is_flush_option(command.subspan(1))) return;
     if (inner.id != CommandId::kFlushall) return databases.add(database);
     const std::string_view users = topology != nullptr ? topology->users : std::string_view();
-    databases.add(TenantTable::of_users(users).flushed_with(database));
+    databases.add(TenantTable::of_users(users).databases_of_flushall(database));
   });
   return databases;
 }

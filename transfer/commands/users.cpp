@@ -135,8 +135,8 @@ std::optional<LeftOutUsers> left_out_users_to_record(const Context& context, con
   const LeftOutUsers left_out = !set.users.empty()     ? LeftOutUsers::kUsers
                                 : !set.revoked.empty() ? LeftOutUsers::kRevocations
                                                        : LeftOutUsers::kNone;
-  return context.request.no_users || users_of(layout).makes_up_for(left_out) ? std::nullopt
-                                                                             : std::optional(left_out);
+  return context.request.no_users || users_of(layout).has_replacement_for(left_out) ? std::nullopt
+                                                                                    : std::optional(left_out);
 }
 
 Result<void> restore_or_report_users(const Context& context, const SourceUsers& users, Report& report) {

@@ -113,7 +113,8 @@ class ExportedStream {
   // Writes the stream in the format of Redis 7.0, which has neither idempotent producers nor released
   // entries.
   void finish(rdb::Writer& out) {
-    for (rdb::Group& group : state_.groups) has_losses_ = group.give_released_to_nameless() || has_losses_;
+    for (rdb::Group& group : state_.groups)
+      has_losses_ = group.assign_released_to_unnamed_consumer() || has_losses_;
     writer_.finish(state_, out);
   }
   bool has_losses() const { return has_losses_; }

@@ -20,7 +20,7 @@ TEST_CASE("selector: what is plainly allowed is allowed, for every row") {
       std::vector<std::string_view> args(1 + random() % 9);
       for (std::string_view& word : args) word = words[random() % words.size()];
       const Request request{row, args, i % 4 / 3};
-      if (!row.arity_ok(args.size()) || !selector.plainly_allows(request)) continue;
+      if (!row.arity_ok(args.size()) || !selector.allows_by_fast_path(request)) continue;
       ++allowed;
       REQUIRE_MESSAGE(!selector.check(request, row.id), std::string(row.name));
     }

@@ -41,7 +41,7 @@ TEST_CASE("LatencyHistogram: from nothing to ages") {
 }
 
 TEST_CASE("render_progress: with a size and without, and within the terminal") {
-  const ProgressFigures half{.bytes = 500, .commands = 1200000, .errors = 0};
+  const ProgressStats half{.bytes = 500, .commands = 1200000, .errors = 0};
   using Seconds = std::chrono::duration<double>;
   CHECK(render_progress(half, 1000, Seconds(10), 80, false, false) ==
         "##########..........  50%  1,200,000 commands  120,000/s  10 s left");

@@ -15,7 +15,7 @@ EditedLine::Candidates offered_keys(std::string_view line, const std::vector<std
                                     bool are_all = true) {
   KeyMatches matches;
   for (const std::string& name : names) matches.add(name);
-  return matches.candidates(find_begun_key(line).value(), are_all, /*unicode=*/true);
+  return matches.candidates(find_partial_key(line).value(), are_all, /*unicode=*/true);
 }
 
 TEST_CASE("find_begun_key: only where the command has a key") {
@@ -24,23 +24,23 @@ TEST_CASE("find_begun_key: only where the command has a key") {
         "object encoding k", "memory usage k", "eval x 2 a ", "zunionstore d 2 a b", "watch k",
         "xread count 1 streams s", "sort k store ", "xinfo stream s", "bitop and d "}) {
     CAPTURE(std::string(line));
-    CHECK(find_begun_key(line).has_value());
+    CHECK(find_partial_key(line).has_value());
   }
   for (const char* line :
        {"", " ", "get", "get k ", "set k ", "set k \"a b", "mset a ", "object ", "eval x 1 a ", "publish ",
         "spublish ", "config get ", "nosuch ", "help ", "xread ", "get \"a\\"}) {
     CAPTURE(std::string(line));
-    CHECK_FALSE(find_begun_key(line).has_value());
+    CHECK_FALSE(find_partial_key(line).has_value());
   }
 }
 
 TEST_CASE("find_begun_key: quotes, open or closed") {
   for (const std::string word : {"\"a b", "'a b", "\"a b\"", "a\" b", "\"\\x61 b"}) {
-    const BegunKey key = find_begun_key("del \"x y\"  " + word).value();
+    const PartialKey key = find_partial_key("del \"x y\"  " + word).value();
     CHECK(key.prefix == "a b");
     CHECK(key.typed == word.size());
   }
-  CHECK(find_begun_key("get \"a ").value().prefix == "a ");
+  CHECK(find_partial_key("get \"a ").value().prefix == "a ");
 }
 
 TEST_CASE("KeyMatches: whatever byte a name has, the prompt reads the completed word as that name") {
@@ -50,7 +50,7 @@ TEST_CASE("KeyMatches: whatever byte a name has, the prompt reads the completed 
     const std::string whole = offered_keys("get k", {prefix}).replacement.value();
     CHECK(parse_typed_command("get " + whole)->args == std::vector<std::string>{"get", prefix});
     const std::string common = offered_keys("get k", {prefix + "1", prefix + "2"}).replacement.value();
-    CHECK(find_begun_key("get " + common).value().prefix == prefix);
+    CHECK(find_partial_key("get " + common).value().prefix == prefix);
     const Result<Glob> pattern = Glob::parse(prefix_pattern(prefix));
     CHECK(pattern->matches(prefix + "1"));
     CHECK(pattern->matches("kz1") == (byte == 'z'));

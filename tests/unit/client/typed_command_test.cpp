@@ -39,19 +39,19 @@ TEST_CASE("bears_password: what must not get into the history") {
         Args{"config", "set", "requirepass", "x"}, Args{"Config", "Set", "a", "b", "masterauth", "x"},
         Args{"acl", "setuser", "x", ">p"},
         Args{"migrate", "h", "1", "", "0", "5", "AUTH", "p", "KEYS", "k"}}) {
-    CHECK(bears_password(args));
+    CHECK(contains_password(args));
   }
   for (const Args& args :
        {Args{}, Args{"get", "auth"}, Args{"hello", "3"}, Args{"config", "get", "requirepass"},
         Args{"config", "set", "maxmemory", "1"}, Args{"config"}}) {
-    CHECK_FALSE(bears_password(args));
+    CHECK_FALSE(contains_password(args));
   }
 }
 
 TEST_CASE("may_bear_password: of lines that cannot be split") {
-  CHECK(may_bear_password("AUTH \"x"));
-  CHECK(may_bear_password("config set RequirePass 'x"));
-  CHECK_FALSE(may_bear_password("set k \"v"));
+  CHECK(may_contain_password("AUTH \"x"));
+  CHECK(may_contain_password("config set RequirePass 'x"));
+  CHECK_FALSE(may_contain_password("set k \"v"));
 }
 
 }  // namespace

@@ -62,7 +62,7 @@ TEST_CASE("local network: a paused reader holds the writer back, within --buffer
   CHECK(link.accepted().input_calls == 0);
   CHECK(reader.input().size() == limits::kReadChunkBytes);
   CHECK(link.client.stream->unsent() == bytes.size() - limits::kReadChunkBytes);
-  CHECK(link.test.world.network.memory().in_common() >= link.client.stream->unsent());
+  CHECK(link.test.world.network.memory().common_bytes() >= link.client.stream->unsent());
 
   reader.resume_reading();
   REQUIRE(link.test.run_until([&] { return link.client.drained == 1; }));

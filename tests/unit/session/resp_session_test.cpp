@@ -210,7 +210,7 @@ TEST_CASE_FIXTURE(Fixture, "access: a row that names no role still needs authent
   const std::string_view args[] = {"get", "k"};
   ClientState stranger;
   ClientAccess access(environment, stranger, session->replies());
-  CHECK_FALSE(access.is_plainly_allowed(row, args));
+  CHECK_FALSE(access.is_allowed_by_fast_path(row, args));
   CHECK(access.why_refused(row, args, {}, /*is_in_transaction=*/false).starts_with("NOAUTH"));
 }
 
