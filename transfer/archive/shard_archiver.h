@@ -60,8 +60,8 @@ struct ArchiveRun {
 
 class ShardArchiver {
  public:
-  // `last` is the span to continue, or null. It is only read during this call. `may_have_joined_late` is true if the shard
-  // may have joined the cluster after the archive began.
+  // `last` is the span to continue, or null. It is only read during this call. `may_have_joined_late` is true
+  // if the shard may have joined the cluster after the archive began.
   ShardArchiver(ArchiveRun& run, ShardName shard, const ShardInfo& info, const Span* last,
                 bool may_have_joined_late);
 

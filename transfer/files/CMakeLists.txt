@@ -1,4 +1,4 @@
-# Redis's commands as Ringhold's, and a store's keys as records.
+# Translates Redis's commands into Ringhold's, and yields a store's keys as records.
 ringhold_library(rh_transfer_writes
   SOURCES json_exactness.cpp json_paths.cpp json_writes.cpp redis_writes.cpp store_records.cpp
   LINKS rh_transfer_base rh_backup rh_command rh_json rh_topology)

@@ -139,7 +139,8 @@ Result<std::string> CredentialKeeper::read_token(const S3Role& role) const {
   return token;
 }
 
-// The body of a successful reply. Errors do not quote `hidden`.
+// Performs the request, and returns the body of a successful reply. Errors never quote the credentials in
+// `hidden`.
 Result<std::string> CredentialKeeper::ask(S3Request request, const S3Credentials& hidden) {
   const std::string url = request.url;
   request.reply_bytes_max = limits::kCredentialBytesMax;
@@ -185,7 +186,8 @@ Result<S3Credentials> CredentialKeeper::assume(const AssumedRole& role, const S3
   const std::size_t scheme_end = request.url.find("://");
   if (scheme_end == std::string::npos)
     return Error{"the endpoint of STS must begin with https:// or http://"};
-  if (request.url.find('/', scheme_end + 3) == std::string::npos) request.url += '/';  // the path is signed
+  // The signature needs a path.
+  if (request.url.find('/', scheme_end + 3) == std::string::npos) request.url += '/';
   request.credentials = source;
   request.time = tasks_.wall_ms();
   const Result<std::string> xml = ask(std::move(request), source);

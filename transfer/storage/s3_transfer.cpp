@@ -15,7 +15,7 @@ namespace ringhold::transfer {
 
 namespace {
 
-// With libcurl's defaults, an object would take thousands of system calls.
+// With libcurl's default buffer size, one object would take thousands of system calls.
 constexpr long kCurlBufferBytes = 256 * limits::kKiB;
 
 void read_header_line(std::string_view line, S3Reply& reply) {
