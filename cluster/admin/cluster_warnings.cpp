@@ -41,9 +41,9 @@ void warn_of_leader(const ShardStatus& shard, Warnings& out) {
   };
   const auto is_known = [](const ReplicaStatus* one) { return one->state != "unknown"; };
   if (std::ranges::any_of(servers, leads) || std::ranges::none_of(servers, is_known)) return;
-  const std::string cure = cure_for_shard(shard);
-  out.push_back(
-      {"shard-down", fmt::format("shard {} has no leader{}{}", shard.name, cure.empty() ? "" : ": ", cure)});
+  const std::string advice = recovery_advice(shard);
+  out.push_back({"shard-down",
+                 fmt::format("shard {} has no leader{}{}", shard.name, advice.empty() ? "" : ": ", advice)});
 }
 
 void warn_of_members(const ShardStatus& shard, Warnings& out) {

@@ -65,7 +65,7 @@ std::optional<bool> is_safe_to_stop(const ShardStatus& shard, const ReplicaStatu
          static_cast<std::size_t>(std::ranges::count_if(shard.servers(), stays)) >= voters.quorum();
 }
 
-std::string cure_for_shard(const ShardStatus& shard) {
+std::string recovery_advice(const ShardStatus& shard) {
   const VoterStates voters(shard);
   if (voters.has_unknown)
     return fmt::format("{} of {} must run", voters.quorum(), address_list(voters.all, "and"));

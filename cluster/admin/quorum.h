@@ -20,7 +20,7 @@ std::optional<bool> is_safe_to_stop(const ShardStatus& shard, const ReplicaStatu
 
 // For a shard without a leader, returns advice on how to bring it back, such as "start db-1:9443 or
 // db-2:9443". Returns an empty string if there is no advice.
-std::string cure_for_shard(const ShardStatus& shard);
+std::string recovery_advice(const ShardStatus& shard);
 
 // For a shard that is serving although a voter is down, returns a sentence that names the servers which must
 // keep running. Returns an empty string if the shard can lose another server.

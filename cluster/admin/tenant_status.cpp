@@ -6,8 +6,8 @@ namespace ringhold {
 
 namespace {
 
-std::optional<DatabaseFigures> figures_at(const std::vector<ShardStatus>& shards, const std::string& name,
-                                          Database database) {
+std::optional<DatabaseFigures> database_stats_at(const std::vector<ShardStatus>& shards,
+                                                 const std::string& name, Database database) {
   for (const ShardStatus& shard : shards) {
     if (shard.name != name || !shard.keys) continue;
     for (const DatabaseFigures& one : shard.databases) {
@@ -18,19 +18,19 @@ std::optional<DatabaseFigures> figures_at(const std::vector<ShardStatus>& shards
   return std::nullopt;
 }
 
-template <typename Figure>
-void sample_tenants(MetricsWriter& out, std::span<const TenantStatus> tenants, Figure figure) {
+template <typename Getter>
+void sample_tenants(MetricsWriter& out, std::span<const TenantStatus> tenants, Getter getter) {
   for (const TenantStatus& one : tenants)
-    out.sample({{"tenant", one.tenant.name}}, static_cast<double>(figure(one)));
+    out.sample({{"tenant", one.tenant.name}}, static_cast<double>(getter(one)));
 }
 
 void sample_databases(MetricsWriter& out, std::span<const TenantStatus> tenants,
-                      std::uint64_t DatabaseFigures::*figure) {
+                      std::uint64_t DatabaseFigures::*getter) {
   for (const TenantStatus& one : tenants) {
-    for (const auto& [database, shard, figures] : one.databases) {
-      if (figures)
+    for (const auto& [database, shard, stats] : one.databases) {
+      if (stats)
         out.sample({{"tenant", one.tenant.name}, {"database", std::to_string(database)}},
-                   static_cast<double>((*figures).*figure));
+                   static_cast<double>((*stats).*getter));
     }
   }
 }
@@ -39,9 +39,9 @@ void sample_databases(MetricsWriter& out, std::span<const TenantStatus> tenants,
 
 bool TenantStatus::is_full(const Keys& keys) const {
   const TenantSettings& settings = tenant.settings;
-  if (tenant.is_removed || settings.memory == 0 || !keys.figures || keys.figures->bytes <= settings.memory)
+  if (tenant.is_removed || settings.memory == 0 || !keys.stats || keys.stats->bytes <= settings.memory)
     return false;
-  return !evicts_some_key(settings.eviction, keys.figures->expires);
+  return !evicts_some_key(settings.eviction, keys.stats->expires);
 }
 
 std::vector<TenantStatus> tenant_statuses(const UserDirectory& users, const Topology* topology,
@@ -53,7 +53,7 @@ std::vector<TenantStatus> tenant_statuses(const UserDirectory& users, const Topo
       if (!database.is_whole() || topology == nullptr || unit_of(database) >= topology->units()) continue;
       const std::string& shard = topology->shards[topology->owner_of_unit(unit_of(database))].name;
       all.back().databases.push_back(
-          {*tenant.number_of(database), shard, figures_at(shards, shard, database)});
+          {*tenant.number_of(database), shard, database_stats_at(shards, shard, database)});
     }
   }
   return all;
@@ -86,7 +86,7 @@ void write_tenant_key_metrics(MetricsWriter& out, std::span<const TenantStatus> 
              "Whether a database of a tenant is at its quota, and has no key to evict.");
   for (const TenantStatus& one : tenants) {
     for (const TenantStatus::Keys& keys : one.databases) {
-      if (keys.figures)
+      if (keys.stats)
         out.sample({{"tenant", one.tenant.name}, {"database", std::to_string(keys.database)}},
                    one.is_full(keys) ? 1 : 0);
     }

@@ -18,7 +18,7 @@ struct TenantStatus {
   struct Keys {
     int database = 0;  // The database number as the tenant sees it.
     std::string shard;
-    std::optional<DatabaseFigures> figures;  // Nullopt if the shard does not answer.
+    std::optional<DatabaseFigures> stats;  // Nullopt if the shard does not answer.
   };
   // Returns true if writes to the database are refused. A database that can evict keys is meant to stay at
   // its quota, so it does not count as full.

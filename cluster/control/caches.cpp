@@ -12,13 +12,13 @@ namespace {
 
 // Returns the cache report from the server's current connection, or null if there is none. `server` may be
 // null.
-const CacheFigures* cache_figures_of(const ServerFacts* server) {
+const CacheFigures* cache_report_of(const ServerFacts* server) {
   return server != nullptr && server->is_up && server->holds && server->holds->cache ? &*server->holds->cache
                                                                                      : nullptr;
 }
 
 bool holds_other_cache(const ServerFacts* server, const Shard& shard) {
-  const CacheFigures* cache = cache_figures_of(server);
+  const CacheFigures* cache = cache_report_of(server);
   return cache != nullptr && !cache->shard.is_none() && cache->shard != shard.id;
 }
 
@@ -31,7 +31,7 @@ Id128 cluster_of_backups(const Servers& servers, const std::vector<ShardSpec>& s
   Id128 cluster;
   for (const ShardSpec& spec : specs) {
     const ServerFacts* server = find(servers, spec.replicas.front());
-    const CacheFigures* cache = cache_figures_of(server);
+    const CacheFigures* cache = cache_report_of(server);
     if (cache == nullptr) continue;
     if (server->holds->keys > 0) return cache->shard.is_none() ? Id128{} : cache->cluster;
     if (cluster.is_none() && !cache->shard.is_none()) cluster = cache->cluster;
@@ -45,7 +45,7 @@ std::vector<ShardFounder> cache_that_serves_alone(const Servers& servers,
                                                   const std::vector<ShardSpec>& specs) {
   std::vector<ShardFounder> caches;
   for (const ShardSpec& spec : specs) {
-    const CacheFigures* cache = cache_figures_of(find(servers, spec.replicas.front()));
+    const CacheFigures* cache = cache_report_of(find(servers, spec.replicas.front()));
     if (cache != nullptr && cache->serves_alone) caches.push_back({spec.name, {}, {}});
   }
   if (caches.size() > 1 || specs.size() == 1) caches.clear();
@@ -60,7 +60,7 @@ bool has_backup_file(const Servers& servers, const Shard& shard) {
 }
 
 bool holds_cache(const ServerFacts* server, const Shard& shard) {
-  const CacheFigures* cache = cache_figures_of(server);
+  const CacheFigures* cache = cache_report_of(server);
   return cache != nullptr && cache->shard == shard.id;
 }
 
@@ -104,7 +104,7 @@ std::vector<ShardFounder> moved_caches(const Servers& servers, const Topology& r
   return moved;
 }
 
-bool only_follows_caches(const Servers& servers, const Topology& running, std::vector<ShardSpec> next) {
+bool only_readdresses_caches(const Servers& servers, const Topology& running, std::vector<ShardSpec> next) {
   for (ShardSpec& spec : next) {
     const Shard* shard = running.find_shard(spec.name);
     if (shard == nullptr || shard->is_durable() || !has_backup_file(servers, *shard)) continue;
@@ -126,7 +126,7 @@ std::optional<FoundingOnCaches> founding_on_caches(const Servers& servers,
   for (const ShardSpec& spec : specs) {
     const Address& address = spec.replicas.front();
     const ServerFacts* server = find(servers, address);
-    const CacheFigures* cache = cache_figures_of(server);
+    const CacheFigures* cache = cache_report_of(server);
     if (cache != nullptr && !cache->shard.is_none() && cache->cluster == cluster &&
         shards.insert(cache->shard).second) {
       founding.caches.push_back({spec.name, cache->shard, {}});
@@ -140,7 +140,7 @@ std::optional<FoundingOnCaches> founding_on_caches(const Servers& servers,
   }
   if (founding.caches.empty()) founding.caches = cache_that_serves_alone(servers, specs);
   // Only a cache of this release is known to understand the request.
-  if (founding.caches.empty() || cache_figures_of(find(servers, founding.founder)) == nullptr)
+  if (founding.caches.empty() || cache_report_of(find(servers, founding.founder)) == nullptr)
     return std::nullopt;
   return founding;
 }

@@ -35,7 +35,7 @@ std::vector<ShardFounder> moved_caches(const Servers& servers, const Topology& r
                                        const std::vector<ShardSpec>& next);
 // Returns true if the only changes in `next` are new addresses for caches that have backup files and do not
 // answer at their old addresses.
-bool only_follows_caches(const Servers& servers, const Topology& running, std::vector<ShardSpec> next);
+bool only_readdresses_caches(const Servers& servers, const Topology& running, std::vector<ShardSpec> next);
 
 // Describes how to create a cluster from caches that already have keys. See found_topology_on_caches().
 struct FoundingOnCaches {

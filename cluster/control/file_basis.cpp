@@ -13,7 +13,7 @@ namespace {
 
 using Specs = std::vector<ShardSpec>;
 
-bool say_the_same(const Specs& one, const Specs& other) {
+bool are_equal_specs(const Specs& one, const Specs& other) {
   return describe_difference(one, other).empty();
 }
 
@@ -78,7 +78,7 @@ void FileBasis::restore(std::string_view stored) {
 void FileBasis::begin(const Topology& running, std::string_view stored, const ServersFile& at_start) {
   cluster_ = running.cluster;
   restore(stored);
-  is_assumed_ = lists_.empty() && !say_the_same(running.specs(), at_start.servers);
+  is_assumed_ = lists_.empty() && !are_equal_specs(running.specs(), at_start.servers);
   if (is_assumed_) {
     lists_.push_back({0, at_start.servers});
     unapplied_.push_back({at_start});
@@ -89,11 +89,11 @@ void FileBasis::begin(const Topology& running, std::string_view stored, const Se
 void FileBasis::on_topology(const Topology& running) {
   epoch_ = running.version.epoch.value;
   Specs specs = running.specs();
-  if (!lists_.empty() && say_the_same(lists_.back().specs, specs)) return;
+  if (!lists_.empty() && are_equal_specs(lists_.back().specs, specs)) return;
   if (lists_.size() == limits::kFileBasisListsMax) lists_.erase(lists_.begin() + 1);
   lists_.push_back({running.edited_at().epoch.value, std::move(specs)});
   const auto own = std::find_if(unapplied_.begin(), unapplied_.end(), [this](const Saved& said) {
-    return say_the_same(said.file.servers, lists_.back().specs);
+    return are_equal_specs(said.file.servers, lists_.back().specs);
   });
   if (own == unapplied_.end()) return;
   own->is_by_command ? catch_up_with_command(own->file) : catch_up(own->file);
@@ -102,7 +102,7 @@ void FileBasis::on_topology(const Topology& running) {
 }
 
 void FileBasis::on_saved(const ServersFile& file, bool has_request, bool is_by_command) {
-  if (say_the_same(file.servers, lists_.back().specs)) {
+  if (are_equal_specs(file.servers, lists_.back().specs)) {
     if (has_missed_edits(file)) catch_up(file);
     if (broken("update-hides-stale-edit")) catch_up({});
     if (!has_request) unapplied_.clear();
@@ -138,7 +138,7 @@ std::size_t FileBasis::index_of(const ServersFile& file) const {
 }
 
 bool FileBasis::is_unedited(const ServersFile& file) const {
-  return say_the_same(lists_[index_of(file)].specs, file.servers);
+  return are_equal_specs(lists_[index_of(file)].specs, file.servers);
 }
 
 std::vector<std::string> FileBasis::undone_by(const ServersFile& file) const {
@@ -153,7 +153,7 @@ std::vector<std::string> FileBasis::undone_by(const ServersFile& file) const {
                                spec_named(file.servers, spec.name)};
         // If the shard was added in the meantime, the author cannot have seen any of its details.
         const bool is_new = three.earlier == nullptr && three.running != nullptr && three.file != nullptr;
-        if (is_new ? !say_the_same({*three.running}, {*three.file}) : three.lacks_change())
+        if (is_new ? !are_equal_specs({*three.running}, {*three.file}) : three.lacks_change())
           names.insert(spec.name);
       }
     }

@@ -59,7 +59,7 @@ class Assignment {
     std::stable_sort(sources.begin(), sources.end(),
                      [this](const Candidate* a, const Candidate* b) { return load_of(*a) > load_of(*b); });
     return std::any_of(sources.begin(), sources.end(),
-                       [this](const Candidate* source) { return relieve(*source); });
+                       [this](const Candidate* source) { return move_leader_from(*source); });
   }
 
  private:
@@ -106,7 +106,7 @@ class Assignment {
 
   // A machine with few leaders may have no replica of any shard that the source leads. In that case,
   // intermediate machines each pass on one leader, along the shortest chain.
-  bool relieve(const Candidate& source) {
+  bool move_leader_from(const Candidate& source) {
     std::map<Machine, Hop> reached = {{machine_of(source), {}}};
     for (std::deque<Machine> next = {machine_of(source)}; !next.empty(); next.pop_front()) {
       const auto led = by_machine_.find(next.front());
@@ -153,7 +153,7 @@ void LeaderPlan::observe(MonoTime now, const std::vector<ShardCandidates>& shard
     for (const Candidate& replica : shard.replicas) {
       if (!replica.is_up || replica.is_draining) continue;
       const auto [known, is_new] = before.try_emplace(replica.address);
-      if (is_new) calm_since_ = now;
+      if (is_new) stable_since_ = now;
       Record& record = records_[replica.address] = known->second;
       record.up_since = is_majority_up(shard) ? std::optional(record.up_since.value_or(now)) : std::nullopt;
       const bool leads = shard.leader && &replica == &shard.replicas[*shard.leader];
@@ -161,14 +161,14 @@ void LeaderPlan::observe(MonoTime now, const std::vector<ShardCandidates>& shard
       if (leads && now - *record.leads_since >= limits::kLeaderProvenAfter) record.pause = {};
     }
   }
-  if (std::exchange(terms_, terms) != terms) calm_since_ = now;
+  if (std::exchange(terms_, terms) != terms) stable_since_ = now;
 }
 
 void LeaderPlan::on_link_down(const Address& address) {
   if (const auto found = records_.find(address); found != records_.end()) found->second.up_since.reset();
 }
 
-bool LeaderPlan::is_calm(MonoTime now, const ShardCandidates& shard) const {
+bool LeaderPlan::is_leader_stable(MonoTime now, const ShardCandidates& shard) const {
   const auto is_recent = [now](std::optional<MonoTime> at) {
     return at && now - *at < limits::kSpreadCalmTime;
   };
@@ -179,7 +179,7 @@ bool LeaderPlan::is_calm(MonoTime now, const ShardCandidates& shard) const {
   });
 }
 
-void LeaderPlan::pass_over(MonoTime now, ShardCandidates& shard) const {
+void LeaderPlan::exclude_unready_replicas(MonoTime now, ShardCandidates& shard) const {
   const bool is_drained = shard.leader && shard.replicas[*shard.leader].is_draining;
   for (Candidate& replica : shard.replicas) {
     const auto found = records_.find(replica.address);
@@ -194,17 +194,17 @@ void LeaderPlan::pass_over(MonoTime now, ShardCandidates& shard) const {
     if (!shard.leader || is_drained || replica.rank >= shard.replicas[*shard.leader].rank) continue;
     const bool is_steady = (record.up_since && now - *record.up_since >= limits::kReplicaSteadyAfter) ||
                            broken("flapping-replica-leads");
-    if (!is_steady || !is_calm(now, shard)) replica.may_lead = false;
+    if (!is_steady || !is_leader_stable(now, shard)) replica.may_lead = false;
   }
 }
 
 std::vector<LeaderTransfer> LeaderPlan::step(MonoTime now, std::vector<ShardCandidates> shards) {
   observe(now, shards);
-  for (ShardCandidates& shard : shards) pass_over(now, shard);
+  for (ShardCandidates& shard : shards) exclude_unready_replicas(now, shard);
   Assignment assignment(shards);
   const bool has_drained = assignment.drain();
   std::size_t steps = assignment.promote(limits::kTransfersAtOnce);
-  if (!has_drained && now - calm_since_ >= limits::kSpreadCalmTime) {
+  if (!has_drained && now - stable_since_ >= limits::kSpreadCalmTime) {
     while (steps < limits::kTransfersAtOnce && assignment.improve()) ++steps;
   }
   std::vector<LeaderTransfer> transfers;
@@ -214,7 +214,7 @@ std::vector<LeaderTransfer> LeaderPlan::step(MonoTime now, std::vector<ShardCand
     if (next == nullptr || next == &shard.replicas[*shard.leader]) continue;
     transfers.push_back({shard.replicas[*shard.leader].address, shard.term, next->address});
     Record& record = records_.at(next->address);
-    record.asked_at = calm_since_ = now;
+    record.asked_at = stable_since_ = now;
     record.pause = std::clamp<MonoTime::duration>(2 * record.pause, limits::kTransferPauseMin,
                                                   limits::kTransferPauseMax);
   }

@@ -65,13 +65,13 @@ class LeaderPlan {
 
   void observe(MonoTime now, const std::vector<ShardCandidates>& shards);
   // Clears `may_lead` for the replicas that should not be asked now.
-  void pass_over(MonoTime now, ShardCandidates& shard) const;
+  void exclude_unready_replicas(MonoTime now, ShardCandidates& shard) const;
   // Returns true if the shard's leader has not changed recently, and no transfer was requested recently.
-  bool is_calm(MonoTime now, const ShardCandidates& shard) const;
+  bool is_leader_stable(MonoTime now, const ShardCandidates& shard) const;
 
   std::map<Address, Record> records_;
   std::vector<std::uint64_t> terms_;  // The leader's term for each shard.
-  MonoTime calm_since_{};
+  MonoTime stable_since_{};
 };
 
 }  // namespace ringhold::control

@@ -18,8 +18,8 @@ const Shard* successor_of_lost_authority(const Topology& topology) {
   return cache;
 }
 
-std::string why_authority_stays(const Servers& servers, const Topology& topology,
-                                MonoTime::duration leaderless) {
+std::string why_authority_cannot_be_replaced(const Servers& servers, const Topology& topology,
+                                             MonoTime::duration leaderless) {
   const Shard* successor = successor_of_lost_authority(topology);
   const auto stays = [&topology](const Shard& shard) {
     return !shard.leaves && shard.name != topology.authority;

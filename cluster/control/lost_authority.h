@@ -18,7 +18,7 @@ const Shard* successor_of_lost_authority(const Topology& topology);
 
 // Returns why the authority cannot be given up now, or an empty string if it can. `leaderless` is how long
 // the authority has had no leader.
-std::string why_authority_stays(const Servers& servers, const Topology& topology,
-                                MonoTime::duration leaderless);
+std::string why_authority_cannot_be_replaced(const Servers& servers, const Topology& topology,
+                                             MonoTime::duration leaderless);
 
 }  // namespace ringhold::control

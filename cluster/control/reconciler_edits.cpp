@@ -285,7 +285,7 @@ void Reconciler::on(const ChangeAsked& event) {
 
 // The request does not depend on the file, so that all proxies ask the same shard for the same.
 void Reconciler::forget_authority(const ChangeAsked& change) {
-  out_.refusal = why_authority_stays(servers_, *topology_, now_ - authority_led_at_);
+  out_.refusal = why_authority_cannot_be_replaced(servers_, *topology_, now_ - authority_led_at_);
   if (!out_.refusal.empty()) return;
   if (under_way_) lose_request();
   std::vector<ShardSpec> specs = topology_->specs();

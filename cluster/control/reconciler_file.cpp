@@ -49,7 +49,7 @@ bool Reconciler::is_wanted_an_edit() {
   if (!differs_from_topology(file)) {
     settle("");
   } else if (is_at_start &&
-             (is_only_behind(file) || !only_follows_caches(servers_, *topology_, file.servers))) {
+             (is_only_behind(file) || !only_readdresses_caches(servers_, *topology_, file.servers))) {
     settle_difference_at_start();
   } else if (std::string why = why_revision_refused(*topology_, file); !why.empty()) {
     settle(std::move(why));

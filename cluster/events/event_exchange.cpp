@@ -52,7 +52,7 @@ bool EventExchange::receive(Key key, std::string_view records, std::optional<std
 }
 
 void EventExchange::schedule() {
-  if (!timer_->active()) timer_->start(pace_.book(world_.clock.turn_time()));
+  if (!timer_->active()) timer_->start(pace_.take_token(world_.clock.turn_time()));
 }
 
 void EventExchange::send_now(Key key) {

@@ -31,7 +31,8 @@ void EventFile::read() {
 }
 
 void EventFile::schedule() {
-  if (is_behind() && !is_saving_ && !timer_->active()) timer_->start(pace_.book(world_.clock.turn_time()));
+  if (is_behind() && !is_saving_ && !timer_->active())
+    timer_->start(pace_.take_token(world_.clock.turn_time()));
 }
 
 void EventFile::save() {

@@ -15,7 +15,7 @@ class Pace {
   explicit Pace(std::chrono::milliseconds interval) : interval_(interval) {}
 
   // Takes a token for one action, and returns how long the action has to wait.
-  std::chrono::microseconds book(MonoTime now) {
+  std::chrono::microseconds take_token(MonoTime now) {
     paid_until_ = std::max(paid_until_, now) + interval_;
     return std::max(paid_until_ - now - limits::kEventBurstMax * interval_, std::chrono::microseconds(0));
   }

@@ -16,7 +16,7 @@ std::uint64_t series_of_server(const Address& address) {
   return checksum("server " + address.text());
 }
 
-bool says_lost(const ClusterEvent* event) {
+bool is_loss_event(const ClusterEvent* event) {
   return event != nullptr && event->severity != EventSeverity::kGood;
 }
 
@@ -37,7 +37,7 @@ void ServerWatch::review(std::span<const Server> servers) {
   for (const auto& [id, entry] : log_.set().entries()) {
     if (entry.event.kind != EventKind::kServer) continue;
     std::pair<UnixMs, bool>& newest = is_lost[entry.event.series];
-    newest = std::max(newest, {entry.event.last, says_lost(&entry.event)});
+    newest = std::max(newest, {entry.event.last, is_loss_event(&entry.event)});
   }
   std::map<Address, Known> before = std::exchange(known_, {});
   for (const Server& server : servers) {
@@ -58,7 +58,7 @@ void ServerWatch::review(std::span<const Server> servers) {
 void ServerWatch::record(const Server& server) {
   const std::uint64_t series = series_of_server(server.address);
   const ClusterEvent* last = log_.set().newest_of(series);
-  if (says_lost(last) != server.is_up) return;
+  if (is_loss_event(last) != server.is_up) return;
   const std::string name = fmt::format("{} of shard '{}'", server.address.text(), server.shard);
   log_.record(
       {.kind = EventKind::kServer,

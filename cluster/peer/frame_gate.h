@@ -49,7 +49,7 @@ class FrameGate {
     if ((admitted_ > 0 || is_refused_) && stream.input().generation() != generation_) pass_frame(stream);
   }
   bool is_receiving() const { return admitted_ > 0; }
-  bool holds_up_link() const { return to_skip_ > 0 || waits_since_.has_value(); }
+  bool is_blocking_link() const { return to_skip_ > 0 || waits_since_.has_value(); }
   // Call this when the connection has ended.
   void reset();
 

@@ -85,7 +85,8 @@ void ConsistencyCheck::take(raft::ReplicaId from, const DigestAnswer& answer) {
 
 // --- judging ---
 
-std::vector<raft::ReplicaId> ConsistencyCheck::holders(const Round& round, std::uint64_t digest) const {
+std::vector<raft::ReplicaId> ConsistencyCheck::voters_with_digest(const Round& round,
+                                                                  std::uint64_t digest) const {
   std::vector<raft::ReplicaId> voters;
   if (round.own == digest) voters.push_back(core_.self());
   for (const auto& [id, answer] : round.answers) {
@@ -96,10 +97,10 @@ std::vector<raft::ReplicaId> ConsistencyCheck::holders(const Round& round, std::
 }
 
 bool ConsistencyCheck::is_confirmed(const Round& round) const {
-  return holders(round, round.own).size() >= core_.membership().quorum();
+  return voters_with_digest(round, round.own).size() >= core_.membership().quorum();
 }
 
-bool ConsistencyCheck::has_opponent(const Round& round) const {
+bool ConsistencyCheck::has_differing_voter(const Round& round) const {
   return std::any_of(round.answers.begin(), round.answers.end(), [this, &round](const auto& item) {
     return item.second.digest && item.second.digest != round.own && core_.membership().has_voter(item.first);
   });
@@ -108,7 +109,7 @@ bool ConsistencyCheck::has_opponent(const Round& round) const {
 bool ConsistencyCheck::yield_if_outvoted(const Round& round) {
   for (const auto& [id, answer] : round.answers) {
     if (!answer.digest || answer.digest == round.own) continue;
-    std::vector<raft::ReplicaId> majority = holders(round, *answer.digest);
+    std::vector<raft::ReplicaId> majority = voters_with_digest(round, *answer.digest);
     if (majority.size() < core_.membership().quorum()) continue;
     const EntryRange range = round.range;
     log::error(
@@ -133,7 +134,7 @@ void ConsistencyCheck::judge_round() {
   if (round_->answers.size() < others && round_->tries < limits::kCompareTries) return;
   Round ended = std::move(*round_);
   round_.reset();
-  if (!has_opponent(ended)) {
+  if (!has_differing_voter(ended)) {
     // A replica that started from a later snapshot cannot judge the whole range, but it can judge the last
     // entries.
     for (const auto& [id, answer] : ended.answers) {
@@ -152,7 +153,7 @@ void ConsistencyCheck::judge_round() {
 }
 
 void ConsistencyCheck::judge_dispute() {
-  if (!is_confirmed(*dispute_) && (yield_if_outvoted(*dispute_) || has_opponent(*dispute_))) return;
+  if (!is_confirmed(*dispute_) && (yield_if_outvoted(*dispute_) || has_differing_voter(*dispute_))) return;
   log::info("this replica's keys are no longer in dispute");
   dispute_.reset();
 }

@@ -59,9 +59,9 @@ class ConsistencyCheck {
   void judge_round();
   void judge_dispute();
   // Returns the voters that have this digest.
-  std::vector<raft::ReplicaId> holders(const Round& round, std::uint64_t digest) const;
+  std::vector<raft::ReplicaId> voters_with_digest(const Round& round, std::uint64_t digest) const;
   bool is_confirmed(const Round& round) const;
-  bool has_opponent(const Round& round) const;
+  bool has_differing_voter(const Round& round) const;
   // Returns true if a majority has a different digest. In that case, all rounds are ended.
   bool yield_if_outvoted(const Round& round);
 

@@ -107,10 +107,10 @@ void KeptHistory::drop_files(std::size_t point) {
   is_changed_ = has_dropped_ = true;
 }
 
-void KeptHistory::forget(const std::vector<bool>& goes) {
+void KeptHistory::forget(const std::vector<bool>& is_removed) {
   std::vector<KeptPoint> left;
-  for (std::size_t at = 0; at < goes.size(); ++at) {
-    if (!goes[at]) left.push_back(std::move(list_.points[at]));
+  for (std::size_t at = 0; at < is_removed.size(); ++at) {
+    if (!is_removed[at]) left.push_back(std::move(list_.points[at]));
   }
   list_.points = std::move(left);
   is_changed_ = true;

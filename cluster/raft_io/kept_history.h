@@ -45,8 +45,8 @@ class KeptHistory {
   bool add(raft::Position entry, std::uint32_t number, std::string note, bool needs_files);
   void set_note(std::size_t point, std::string note);
   void drop_files(std::size_t point);
-  // Removes each point whose element in `goes` is true.
-  void forget(const std::vector<bool>& goes);
+  // Removes each point whose element in `is_removed` is true.
+  void forget(const std::vector<bool>& is_removed);
   // Returns true if the replica itself still uses the point's files, so that they take no extra space.
   bool is_shared(const KeptPoint& point) const;
   // Returns the size of a kept file, or nullopt if the file is not kept. `name` does not include kKeptPrefix.

@@ -28,10 +28,10 @@ class ReplayBudget {
 
   void spend(Time time) {
     spent_ += time;
-    unmatched_ += time;
+    spent_since_grant_ += time;
   }
   // Called when a snapshot begins, or when the state has been replaced by a snapshot.
-  void restart() { spent_ = unmatched_ = {}; }
+  void restart() { spent_ = spent_since_grant_ = {}; }
 
   // `restore_time` is how long a restart would need to read a snapshot of the current state.
   bool is_due(Time restore_time) const { return spent_ >= due(restore_time); }
@@ -39,8 +39,8 @@ class ReplayBudget {
   bool is_late(Time restore_time) const { return spent_ >= due(restore_time) / limits::kSnapshotHurryShare; }
   // Returns the time that a late snapshot may use, in proportion to the time spent since the last call.
   Time take_grant() {
-    const Time grant = unmatched_ * limits::kLateSnapshotFactor;
-    unmatched_ = {};
+    const Time grant = spent_since_grant_ * limits::kLateSnapshotFactor;
+    spent_since_grant_ = {};
     return grant;
   }
 
@@ -48,7 +48,7 @@ class ReplayBudget {
   static Time due(Time restore_time) { return (limits::kReplayTimeMax + restore_time) / 2; }
 
   Time spent_{0};
-  Time unmatched_{0};  // The time spent since the last take_grant().
+  Time spent_since_grant_{0};  // The time spent since the last take_grant().
 };
 
 }  // namespace ringhold::raft_io

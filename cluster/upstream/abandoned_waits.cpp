@@ -27,7 +27,7 @@ class AbandonedWaits::EndedWait final : public ReplySink {
   void end_spread(std::unique_ptr<SpreadWait> spread) {
     spread_ = std::move(spread);
     spread_->leave_to([this](std::string_view reply) {
-      all_.put_back(Taker::of(*sender_, database_), spread_->args(), reply);
+      all_.put_back(PoppingClient::of(*sender_, database_), spread_->args(), reply);
       all_.destroy(this);
     });
   }
@@ -35,7 +35,7 @@ class AbandonedWaits::EndedWait final : public ReplySink {
  private:
   void on_reply(std::uint64_t /*tag*/, const TypedReply& reply, std::string_view arguments) override {
     if (!arguments.empty())
-      all_.put_back(Taker::of(*sender_, database_), sink_arguments(arguments), reply.bytes);
+      all_.put_back(PoppingClient::of(*sender_, database_), sink_arguments(arguments), reply.bytes);
     on_command_ended();
   }
   void on_command_ended() {
@@ -72,13 +72,13 @@ void AbandonedWaits::take(std::unique_ptr<Sender> sender, std::unique_ptr<Spread
   keep(std::make_unique<EndedWait>(*this, std::move(sender), Database())).end_spread(std::move(wait));
 }
 
-bool AbandonedWaits::put_back(const Taker& taker, std::span<const std::string_view> command,
+bool AbandonedWaits::put_back(const PoppingClient& popping_client, std::span<const std::string_view> command,
                               std::string_view reply, const std::function<void()>& done) {
   const Result<ReplyValue> value = decode_reply(reply);
   if (!value) return false;
-  std::vector<std::string> words = command_to_put_back(command, *value, taker.session);
+  std::vector<std::string> words = command_to_put_back(command, *value, popping_client.session);
   if (words.empty()) return false;
-  PutBack& part = keep(std::make_unique<PutBack>(router_, retried_bytes_, taker, std::move(words)));
+  PutBack& part = keep(std::make_unique<PutBack>(router_, retried_bytes_, popping_client, std::move(words)));
   // The client's connection counts towards limits, so it does not wait for retries.
   part.start([this, &part, first = done](bool is_last) mutable {
     if (first) std::exchange(first, nullptr)();
@@ -91,7 +91,7 @@ void AbandonedWaits::inquire(const UpstreamRequest& request) {
   if (broken("uncertain-pop-forgotten")) return;
   Inquiry& part = keep(std::make_unique<Inquiry>(router_, request));
   part.start([this, &part](std::string_view reply) {
-    if (!reply.empty()) put_back(part.taker(), part.command(), reply);
+    if (!reply.empty()) put_back(part.popping_client(), part.command(), reply);
     destroy(&part);
   });
 }

@@ -35,8 +35,8 @@ class AbandonedWaits {
   // The same for a wait on lists or sorted sets of several slots.
   void take(std::unique_ptr<Sender> sender, std::unique_ptr<SpreadWait> wait);
   // Upstream::put_back. `done` follows the first attempt, even if that is retried.
-  bool put_back(const Taker& taker, std::span<const std::string_view> command, std::string_view reply,
-                const std::function<void()>& done = nullptr);
+  bool put_back(const PoppingClient& popping_client, std::span<const std::string_view> command,
+                std::string_view reply, const std::function<void()>& done = nullptr);
   // A request that takes elements is ending without its reply. Finds out what it has taken.
   void inquire(const UpstreamRequest& request);
   bool empty() const { return parts_.empty(); }

@@ -52,7 +52,7 @@ template <typename Append>
   const bool fits = command.may_join_run && command.stamp.session == 0 && fits_into_run(command.row);
   const auto may_leave = [&] {
     return backlog_.barriers == 0 && gathered_waves_ == 0 &&
-           order().judge({command.row, next_order_, slot, nullptr, passes_at_once()}) ==
+           order().judge({command.row, next_order_, slot, nullptr, may_overtake_messages_now()}) ==
                Order::Verdict::kSend;
   };
   if (fits && backlog_.outstanding > 0 && (may_leave() || broken("run-overtakes-held"))) {
@@ -74,7 +74,7 @@ template <typename Append>
 // for earlier commands is limited by fail_if_overdue().
 [[gnu::flatten]] bool ClientPipeline::holds(UpstreamRequest& request) {
   Order::Command command{*request.row, request.origin.order, request.target.slot, &request,
-                         request.may_begin_run && passes_at_once()};
+                         request.may_begin_run && may_overtake_messages_now()};
   command.may_overtake_message = may_have_messages_ && may_overtake_message(request);
   if (gathered_waves_ == 0 && order().judge(command) == Order::Verdict::kSend) return false;
   request.delivery.is_paused = order().is_route_settled() || order().waits_for_barrier(command);
@@ -153,7 +153,7 @@ void ClientPipeline::send_or_hold(UpstreamRequest& request, bool is_kept) {
     wave_->has_message_aside = true;
   } else {
     has_set_aside_ = true;
-    wave_->units_aside.add(request);
+    wave_->set_aside_units.add(request);
     wave_->add_write(request);
   }
   hold_again(request);
@@ -225,7 +225,7 @@ std::vector<bool> ClientPipeline::choose_kept_reads(std::span<UpstreamRequest* c
   for (std::size_t i = requests.size(); i-- > 0 && !requests[i]->is_in_doubt();) {
     const UpstreamRequest& request = *requests[i];
     if (request.row->is_read_only()) {
-      const bool is_wanted = later.meets(request) || (keeps_wide_reads && request.target.many_slots);
+      const bool is_wanted = later.intersects(request) || (keeps_wide_reads && request.target.many_slots);
       if (!is_wanted || !may_be_chained(request)) continue;
       // There will be a chain, so start again and also keep all multi-slot reads. Such a read may have to
       // join the chain because of one slot, and would then wait for the unkept reads of its other slots.

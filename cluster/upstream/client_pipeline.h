@@ -27,7 +27,7 @@ class ClientPipeline final : public Sender {
   Order order() const { return {backlog_, route_}; }
   // Returns true if a new command that fits into a run may overtake held messages immediately. If chains are
   // possible, it is better to leave the command to the next wave.
-  bool passes_at_once() const { return !route_.retries_writes; }
+  bool may_overtake_messages_now() const { return !route_.retries_writes; }
   bool holds(UpstreamRequest& request) override;
   bool awaits_replies() const override { return backlog_.outstanding > 0; }
   bool may_begin_wave() const override { return order().may_begin_wave(); }

@@ -134,7 +134,7 @@ void ClusterClient::begin_spread(const ClientCommand& command, Ticket ticket) {
       SpreadWait::Hooks{.may_begin = [this] { return idle(); },
                         .reserve = [this](std::size_t bytes) { return replies_.reserve_held(bytes); },
                         .waits = [this, ticket] { replies_.on_waiting(ticket); },
-                        .has_left = [this] { return replies_.stream().has_peer_left(); },
+                        .is_client_gone = [this] { return replies_.stream().has_peer_left(); },
                         .done = done});
 }
 
@@ -229,8 +229,8 @@ void ClusterClient::leave_wait(Ticket ticket) {
 
 bool ClusterClient::put_back(Args command, std::string_view reply, const std::function<void()>& done) {
   const Sender* sender = was_spread_ ? offers_.get() : pipeline_.get();
-  return sender != nullptr &&
-         router_.abandoned_waits().put_back(Taker::of(*sender, client_.database), command, reply, done);
+  return sender != nullptr && router_.abandoned_waits().put_back(PoppingClient::of(*sender, client_.database),
+                                                                 command, reply, done);
 }
 
 void ClusterClient::abandon() {
@@ -314,7 +314,7 @@ void ClusterClient::on_rights_lost() {
     if (!why.empty()) spread_->refuse(why);
   }
   if (pipeline_ == nullptr) return;
-  pipeline_->check_again([client = client_](const UpstreamRequest& request) {
+  pipeline_->recheck_rights([client = client_](const UpstreamRequest& request) {
     return why_no_longer_allowed(client, *request.row, sink_arguments(request.arguments.view()),
                                  request.context.database);
   });

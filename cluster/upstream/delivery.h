@@ -26,28 +26,28 @@ struct Delivery {
   MonoTime deadline{};
   MonoTime retry_until{};  // Until this time, a blocking command is retried if its shard fails.
   // Until this time, a blocking command is sent even if its client's timeout has passed.
-  MonoTime looks_until{};
+  MonoTime first_check_until{};
   // Set while the reply to a pop or move may have been lost. Until this time, `reply_keeper` can repeat the
   // reply.
   MonoTime reply_kept_until{};
   std::uint64_t reply_keeper = 0;  // See ShardUpstream::reply_keeper().
   ScriptAttempts script = {};
   int retries = 0;
-  std::uint32_t queued_ms = 0;  // How long a transaction has waited. 0 unless its home has sent it back.
-  std::uint32_t late_ms = 0;    // The duration of the last attempt that queueing made too late.
-  std::uint32_t wasted_ms = 0;  // The total duration of all late attempts. 0 unless the request is large.
-  bool may_have_run = false;    // True if some attempt may have been executed.
+  std::uint32_t queued_ms = 0;      // How long a transaction has waited. 0 unless its home has sent it back.
+  std::uint32_t late_ms = 0;        // The duration of the last attempt that queueing made too late.
+  std::uint32_t total_late_ms = 0;  // The total duration of all late attempts. 0 unless the request is large.
+  bool may_have_run = false;        // True if some attempt may have been executed.
   // True if the request only waits for earlier commands, so that its deadline does not run.
   bool is_paused = false;
   bool is_ending = false;       // True if the client has stopped blocking.
   bool was_late = false;        // True if the last attempt reached its shard after the deadline.
   bool takes_elements = false;  // True for a blocking pop or move.
   bool is_inquiry = false;      // True if the request only asks for the reply to an earlier pop or move.
-  bool has_left = false;        // True if the client has disconnected. Set only if `takes_elements` is true.
+  bool is_client_gone = false;  // True if the client has disconnected. Set only if `takes_elements` is true.
 
   // Records that a reply may have been lost. The element may have been taken as early as the moment when the
   // link fell silent.
-  void miss_reply(MonoTime now) {
+  void record_missed_reply(MonoTime now) {
     if (reply_kept_until == MonoTime())
       reply_kept_until = now + limits::kTurnKnownFor - limits::kPeerSilenceMax;
   }

@@ -33,7 +33,7 @@ class Inquiry final : private ReplySink {
 
   // Nothing is sent until a later callback.
   void start(Done done);
-  const Taker& taker() const { return taker_; }
+  const PoppingClient& popping_client() const { return popping_client_; }
   std::vector<std::string_view> command() const { return sink_arguments(arguments_); }
 
  private:
@@ -42,8 +42,8 @@ class Inquiry final : private ReplySink {
   void finish(std::string_view reply);
 
   Router& router_;
-  Taker taker_;
-  RequestState lost_;  // A copy of the original request's state. Its pointers are not used.
+  PoppingClient popping_client_;
+  RequestState original_;  // A copy of the original request's state. Its pointers are not used.
   std::string arguments_;
   std::string key_;
   Sender sender_;

@@ -51,11 +51,11 @@ inline constexpr std::size_t kShardOfferBytesMax = 256 * kKiB;
 inline constexpr auto kSilentKeyPause = std::chrono::milliseconds(50);
 
 // A large request that cannot cross its link in time would fill the link with each retry. So it fails once
-// its late attempts have taken kWastedDeadlinesMax deadlines in total. By default, that is more than any
+// its late attempts have taken kLateDeadlinesMax deadlines in total. By default, that is more than any
 // single attempt gets. Smaller requests cross even a 2 Mbit/s link in time, and are late only if they queue
 // behind other requests.
 inline constexpr std::size_t kLargeRequestBytes = 256 * kKiB;
-inline constexpr int kWastedDeadlinesMax = 60;
+inline constexpr int kLateDeadlinesMax = 60;
 // The retry of a large request gets twice the time of the late attempt, up to this limit. That is enough for
 // 16 MB at 1.5 Mbit/s.
 inline constexpr std::chrono::milliseconds kLargeRetryTimeMax{100'000};

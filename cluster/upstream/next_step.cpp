@@ -29,35 +29,35 @@ bool is_repeatable(const CommandRow& row) {
 
 namespace {
 
-NextStep give_up(const Delivery& delivery, const Circumstances& at) {
+NextStep give_up(const Delivery& delivery, const RequestFacts& at) {
   return delivery.may_have_run && !at.row.is_read_only() ? NextStep::kFailUnknown
                                                          : NextStep::kFailNotExecuted;
 }
 
-bool keeps_retrying(const Delivery& delivery, const Circumstances& at) {
+bool keeps_retrying(const Delivery& delivery, const RequestFacts& at) {
   return !delivery.is_ending && at.now < delivery.retry_until;
 }
 
 // A short timeout must not end a blocking command before a shard has looked at its keys.
-bool needs_first_look(const Delivery& delivery, const Circumstances& at) {
-  return at.now < delivery.looks_until && !broken("timeout-before-look");
+bool needs_first_check(const Delivery& delivery, const RequestFacts& at) {
+  return at.now < delivery.first_check_until && !broken("timeout-before-look");
 }
 
-void restart_clock(Delivery& delivery, const Circumstances& at) {
+void restart_clock(Delivery& delivery, const RequestFacts& at) {
   delivery.retry_until = at.row.has(kPubSub) ? MonoTime::max() : at.now + limits::kWaitPatience;
   delivery.deadline = at.now + at.timeout;
 }
 
-NextStep count_retry(Delivery& delivery, const Circumstances& at, NextStep how = NextStep::kRetry) {
+NextStep count_retry(Delivery& delivery, const RequestFacts& at, NextStep how = NextStep::kRetry) {
   // The client has disconnected, so a retry could take an element that nobody receives. AbandonedWaits finds
   // out what the earlier attempts did.
-  if (delivery.has_left) return delivery.may_have_run ? NextStep::kFailUnknown : NextStep::kReplyNil;
+  if (delivery.is_client_gone) return delivery.may_have_run ? NextStep::kFailUnknown : NextStep::kReplyNil;
   if (++delivery.retries > limits::kRetriesMax && !keeps_retrying(delivery, at)) return give_up(delivery, at);
   if (at.place == RequestPlace::kBlocked) restart_clock(delivery, at);
   return how;
 }
 
-NextStep on_link_ended(Delivery& delivery, const Circumstances& at, bool may_have_run) {
+NextStep on_link_ended(Delivery& delivery, const RequestFacts& at, bool may_have_run) {
   // A PUBLISH has a stamp, but the shard keeps no record of it. A retried read must not see a later write of
   // its client. At a durable shard, rule 5 of order.h has already prevented that.
   const bool is_recognised = at.is_durable && at.stamp != StampOwner::kNobody &&
@@ -70,7 +70,7 @@ NextStep on_link_ended(Delivery& delivery, const Circumstances& at, bool may_hav
     return give_up(delivery, at);
   }
   if (may_have_run) delivery.script.on_lost();
-  if (may_have_run && delivery.takes_elements) delivery.miss_reply(at.now);
+  if (may_have_run && delivery.takes_elements) delivery.record_missed_reply(at.now);
   if (may_have_run && at.stamp != StampOwner::kNobody) delivery.may_have_run = true;
   // Only the deadline limits these retries, because giving up now would lose a reply that the shard has kept.
   delivery.retries = std::min(delivery.retries, limits::kRetriesMax - 1);
@@ -78,20 +78,20 @@ NextStep on_link_ended(Delivery& delivery, const Circumstances& at, bool may_hav
 }
 
 // A late first attempt proves nothing, because it may have waited behind a burst or a script.
-bool is_too_large_for_link(const Delivery& delivery, const Circumstances& at) {
+bool is_too_large_for_link(const Delivery& delivery, const RequestFacts& at) {
   return delivery.retries > 0 &&
-         std::chrono::milliseconds(delivery.wasted_ms) > limits::kWastedDeadlinesMax * at.timeout;
+         std::chrono::milliseconds(delivery.total_late_ms) > limits::kLateDeadlinesMax * at.timeout;
 }
 
 // The request may still have time left in this process, if its deadline was extended while the shard was
 // busy.
-NextStep on_too_late(Delivery& delivery, const Circumstances& at) {
+NextStep on_too_late(Delivery& delivery, const RequestFacts& at) {
   delivery.script = {};
   if (keeps_retrying(delivery, at)) return count_retry(delivery, at);
   if (delivery.may_have_run || is_too_large_for_link(delivery, at)) return give_up(delivery, at);
   // A shard may also return a blocking command because its slot is locked.
   if (delivery.is_ending)
-    return needs_first_look(delivery, at) ? count_retry(delivery, at) : NextStep::kReplyNil;
+    return needs_first_check(delivery, at) ? count_retry(delivery, at) : NextStep::kReplyNil;
   if (delivery.deadline <= at.now || (at.stamp == StampOwner::kClient && !at.row.has(kBlocking)))
     return give_up(delivery, at);
   if (at.client_deadline > at.now)
@@ -102,14 +102,14 @@ NextStep on_too_late(Delivery& delivery, const Circumstances& at) {
 
 // No later command can have overtaken the request. It gets a full deadline once the rest of its series has
 // come back.
-NextStep on_late_ends_series(Delivery& delivery, const Circumstances& at) {
+NextStep on_late_ends_series(Delivery& delivery, const RequestFacts& at) {
   const NextStep step = on_too_late(delivery, at);
   delivery.was_late = false;
   if (step == NextStep::kRetryWithNewStamp) delivery.is_paused = true;
   return step;
 }
 
-NextStep on_series_ended(Delivery& delivery, const Circumstances& at) {
+NextStep on_series_ended(Delivery& delivery, const RequestFacts& at) {
   if (delivery.may_have_run || at.row.has(kBlocking)) return count_retry(delivery, at);
   delivery.script = {};
   delivery.is_paused = true;
@@ -118,7 +118,7 @@ NextStep on_series_ended(Delivery& delivery, const Circumstances& at) {
 
 // If the stamp came from the router, the home's log has used it up. So no attempt with that stamp was
 // executed, or ever will be.
-NextStep on_queued(Delivery& delivery, const Circumstances& at) {
+NextStep on_queued(Delivery& delivery, const RequestFacts& at) {
   const bool is_used_up = at.stamp == StampOwner::kRouter;
   if (is_used_up) delivery.may_have_run = false;
   delivery.script = {};
@@ -127,22 +127,23 @@ NextStep on_queued(Delivery& delivery, const Circumstances& at) {
   return count_retry(delivery, at, is_used_up ? NextStep::kRetryWithNewStamp : NextStep::kRetry);
 }
 
-NextStep on_client_timeout(Delivery& delivery, const Circumstances& at) {
-  if (delivery.has_left && at.place != RequestPlace::kInFlight && at.place != RequestPlace::kBlocked)
+NextStep on_client_timeout(Delivery& delivery, const RequestFacts& at) {
+  if (delivery.is_client_gone && at.place != RequestPlace::kInFlight && at.place != RequestPlace::kBlocked)
     return count_retry(delivery, at);
   if (std::exchange(delivery.is_ending, true)) return NextStep::kContinue;
   restart_clock(delivery, at);
   if (at.place == RequestPlace::kBlocked) return NextStep::kEndWait;
-  // If the slot is locked, the shard does not answer until its first tick after `looks_until`.
+  // If the slot is locked, the shard does not answer until its first tick after `first_check_until`.
   if (at.place == RequestPlace::kInFlight)
-    delivery.deadline = std::max(delivery.deadline, delivery.looks_until + 3 * limits::kHousekeepingInterval);
+    delivery.deadline =
+        std::max(delivery.deadline, delivery.first_check_until + 3 * limits::kHousekeepingInterval);
   if (at.row.has(kPubSub)) delivery.may_have_run = false;  // A subscription ends with its link.
   const bool needs_shard =
-      at.place == RequestPlace::kInFlight || delivery.may_have_run || needs_first_look(delivery, at);
+      at.place == RequestPlace::kInFlight || delivery.may_have_run || needs_first_check(delivery, at);
   return needs_shard ? NextStep::kContinue : NextStep::kReplyNil;
 }
 
-NextStep on_deadline(Delivery& delivery, const Circumstances& at) {
+NextStep on_deadline(Delivery& delivery, const RequestFacts& at) {
   const bool is_in_flight = at.place == RequestPlace::kInFlight;
   const bool may_reply_nil =
       delivery.is_ending && !delivery.may_have_run && !(is_in_flight && at.row.is_write());
@@ -166,7 +167,7 @@ NextStep on_deadline(Delivery& delivery, const Circumstances& at) {
 
 }  // namespace
 
-NextStep next_step(Delivery& delivery, DeliveryEvent event, const Circumstances& at) {
+NextStep next_step(Delivery& delivery, DeliveryEvent event, const RequestFacts& at) {
   switch (event) {
     case DeliveryEvent::kNoBuffer:
       // A command that the shard drops while it is blocked has taken no element, and a subscription never
@@ -184,7 +185,7 @@ NextStep next_step(Delivery& delivery, DeliveryEvent event, const Circumstances&
     case DeliveryEvent::kNotLeader:
       // The next leader may still commit this attempt.
       if (at.stamp != StampOwner::kNobody) delivery.may_have_run = true;
-      if (delivery.takes_elements) delivery.miss_reply(at.now);
+      if (delivery.takes_elements) delivery.record_missed_reply(at.now);
       return count_retry(delivery, at);
     case DeliveryEvent::kTooLate:
       return on_too_late(delivery, at);

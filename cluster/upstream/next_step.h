@@ -53,7 +53,7 @@ enum class NextStep : std::uint8_t {
 // The source of a request's stamp. Blocking commands use kClient, because a retry never replaces their stamp.
 enum class StampOwner : std::uint8_t { kNobody, kRouter, kFlush, kClient };
 
-struct Circumstances {
+struct RequestFacts {
   const CommandRow& row;
   RequestPlace place;
   StampOwner stamp;
@@ -67,7 +67,7 @@ struct Circumstances {
   bool has_later_write = false;  // True if the client sent a later write on the lost link.
 };
 
-NextStep next_step(Delivery& delivery, DeliveryEvent event, const Circumstances& at);
+NextStep next_step(Delivery& delivery, DeliveryEvent event, const RequestFacts& at);
 bool is_repeatable(const CommandRow& row);
 inline bool has_deadline(const Delivery& delivery, RequestPlace place) {
   return place != RequestPlace::kBlocked || delivery.is_ending;

@@ -75,9 +75,9 @@ class Order {
     // XREAD … $ also waits for earlier writes, because it must not return its own client's earlier entries.
     if (command.row.id == CommandId::kXreadWait && waits_for_write(command)) return Verdict::kHold;
     // Rule 7. A blocking command does not overtake a push, because its client may disconnect while it waits.
-    if (wave_ != nullptr && !wave_->units_aside.empty()) {
+    if (wave_ != nullptr && !wave_->set_aside_units.empty()) {
       if (command.row.has(kBlocking)) return Verdict::kHold;
-      if (wave_->units_aside.meets(*command.request))
+      if (wave_->set_aside_units.intersects(*command.request))
         return command.request->is_plain() ? Verdict::kSetAside : Verdict::kHold;
     }
     if (is_ordered_push(command.row) && push_waits(command)) return Verdict::kSetAside;
@@ -156,7 +156,7 @@ class Order {
 
   bool waits_for_read(const Command& command) const {
     if (backlog_.reads == 0 || !protects_reads()) return false;
-    if (wave_ != nullptr) return wave_->unkept_reads.meets(*command.request);
+    if (wave_ != nullptr) return wave_->unkept_reads.intersects(*command.request);
     return backlog_.any_of([slots = command.slots()](const UpstreamRequest& other) {
       return other.has_left() && other.has_reads() && other.uses_any_of(slots, /*only_reads=*/true);
     });
@@ -167,7 +167,7 @@ class Order {
   bool needs_chain(const Command& command) const {
     if (wave_ == nullptr) return false;
     if (!command.row.is_read_only()) return wave_->has_chain();
-    return command.is_kept_read || wave_->chained_slots.meets(*command.request);
+    return command.is_kept_read || wave_->chained_slots.intersects(*command.request);
   }
 
   const Backlog& backlog_;

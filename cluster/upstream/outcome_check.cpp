@@ -50,10 +50,10 @@ void OutcomeCheck::on_reply(std::uint64_t /*tag*/, const TypedReply& reply, std:
   Sender& sender = sender_;
   --sender.backlog().outcome_checks;
   if (reply.error != ErrorKind::kOutOfRange) return answer(reply);
-  whole_.delivery.may_have_run = false;
+  original_.delivery.may_have_run = false;
   UpstreamRequest& request =
-      make_request(row_, sink_arguments(arguments_.view()), {}, *whole_.origin.sink, whole_.origin.tag);
-  request.target = whole_.target;
+      make_request(row_, sink_arguments(arguments_.view()), {}, *original_.origin.sink, original_.origin.tag);
+  request.target = original_.target;
   sender.remove_stand_in(*this);  // This destroys `this`.
   sender.route_all(std::array{&request});
 }

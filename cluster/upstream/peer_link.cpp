@@ -427,7 +427,7 @@ void PeerLink::go_down(const std::string& reason) {
 
 bool PeerLink::receiving() const {
   constexpr std::size_t kLargeBytes = limits::kMiB;
-  return stream_ != nullptr && (stream_->input().size() > kLargeBytes || gate_.holds_up_link()) &&
+  return stream_ != nullptr && (stream_->input().size() > kLargeBytes || gate_.is_blocking_link()) &&
          world_.clock.turn_time() - heard_at_ < limits::kTransferPatience;
 }
 

@@ -123,21 +123,21 @@ std::vector<std::string> command_to_put_back(std::span<const std::string_view> a
                                        : plain_push(std::move(*taken));
 }
 
-PutBack::PutBack(Router& router, std::size_t& retried_bytes, const Taker& taker,
+PutBack::PutBack(Router& router, std::size_t& retried_bytes, const PoppingClient& popping_client,
                  std::vector<std::string> command)
     : router_(router),
       retried_bytes_(retried_bytes),
-      sender_(router, taker.client),
-      database_(taker.database),
-      session_(taker.session),
+      sender_(router, popping_client.client),
+      database_(popping_client.database),
+      session_(popping_client.session),
       command_(std::move(command)),
       timer_(router.world().scheduler.make_timer([this] { send(); })),
       stamp_{.session = router.random_session(), .deadline = kDeadlineSetByLink} {
-  sender_.set_tenant(taker.tenant);
+  sender_.set_tenant(popping_client.tenant);
 }
 
 PutBack::~PutBack() {
-  if (timer_ != nullptr && !are_back_) report_loss("this process is stopping");
+  if (timer_ != nullptr && !are_elements_restored_) report_loss("this process is stopping");
 }
 
 void PutBack::start(AfterAttempt after_attempt) {
@@ -158,7 +158,7 @@ void PutBack::send() {
 }
 
 void PutBack::on_reply(std::uint64_t /*tag*/, const TypedReply& reply, std::string_view /*arguments*/) {
-  if (!are_back_) {
+  if (!are_elements_restored_) {
     if (may_retry(reply) && schedule_retry()) return after_attempt_(/*is_last=*/false);
     retried_bytes_ -= bytes_;
     if (reply.is_error()) {
@@ -173,7 +173,7 @@ void PutBack::on_reply(std::uint64_t /*tag*/, const TypedReply& reply, std::stri
 
 // This is tried only once, because no data is lost if the key fails to expire.
 void PutBack::restore_expiry() {
-  are_back_ = true;
+  are_elements_restored_ = true;
   command_ = expiry_after(command_, session_);
   recognised_until_.reset();
   timer_->start(std::chrono::milliseconds(0));

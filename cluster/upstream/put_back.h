@@ -24,13 +24,13 @@ namespace ringhold {
 struct ReplyValue;
 
 // The client for which elements were taken.
-struct Taker {
+struct PoppingClient {
   std::uint64_t client = 0;
   TenantId tenant = kNoTenant;
   Database database;
   std::uint64_t session = 0;  // The session in the stamp of the client's blocking command.
 
-  static Taker of(const Sender& sender, Database database) {
+  static PoppingClient of(const Sender& sender, Database database) {
     return {sender.client(), sender.tenant(), database, sender.wait_session()};
   }
 };
@@ -40,7 +40,8 @@ class PutBack final : private ReplySink {
   using AfterAttempt = std::function<void(bool is_last)>;
 
   // `retried_bytes` is the total size of this event loop's put-backs that were refused and are being retried.
-  PutBack(Router& router, std::size_t& retried_bytes, const Taker& taker, std::vector<std::string> command);
+  PutBack(Router& router, std::size_t& retried_bytes, const PoppingClient& popping_client,
+          std::vector<std::string> command);
   ~PutBack() override;
   PutBack(const PutBack&) = delete;
   PutBack& operator=(const PutBack&) = delete;
@@ -62,9 +63,10 @@ class PutBack final : private ReplySink {
   std::size_t& retried_bytes_;
   ClientPipeline sender_;
   Database database_;
-  std::uint64_t session_;  // See Taker.
+  std::uint64_t session_;  // See PoppingClient.
   std::vector<std::string> command_;
-  bool are_back_ = false;  // True once the elements are back. `command_` then only restores the key's expiry.
+  // True once the elements are back. `command_` then only restores the key's expiry.
+  bool are_elements_restored_ = false;
   AfterAttempt after_attempt_;
   std::unique_ptr<Timer> timer_;  // Null once the put-back has ended.
   Stamp stamp_;
@@ -78,7 +80,7 @@ class PutBack final : private ReplySink {
 };
 
 // Returns the command that undoes the pop or move in `args`, or an empty vector if `reply` shows that nothing
-// was taken. The second word of the result is the key. See Taker for `session`.
+// was taken. The second word of the result is the key. See PoppingClient for `session`.
 std::vector<std::string> command_to_put_back(std::span<const std::string_view> args, const ReplyValue& reply,
                                              std::uint64_t session);
 

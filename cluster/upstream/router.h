@@ -152,8 +152,8 @@ class Router final : public ShardUpstreamHandler {
   void acknowledge_wakeup(const UpstreamRequest& request, std::string_view reply);
   void hand_over_take(UpstreamRequest& request, const TypedReply& reply);
   void on_answer(UpstreamRequest& request, const TypedReply& reply);
-  Circumstances circumstances_of(const UpstreamRequest& request) const;
-  NextStep decide(UpstreamRequest& request, DeliveryEvent event, const Circumstances& circumstances);
+  RequestFacts circumstances_of(const UpstreamRequest& request) const;
+  NextStep decide(UpstreamRequest& request, DeliveryEvent event, const RequestFacts& circumstances);
   void carry_out(UpstreamRequest& request, DeliveryEvent event, NextStep step, std::string_view reason);
   CommandFailure explain(const UpstreamRequest& request, DeliveryEvent event, CommandFailure failure) const;
   // Takes the request from the pool, or the queue for a topology, that has it.

@@ -49,7 +49,7 @@ NextStep Router::handle(UpstreamRequest& request, DeliveryEvent event, std::stri
   return step;
 }
 
-Circumstances Router::circumstances_of(const UpstreamRequest& request) const {
+RequestFacts Router::circumstances_of(const UpstreamRequest& request) const {
   const Sender& sender = *request.origin.sender;
   return {.row = *request.row,
           .place = request.place,
@@ -60,7 +60,7 @@ Circumstances Router::circumstances_of(const UpstreamRequest& request) const {
           .was_overtaken = request.delivery.was_late && sender.was_overtaken(request)};
 }
 
-NextStep Router::decide(UpstreamRequest& request, DeliveryEvent event, const Circumstances& circumstances) {
+NextStep Router::decide(UpstreamRequest& request, DeliveryEvent event, const RequestFacts& circumstances) {
   const MonoTime before = request.delivery.deadline;
   const NextStep step = next_step(request.delivery, event, circumstances);
   // A late request keeps its place among the deadlines. expire_requests() arms the timer itself.
@@ -189,7 +189,7 @@ void Router::complete(UpstreamRequest& request, const TypedReply& reply) {
 void Router::fail(UpstreamRequest& request, std::string_view error, CommandOutcome outcome, ErrorKind kind) {
   request.origin.sender->keep_lane();
   withdraw(request);
-  if (outcome == CommandOutcome::kUnknown && !request.delivery.has_left && !request.delivery.is_inquiry)
+  if (outcome == CommandOutcome::kUnknown && !request.delivery.is_client_gone && !request.delivery.is_inquiry)
     ++figures_.uncertain;
   // PUBLISH returns the number of receivers. Where that is unknown, 0 is no error.
   if (outcome == CommandOutcome::kUnknown && request.is_message())
@@ -289,7 +289,7 @@ void Router::on_requests_lost(const ShardUpstream& upstream, std::span<UpstreamR
   // All retries are queued first: a failure may bring new commands, which must be held behind them.
   std::vector<std::pair<UpstreamRequest*, NextStep>> failed;
   for (std::size_t i = 0; i < requests.size(); ++i) {
-    Circumstances circumstances = circumstances_of(*requests[i]);
+    RequestFacts circumstances = circumstances_of(*requests[i]);
     circumstances.is_durable = upstream.is_durable();
     circumstances.has_later_write = last_write[requests[i]->origin.sender] > i;
     const NextStep step = decide(*requests[i], event, circumstances);
@@ -399,7 +399,7 @@ void Router::expire(UpstreamRequest& request) {
     request.origin.sender->release_soon();
   const ShardUpstream* upstream =
       request.attempt.upstream != nullptr ? request.attempt.upstream : upstream_of(request.target.slot);
-  Circumstances circumstances = circumstances_of(request);
+  RequestFacts circumstances = circumstances_of(request);
   circumstances.is_being_served = upstream != nullptr && upstream->is_serving(request);
   carry_out(request, DeliveryEvent::kDeadline, decide(request, DeliveryEvent::kDeadline, circumstances), {});
 }

@@ -158,7 +158,7 @@ bool Scatter::is_by_shard() const {
 }
 
 Stamp Scatter::stamp_of_part(const std::string& shard) {
-  Stamp stamp = whole_.stamp;
+  Stamp stamp = original_.stamp;
   if (stamp.sharing == StampSharing::kNumbered) stamp.sequence = sender_.next_flush_part();
   // Each shard has to execute it, although another one's records may have come along with slots.
   if (stamp.session != 0 && is_by_shard() && shard_.empty())
@@ -209,8 +209,8 @@ std::vector<std::string_view> Scatter::arguments_to_repeat() const {
 }
 
 void Scatter::send_again() {
-  UpstreamRequest& whole =
-      make_request(row_, arguments_to_repeat(), whole_.stamp, *whole_.origin.sink, whole_.origin.tag);
+  UpstreamRequest& whole = make_request(row_, arguments_to_repeat(), original_.stamp, *original_.origin.sink,
+                                        original_.origin.tag);
   whole.shard = shard_;
   Router& router = router_;
   sender_.remove_stand_in(*this);  // this object is gone from here on
@@ -255,7 +255,8 @@ TypedReply Scatter::fitted(const TypedReply& reply) {
 }
 
 void Scatter::on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view /*arguments*/) {
-  if (row_.is_write() && reply.outcome != CommandOutcome::kNotExecuted) whole_.delivery.may_have_run = true;
+  if (row_.is_write() && reply.outcome != CommandOutcome::kNotExecuted)
+    original_.delivery.may_have_run = true;
   if (!reply.is_error() ||
       (reply.error == ErrorKind::kOutdatedPart && reply.outcome == CommandOutcome::kUnknown))
     replaces_libraries_ = true;
@@ -276,9 +277,9 @@ void Scatter::on_reply(std::uint64_t tag, const TypedReply& reply, std::string_v
   if (bytes_ > limits::kCountedStepBytes && !sender_.reserve(bytes_)) {
     whole.append(reply_too_large(row_.is_read_only()));
   } else if (row_.gather == Gather::kRandom) {
-    choose_key(parts_, router_.world().rng.next(), whole_.context.resp, whole);
+    choose_key(parts_, router_.world().rng.next(), original_.context.resp, whole);
   } else {
-    merge_replies(row_.gather, parts_, whole_.context.resp, whole);
+    merge_replies(row_.gather, parts_, original_.context.resp, whole);
   }
   answer(classify_reply(whole.view()));
 }

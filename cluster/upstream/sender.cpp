@@ -140,13 +140,13 @@ void Sender::submit_to_shard(const ClientCommand& command, const std::string& sh
   const CommandRow* own = command.row.id == CommandId::kTakeTurn
                               ? find_command_row(only_command_in(command.row, command.args))
                               : &command.row;
-  delivery.takes_elements = own != nullptr && !command.is_impatient &&
+  delivery.takes_elements = own != nullptr && !command.fails_if_unreachable &&
                             (own->group == CommandGroup::kList || own->group == CommandGroup::kSortedSet);
   if (command.keeps_retrying) delivery.retry_until = MonoTime::max();
   if (command.row.has(kPubSub)) return;
   if (command.row.routing == Routing::kKeys)
-    delivery.looks_until = delivery.began_at + limits::kFirstLookTime;
-  if (!command.is_impatient) delivery.retry_until = delivery.began_at + limits::kWaitPatience;
+    delivery.first_check_until = delivery.began_at + limits::kFirstLookTime;
+  if (!command.fails_if_unreachable) delivery.retry_until = delivery.began_at + limits::kWaitPatience;
   delivery.began_at = command.waits_since.value_or(delivery.began_at);
 }
 
@@ -240,7 +240,7 @@ void Sender::end_wait(std::uint64_t tag) {
 void Sender::leave_wait(std::uint64_t tag) {
   const auto found = waits_.find(tag);
   if (found == waits_.end()) return;
-  found->second->delivery.has_left = found->second->delivery.takes_elements;
+  found->second->delivery.is_client_gone = found->second->delivery.takes_elements;
   router_.handle(*found->second, DeliveryEvent::kClientTimeout, "the client has closed its connection");
 }
 
@@ -256,7 +256,7 @@ std::vector<std::uint64_t> Sender::leave_waits_to(ReplySink& sink) {
   if (backlog_.requests != waits_.size() || !stand_ins_.empty()) cancel_all_but_waits();
   for (const auto& [tag, request] : waits_) {
     request->origin.sink = &sink;
-    request->delivery.looks_until = {};
+    request->delivery.first_check_until = {};
     tags.push_back(tag);
   }
   return tags;

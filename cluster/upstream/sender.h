@@ -34,7 +34,7 @@ struct ClientCommand {
   bool may_join_run = false;    // True if the sink implements on_run_replies().
   bool keeps_retrying = false;  // True if a subscription must not fail while its shard is unreachable.
   // True if a blocking command should fail at the usual deadline when its shard is unreachable.
-  bool is_impatient = false;
+  bool fails_if_unreachable = false;
   std::optional<MonoTime> waits_since = std::nullopt;  // When the client began to block.
 
   // A client with a node's certificate does not get a node's rights, because those are only for peers.
@@ -77,7 +77,7 @@ class Sender {
   // Called when the client has lost rights. `check` is consulted before any of the current commands is sent
   // or retried. It returns an error, or an empty string if the command is still allowed.
   using RightsCheck = std::function<std::string(const UpstreamRequest&)>;
-  void check_again(RightsCheck check) {
+  void recheck_rights(RightsCheck check) {
     rights_check_ = std::move(check);
     checks_below_ = next_order_;
   }
@@ -130,7 +130,7 @@ class Sender {
   // Starts a new session for blocking commands. Call this if the reply to the last blocking command is still
   // needed, because the next command would acknowledge it.
   void end_wait_session() { wait_stamp_ = {}; }
-  // Fails the request and returns true if the check from check_again() refuses it. Returns false if the
+  // Fails the request and returns true if the check from recheck_rights() refuses it. Returns false if the
   // request may be routed.
   bool fail_if_forbidden(UpstreamRequest& request);
   // Records that the request, or these commands of its run, may have taken effect.

@@ -228,7 +228,7 @@ void ShardUpstream::renew_deadline(UpstreamRequest& request) const {
 void ShardUpstream::record_late_attempt(const Lane& lane, UpstreamRequest& request) const {
   const auto latency = world_.clock.turn_time() - request.attempt.sent_at;
   const auto ms = static_cast<std::uint32_t>(latency / std::chrono::milliseconds(1));
-  if (request.arguments.size() > limits::kLargeRequestBytes) request.delivery.wasted_ms += ms;
+  if (request.arguments.size() > limits::kLargeRequestBytes) request.delivery.total_late_ms += ms;
   if (!is_busy() && !lane.link->is_busy() && !is_queue_moving(lane, request) && !is_network_full()) return;
   // Its deadline may have passed too recently to be extended. Other kinds also come back from a stuck lock.
   if (!request.may_wait() && request.row->id != CommandId::kTransactStep) {

@@ -64,7 +64,7 @@ void SpreadWait::leave_to(std::function<void(std::string_view reply)> done) {
   hooks_ = {.may_begin = [] { return true; },
             .reserve = [](std::size_t /*bytes*/) { return true; },
             .waits = [] {},
-            .has_left = [] { return true; },
+            .is_client_gone = [] { return true; },
             .done = std::move(done)};
   leave();
 }
@@ -103,7 +103,7 @@ void SpreadWait::on_reply(std::uint64_t tag, const TypedReply& reply, std::strin
   Key& key = keys_[tag % keys_.size()];
   if (!is_of_take && key.state > State::kEmpty) return;
   if (is_nothing(reply.bytes)) {
-    key.state = State::kSpent;
+    key.state = State::kFoundNothing;
   } else {
     has_taken_ = has_taken_ || (is_of_take && !reply.is_error());
     const bool was_empty = key.state == State::kEmpty;
@@ -149,10 +149,10 @@ void SpreadWait::serve_first_key() {
     const Key& key = keys_[index];
     if (key.state == State::kAnswered) return finish(key.reply);
     if (key.state == State::kOffered)
-      return blocks() && hooks_.has_left() ? finish(timeout_reply(resp_)) : take(index);
-    if (key.state == State::kSilent && awaits(index)) return;
+      return blocks() && hooks_.is_client_gone() ? finish(timeout_reply(resp_)) : take(index);
+    if (key.state == State::kUnanswered && awaits(index)) return;
   }
-  wait_on();
+  continue_waiting();
 }
 
 // Asks again about the empty keys before the offered key. A transaction may have pushed to several keys, and
@@ -174,7 +174,7 @@ void SpreadWait::ask_earlier_keys() {
 // An XREAD may name the same stream twice, and the replies to the two OFFERs need not arrive together. An
 // OFFER that reads from "$" has also been woken, so its reply is awaited. An OFFER that reads from an ID may
 // be waiting for a later entry, so it is sent again.
-void SpreadWait::await_namesakes() {
+void SpreadWait::await_duplicate_streams() {
   std::set<std::string_view> woken;
   for (std::size_t index = 0; index < keys_.size(); ++index) {
     if (std::exchange(keys_[index].was_woken, false)) woken.insert(commands_.key(index));
@@ -189,7 +189,7 @@ void SpreadWait::await_namesakes() {
 // The takes run one after the other, because the stamp of each take acknowledges the reply to the previous
 // take.
 void SpreadWait::serve_all_streams() {
-  if (!row_.is_write() && blocks()) await_namesakes();
+  if (!row_.is_write() && blocks()) await_duplicate_streams();
   const std::optional<std::size_t> taken = std::exchange(taking_, std::nullopt);
   if (taken && keys_[*taken].outcome == CommandOutcome::kUnknown) {
     // With NOACK, the entries already taken would be lost, so they are returned. Without NOACK they stay
@@ -199,18 +199,18 @@ void SpreadWait::serve_all_streams() {
   }
   for (std::size_t index = 0; index < keys_.size() && !has_taken_; ++index) {
     if (keys_[index].reply.starts_with('-')) return finish(keys_[index].reply);
-    if (keys_[index].state == State::kSilent && awaits(index)) return;
+    if (keys_[index].state == State::kUnanswered && awaits(index)) return;
   }
   if (!refusal_.empty()) return finish(has_taken_ ? merged_streams() : refusal_);
   const auto offered = std::ranges::find(keys_, State::kOffered, &Key::state);
   if (offered != keys_.end()) return take(static_cast<std::size_t>(offered - keys_.begin()));
-  reply_bytes_ > 0 ? finish(merged_streams()) : wait_on();
+  reply_bytes_ > 0 ? finish(merged_streams()) : continue_waiting();
 }
 
-void SpreadWait::wait_on() {
+void SpreadWait::continue_waiting() {
   if (is_ending_) return finish(timeout_reply(resp_));
   for (std::size_t index = 0; index < keys_.size(); ++index) {
-    if (keys_[index].state == State::kSpent) ask_again(index);
+    if (keys_[index].state == State::kFoundNothing) ask_again(index);
   }
   hooks_.waits();
 }
@@ -236,7 +236,7 @@ void SpreadWait::ask(std::size_t index) {
 }
 
 void SpreadWait::mark_asked(Key& key, std::uint64_t shard_offer) {
-  key.state = State::kSilent;
+  key.state = State::kUnanswered;
   key.shard_offer = shard_offer;
   key.asked_at = router_.world().clock.turn_time();
 }
@@ -249,7 +249,7 @@ void SpreadWait::send_offer(std::size_t index, OfferMode mode, std::vector<std::
   args.insert(args.begin(), {row.name, commands_.key(index), {&letter, 1}, shown});
   ClientCommand command{row, args, resp_, role_};
   command.waits_since = began_at_;
-  command.is_impatient = !blocks();
+  command.fails_if_unreachable = !blocks();
   sender_.submit(command, *this, tag);
 }
 
@@ -269,7 +269,7 @@ void SpreadWait::take(std::size_t index) {
   keys_[index].shard_offer = 0;
   taking_ = index;
   ClientCommand command{row, args, resp_, role_};
-  command.is_impatient = !blocks();
+  command.fails_if_unreachable = !blocks();
   sender_.submit(command, *this, take_tag(index));
   if (is_ending_ && blocks()) sender_.end_wait(take_tag(index));
   // A TAKE_TURN claims its element itself. An ATOMIC does not, so the OFFER's claim has to stay.

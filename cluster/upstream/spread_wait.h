@@ -36,7 +36,7 @@ class SpreadWait final : private ReplySink {
     // Called when no key has anything yet.
     std::function<void()> waits;
     // Returns true if the client has closed its connection. Called just before an element is taken.
-    std::function<bool()> has_left;
+    std::function<bool()> is_client_gone;
     // Called once, in a later callback. It must not destroy the SpreadWait directly.
     std::function<void(std::string_view reply)> done;
   };
@@ -64,19 +64,19 @@ class SpreadWait final : private ReplySink {
 
  private:
   enum class State : std::uint8_t {
-    kSilent,    // The key's OFFER has not been answered yet.
-    kEmpty,     // The key is empty, and its OFFER is waiting.
-    kOffered,   // An element was offered. This stays valid even if the OFFER has ended.
-    kTaking,    // A take is in progress.
-    kSpent,     // The take found nothing, and the key has no OFFER.
-    kAnswered,  // The key was answered with an error or with elements.
-    kUnasked,   // The key needs an OFFER.
+    kUnanswered,    // The key's OFFER has not been answered yet.
+    kEmpty,         // The key is empty, and its OFFER is waiting.
+    kOffered,       // An element was offered. This stays valid even if the OFFER has ended.
+    kTaking,        // A take is in progress.
+    kFoundNothing,  // The take found nothing, and the key has no OFFER.
+    kAnswered,      // The key was answered with an error or with elements.
+    kUnasked,       // The key needs an OFFER.
   };
   struct Key {
     State state = State::kUnasked;
     std::string reply;
     CommandOutcome outcome = CommandOutcome::kExecuted;
-    // True if the key was empty before its reply, and await_namesakes() has not handled that yet.
+    // True if the key was empty before its reply, and await_duplicate_streams() has not handled that yet.
     bool was_woken = false;
     // True if a shard has checked the key, after which a wrong type is no longer an error.
     bool was_seen = false;
@@ -100,7 +100,7 @@ class SpreadWait final : private ReplySink {
   void serve_first_key();
   void serve_all_streams();
   // Continues or ends the wait when no key has anything.
-  void wait_on();
+  void continue_waiting();
   // Returns true if the answer for this unanswered key is still worth waiting for.
   bool awaits(std::size_t index);
   void ask(std::size_t index);
@@ -109,7 +109,7 @@ class SpreadWait final : private ReplySink {
   void send_offer(std::size_t index, OfferMode mode, std::vector<std::string_view> args, std::uint64_t tag);
   void ask_again(std::size_t index);
   void ask_earlier_keys();
-  void await_namesakes();
+  void await_duplicate_streams();
   void take(std::size_t index);
   std::string merged_streams() const;
   void finish(std::string_view reply);

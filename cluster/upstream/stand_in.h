@@ -12,21 +12,21 @@ class StandIn : public ReplySink {
       : router_(router),
         sender_(*request.origin.sender),
         row_(*request.row),
-        whole_(static_cast<const RequestState&>(request)) {}
+        original_(static_cast<const RequestState&>(request)) {}
 
  protected:
   // Makes a request that inherits the context, order, attempts and deadline of the replaced request.
   UpstreamRequest& make_request(const CommandRow& row, std::span<const std::string_view> args,
                                 const Stamp& stamp, ReplySink& sink, std::uint64_t tag) {
     UpstreamRequest& request = sender_.make_request({.row = row, .args = args, .stamp = stamp}, sink, tag);
-    request.context = whole_.context;
-    request.origin.order = whole_.origin.order;
-    router_.inherit(request, whole_.delivery);
+    request.context = original_.context;
+    request.origin.order = original_.origin.order;
+    router_.inherit(request, original_.delivery);
     return request;
   }
   // Destroys this object, and then gives the reply to the replaced request's sink.
   void answer(const TypedReply& reply) {
-    const RequestState::Origin origin = whole_.origin;
+    const RequestState::Origin origin = original_.origin;
     const ByteBuffer arguments = std::move(arguments_);
     sender_.remove_stand_in(*this);
     origin.sink->on_reply(origin.tag, reply, arguments.view());
@@ -35,7 +35,7 @@ class StandIn : public ReplySink {
   Router& router_;
   Sender& sender_;
   const CommandRow& row_;
-  RequestState whole_;  // A copy of the replaced request's state.
+  RequestState original_;  // A copy of the replaced request's state.
   ByteBuffer arguments_;
 };
 

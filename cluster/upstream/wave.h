@@ -21,7 +21,7 @@ class SlotMask {
     if (slots.empty()) bits_.set();
     for (const Slot slot : slots) bits_[slot.value % kSlotCount] = true;
   }
-  bool meets(const UpstreamRequest& request) const {
+  bool intersects(const UpstreamRequest& request) const {
     if (!has_any_) return false;
     const SlotSpan slots = request.slots();
     return slots.empty() ||
@@ -52,7 +52,7 @@ class UnitSet {
     if (request.slots().empty()) has_unit_.assign(kUnitCount, true);
     for (const Slot slot : request.slots()) has_unit_[unit_of(slot)] = true;
   }
-  bool meets(const UpstreamRequest& request) const {
+  bool intersects(const UpstreamRequest& request) const {
     if (empty()) return false;
     if (const auto unit = only_unit_of(request)) return has_unit_[*unit];
     return request.slots().empty() ||
@@ -95,7 +95,7 @@ class AwaitedWrites {
 struct Wave {
   std::uint64_t oldest_write = UINT64_MAX;  // The order of the oldest unanswered write.
   AwaitedWrites awaited_writes;             // Empty unless the wave has a push.
-  UnitSet units_aside;  // The units of the pushes that were set aside, and of the commands behind them.
+  UnitSet set_aside_units;  // The units of the pushes that were set aside, and of the commands behind them.
   SlotMask unkept_reads;
   SlotMask chained_slots;
   // The last stamp of the chain at each shard.

@@ -42,7 +42,7 @@ void LastUsers::keep_own(std::string users) {
 }
 
 void LastUsers::save() {
-  has_news_ = is_saving_;
+  needs_another_save_ = is_saving_;
   if (path_.empty() || is_saving_) return;
   is_saving_ = true;
   saver_.save(path_, known_ != nullptr ? encode_topology(*known_) : own_, [this](const Result<void>& saved) {
@@ -50,7 +50,7 @@ void LastUsers::save() {
     if (!saved)
       log::warn("{}; after a restart, this server has older users until it has caught up",
                 saved.error().message);
-    if (has_news_) save();
+    if (needs_another_save_) save();
   });
 }
 

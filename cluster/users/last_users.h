@@ -37,7 +37,7 @@ class LastUsers {
   TopologyPtr known_;  // The topology with the newest users, or null if there have been none.
   std::string own_;
   bool is_saving_ = false;
-  bool has_news_ = false;  // True if the users have changed since the current save began.
+  bool needs_another_save_ = false;  // True if the users have changed since the current save began.
 };
 
 }  // namespace ringhold

@@ -17,7 +17,7 @@ namespace ringhold {
 namespace {
 
 // This is longer than an election at the authority.
-constexpr std::chrono::seconds kChangePatience{5};
+constexpr std::chrono::seconds kUsersChangeTimeout{5};
 constexpr const char* kOkReply = "+OK\r\n";
 
 std::string error_reply(std::string_view text) {
@@ -64,7 +64,7 @@ Result<void> UserKeeper::start() {
   if (Result<void> read = last_users_.read(); !read) return read;
   acl::UserSet own = acl::UserSet::decode(last_users_.own());
   if (!options_.file.empty()) {
-    file_ = std::make_unique<UsersFileKeeper>(world_, options_.file, [this] { want_file(); });
+    file_ = std::make_unique<UsersFileKeeper>(world_, options_.file, [this] { schedule_file_change(); });
     if (Result<void> started = file_->start(); !started) return started;
     // A restart does not replace a cluster's users. The file is checked against them once the topology is
     // known.
@@ -86,7 +86,7 @@ void UserKeeper::on_topology_changed() {
   } else if (is_first) {
     options_.on_users(users_, /*are_first=*/true);
   }
-  if (is_first && (file_ != nullptr || has_unpublished())) want_file();
+  if (is_first && (file_ != nullptr || has_unpublished())) schedule_file_change();
   if (!changes_.empty()) timer_->start({});
 }
 
@@ -120,13 +120,13 @@ void UserKeeper::change(std::shared_ptr<const UsersCommand> command, Done done) 
       [done = std::move(done)] { done(error_reply("TRYAGAIN too many changes of users wait")); });
 }
 
-void UserKeeper::want_file() {
+void UserKeeper::schedule_file_change() {
   const bool is_queued = changes_.size() > 1 && !changes_.back().id;
   if (!is_queued) enqueue({});
 }
 
 void UserKeeper::enqueue(Change change) {
-  change.deadline = world_.clock.turn_time() + kChangePatience;
+  change.deadline = world_.clock.turn_time() + kUsersChangeTimeout;
   change.request = world_.rng.next();
   changes_.push_back(std::move(change));
   timer_->start({});
@@ -138,7 +138,7 @@ void UserKeeper::proceed() {
   if (changes_.empty()) return publisher_.reset();
   Change& change = changes_.front();
   const MonoTime now = world_.clock.turn_time();
-  if (is_asking_ && publisher_->has_asked()) change.may_be_made = true;
+  if (is_asking_ && publisher_->has_asked()) change.may_have_succeeded = true;
   if (now >= change.deadline) return give_up();
   timer_->start(change.deadline - now);
   if (publisher_ != nullptr && publisher_->is_outdated()) {
@@ -188,7 +188,7 @@ void UserKeeper::begin(Change& change) {
   if (publisher_ == nullptr) publisher_ = std::make_unique<UsersPublisher>(world_, topology_);
   publisher_->publish(cluster_users_, next.encode(), [this](bool is_made) {
     is_asking_ = false;
-    changes_.front().may_be_made = true;
+    changes_.front().may_have_succeeded = true;
     is_made ? succeed(changes_.front()) : timer_->start(std::chrono::milliseconds(1));
   });
 }
@@ -209,18 +209,18 @@ Result<std::string> UserKeeper::edit(const Change& change, acl::UserSet& next) {
   }
   // The file may have changed in the meantime, so it is applied afterwards, as a separate change.
   if (!change.id && has_unpublished()) {
-    want_file();
+    schedule_file_change();
     return std::string(kOkReply);
   }
   if (file_ == nullptr) return std::string();
-  const bool is_chosen = change.id.has_value();
-  Result<void> good = is_chosen ? file_->read() : Result<void>();
-  if (good) good = file_->judge(*users_, is_chosen);
+  const bool is_explicit = change.id.has_value();
+  Result<void> good = is_explicit ? file_->read() : Result<void>();
+  if (good) good = file_->judge(*users_, is_explicit);
   if (!good) return Error{"ERR " + good.error().message};
   acl::replace_by_file(next, file_->content());
-  const bool is_news = next.revision != users_->revision || users_->has_edits() ||
-                       !acl::describe_difference(next, *users_).empty();
-  return std::string(is_news || is_chosen ? kOkReply : "");
+  const bool has_changed = next.revision != users_->revision || users_->has_edits() ||
+                           !acl::describe_difference(next, *users_).empty();
+  return std::string(has_changed || is_explicit ? kOkReply : "");
 }
 
 // The written file is then applied as if a person had saved it. It now contains the changes made by commands,
@@ -238,7 +238,7 @@ void UserKeeper::save() {
 void UserKeeper::report_waits(WaitReport& waits) const {
   if (file_ != nullptr && !options_.shows_warning) report_refused_file(waits, file_->refusal());
   if (changes_.empty()) return;
-  waits.add(WaitName("users"), changes_.front().deadline - kChangePatience,
+  waits.add(WaitName("users"), changes_.front().deadline - kUsersChangeTimeout,
             "a change of the users waits for {}", is_saving_ ? "the disk" : "the shards");
 }
 
@@ -251,9 +251,9 @@ void UserKeeper::give_up() {
   is_asking_ = false;
   if (!change.id) {
     if (file_ != nullptr) file_->report(why + "; trying again");
-    want_file();
+    schedule_file_change();
   }
-  finish(error_reply(change.may_be_made
+  finish(error_reply(change.may_have_succeeded
                          ? fmt::format("UNCERTAIN {}; whether the command took effect is unknown", why)
                          : fmt::format("CLUSTERDOWN {}; the command was not executed", why)));
 }
@@ -270,7 +270,7 @@ void UserKeeper::finish(const std::string& reply) {
     world_.scheduler.defer(guard_.wrap([done = std::move(done), reply] { done(reply); }));
   changes_.pop_front();
   // Keep the links open for a while, because scripts often make many changes in a row.
-  timer_->start(changes_.empty() ? kChangePatience : std::chrono::seconds(0));
+  timer_->start(changes_.empty() ? kUsersChangeTimeout : std::chrono::seconds(0));
 }
 
 }  // namespace ringhold

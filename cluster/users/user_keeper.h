@@ -82,13 +82,13 @@ class UserKeeper {
     std::uint64_t request = 0;  // See UserSet::requests.
     std::uint64_t sent = 0;     // The change number that was last sent to the authority.
     std::string reply = {};     // The reply to send if the change succeeds.
-    bool may_be_made = false;
+    bool may_have_succeeded = false;
     std::string by_file = {};  // If the change applies the file, a description of what differs.
   };
 
   void adopt(acl::UserSet users, bool are_first = false);
   void enqueue(Change change);
-  void want_file();
+  void schedule_file_change();
   bool has_unpublished() const { return has_topology_ && cluster_users_.empty() && !users_->empty(); }
   void proceed();
   void begin(Change& change);

@@ -15,7 +15,7 @@ UsersFileKeeper::UsersFileKeeper(const World& world, std::string path, std::func
     : world_(world),
       path_(std::move(path)),
       on_saved_(std::move(on_saved)),
-      file_(world, [this] { on_quiet(); }) {}
+      file_(world, [this] { on_file_settled(); }) {}
 
 Result<void> UsersFileKeeper::start() {
   const Result<void> watch = file_.watch(path_);
@@ -34,8 +34,8 @@ Result<void> UsersFileKeeper::read() {
   }
   Result<acl::UserSet> parsed = bytes ? acl::parse_users_file(*bytes) : bytes.error();
   if (!parsed) {
-    mistake_ = bytes ? fmt::format("{}: {}", path_, parsed.error().message) : bytes.error().message;
-    return Error{mistake_};
+    read_error_ = bytes ? fmt::format("{}: {}", path_, parsed.error().message) : bytes.error().message;
+    return Error{read_error_};
   }
   const TextFile file = *read_text(*bytes);
   form_ = file.form;
@@ -43,16 +43,16 @@ Result<void> UsersFileKeeper::read() {
   for (std::string_view rest = file.text; !rest.empty() && !is_always_newest_;)
     is_always_newest_ = take_line(rest) == acl::kAlwaysNewestLine;
   content_ = std::move(*parsed);
-  mistake_.clear();
+  read_error_.clear();
   refusal_.clear();
   return {};
 }
 
-void UsersFileKeeper::on_quiet() {
+void UsersFileKeeper::on_file_settled() {
   if (world_.disk.file_stamp(path_) == stamp_) return;
-  const std::string earlier_mistake = stamp_ ? "" : mistake_;
+  const std::string earlier_error = stamp_ ? "" : read_error_;
   if (read()) return on_saved_();
-  if (mistake_ != earlier_mistake) log::error("{}", warning());
+  if (read_error_ != earlier_error) log::error("{}", warning());
 }
 
 // Nothing is refused at start-up, because a restart is how a locked-out operator gets the file applied.
@@ -76,10 +76,10 @@ void UsersFileKeeper::warn_at_start(const acl::UserSet& before) const {
     log::warn("{} would be refused by a running server: {}", path_, fits.error().message);
 }
 
-Result<void> UsersFileKeeper::judge(const acl::UserSet& running, bool is_chosen) {
+Result<void> UsersFileKeeper::judge(const acl::UserSet& running, bool is_explicit) {
   compare_with(running);
   const acl::UserSet& basis = is_always_newest_ ? running : basis_;
-  const std::string why = acl::why_file_refused(running, content_, is_chosen ? nullptr : &basis);
+  const std::string why = acl::why_file_refused(running, content_, is_explicit ? nullptr : &basis);
   if (why.empty()) return {};
   report(why);
   return Error{refusal_};
@@ -98,7 +98,7 @@ void UsersFileKeeper::report(const std::string& why) {
 }
 
 std::string UsersFileKeeper::refusal() const {
-  return mistake_.empty() ? refusal_ : mistake_ + "; the running users are unchanged";
+  return read_error_.empty() ? refusal_ : read_error_ + "; the running users are unchanged";
 }
 
 std::string UsersFileKeeper::warning() const {

@@ -25,9 +25,8 @@ class UsersFileKeeper {
   // Returns the last valid content of the file.
   const acl::UserSet& content() const { return content_; }
 
-  // Returns an error if content() may not replace the running users. `is_chosen` is true for an explicit ACL
-  // LOAD.
-  Result<void> judge(const acl::UserSet& running, bool is_chosen);
+  // Returns an error if content() may not replace the running users. `is_explicit` is true for ACL LOAD.
+  Result<void> judge(const acl::UserSet& running, bool is_explicit);
   // At start-up, content() takes effect without being checked. This function logs the problems for which a
   // running process would have refused the file. `before` has the users that the process had when it stopped,
   // as far as it stored them.
@@ -44,7 +43,7 @@ class UsersFileKeeper {
   void save(const acl::UserSet& running, const DiskDone& done);
 
  private:
-  void on_quiet();
+  void on_file_settled();
 
   World world_;
   std::string path_;
@@ -57,7 +56,7 @@ class UsersFileKeeper {
   acl::UserSet content_;
   acl::UserSet basis_;             // See why_file_refused().
   bool is_always_newest_ = false;  // See kAlwaysNewestLine.
-  std::string mistake_;            // The error of the last read.
+  std::string read_error_;         // The error of the last read.
   std::string refusal_;            // Why `content_` was refused.
   std::string difference_;         // How `content_` differs from the running users.
 };

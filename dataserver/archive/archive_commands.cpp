@@ -212,7 +212,7 @@ void ArchiveCommands::read_flushed(const Call& call, const Done& done) {
 
 void ArchiveCommands::tick() {
   std::erase_if(readers_, [now = world_.clock.turn_time()](const auto& reader) {
-    return !reader.second.served->may_stay(now - reader.second.used_at);
+    return !reader.second.served->should_keep(now - reader.second.used_at);
   });
 }
 

@@ -23,7 +23,7 @@ class CacheStream final : public ServedSnapshot {
     options.log_time = [&shard] { return shard.log_time(); };
     options.walk_after_flush = true;
     options.is_settled = [&shard] { return !shard.work().is_busy(); };
-    options.open_stream = [this] { return std::make_unique<Inlet>(*this); };
+    options.open_stream = [this] { return std::make_unique<StreamFile>(*this); };
     job_ = std::make_unique<BackupJob>(world, shard.store(), std::move(options));
     job_->start(BackupJob::Pace::kHurry, [this](const Result<void>& /*outcome*/) { is_written_ = true; });
   }
@@ -36,15 +36,15 @@ class CacheStream final : public ServedSnapshot {
     done(
         Range{bytes_.view().substr(0, limits::kArchiveReadBytes), is_written_ ? offset_ + bytes_.size() : 0});
   }
-  bool may_stay(std::chrono::microseconds idle) override {
+  bool should_keep(std::chrono::microseconds idle) override {
     return idle < limits::kArchiveStreamIdleMax && !job_->writes_must_wait();
   }
 
  private:
   // The file that the backup job writes to. The job only ever appends.
-  class Inlet final : public WritableFile {
+  class StreamFile final : public WritableFile {
    public:
-    explicit Inlet(CacheStream& stream) : stream_(stream) {}
+    explicit StreamFile(CacheStream& stream) : stream_(stream) {}
     void append(std::string bytes, DiskDone done) override {
       stream_.bytes_.append(bytes);
       stream_.appended_ = std::move(done);

@@ -34,7 +34,7 @@ class PinnedSnapshot final : public ServedSnapshot {
                             done(Range{*bytes, total});
                           });
   }
-  bool may_stay(std::chrono::microseconds idle) override { return idle < limits::kArchiveIdleMax; }
+  bool should_keep(std::chrono::microseconds idle) override { return idle < limits::kArchiveIdleMax; }
 
  private:
   raft_io::ArchiveAccess& access_;

@@ -29,7 +29,7 @@ class ServedSnapshot {
   virtual void read(std::uint64_t offset, const Done& done) = 0;
   // Returns false if the snapshot should be abandoned. `idle` is the time since the last read. Call this
   // every limits::kHousekeepingInterval.
-  virtual bool may_stay(std::chrono::microseconds idle) = 0;
+  virtual bool should_keep(std::chrono::microseconds idle) = 0;
 };
 
 // If `is_new` is true, the replica first takes a snapshot of everything that it has applied. Otherwise its

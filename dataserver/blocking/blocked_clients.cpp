@@ -79,7 +79,7 @@ void BlockedClients::add(const HeldRequest& held, HeldRequestHandler& handler, s
   const Id id = enqueue(command, held, handler, request);
   Client& client = clients_.at(id);
   const CommandRow& row = *command.row;
-  client.looks_once = command.is_take || command.offer == OfferMode::kLook;
+  client.is_one_shot = command.is_take || command.offer == OfferMode::kLook;
   client.owes_first_answer = command.offer.has_value();
   client.is_unannounced = held.is_unannounced;
   if (command.is_take) {
@@ -89,13 +89,13 @@ void BlockedClients::add(const HeldRequest& held, HeldRequestHandler& handler, s
   } else {
     client.runs_as_sent = queues_.queues_of(id).empty() || follows_own_write(id) || row.is_read_only() ||
                           has_wrong_type(id) || !effects_of(row, command.args).is_valid ||
-                          reads_history(id) || !why_not_waiting(id, row, command.args).empty();
+                          reads_history(id) || !error_instead_of_wait(id, row, command.args).empty();
     if (client.runs_as_sent || may_be_retry(client.stamp) || ms_until_idle(id) == 0) {
       queues_.wake(id);
     } else {
       announce(client);
       // Existing elements may go to clients that arrived earlier.
-      for (const QueueName& name : queues_.queues_of(id)) serve_newcomer(name);
+      for (const QueueName& name : queues_.queues_of(id)) serve_new_client(name);
     }
   }
   run_wakeups();
@@ -181,8 +181,8 @@ bool BlockedClients::reads_history(Id id) const {
                              [](const StreamId& after) { return after != kLastStreamId; });
 }
 
-std::string BlockedClients::why_not_waiting(Id id, const CommandRow& row,
-                                            std::span<const std::string_view> args) {
+std::string BlockedClients::error_instead_of_wait(Id id, const CommandRow& row,
+                                                  std::span<const std::string_view> args) {
   const Database database = clients_.at(id).database;
   const ShardLoader& loader = shard_.state().loader();
   if (const std::string_view why = loader.restricts() ? loader.refusal(row, database) : ""; !why.empty())
@@ -234,7 +234,7 @@ void BlockedClients::record_lost_wakeup(const Stamp& stamp) {
 void BlockedClients::on_ready(const HashedKey& key) {
   NamedKey name{database_of(key.slot), std::string(key.bytes)};
   if (!queues_.has_key(name)) return;
-  fed_streams_.erase(name);
+  incoming_entries_.erase(name);
   ready_keys_.push_back(std::move(name));
   // on_executed() is called after each command of a cache, but keys also expire and are evicted outside
   // commands.
@@ -282,7 +282,7 @@ void BlockedClients::serve_ready_keys() {
   } while (!ready_keys_.empty());
   for (const Id id : std::exchange(decided_, {})) {
     if (!clients_.contains(id) || queues_.is_woken(id)) continue;
-    clients_.at(id).is_shard_offer ? look_at_later_keys(id) : answer_first(id, kKeyIsEmpty);
+    clients_.at(id).is_shard_offer ? check_later_keys(id) : send_first_answer(id, kKeyIsEmpty);
   }
   run_wakeups();
   is_serving_ = false;
@@ -296,7 +296,7 @@ void BlockedClients::serve_queue(const QueueName& name) {
 // An offer may be declined. So a claimed element must not make the key look empty to a client that is first
 // in the queue. Unlike an OFFER, that client cannot wait for the claim to end, because it may time out at any
 // moment.
-void BlockedClients::serve_newcomer(const QueueName& name) {
+void BlockedClients::serve_new_client(const QueueName& name) {
   const auto claims = claimed_.find(name);
   if (claims == claimed_.end() || queues_.waiting(name).size() != 1) return serve_queue(name);
   if (const std::size_t elements = count_elements(name); elements > 0)
@@ -361,19 +361,20 @@ void BlockedClients::wake_after(const CommandRow& row, std::span<const std::stri
   for_each_pushed_key(row, args, [this, database](std::string_view key, std::size_t count) {
     for (const QueueName& name : queues_.queues_at({database, std::string(key)})) {
       // XREAD removes nothing, so its clients need the log only if a later write may remove the entry.
-      name.kind == QueueKind::kStream ? void(++fed_streams_[name.key]) : queues_.wake_first(name, count);
+      name.kind == QueueKind::kStream ? void(++incoming_entries_[name.key]) : queues_.wake_first(name, count);
     }
   });
   // Likewise, the consumers of a group need the log after an XADD only if a later write may remove the entry.
   for_each_command(row, args, [&](const CommandRow& inner, std::span<const std::string_view> words) {
     if (inner.id != CommandId::kXadd || words.size() < 2) return;
-    if (NamedKey key{database, std::string(words[1])}; queues_.has_key(key)) ++fed_streams_[std::move(key)];
+    if (NamedKey key{database, std::string(words[1])}; queues_.has_key(key))
+      ++incoming_entries_[std::move(key)];
   });
   run_wakeups();
 }
 
 void BlockedClients::wake_readers() {
-  for (const auto& [key, entries] : std::exchange(fed_streams_, {})) {
+  for (const auto& [key, entries] : std::exchange(incoming_entries_, {})) {
     for (const QueueName& name : queues_.queues_at(key)) {
       if (name.kind == QueueKind::kStreamGroup) queues_.wake_first(name, entries);
       if (name.kind != QueueKind::kStream) continue;
@@ -400,10 +401,10 @@ void BlockedClients::run_wakeups() {
     Client& client = clients_.at(*id);
     // Nothing is taken for a client that may be gone.
     if (client.handler == nullptr || !client.handler->is_alive() || !shard_.leads()) {
-      conclude_wakeup(*id, CommandEnd::kMoved, {});
+      finish_wakeup(*id, CommandEnd::kMoved, {});
       continue;
     }
-    if (shard_.locks().is_active() && put_off(*id)) continue;
+    if (shard_.locks().is_active() && defer_if_locked(*id)) continue;
     if (client.is_offer) {
       make_offer(*id);
       continue;
@@ -411,7 +412,7 @@ void BlockedClients::run_wakeups() {
     const std::string arguments = client.arguments;
     std::vector<std::string_view> args;
     INVARIANT(decode_arguments(arguments, args));
-    if (!std::exchange(client.runs_as_sent, client.runs_as_sent && client.passes_lock))
+    if (!std::exchange(client.runs_as_sent, client.runs_as_sent && client.bypasses_lock))
       args.insert(args.begin(),
                   {command_row(CommandId::kTakeTurn).name, queues_.queues_of(*id).front().key.name});
     execute(*id, args);
@@ -419,7 +420,7 @@ void BlockedClients::run_wakeups() {
   is_running_ = false;
 }
 
-bool BlockedClients::put_off(Id id) {
+bool BlockedClients::defer_if_locked(Id id) {
   if (queues_.queues_of(id).empty()) return false;
   const NamedKey& key = queues_.queues_of(id)[queues_.chosen(id)].key;
   const Slot slot = slot_of(key.name, key.database);
@@ -427,23 +428,23 @@ bool BlockedClients::put_off(Id id) {
   Client& client = clients_.at(id);
   // The log checks for a recorded reply before it checks for locks. If there is no such reply, it refuses the
   // wake-up.
-  client.passes_lock = !client.has_no_reply && may_be_retry(client.stamp) && !broken("retry-put-off");
-  if (client.passes_lock) return false;
+  client.bypasses_lock = !client.has_no_reply && may_be_retry(client.stamp) && !broken("retry-put-off");
+  if (client.bypasses_lock) return false;
   queues_.requeue(id);
-  for (const QueueName& name : queues_.queues_of(id)) put_off_[slot].keys.insert(name.key);
+  for (const QueueName& name : queues_.queues_of(id)) deferred_[slot].keys.insert(name.key);
   if (client.is_cancelled) {
     finish(id, ReplyStatus::kDone, timeout_reply(client.resp));
     return true;
   }
   announce(client);
-  put_off_[slot].clients.insert(id);
+  deferred_[slot].clients.insert(id);
   if (client.is_shard_offer) serve_unlocked_keys(id);
   return true;
 }
 
 void BlockedClients::on_unlocked() {
   first_id_after_locks_ = next_id_;
-  for (auto next = put_off_.begin(); next != put_off_.end();) {
+  for (auto next = deferred_.begin(); next != deferred_.end();) {
     if (shard_.locks().is_closed(next->first)) {
       ++next;
       continue;
@@ -453,10 +454,10 @@ void BlockedClients::on_unlocked() {
     for (const Id id : next->second.clients) {
       if (!clients_.contains(id)) continue;
       const Client& client = clients_.at(id);
-      if (!queues_.is_woken(id) && (client.runs_as_sent || client.looks_once || may_be_retry(client.stamp)))
+      if (!queues_.is_woken(id) && (client.runs_as_sent || client.is_one_shot || may_be_retry(client.stamp)))
         queues_.wake(id);
     }
-    next = put_off_.erase(next);
+    next = deferred_.erase(next);
   }
   on_executed();
 }
@@ -464,19 +465,19 @@ void BlockedClients::on_unlocked() {
 void BlockedClients::execute(Id id, const std::vector<std::string_view>& args) {
   Client& client = clients_.at(id);
   if (const auto kept = takes_.reply_to(client.stamp))
-    return conclude_wakeup(id, kept->empty() ? CommandEnd::kTooLate : CommandEnd::kDone, std::string(*kept));
+    return finish_wakeup(id, kept->empty() ? CommandEnd::kTooLate : CommandEnd::kDone, std::string(*kept));
   client.wakeup = takes_.next_number();
   if (++executing_ == 1) observe_store();
   const CommandRow& row = *find_command(args).row;
   const Database database = client.database;
   Call call{.row = &row, .args = args, .database = database, .resp = client.resp, .sender = client.sender};
   if (const Result<void> found = dispatcher_.find_keys(call); !found)
-    return conclude_wakeup(id, CommandEnd::kDone, encode_error(found.error().message));
+    return finish_wakeup(id, CommandEnd::kDone, encode_error(found.error().message));
   if (!client.reads_by_log && dispatcher_.may_run_now(call)) {
     ByteBuffer reply;
     ReplyWriter writer(reply, client.resp);
     dispatcher_.execute(call, writer, {});
-    return conclude_wakeup(id, CommandEnd::kDone, reply.view());
+    return finish_wakeup(id, CommandEnd::kDone, reply.view());
   }
   Stamp stamp = client.stamp;
   // The client can retry for the result until this deadline.
@@ -507,8 +508,8 @@ void BlockedClients::on_ran_ahead(std::uint64_t tag, std::string_view reply) {
   // clients.
   if (!is_nothing(reply)) return queues_.release_claims(id);
   Client& client = clients_.at(id);
-  if (client.handler == nullptr || client.is_cancelled || client.looks_once || client.is_unannounced ||
-      client.passes_lock || client.reads_by_log)
+  if (client.handler == nullptr || client.is_cancelled || client.is_one_shot || client.is_unannounced ||
+      client.bypasses_lock || client.reads_by_log)
     return;
   // The client waits again at once, because a later script of the same batch may push an element for it.
   ++client.round;
@@ -528,10 +529,10 @@ void BlockedClients::on_end(std::uint64_t tag, CommandEnd end, std::string_view 
                             const Stamp& /*stamp*/) {
   const auto found = clients_.find(client_of(tag));
   if (found != clients_.end() && tag == wakeup_tag(found->first, found->second.round))
-    conclude_wakeup(found->first, end, text);
+    finish_wakeup(found->first, end, text);
 }
 
-void BlockedClients::conclude_wakeup(Id id, CommandEnd end, std::string_view text) {
+void BlockedClients::finish_wakeup(Id id, CommandEnd end, std::string_view text) {
   Client& client = clients_.at(id);
   // The XADD may have failed, or the log may have had no room for the reply. Treat this as an empty result,
   // so that the store is checked again.
@@ -540,7 +541,7 @@ void BlockedClients::conclude_wakeup(Id id, CommandEnd end, std::string_view tex
   end_execution(client);
   const std::vector<QueueName> names = queues_.queues_of(id);
   queues_.requeue(id);
-  if (std::exchange(client.passes_lock, false)) {
+  if (std::exchange(client.bypasses_lock, false)) {
     client.has_no_reply = end == CommandEnd::kDone && text == encode_error(kSlotIsLocked);
     if (client.has_no_reply) {
       queues_.wake(id);
@@ -555,11 +556,11 @@ void BlockedClients::conclude_wakeup(Id id, CommandEnd end, std::string_view tex
     finish(id, ReplyStatus::kNotLeader, {});
   } else if (!is_nothing(text)) {
     finish(id, ReplyStatus::kDone, text);
-  } else if (client.handler == nullptr || client.is_cancelled || client.looks_once) {
+  } else if (client.handler == nullptr || client.is_cancelled || client.is_one_shot) {
     finish(id, ReplyStatus::kDone, timeout_reply(client.resp));
   } else {
     announce(client);
-    answer_first(id, kKeyIsEmpty);
+    send_first_answer(id, kKeyIsEmpty);
   }
   // Elements may be left for the next clients.
   for (const QueueName& name : names) serve_queue(name);
@@ -574,26 +575,26 @@ void BlockedClients::begin_offer(Id id, const WaitingCommand& command) {
   client.moves = command.row->keys.second_flags != 0;
   const std::string error = command.offer != OfferMode::kAgain && has_wrong_type(id)
                                 ? std::string(errors::kWrongType)
-                                : why_not_waiting(id, *command.row, command.args);
+                                : error_instead_of_wait(id, *command.row, command.args);
   if (!error.empty()) return finish(id, ReplyStatus::kDone, encode_error(error));
   client.is_shard_offer = command.offer == OfferMode::kShard;
-  if (client.is_shard_offer) return look_at_keys(id, command);
+  if (client.is_shard_offer) return check_keys(id, command);
   const QueueName& name = queues_.queues_of(id).front();
   // A non-blocking command ignores claims. If the store is ahead of the log, only the take itself can tell
   // whether there is an element.
-  const bool may_find = client.looks_once && (count_elements(name) > 0 || shard_.batch_ahead() != 0);
+  const bool may_find = client.is_one_shot && (count_elements(name) > 0 || shard_.batch_ahead() != 0);
   if (may_find || reads_history(id) || ms_until_idle(id) == 0) return queues_.wake(id);
-  if (client.looks_once) return finish(id, ReplyStatus::kDone, timeout_reply(client.resp));
+  if (client.is_one_shot) return finish(id, ReplyStatus::kDone, timeout_reply(client.resp));
   serve_queue(name);
   if (queues_.is_woken(id)) return;
   const auto claims = claimed_.find(name);
-  claims == claimed_.end() ? answer_first(id, kKeyIsEmpty) : claims->second.undecided.push_back(id);
+  claims == claimed_.end() ? send_first_answer(id, kKeyIsEmpty) : claims->second.undecided.push_back(id);
 }
 
 void BlockedClients::make_offer(Id id) {
   Client& client = clients_.at(id);
   if (client.is_cancelled || (client.moves && count_elements(queues_.queues_of(id).front()) == 0))
-    return conclude_wakeup(id, CommandEnd::kDone, timeout_reply(client.resp));
+    return finish_wakeup(id, CommandEnd::kDone, timeout_reply(client.resp));
   client.owes_first_answer = false;
   client.has_claim = true;
   client.is_shard_offer ? offer_chosen_key(id) : send_event(client, kKeyIsOffered);
@@ -602,7 +603,7 @@ void BlockedClients::make_offer(Id id) {
   if (!claims_timer_->active()) claims_timer_->start(limits::kOfferTime);
 }
 
-void BlockedClients::answer_first(Id id, std::string_view event) {
+void BlockedClients::send_first_answer(Id id, std::string_view event) {
   Client& client = clients_.at(id);
   if (std::exchange(client.owes_first_answer, false)) send_event(client, event);
 }
@@ -640,7 +641,7 @@ void BlockedClients::cancel(HeldRequestHandler& handler, std::uint64_t request) 
   if (found == by_request_.end() || broken("popped-for-the-gone")) return;
   Client& client = clients_.at(found->second);
   client.is_cancelled = true;
-  if (!is_taking(found->second)) finish(found->second, ReplyStatus::kDone, timeout_reply(client.resp));
+  if (!has_pending_take(found->second)) finish(found->second, ReplyStatus::kDone, timeout_reply(client.resp));
 }
 
 std::size_t BlockedClients::release(const HeldRequestHandler& handler) {
@@ -648,7 +649,7 @@ std::size_t BlockedClients::release(const HeldRequestHandler& handler) {
   for (auto next = by_request_.lower_bound({&handler, 0});
        next != by_request_.end() && next->first.first == &handler;) {
     const Id id = (next++)->second;
-    if (is_taking(id)) {
+    if (has_pending_take(id)) {
       ++woken;
     } else {
       finish(id, ReplyStatus::kNotLeader, {});
@@ -686,7 +687,7 @@ void BlockedClients::return_unserved() {
   const bool leads = shard_.leads();
   for (auto next = clients_.begin(); next != clients_.end();) {
     const auto& [id, client] = *next++;
-    if (is_taking(id)) continue;
+    if (has_pending_take(id)) continue;
     if (leads && client.is_shard_offer) {
       // The sender then divides the keys among the shards again.
       if (!owns_queues_of(id)) finish(id, ReplyStatus::kDone, timeout_reply(client.resp));
@@ -700,17 +701,17 @@ void BlockedClients::return_unserved() {
   }
 }
 
-// Precondition: !is_taking(id)
+// Precondition: !has_pending_take(id)
 void BlockedClients::finish(Id id, ReplyStatus status, std::string_view reply) {
   const Client client = std::move(clients_.extract(id).mapped());
   if (client.has_claim) end_claim(id);
-  const bool has_key_records = !expiries_.empty() || !fed_streams_.empty();
+  const bool has_key_records = !expiries_.empty() || !incoming_entries_.empty();
   const std::vector<QueueName> names = has_key_records ? queues_.queues_of(id) : std::vector<QueueName>();
   queues_.remove(id);
   for (const QueueName& name : names) {
     if (queues_.has_key(name.key)) continue;
     expiries_.erase(name.key);
-    fed_streams_.erase(name.key);
+    incoming_entries_.erase(name.key);
   }
   idle_times_.erase(id);
   if (client.handler != nullptr) {

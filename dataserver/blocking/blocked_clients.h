@@ -68,7 +68,7 @@ class BlockedClients final : public HeldRequests,
   RecentTakes& recent_takes() { return takes_; }
 
   bool may_hide_entries(const Call& call) const override {
-    return !fed_streams_.empty() && may_remove_entries(call, fed_streams_);
+    return !incoming_entries_.empty() && may_remove_entries(call, incoming_entries_);
   }
   void wake_readers() override;
   // Submits the wake-ups for the elements that the command adds, directly after the command.
@@ -101,11 +101,11 @@ class BlockedClients final : public HeldRequests,
     bool reads_by_log = false;
     bool is_unannounced = false;  // See HeldRequest.
     bool is_cancelled = false;
-    bool looks_once = false;   // True if the command ends after its first wake-up.
+    bool is_one_shot = false;  // True if the command ends after its first wake-up.
     std::uint64_t wakeup = 0;  // The number of the wake-up that is being executed, or 0 if there is none.
     // True if the current wake-up only fetches the reply to an earlier wake-up, and so need not wait for a
     // lock.
-    bool passes_lock = false;
+    bool bypasses_lock = false;
     bool has_no_reply = false;  // True if the last wake-up that bypassed a lock found no recorded reply.
     std::uint16_t round = 0;    // Counts the wake-ups that ran ahead of the log and found nothing.
     // The remaining fields are used only for OFFERs.
@@ -126,7 +126,7 @@ class BlockedClients final : public HeldRequests,
   };
   // The wake-ups that wait for a locked slot. The keys are kept even if the clients leave, because other
   // clients may be waiting on those keys.
-  struct PutOff {
+  struct DeferredWakeups {
     std::set<Id> clients;
     std::set<NamedKey> keys;
   };
@@ -151,12 +151,12 @@ class BlockedClients final : public HeldRequests,
   bool reads_history(Id id) const;
   // Returns the error that the command gets instead of waiting, or an empty string. Does not check for a
   // wrong type.
-  std::string why_not_waiting(Id id, const CommandRow& row, std::span<const std::string_view> args);
+  std::string error_instead_of_wait(Id id, const CommandRow& row, std::span<const std::string_view> args);
   void record_lost_wakeup(const Stamp& stamp);
   std::size_t count_elements(const QueueName& name);
   void serve_ready_keys();
   void serve_queue(const QueueName& name);
-  void serve_newcomer(const QueueName& name);
+  void serve_new_client(const QueueName& name);
   void serve_readers(const QueueName& name);
   void serve_group(const QueueName& name);
   // Returns the time until a pending entry can be claimed, or nullopt if no entry is pending. This is for
@@ -167,31 +167,31 @@ class BlockedClients final : public HeldRequests,
   void run_wakeups();
   // Returns true if the woken client's slot is locked. In that case the client goes back to waiting, and is
   // woken again when the slot is unlocked.
-  bool put_off(Id id);
+  bool defer_if_locked(Id id);
   void execute(Id id, const std::vector<std::string_view>& args);
   void end_execution(Client& client);
   // Answers the woken client, or lets it wait again, according to the outcome of its wake-up.
-  void conclude_wakeup(Id id, CommandEnd end, std::string_view text);
+  void finish_wakeup(Id id, CommandEnd end, std::string_view text);
   void announce(Client& client);
   void record_take(Id id, std::string_view reply);
   void begin_offer(Id id, const WaitingCommand& command);
   void make_offer(Id id);
-  void answer_first(Id id, std::string_view event);
+  void send_first_answer(Id id, std::string_view event);
   void send_event(const Client& client, std::string_view event, std::string text = {});
   void end_claim(Id id);
   void end_old_claims();
   // Returns true if an element may be being taken for the client, which then has to wait for the outcome.
-  bool is_taking(Id id) const { return queues_.is_woken(id) && !clients_.at(id).has_claim; }
+  bool has_pending_take(Id id) const { return queues_.is_woken(id) && !clients_.at(id).has_claim; }
   void return_unserved();
   void finish(Id id, ReplyStatus status, std::string_view reply);
   void notify_soon();
   void observe_store();
 
   // --- shard_offers.cpp ---
-  void look_at_keys(Id id, const WaitingCommand& command);
+  void check_keys(Id id, const WaitingCommand& command);
   // Returns false if the key has an element for the client, or may have an element when a claim ends.
-  bool look_at_key(Id id, Client& client, const QueueName& name, std::size_t index);
-  void look_at_later_keys(Id id);
+  bool check_key(Id id, Client& client, const QueueName& name, std::size_t index);
+  void check_later_keys(Id id);
   void serve_unlocked_keys(Id id);
   void offer_chosen_key(Id id);
   bool owns_queues_of(Id id) const;
@@ -212,10 +212,10 @@ class BlockedClients final : public HeldRequests,
   std::map<std::pair<const HeldRequestHandler*, std::uint64_t>, Id> by_request_;
   std::map<std::uint64_t, Id> by_session_;  // Keyed by the session of the client's stamp.
   std::vector<NamedKey> ready_keys_;        // Keys that have waiting clients and new elements.
-  FedStreams fed_streams_;
-  std::map<Slot, PutOff> put_off_;  // See put_off().
-  std::deque<Outcome> outcomes_;    // The outcomes that have not been reported yet.
-  std::size_t outcome_bytes_ = 0;   // An upper bound on the size of the replies in `outcomes_`.
+  IncomingEntries incoming_entries_;
+  std::map<Slot, DeferredWakeups> deferred_;  // See defer_if_locked().
+  std::deque<Outcome> outcomes_;              // The outcomes that have not been reported yet.
+  std::size_t outcome_bytes_ = 0;             // An upper bound on the size of the replies in `outcomes_`.
   // Wake-ups that the log may still apply, although nobody is waiting for their replies. A wake-up is
   // identified by the session and sequence of its stamp. The set is for look-ups, and the deque removes each
   // entry after limits::kTurnKnownFor.

@@ -56,8 +56,8 @@ std::optional<std::string_view> RecentTakes::reply_to(const Stamp& stamp) const 
   return found->second->reply;
 }
 
-std::vector<std::string> RecentTakes::complete_put_back(std::span<const std::string_view> args,
-                                                        Database database) {
+std::vector<std::string> RecentTakes::extra_put_back_arguments(std::span<const std::string_view> args,
+                                                               Database database) {
   if (args.size() <= kPutBackKeyCountAt || args[kPutBackTextAt] != kPutBackScript) return {};
   const std::size_t first = kPutBackKeyCountAt + (args[kPutBackKeyCountAt] == "1" ? 2 : 3);
   if (args.size() <= first + kPutBackItemsAt) return {};

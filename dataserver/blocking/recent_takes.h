@@ -47,7 +47,8 @@ class RecentTakes {
   std::optional<std::string_view> reply_to(const Stamp& stamp) const;
   // If the CALL_SCRIPT in `args` puts back a known take, returns the arguments to append to it. Otherwise
   // returns no arguments. See put_back_script.h.
-  std::vector<std::string> complete_put_back(std::span<const std::string_view> args, Database database);
+  std::vector<std::string> extra_put_back_arguments(std::span<const std::string_view> args,
+                                                    Database database);
 
  private:
   // A key, and the side of the key from which elements were taken.

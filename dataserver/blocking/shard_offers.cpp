@@ -12,7 +12,7 @@
 
 namespace ringhold {
 
-void BlockedClients::look_at_keys(Id id, const WaitingCommand& command) {
+void BlockedClients::check_keys(Id id, const WaitingCommand& command) {
   Client& client = clients_.at(id);
   const KeyByKey keys = *KeyByKey::parse(*command.row, command.args);
   const QueueKind kind = command.row->group == CommandGroup::kList ? QueueKind::kList : QueueKind::kSortedSet;
@@ -21,7 +21,7 @@ void BlockedClients::look_at_keys(Id id, const WaitingCommand& command) {
   bool is_empty = true;
   while (is_empty && client.next_key < keys.size()) {
     const std::size_t index = client.next_key++;
-    is_empty = look_at_key(id, client, {{client.database, std::string(keys.key(index))}, kind, {}}, index);
+    is_empty = check_key(id, client, {{client.database, std::string(keys.key(index))}, kind, {}}, index);
   }
   observe_store();
   if (queues_.is_woken(id)) return;
@@ -29,7 +29,7 @@ void BlockedClients::look_at_keys(Id id, const WaitingCommand& command) {
   send_event(client, kKeyIsEmpty, std::to_string(client.next_key - (is_empty ? 0 : 1)));
 }
 
-bool BlockedClients::look_at_key(Id id, Client& client, const QueueName& name, std::size_t index) {
+bool BlockedClients::check_key(Id id, Client& client, const QueueName& name, std::size_t index) {
   const HashedKey key = store_.hash(name.key.name, name.key.database);
   const bool is_open = shard_.placement().ownership().owns(key.slot) && !shard_.locks().is_closed(key.slot);
   const Place place = is_open ? store_.find(key, shard_.log_time(), Use::kInspect) : Place();
@@ -50,12 +50,12 @@ bool BlockedClients::look_at_key(Id id, Client& client, const QueueName& name, s
   return false;
 }
 
-void BlockedClients::look_at_later_keys(Id id) {
+void BlockedClients::check_later_keys(Id id) {
   const Client& client = clients_.at(id);
   if (!client.owes_first_answer || queues_.is_woken(id)) return;
   std::vector<std::string_view> args;
   INVARIANT(decode_arguments(client.arguments, args));
-  look_at_keys(id, unwrap_waiting(command_row(CommandId::kOffer), args));
+  check_keys(id, unwrap_waiting(command_row(CommandId::kOffer), args));
 }
 
 // While the client was woken for a locked key, it may have missed elements of its other keys.
@@ -63,7 +63,7 @@ void BlockedClients::serve_unlocked_keys(Id id) {
   for (const QueueName& name : queues_.queues_of(id)) {
     if (!shard_.locks().is_closed(slot_of(name.key.name, name.key.database))) serve_queue(name);
   }
-  look_at_later_keys(id);
+  check_later_keys(id);
 }
 
 void BlockedClients::offer_chosen_key(Id id) {

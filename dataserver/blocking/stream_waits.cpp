@@ -35,7 +35,7 @@ bool keeps_entries(const CommandRow& row, std::span<const std::string_view> args
 
 }  // namespace
 
-bool may_remove_entries(const Call& call, const FedStreams& streams) {
+bool may_remove_entries(const Call& call, const IncomingEntries& streams) {
   bool may_remove = false;
   std::vector<std::uint32_t> keys;
   const auto is_one_of_them = [&](std::string_view key) {

@@ -29,9 +29,9 @@ std::string with_last_ids(Store& store, const CommandRow& row, std::span<const s
                           Database database, UnixMs now);
 
 // For each stream with waiting clients, the number of new entries that are on their way through the log.
-using FedStreams = std::map<NamedKey, std::size_t>;
+using IncomingEntries = std::map<NamedKey, std::size_t>;
 // Returns true if the command may remove entries from one of `streams`, or deliver them to a group.
-bool may_remove_entries(const Call& call, const FedStreams& streams);
+bool may_remove_entries(const Call& call, const IncomingEntries& streams);
 
 // Returns the number of the stream's entries that follow `after`.
 std::size_t entries_after(Store& store, const HashedKey& key, const StreamId& after, UnixMs now);

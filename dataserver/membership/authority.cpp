@@ -89,7 +89,7 @@ void Authority::handle(const EditMessage& message, const Done& done) {
       edits_.push_back({message, std::string(message.servers), reply});
       return decide_next();
     case EditAsk::kUsers:
-      if (message.payload.empty()) return done(support_of_users(message.request));
+      if (message.payload.empty()) return done(describe_users_support(message.request));
       edits_.push_back({message, std::string(message.payload), reply});
       return decide_next();
     case EditAsk::kPromise:
@@ -113,7 +113,7 @@ void Authority::decide_next() {
     edit.message.ask == EditAsk::kUsers ? decide_users(edit) : decide_edit(std::move(edit));
   }
   if (is_deciding_ || hand_overs_.empty()) return;
-  const std::chrono::microseconds wait = until_settling();
+  const std::chrono::microseconds wait = hand_over_delay();
   wait.count() > 0 ? settle_timer_->start(wait) : settle_hand_overs();
 }
 
@@ -122,24 +122,25 @@ void Authority::decide_next() {
 void Authority::decide_edit(Edit edit) {
   edit.message.servers = edit.text;
   // Every proxy and server that is connected is sent the topology, so all of them must understand it.
-  edit.message.know_databases = edit.message.know_databases && hooks_.older_caller(kLevelOfDatabases).empty();
+  edit.message.know_databases =
+      edit.message.know_databases && hooks_.find_older_peer(kLevelOfDatabases).empty();
   const control::Decision decision = decide(decider(), edit.message, world_.rng);
   if (const auto* answer = std::get_if<control::Answer>(&decision))
     return edit.reply(answer->status, answer->message);
   const auto* first = std::get_if<control::Found>(&decision);
   const Topology& next = first != nullptr ? first->topology : std::get<control::Succeed>(decision).next;
   const bool gets_revision = next.revision != 0 && (first != nullptr || topology_.current()->revision == 0);
-  if (const std::string old = gets_revision ? hooks_.older_caller(kLevelOfRevisions) : ""; !old.empty()) {
+  if (const std::string old = gets_revision ? hooks_.find_older_peer(kLevelOfRevisions) : ""; !old.empty()) {
     return edit.reply(EditStatus::kNotAuthority,
                       fmt::format("the release of {} does not support \"revision\": upgrade it", old));
   }
-  if (const std::string old = places_one_redis(next.shards) ? hooks_.older_caller(kLevelOfBalance) : "";
+  if (const std::string old = places_one_redis(next.shards) ? hooks_.find_older_peer(kLevelOfBalance) : "";
       !old.empty()) {
     return edit.reply(EditStatus::kNotAuthority,
                       fmt::format("the release of {} cannot place \"one-redis\": upgrade it", old));
   }
   if (first != nullptr) return bootstrap(next, edit.reply);
-  const std::string old = next.wanted.empty() ? std::string() : hooks_.older_caller(kLevelOfMoves);
+  const std::string old = next.wanted.empty() ? std::string() : hooks_.find_older_peer(kLevelOfMoves);
   if (!old.empty()) {
     return edit.reply(EditStatus::kNotAuthority,
                       fmt::format("the release of {} cannot move slots with their keys: upgrade it", old));
@@ -185,9 +186,9 @@ void Authority::decide_users(const Edit& edit) {
          });
 }
 
-EditResultMessage Authority::support_of_users(std::uint64_t request) const {
+EditResultMessage Authority::describe_users_support(std::uint64_t request) const {
   const auto older_than = [this](ReleaseLevel level) {
-    return shard_.state().level() < level ? "a replica of its shard" : hooks_.older_caller(level);
+    return shard_.state().level() < level ? "a replica of its shard" : hooks_.find_older_peer(level);
   };
   if (const std::string old = older_than(kLevelOfUsers); !old.empty()) {
     return {request, EditStatus::kNotReady, fmt::format("{} is not known to support users: upgrade it", old),
@@ -202,7 +203,7 @@ EditResultMessage Authority::support_of_users(std::uint64_t request) const {
 // Returns how long the next hand-overs have to wait. Each topology is sent to every process and to many
 // clients. The rate limit lets a few topologies settle everything, even if hundreds of shards hand over
 // slots.
-std::chrono::microseconds Authority::until_settling() const {
+std::chrono::microseconds Authority::hand_over_delay() const {
   const MonoTime now = world_.clock.turn_time();
   const bool are_few = now - settled_at_.front() >= std::chrono::seconds(1);
   return are_few ? std::chrono::microseconds(0) : settled_at_.back() + kSettlingPause - now;

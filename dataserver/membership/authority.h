@@ -33,7 +33,7 @@ class Authority {
     std::function<void(Topology topology, std::function<void(bool is_created)> done)> bootstrap_cluster;
     // Returns the name of a connected proxy or server that does not support `level`, or an empty string if
     // all support it.
-    std::function<std::string(ReleaseLevel level)> older_caller;
+    std::function<std::string(ReleaseLevel level)> find_older_peer;
   };
   // `durable` points to the same object as `shard`, or is null on a cache.
   Authority(const World& world, LocalShard& shard, DurableShard* durable, Hooks hooks);
@@ -63,9 +63,9 @@ class Authority {
   void decide_next();
   void decide_edit(Edit edit);
   void decide_users(const Edit& edit);
-  EditResultMessage support_of_users(std::uint64_t request) const;
+  EditResultMessage describe_users_support(std::uint64_t request) const;
   void bootstrap(const Topology& topology, const Reply& reply);
-  std::chrono::microseconds until_settling() const;
+  std::chrono::microseconds hand_over_delay() const;
   void settle_hand_overs();
   void commit(const Topology& next, const Reply& reply);
   void commit_by_log(const Topology& next, const Reply& reply);

@@ -15,7 +15,7 @@ void BootstrapSearch::tick() {
     caches_.clear();
     for (const auto& item : servers_) item.second.link->show_topology();
   }
-  const std::vector<ShardSpec> shards = open_shards();
+  const std::vector<ShardSpec> shards = shards_without_bootstrap();
   sync_links(shards);
   if (shards.empty() || is_appointing_) return;
   control::Servers known;
@@ -28,7 +28,7 @@ void BootstrapSearch::tick() {
   }
 }
 
-std::vector<ShardSpec> BootstrapSearch::open_shards() {
+std::vector<ShardSpec> BootstrapSearch::shards_without_bootstrap() {
   std::vector<ShardSpec> shards;
   std::size_t links = 0;
   for (const Shard& shard : topology_.current()->shards) {

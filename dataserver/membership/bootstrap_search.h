@@ -38,7 +38,7 @@ class BootstrapSearch final : private PeerLinkHandler {
   void on_link_down(PeerLink& link) override;
   // Returns shards that have no bootstrap replica yet, as many as can be asked over limits::kFounderLinks
   // links.
-  std::vector<ShardSpec> open_shards();
+  std::vector<ShardSpec> shards_without_bootstrap();
   void sync_links(const std::vector<ShardSpec>& shards);
   void appoint(std::vector<ShardFounder> founders);
 

@@ -15,7 +15,7 @@ namespace ringhold {
 
 namespace {
 
-constexpr std::string_view kStaysOutside =
+constexpr std::string_view kRefusesToJoin =
     "this shard has keys from outside this cluster, and does not join it. To keep them, remove it from "
     "servers.json, stop all its servers, run `ringhold cluster forget` if it still has slots, and start them "
     "again";
@@ -230,7 +230,7 @@ bool Joiner::has_joined() const {
 
 // A removed replica asks to join again only if the topology lists it or another replica invites it. --join is
 // not enough: the flag may be left over, and the replica may not know that its removal is committed.
-bool Joiner::is_wanted() const {
+bool Joiner::should_rejoin() const {
   const raft::Core& core = *replica()->core();
   const bool has_moved = !core.removed() && core.membership().find(identity_.replica) != nullptr;
   return has_moved || is_invited_ || !placement_.ownership().shard().empty();
@@ -251,7 +251,7 @@ void Joiner::tick() {
   watch_leader(now);
   // --join counts as an invitation while the log is empty.
   is_invited_ = !has_joined() && (is_invited_ || replica()->core()->membership().empty() || is_joining());
-  if (!is_member() && is_wanted() && !placement_.is_misplaced()) {
+  if (!is_member() && should_rejoin() && !placement_.is_misplaced()) {
     ask_to_join();
   } else {
     join_links_.clear();
@@ -301,11 +301,11 @@ void Joiner::report_waits(WaitReport& waits) const {
     return waits.add(WaitName("election"), *leaderless_since_,
                      "the shard has no leader: a majority of its replicas must run, and reach each other");
   }
-  if (stays_outside_ && shard_.leads() && replica()->topology_version().is_none())
-    return waits.add_ongoing(WaitName("edit"), 0, "{}", kStaysOutside);
+  if (refuses_topology_ && shard_.leads() && replica()->topology_version().is_none())
+    return waits.add_ongoing(WaitName("edit"), 0, "{}", kRefusesToJoin);
   // A replica that was removed, or that is listed for another shard, is not expected to catch up.
   const bool has_log = replica() != nullptr && replica()->core() != nullptr;
-  if (placement_.is_misplaced() || (has_log && !is_member() && !is_wanted())) return;
+  if (placement_.is_misplaced() || (has_log && !is_member() && !should_rejoin())) return;
   if (const std::string why = why_not_caught_up(); !why.empty())
     waits.add_ongoing(WaitName("catch-up"), 0, "this replica cannot stand in for another: {}", why);
 }
@@ -351,8 +351,8 @@ void Joiner::write_topology() {
   const Topology& topology = *placement_.topology().current();
   if (is_first && may_get_foreign_keys(topology)) return;
   writing_ = version;
-  stays_outside_ = is_first && has_foreign_keys(topology);
-  if (stays_outside_) return log::error("{}", kStaysOutside);
+  refuses_topology_ = is_first && has_foreign_keys(topology);
+  if (refuses_topology_) return log::error("{}", kRefusesToJoin);
   replica()->propose_topology({}, placement_.topology().message().payload,
                               guard_.wrap([this] { writing_ = {}; }));
 }

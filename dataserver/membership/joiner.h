@@ -71,7 +71,7 @@ class Joiner final : public ShardObserver, private PeerLinkHandler {
   bool is_member() const;
   bool is_joining() const;
   bool has_joined() const;
-  bool is_wanted() const;
+  bool should_rejoin() const;
 
   World world_;
   const DataServerOptions& options_;
@@ -93,7 +93,7 @@ class Joiner final : public ShardObserver, private PeerLinkHandler {
   std::vector<std::unique_ptr<PeerLink>> join_links_;  // Used only while this server asks to join.
   TopologyVersion writing_;                            // The topology that is being written to the log.
   // True if the topology in `writing_` is not written after all, because it would delete keys.
-  bool stays_outside_ = false;
+  bool refuses_topology_ = false;
   bool led_ = false;
   // The first topology of a cluster, while it is being written to the log.
   struct FirstTopology {

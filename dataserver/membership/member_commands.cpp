@@ -17,12 +17,12 @@ std::string why_no_leader(const DurableShard* shard) {
                      leader.empty() ? "" : fmt::format("; {} is", leader));
 }
 
-constexpr std::string_view kGoverned =
+constexpr std::string_view kManagedByServersFile =
     "the replicas of this shard are listed in servers.json: edit that, or send this command to a proxy";
 
 std::string change(DurableShard* shard, const CommandRow& row, const raft::Member& member) {
   if (row.id == CommandId::kMemberTransfer) return shard->replica()->transfer(member.id);
-  if (shard->placement().topology().current() != nullptr) return std::string(kGoverned);
+  if (shard->placement().topology().current() != nullptr) return std::string(kManagedByServersFile);
   return shard->replica()->change_membership(raft::RemoveMember{member.id});
 }
 
@@ -40,7 +40,7 @@ void execute_member_command(DurableShard* shard, const CommandRow& row,
 
 Result<Address> server_to_invite(DurableShard* shard, std::span<const std::string_view> args) {
   if (std::string why = why_no_leader(shard); !why.empty()) return Error{std::move(why)};
-  if (shard->placement().topology().current() != nullptr) return Error{std::string(kGoverned)};
+  if (shard->placement().topology().current() != nullptr) return Error{std::string(kManagedByServersFile)};
   if (shard->replica()->core()->membership().find_at(args.back()) != nullptr)
     return Error{fmt::format("{} is already a replica of this shard", args.back())};
   return parse_server_address(args.back());

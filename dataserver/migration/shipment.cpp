@@ -55,7 +55,7 @@ Shipment::Step Shipment::next(bool is_fenced) {
     replies_.on_fence();
     // A single step must carry everything that was left for after the fence, even if its pieces are not full.
     const std::size_t little =
-        little_bytes(std::max(limits::kMoveChangedBytesMax, limits::kMoveRepliesBytesMax));
+        bytes_allowed_after_fence(std::max(limits::kMoveChangedBytesMax, limits::kMoveRepliesBytesMax));
     pieces = std::max(pieces, little / limits::kMovePieceBytes + 2);
   }
   take_keys(step, target_ >= kLevelOfRepliesAhead ? pieces : 1);
@@ -97,7 +97,8 @@ void Shipment::take_keys(Step& step, std::size_t pieces) {
 
 bool Shipment::has_large_functions() const {
   const FunctionLibraries& functions = shard_.state().functions();
-  return target_ >= kLevelOfRepliesAhead && functions.bytes() > little_bytes(limits::kMoveChangedBytesMax) &&
+  return target_ >= kLevelOfRepliesAhead &&
+         functions.bytes() > bytes_allowed_after_fence(limits::kMoveChangedBytesMax) &&
          functions_sent_ != functions.version();
 }
 
@@ -132,7 +133,7 @@ bool Shipment::has_large_scripts() const {
   if (has_sent_scripts_) return false;
   std::size_t bytes = 0;
   for (const ScriptText& script : unsent_scripts()) bytes += script.text.size();
-  return bytes > little_bytes(limits::kMoveScriptBytesMax / 8);
+  return bytes > bytes_allowed_after_fence(limits::kMoveScriptBytesMax / 8);
 }
 
 void Shipment::take_scripts(Step& step) {
@@ -145,9 +146,10 @@ void Shipment::take_scripts(Step& step) {
 }
 
 bool Shipment::is_nearly_done() const {
-  return keys_.is_nearly_done() && keys_.changed_bytes() <= step_size_.quick_bytes() &&
+  return keys_.is_nearly_done() && keys_.changed_bytes() <= step_size_.fast_step_bytes() &&
          !has_large_functions() &&
-         (!takes_replies_ahead() || replies_.bytes_left() <= little_bytes(limits::kMoveRepliesBytesMax)) &&
+         (!takes_replies_ahead() ||
+          replies_.bytes_left() <= bytes_allowed_after_fence(limits::kMoveRepliesBytesMax)) &&
          !has_large_scripts();
 }
 

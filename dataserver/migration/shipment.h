@@ -55,7 +55,9 @@ class Shipment {
  private:
   bool takes_replies_ahead() const;
   // Returns how many bytes of one kind of data may be left until after the fence.
-  std::size_t little_bytes(std::size_t limit) const { return std::min(limit, step_size_.quick_bytes()); }
+  std::size_t bytes_allowed_after_fence(std::size_t limit) const {
+    return std::min(limit, step_size_.fast_step_bytes());
+  }
   void take_keys(Step& step, std::size_t pieces);
   void take_functions(Step& step);
   void take_scripts(Step& step);

@@ -44,14 +44,14 @@ void SlotCopy::go_to_slot(std::uint32_t from) {
 }
 
 void SlotCopy::before_change(const HashedKey& key) {
-  if (!has_passed(key)) return;
+  if (!was_scanned(key)) return;
   NamedKey name{database_of(key.slot), std::string(key.bytes)};
   followed_.forget(name);
   changed_.insert(std::move(name));
 }
 
 ValueEdits* SlotCopy::before_edit(const HashedKey& key) {
-  if (!has_passed(key)) return nullptr;
+  if (!was_scanned(key)) return nullptr;
   ValueEdits* edits = followed_.edits_of({database_of(key.slot), std::string(key.bytes)});
   if (edits == nullptr) before_change(key);
   return edits;
@@ -79,7 +79,7 @@ void SlotCopy::before_flush(std::uint32_t first, std::uint32_t end) {
 // After the flush there is nothing left to scan. Every key that is created from now on counts as a change.
 void SlotCopy::begin_again() {
   packer_.clear();
-  in_parts_.reset();
+  split_key_.reset();
   followed_.clear();
   skipped_.clear();
   changed_.clear();
@@ -95,9 +95,9 @@ SlotCopy::Piece SlotCopy::next(UnixMs log_time) {
     skipped_.empty() ? walk_some(log_time) : pack_skipped(log_time);
   if (!packer_.is_full()) pack_changed(piece, log_time);
   if (!packer_.empty()) piece.keys = packer_.take();
-  if (packer_.empty()) in_parts_.reset();
+  if (packer_.empty()) split_key_.reset();
   const std::size_t edit_bytes_max = limits::kMovePieceBytes * limits::kMoveEditPieces;
-  piece.edits = followed_.take(edit_bytes_max, in_parts_);
+  piece.edits = followed_.take(edit_bytes_max, split_key_);
   is_behind_edits_ = piece.edits.size() >= edit_bytes_max;
   left_before_ = std::exchange(left_, changed_.size());
   return piece;
@@ -105,7 +105,7 @@ SlotCopy::Piece SlotCopy::next(UnixMs log_time) {
 
 void SlotCopy::pack(const Entry& entry, Database database, UnixMs log_time) {
   packer_.add(entry, database, log_time);
-  if (packer_.has_parts()) in_parts_ = {database, std::string(entry.key())};
+  if (packer_.has_parts()) split_key_ = {database, std::string(entry.key())};
   if (sends_edits_) followed_.follow(entry, database);
 }
 

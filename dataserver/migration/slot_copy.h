@@ -51,7 +51,7 @@ class SlotCopy final : private KeyObserver {
   std::size_t changed_bytes() const;
   // Returns true if a value is partly sent, and the sent parts are still valid. It is then worth waiting for
   // the rest of that value.
-  bool is_within_value() const { return in_parts_ && followed_.follows(*in_parts_); }
+  bool is_sending_large_value() const { return split_key_ && followed_.follows(*split_key_); }
   // Returns true if the last piece could not carry all waiting edits.
   bool is_behind_edits() const { return is_behind_edits_; }
   // Estimates how many more pieces are needed until only a few keys are left, assuming that each piece
@@ -65,7 +65,7 @@ class SlotCopy final : private KeyObserver {
   void before_flush(std::uint32_t first, std::uint32_t end) override;
   void begin_again();
   bool moves(std::uint32_t slot) const { return slots_[unit_of(Slot{static_cast<std::uint16_t>(slot)})]; }
-  bool has_passed(const HashedKey& key) const {
+  bool was_scanned(const HashedKey& key) const {
     return moves(key.slot.value) && ScanPosition::of(key.slot.value, key.order) < position_;
   }
   void pack(const Entry& entry, Database database, UnixMs log_time);
@@ -84,8 +84,8 @@ class SlotCopy final : private KeyObserver {
   std::size_t left_before_ = 0;    // The size of `changed_` after the second-to-last piece.
   std::size_t left_ = 0;           // The size of `changed_` after the last piece.
   KeyPacker packer_;
-  std::optional<NamedKey> in_parts_;  // The key whose value `packer_` has split into parts.
-  FollowedValues followed_{store_};   // No followed value is in `changed_`.
+  std::optional<NamedKey> split_key_;  // The key whose value `packer_` has split into parts.
+  FollowedValues followed_{store_};    // No followed value is in `changed_`.
   bool sends_edits_ = false;
   bool is_behind_edits_ = false;
   bool packs_changed_ = false;  // True once all keys from the scan have left `packer_`.

@@ -62,16 +62,16 @@ std::string SlotImporter::why_not_ready(const Arrival& arrival) {
 std::optional<UnixMs> SlotImporter::time_ahead(const Arrival& open) {
   const UnixMs ahead = shard_.clock().fresh() - open.log_time;
   if (std::abs(ahead) <= limits::kSameClockMax.count()) {
-    comparisons_.erase(open.from);
+    clock_samples_.erase(open.from);
     return 0;
   }
-  const auto [found, is_new] = comparisons_.try_emplace(open.from);
-  Comparison& comparison = found->second;
-  if (is_new || comparison.attempt != open.attempt) comparison = {open.attempt, 0, ahead};
-  comparison.least = std::min(comparison.least, ahead);
-  if (++comparison.times < limits::kClockComparisons) return std::nullopt;
-  const UnixMs least = comparison.least;
-  comparisons_.erase(found);
+  const auto [found, is_new] = clock_samples_.try_emplace(open.from);
+  ClockSamples& samples = found->second;
+  if (is_new || samples.attempt != open.attempt) samples = {open.attempt, 0, ahead};
+  samples.least = std::min(samples.least, ahead);
+  if (++samples.times < limits::kClockComparisons) return std::nullopt;
+  const UnixMs least = samples.least;
+  clock_samples_.erase(found);
   return least;
 }
 

@@ -25,7 +25,7 @@ class SlotImporter {
 
  private:
   // Samples of the difference between the sender's log time and this shard's, taken when messages arrived.
-  struct Comparison {
+  struct ClockSamples {
     MoveAttempt attempt;
     int times = 0;
     UnixMs least = 0;
@@ -40,8 +40,8 @@ class SlotImporter {
 
   Clock& clock_;
   LocalShard& shard_;
-  std::optional<MonoTime> waits_since_;      // When this shard began to wait for more voters.
-  std::map<Id128, Comparison> comparisons_;  // Keyed by the sending shard.
+  std::optional<MonoTime> waits_since_;          // When this shard began to wait for more voters.
+  std::map<Id128, ClockSamples> clock_samples_;  // Keyed by the sending shard.
 };
 
 }  // namespace ringhold

@@ -240,7 +240,7 @@ void SlotMigrator::reconcile() {
 void SlotMigrator::brake_if_behind(const MoveFacts& now) {
   if (now.fence || !now.authority_answers || !attempt_.walked_at) return;
   const bool is_late = world_.clock.turn_time() - *attempt_.walked_at >= limits::kMovePatience &&
-                       !attempt_.shipment->keys().is_within_value();
+                       !attempt_.shipment->keys().is_sending_large_value();
   if (is_late || attempt_.shipment->rounds() >= limits::kMoveRoundsMax) brake_.start();
 }
 

@@ -9,7 +9,8 @@ namespace ringhold {
 void StepSize::record(std::size_t bytes, std::chrono::microseconds took, bool is_behind) {
   const auto times = limits::kMoveStepTimeMax / std::max(took, std::chrono::microseconds(1));
   if (took <= limits::kFencePatience / 2)
-    quick_bytes_ = std::max(quick_bytes_, bytes * std::max<std::size_t>(static_cast<std::size_t>(times), 1));
+    fast_step_bytes_ =
+        std::max(fast_step_bytes_, bytes * std::max<std::size_t>(static_cast<std::size_t>(times), 1));
   quickest_ = std::min(quickest_, took);
   const auto usual = static_cast<std::size_t>(quickest_ / limits::kMovePieceTime);
   if (took - quickest_ > limits::kMoveStepTimeMax) {
@@ -20,8 +21,8 @@ void StepSize::record(std::size_t bytes, std::chrono::microseconds took, bool is
   pieces_ = std::clamp<std::size_t>(pieces_, 1, limits::kMoveStepPiecesMax);
 }
 
-std::size_t StepSize::quick_bytes() const {
-  return std::max(quick_bytes_, limits::kMovePieceBytes);
+std::size_t StepSize::fast_step_bytes() const {
+  return std::max(fast_step_bytes_, limits::kMovePieceBytes);
 }
 
 }  // namespace ringhold

@@ -15,12 +15,12 @@ class StepSize {
   std::size_t pieces() const { return pieces_; }
   // Returns how many bytes can be sent well within limits::kFencePatience, judging by the steps so far. The
   // result is at least one piece.
-  std::size_t quick_bytes() const;
+  std::size_t fast_step_bytes() const;
 
  private:
   std::chrono::microseconds quickest_ = std::chrono::microseconds::max();
   std::size_t pieces_ = 1;
-  std::size_t quick_bytes_ = 0;
+  std::size_t fast_step_bytes_ = 0;
 };
 
 }  // namespace ringhold

@@ -212,8 +212,9 @@ void ChannelRegistry::answer(const Call& call, ReplyWriter& reply) const {
   }
 }
 
-void ChannelRegistry::remove_own(const ChannelName& name) {
-  if (const auto found = own_.find(name); --found->second == 0) own_.erase(found);
+void ChannelRegistry::remove_direct_subscriber(const ChannelName& name) {
+  if (const auto found = direct_subscribers_.find(name); --found->second == 0)
+    direct_subscribers_.erase(found);
 }
 
 std::size_t ChannelRegistry::count_at_proxies(const ChannelName& name) const {
@@ -225,25 +226,28 @@ std::size_t ChannelRegistry::count_at_proxies(const ChannelName& name) const {
   return count;
 }
 
-void ChannelRegistry::answer_share(const CommandRow& row, std::span<const std::string_view> args,
-                                   ReplyWriter& reply) const {
+void ChannelRegistry::answer_cluster_client(const CommandRow& row, std::span<const std::string_view> args,
+                                            ReplyWriter& reply) const {
   if (row.id == CommandId::kPubsubNumpat) {
     const auto is_pattern = [](const auto& entry) {
       return entry.first.kind == ChannelKind::kPattern && !entry.first.home.is_whole();
     };
     const auto at_proxies = std::count_if(names_.begin(), names_.end(), [&](const auto& entry) {
-      return is_pattern(entry) && !own_.contains(entry.first) && count_at_proxies(entry.first) > 0;
+      return is_pattern(entry) && !direct_subscribers_.contains(entry.first) &&
+             count_at_proxies(entry.first) > 0;
     });
-    return reply.integer(at_proxies + std::count_if(own_.begin(), own_.end(), is_pattern));
+    return reply.integer(at_proxies +
+                         std::count_if(direct_subscribers_.begin(), direct_subscribers_.end(), is_pattern));
   }
   const ChannelKind kind =
       row.id == CommandId::kPubsubShardnumsub ? ChannelKind::kShard : ChannelKind::kChannel;
   reply.array(2 * (args.size() - 2));
   for (const std::string_view text : args.subspan(2)) {
     const ChannelName name{kind, {}, std::string(text)};
-    const auto own = own_.find(name);
+    const auto own = direct_subscribers_.find(name);
     reply.bulk(text);
-    reply.integer(static_cast<std::int64_t>(count_at_proxies(name) + (own == own_.end() ? 0 : own->second)));
+    reply.integer(static_cast<std::int64_t>(count_at_proxies(name) +
+                                            (own == direct_subscribers_.end() ? 0 : own->second)));
   }
 }
 

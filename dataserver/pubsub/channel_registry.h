@@ -65,10 +65,11 @@ class ChannelRegistry final : public HeldRequests, public ShardObserver, private
 
   // Answers PUBSUB NUMSUB, SHARDNUMSUB or NUMPAT for a Redis Cluster client, which adds up the answers of all
   // nodes. This server counts its own clients, plus the clients of proxies for the channels that it serves.
-  void answer_share(const CommandRow& row, std::span<const std::string_view> args, ReplyWriter& reply) const;
+  void answer_cluster_client(const CommandRow& row, std::span<const std::string_view> args,
+                             ReplyWriter& reply) const;
   // These two functions count the subscriptions of clients that are connected directly to this server.
-  void add_own(const ChannelName& name) { ++own_[name]; }
-  void remove_own(const ChannelName& name);
+  void add_direct_subscriber(const ChannelName& name) { ++direct_subscribers_[name]; }
+  void remove_direct_subscriber(const ChannelName& name);
 
   void on_leader_changed() override { on_ownership_changed(); }
   void on_ownership_changed() override;
@@ -112,7 +113,7 @@ class ChannelRegistry final : public HeldRequests, public ShardObserver, private
   std::map<ChannelName, Subscribers> names_;
   std::size_t key_event_names_ = 0;  // The number of names that may match a keyspace notification channel.
   std::map<Request, ChannelName> requests_;
-  std::map<ChannelName, std::size_t> own_;  // See add_own().
+  std::map<ChannelName, std::size_t> direct_subscribers_;  // See add_direct_subscriber().
   MonoTime settled_at_{};
   bool has_led_ = false;
   TopologyVersion served_since_;

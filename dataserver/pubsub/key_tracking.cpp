@@ -42,16 +42,16 @@ void KeyTracking::on_command(Call& call, std::uint8_t flags, std::uint64_t clien
 // --- changes ---
 
 void KeyTracking::before_change(const HashedKey& key) {
-  const std::uint64_t client = std::exchange(is_by_server_, false) ? 0 : shard_.noloop_client();
+  const std::uint64_t client = std::exchange(is_expiry_or_eviction_, false) ? 0 : shard_.noloop_client();
   const std::uint64_t writer = (client & kWithoutNoloop) != 0 ? 0 : client;
-  if (has_prefixes_) note_for_broadcast(key, writer);
+  if (has_prefixes_) record_for_broadcast(key, writer);
   const TrackingTable::Entry* entry = table_.find(database_of(key.slot), key.bytes);
   if (entry == nullptr) return;
   report(*entry, writer);
   if (writer == 0) table_.remove(*entry);
 }
 
-void KeyTracking::note_for_broadcast(const HashedKey& key, std::uint64_t writer) {
+void KeyTracking::record_for_broadcast(const HashedKey& key, std::uint64_t writer) {
   if (changed_bytes_ > feed_bytes_max_) return;
   const auto [known, is_new] = changed_.try_emplace({std::string(key.bytes), database_of(key.slot)}, writer);
   if (is_new) changed_bytes_ += sizeof(*known) + key.bytes.size();

@@ -44,10 +44,10 @@ class KeyTracking final : public ShardObserver, private KeyObserver {
   void before_flush(std::uint32_t first, std::uint32_t end) override;
   void before_drop(Slot slot) override;
   void on_event(KeyEvent event, const HashedKey& /*key*/) override {
-    is_by_server_ = is_expiry(event) || event == KeyEvent::kEvicted;
+    is_expiry_or_eviction_ = is_expiry(event) || event == KeyEvent::kEvicted;
   }
   void report(const TrackingTable::Entry& entry, std::uint64_t writer = 0);
-  void note_for_broadcast(const HashedKey& key, std::uint64_t writer);
+  void record_for_broadcast(const HashedKey& key, std::uint64_t writer);
   void observe();
   void send_soon();
   void send();
@@ -68,7 +68,7 @@ class KeyTracking final : public ShardObserver, private KeyObserver {
   std::uint64_t term_ = 0;            // The term in which the keys in `table_` were read.
   bool has_prefixes_ = false;
   bool is_observing_ = false;
-  bool is_by_server_ = false;  // True if the next change is an expiry or eviction, not a client's write.
+  bool is_expiry_or_eviction_ = false;  // True if the next change is not a client's write.
   bool sends_soon_ = false;
   Guard guard_;
 };

@@ -112,7 +112,7 @@ void DataSession::execute(const CommandRow& row, Args args) {
     if (row.gather == Gather::kMost && client().tenant == nullptr &&
         placement_.topology().current() != nullptr) {
       ReplyWriter writer = replies().write();
-      return channels_.answer_share(row, args, writer);
+      return channels_.answer_cluster_client(row, args, writer);
     }
     forwarder_.reach_itself();
     if (row.id == CommandId::kSendMessage && answer_unheard_message(row, args)) return;

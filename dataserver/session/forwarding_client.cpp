@@ -42,12 +42,12 @@ void ForwardingClient::subscribe(std::uint64_t id, ChannelKind kind, std::string
   prepare_route();
   if (!forwarder_.can_forward())
     return handler.on_subscription_changed(id, "-CLUSTERDOWN no topology is known yet\r\n");
-  channels_.add_own(subscribed_[id] = {kind, client().channel_database(), std::string(name)});
+  channels_.add_direct_subscriber(subscribed_[id] = {kind, client().channel_database(), std::string(name)});
   ClusterClient::subscribe(id, kind, name, handler);
 }
 
 void ForwardingClient::unsubscribe(std::uint64_t id, SubscriptionHandler& handler) {
-  if (const auto ended = subscribed_.extract(id)) channels_.remove_own(ended.mapped());
+  if (const auto ended = subscribed_.extract(id)) channels_.remove_direct_subscriber(ended.mapped());
   ClusterClient::unsubscribe(id, handler);
 }
 
@@ -57,7 +57,7 @@ void ForwardingClient::close() {
 }
 
 void ForwardingClient::drop_subscriptions() {
-  for (const auto& [id, name] : std::exchange(subscribed_, {})) channels_.remove_own(name);
+  for (const auto& [id, name] : std::exchange(subscribed_, {})) channels_.remove_direct_subscriber(name);
 }
 
 }  // namespace ringhold

@@ -45,7 +45,7 @@ class ForwardingClient final : public ClusterClient {
   const Placement& placement_ = shard_.placement();
   Forwarder& forwarder_;
   ChannelRegistry& channels_;
-  // The client's subscriptions by id, as they were passed to ChannelRegistry::add_own.
+  // The client's subscriptions by id, as they were passed to ChannelRegistry::add_direct_subscriber.
   std::map<std::uint64_t, ChannelName> subscribed_;
   Guard guard_;
 };

@@ -111,7 +111,7 @@ void PeerSession::handle_command(const PeerCommand& command, const CommandRow* r
 // the details that RecentTakes has recorded. Returns false, and does nothing, for any other script.
 bool PeerSession::dispatch_put_back(const CommandMessage& message, const Call& call) {
   const std::vector<std::string> added =
-      parts_.blocked.recent_takes().complete_put_back(call.args, call.database);
+      parts_.blocked.recent_takes().extra_put_back_arguments(call.args, call.database);
   if (added.empty()) return false;
   std::vector<std::string_view> args(call.args.begin(), call.args.end());
   args.insert(args.end(), added.begin(), added.end());
@@ -162,7 +162,7 @@ void PeerSession::begin_atomic(const CommandMessage& message, Call& call) {
   parts_.coordinator.begin(call, {.done = peer_.guard.wrap(done),
                                   .until = gate.patience_until(message.deadline, extra),
                                   .waited_ms = message.waited,
-                                  .may_return = peer_.level >= kLevelOfGroups && can_get_time});
+                                  .may_be_sent_back = peer_.level >= kLevelOfGroups && can_get_time});
 }
 
 // --- commands that are answered at once ---

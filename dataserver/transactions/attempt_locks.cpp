@@ -27,14 +27,14 @@ void AttemptLocks::acquire(const Options& options) {
 
 void AttemptLocks::release() {
   for (const Id128& shard : held_) abort(shard, id_);
-  if (in_line_at_) abort(*in_line_at_, id_);
-  leave_to_outcome();
+  if (waiting_at_shard_) abort(*waiting_at_shard_, id_);
+  hand_over_to_outcome();
 }
 
-void AttemptLocks::leave_to_outcome() {
+void AttemptLocks::hand_over_to_outcome() {
   home_.running.erase(std::exchange(id_, {}));
   held_.clear();
-  in_line_at_.reset();
+  waiting_at_shard_.reset();
   grants_.clear();
 }
 
@@ -49,7 +49,7 @@ LockRequest AttemptLocks::request_for(const GroupPlan::Share& share) const {
                       .is_for_group = options_.is_for_group,
                       .measured = share.measured.all()};
   // A shard of an older release does not support COPY, so it has to send all copies with its answer.
-  if (home_.watch.knows_groups(share.shard).value_or(false))
+  if (home_.watch.supports_groups(share.shard).value_or(false))
     request.copy_bytes_max = std::min<std::uint64_t>(request.copy_bytes_max, limits::kSmallCopyBytes);
   if (waits()) {
     const auto left =
@@ -62,7 +62,7 @@ LockRequest AttemptLocks::request_for(const GroupPlan::Share& share) const {
 void AttemptLocks::ask(std::size_t share) {
   const Id128 shard = plan_.shares[share].shard;
   awaited_.insert(shard);
-  if (waits()) in_line_at_ = shard;
+  if (waits()) waiting_at_shard_ = shard;
   const auto answered = [this, &home = home_, life = guard_.watch(), shard, id = id_, share,
                          sent_at = home_.world.clock.now()](StepAnswer answer) {
     home.watch.record_level(shard, answer);
@@ -89,7 +89,7 @@ void AttemptLocks::on_answer(std::size_t share, const Id128& id, LockGrant answe
     abort(shard, id);
   }
   if (id != id_) return hooks_.unlocked();
-  in_line_at_.reset();
+  waiting_at_shard_.reset();
   hooks_.answered(share, answer);
   if (id != id_) return;
   grants_[share] = std::move(answer);

@@ -38,7 +38,7 @@ class AttemptLocks {
   void release();
   // Forgets the locks without unlocking them. Call this when a COMMIT may have taken effect, because from
   // then on only the outcome or an ASK may end the locks.
-  void leave_to_outcome();
+  void hand_over_to_outcome();
 
   // Returns the id of the attempt. The id is none unless locks are being acquired or held.
   const Id128& id() const { return id_; }
@@ -63,8 +63,8 @@ class AttemptLocks {
   Id128 id_;
   std::vector<LockGrant> grants_;  // One grant for each share of the plan.
   std::size_t answers_ = 0;
-  std::optional<Id128> in_line_at_;  // The shard at which a LOCK may be waiting.
-  std::vector<Id128> held_;          // The shards that have granted their lock.
+  std::optional<Id128> waiting_at_shard_;  // The shard at which a LOCK may be waiting.
+  std::vector<Id128> held_;                // The shards that have granted their lock.
   MonoTime held_since_{};
   std::multiset<Id128> awaited_;
   Guard guard_;

@@ -103,7 +103,7 @@ void Completions::unlock(Completion& completion, std::size_t part) {
   const bool wants_reply = own.replies.size() < own.replies_wanted;
   // If the shard has left the cluster, the UNLOCK goes to its successor. The successor may hold its own lock
   // for this attempt, and must keep that lock for its own part. So the attempt id is omitted.
-  const Id128 shard = steps_.present_shard(logged.shard, logged.slot);
+  const Id128 shard = steps_.shard_or_successor(logged.shard, logged.slot);
   const UnlockStep step{.not_before = shard_.archive_time(),
                         .attempt = shard == logged.shard ? completion.outcome->attempt : Id128(),
                         .token = logged.work.empty() ? 0 : logged.token,

@@ -22,7 +22,7 @@ struct AtomicSender {
   MonoTime until{};             // The caller is answered by this time, or soon after.
   std::uint64_t waited_ms = 0;  // How long the command had waited before it was sent back with kQueued.
   // True if the caller understands kQueued, and can resend the command with a new deadline.
-  bool may_return = false;
+  bool may_be_sent_back = false;
   bool is_in_long_work = false;  // If true, `until` applies only while steps are failing.
 };
 

@@ -33,7 +33,7 @@ bool pops_from_one_of_several(const CommandRow& row) {
 
 // Returns true if the command sets an absolute expiry time. Each shard interprets that time by its own clock,
 // as it does for SET. Precondition: `keys` is not empty.
-bool names_a_date(const CommandRow& row, CommandArguments args, std::span<const std::uint32_t> keys) {
+bool has_absolute_expiry(const CommandRow& row, CommandArguments args, std::span<const std::uint32_t> keys) {
   const auto is_date = [](std::string_view word) {
     return equals_ignore_case(word, "exat") || equals_ignore_case(word, "pxat");
   };
@@ -60,9 +60,9 @@ void ShareWrites::add_command(CommandArguments args) {
   needs.add_without_bytes(effects_of(*find_command_row(args), args));
 }
 
-CopyRun::CopyRun(const Means& means, const TransactionPlan& plan, LockGrants grants,
+CopyRun::CopyRun(const Environment& environment, const TransactionPlan& plan, LockGrants grants,
                  std::span<ShareWrites> writes)
-    : means_(means), store_(means.scratch), plan_(plan), grants_(grants), writes_(writes) {
+    : environment_(environment), store_(environment.scratch), plan_(plan), grants_(grants), writes_(writes) {
   for (const TransactionPlan::Share& share : plan.shares)
     keys_.insert(share.copied.begin(), share.copied.end());
   latest_ = std::ranges::max(grants, {}, &LockGrant::run_time)->run_time();
@@ -91,13 +91,13 @@ Result<std::string> CopyRun::execute(RespVersion resp, std::vector<SentMessage>&
                          .reply = reply,
                          .store = store_,
                          .now = latest_,
-                         .seed = Seed(means_.rng),
+                         .seed = Seed(environment_.rng),
                          .clustered = true,
-                         .scripts = means_.scripts,
-                         .functions = means_.functions,
+                         .scripts = environment_.scripts,
+                         .functions = environment_.functions,
                          .writes = &writes,
                          .messages = &messages,
-                         .subscribers = means_.subscribers,
+                         .subscribers = environment_.subscribers,
                          .bounds = {.memory_ceiling = ceiling_}};
   run_handler(command_row(CommandId::kTransact), context);
   if (writes.is_cancelled()) return Error{writes.error()};
@@ -111,7 +111,7 @@ Result<std::string> CopyRun::execute(RespVersion resp, std::vector<SentMessage>&
 CopyRun::Shifts CopyRun::prepare(const CommandRow& row, std::span<const std::uint32_t> keys,
                                  CommandContext& context) {
   const CommandArguments args = context.args;
-  const bool keeps_dates = !keys.empty() && names_a_date(row, args, keys);
+  const bool keeps_expiry_times = !keys.empty() && has_absolute_expiry(row, args, keys);
   Shifts shifts;
   context.now = latest_;
   std::uint64_t value_bytes_max = limits::kStringBytesMax;
@@ -120,7 +120,7 @@ CopyRun::Shifts CopyRun::prepare(const CommandRow& row, std::span<const std::uin
     const LockGrant& first = grant_of(args[keys.front()]);
     const LockGrant& grant = grant_of(args[at]);
     const std::int64_t later_ms =
-        &grant == &first || keeps_dates ? 0 : clock_shift_ms(first.clock, grant.clock);
+        &grant == &first || keeps_expiry_times ? 0 : clock_shift_ms(first.clock, grant.clock);
     if (later_ms != 0) shifts[args[at]] = later_ms;
     context.now = std::min(context.now, grant.run_time() - later_ms);
     if (keys.size() > 1)
@@ -167,7 +167,7 @@ void CopyRun::run(const CommandRow& row, CommandContext& context) {
   context.seed = Seed(static_cast<Rng&>(*this));
   changed_.clear();
   events_.clear();
-  has_picked_ = false;
+  has_used_rng_ = false;
   const std::size_t start = context.reply.out().size();
   const std::uint64_t changes = store_.changes() - store_.stats().expired;
   is_in_handler_ = true;
@@ -180,8 +180,8 @@ void CopyRun::run(const CommandRow& row, CommandContext& context) {
   if (!row.is_read_only() && !keys.empty() && has_changed) {
     const auto is_first_key = [&](std::uint32_t at) { return args[at] == args[keys.front()]; };
     const bool has_one_key = std::ranges::all_of(keys, is_first_key);
-    has_one_key && !has_picked_ ? writes_of(args[keys.front()]).add_command(args)
-                                : record(row, args, reply, has_one_key);
+    has_one_key && !has_used_rng_ ? writes_of(args[keys.front()]).add_command(args)
+                                  : record(row, args, reply, has_one_key);
   }
   check_bounds(reply);
 }
@@ -197,7 +197,7 @@ void CopyRun::record(const CommandRow& row, CommandArguments args, std::string_v
     return writes_of(key).add_command(with_only_key(row, args, key));
   }
   const Result<ReplyValue> moved = row.group == CommandGroup::kList ? decode_reply(reply) : ReplyValue();
-  const auto halves = halves_of_move(row, args, moved ? std::string_view(moved->text) : "");
+  const auto halves = split_move(row, args, moved ? std::string_view(moved->text) : "");
   if (halves.empty() || !moved || is_nothing(reply) || reply == ":0\r\n") return record_values(row, args);
   for (const std::vector<std::string_view>& half : halves) writes_of(half[1]).add_command(half);
 }
@@ -227,8 +227,8 @@ void CopyRun::check_bounds(std::string_view reply) {
 }
 
 std::uint64_t CopyRun::next() {
-  has_picked_ = true;
-  return means_.rng.next();
+  has_used_rng_ = true;
+  return environment_.rng.next();
 }
 
 void CopyRun::before_change(const HashedKey& key) {

@@ -31,7 +31,7 @@ struct ShareWrites {
 
 class CopyRun final : public KeyCopies, private KeyEventQueue, private Rng {
  public:
-  struct Means {
+  struct Environment {
     Store& scratch;  // Holds the copies, and keeps what the run writes.
     Rng& rng;
     ScriptRunner* scripts = nullptr;
@@ -40,7 +40,8 @@ class CopyRun final : public KeyCopies, private KeyEventQueue, private Rng {
   };
 
   // `grants` and `writes` have one element for each share. All references must outlive this object.
-  CopyRun(const Means& means, const TransactionPlan& plan, LockGrants grants, std::span<ShareWrites> writes);
+  CopyRun(const Environment& environment, const TransactionPlan& plan, LockGrants grants,
+          std::span<ShareWrites> writes);
   ~CopyRun() override;
   CopyRun(const CopyRun&) = delete;
   CopyRun& operator=(const CopyRun&) = delete;
@@ -87,7 +88,7 @@ class CopyRun final : public KeyCopies, private KeyEventQueue, private Rng {
   void drop_from(std::size_t position) override { events_.resize(position); }
   KeyEventClass class_at(std::size_t position) const override { return events_[position].which; }
 
-  Means means_;
+  Environment environment_;
   Store& store_;
   const TransactionPlan& plan_;
   LockGrants grants_;
@@ -99,7 +100,7 @@ class CopyRun final : public KeyCopies, private KeyEventQueue, private Rng {
   bool is_in_handler_ = false;
   std::map<std::string, std::size_t> changed_;  // The changed keys, each with its previous size.
   std::vector<Event> events_;
-  bool has_picked_ = false;
+  bool has_used_rng_ = false;
 };
 
 }  // namespace ringhold

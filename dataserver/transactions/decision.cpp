@@ -35,7 +35,7 @@ Result<std::string> move_by_probes(const TransactionPlan& plan, std::span<const 
   if (!element) return Error{kMalformedGrant};
   if (reply == kZero) return std::string(reply);
   for (const std::vector<std::string_view>& half :
-       halves_of_move(*plan.row, plan.commands.front().args, element->text)) {
+       split_move(*plan.row, plan.commands.front().args, element->text)) {
     ShareWrites& own = writes[plan.share_of(half[1])];
     own.writer.add_command(half);
     own.needs.add(*find_command_row(half), half);
@@ -114,7 +114,7 @@ std::string unreadable_copies_error(const Error& why) {
 
 Result<TransactionDecision> decide_transaction(const TransactionPlan& plan, LockGrants grants,
                                                std::span<const std::string_view> probe_replies,
-                                               RespVersion resp, const CopyRun::Means& means,
+                                               RespVersion resp, const CopyRun::Environment& environment,
                                                KeyCopies*& running) {
   TransactionDecision decision;
   std::vector<ShareWrites> writes(plan.shares.size());
@@ -124,7 +124,7 @@ Result<TransactionDecision> decide_transaction(const TransactionPlan& plan, Lock
     at_home = move_by_probes(plan, probe_replies, resp, writes);
     if (at_home) at_home->insert(0, "*1\r\n");
   } else if (plan.runs_at_home()) {
-    CopyRun run(means, plan, grants, writes);
+    CopyRun run(environment, plan, grants, writes);
     running = &run;
     at_home = run.execute(resp, decision.messages);
     running = nullptr;
@@ -140,7 +140,7 @@ Result<TransactionDecision> decide_transaction(const TransactionPlan& plan, Lock
     const auto growth = static_cast<std::uint64_t>(writes[share].peak_growth);
     writes[share].needs.bytes += growth - std::min(growth, grant.freed_bytes);
     const std::string& work = decision.work.emplace_back(writes[share].writer.encode(
-        plan.shares[share].commands, resp, means.rng.next(),
+        plan.shares[share].commands, resp, environment.rng.next(),
         grant.level >= kLevelOfExactCopies ? reply_shares : 1, grant.runs_after_ms));
     if (const Result<void> fits = check_part(*plan.row, writes[share].needs, work.size(), grant); !fits)
       return fits.error();

@@ -36,7 +36,7 @@ Result<void> check_part(const CommandRow& row, const ShareNeeds& needs, std::siz
 // that nothing must be written.
 Result<TransactionDecision> decide_transaction(const TransactionPlan& plan, LockGrants grants,
                                                std::span<const std::string_view> probe_replies,
-                                               RespVersion resp, const CopyRun::Means& means,
+                                               RespVersion resp, const CopyRun::Environment& environment,
                                                KeyCopies*& running);
 
 }  // namespace ringhold

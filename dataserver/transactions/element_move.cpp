@@ -37,8 +37,8 @@ std::optional<ElementMove> element_move_of(const CommandRow& row, CommandArgumen
       pop->from_front ? ElementMove::From::kFront : ElementMove::From::kBack, args[1], args[2], {}};
 }
 
-std::vector<std::vector<std::string_view>> halves_of_move(const CommandRow& row, CommandArguments args,
-                                                          std::string_view element) {
+std::vector<std::vector<std::string_view>> split_move(const CommandRow& row, CommandArguments args,
+                                                      std::string_view element) {
   if (row.id == CommandId::kSmove) return {{"srem", args[1], args[3]}, {"sadd", args[2], args[3]}};
   const std::optional<PopOptions> pop = options_of_list_move(row, args);
   if (!pop) return {};

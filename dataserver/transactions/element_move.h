@@ -35,7 +35,7 @@ std::optional<ElementMove> element_move_of(const CommandRow& row, CommandArgumen
 
 // Returns two single-key commands that together move `element` between two different keys, as the given
 // command would. The command on the source comes first. Returns an empty vector if the command is not a move.
-std::vector<std::vector<std::string_view>> halves_of_move(const CommandRow& row, CommandArguments args,
-                                                          std::string_view element);
+std::vector<std::vector<std::string_view>> split_move(const CommandRow& row, CommandArguments args,
+                                                      std::string_view element);
 
 }  // namespace ringhold

@@ -35,12 +35,12 @@ GroupAttempt::GroupAttempt(TransactionHome& home, AttemptKind kind, std::vector<
       ended_(std::move(ended)) {}
 
 void GroupAttempt::begin() {
-  const bool has_tried = plan_.members.size() == 1 && members_.all().front()->history().has_met_lock;
+  const bool has_tried = plan_.members.size() == 1 && members_.all().front()->history().was_blocked_by_lock;
   const bool waits = kind_ != AttemptKind::kTry && (has_tried || plan_.shares.size() == 1);
   const bool is_large = members_.has_large_copies();
   if (plan_.shares_with_copies() == 0 || (kind_ == AttemptKind::kGroup && !is_large)) return lock(waits);
   (is_large ? home_.large_copies : home_.small_copies)
-      .request(until_wound_up_.wrap([this, waits](CopyTurns::Turn turn) {
+      .request(until_released_.wrap([this, waits](CopyTurns::Turn turn) {
         turn_ = std::move(turn);
         lock(waits);
       }));
@@ -52,9 +52,10 @@ void GroupAttempt::check() {
     return refuse_all(
         "ERR a command on keys of several slots could not copy them in a minute, and has written nothing");
   if (phase_ != Phase::kLocking && phase_ != Phase::kReserving) return end_if_unlocked();
-  const std::vector<OpenTransaction*> present = members_.present();
+  const std::vector<OpenTransaction*> participants = members_.participants();
   const bool is_void = phase_ == Phase::kReserving && !members_.is_complete(*decision_);
-  if (present.empty() || is_void || is_overdue || lets_go(present)) return wind_up();
+  if (participants.empty() || is_void || is_overdue || should_release_locks(participants))
+    return release_and_finish();
   // The group may be waiting for a script on this shard, even though it has sent no step here.
   if (shard_.work().is_busy()) home_.watch.expect_answer(shard_.served_shard());
   // Poll all shards while waiting in line. Otherwise the waiting homes would discover a silent shard one
@@ -66,7 +67,7 @@ void GroupAttempt::check() {
 // Returns true if the attempt should release its locks. A shard of an older release is silent while it packs
 // copies, so an attempt with large copies keeps waiting. The timeout grows with each attempt that has given
 // up, and with the amount of work that would be lost.
-bool GroupAttempt::lets_go(const std::vector<OpenTransaction*>& present) {
+bool GroupAttempt::should_release_locks(const std::vector<OpenTransaction*>& participants) {
   if (members_.has_large_copies() && !work_since_) return false;
   const MonoTime now = home_.world.clock.turn_time();
   // Commands that wait for the locked slots are about to be refused.
@@ -78,9 +79,9 @@ bool GroupAttempt::lets_go(const std::vector<OpenTransaction*>& present) {
   if (work_since_ && silent_since < now && now - silent_since < 2 * (silent_since - *work_since_))
     return false;
   int silences = 0;
-  for (OpenTransaction* member : present) silences = std::max(silences, member->history().silences);
+  for (OpenTransaction* member : participants) silences = std::max(silences, member->history().silences);
   if (silent_since > now - silences * (limits::kPollAfter + limits::kPollPatience)) return false;
-  for (OpenTransaction* member : present) ++member->history().silences;
+  for (OpenTransaction* member : participants) ++member->history().silences;
   return true;
 }
 
@@ -105,16 +106,16 @@ std::uint64_t GroupAttempt::copy_bytes_max() const {
 void GroupAttempt::on_lock_answer(std::size_t share, const StepAnswer& answer) {
   if (answer.verdict == StepVerdict::kTaken) return on_slot_taken(share);
   members_.on_lock_answer(share, answer);
-  if (members_.present().empty()) wind_up();
+  if (members_.participants().empty()) release_and_finish();
 }
 
 void GroupAttempt::on_slot_taken(std::size_t share) {
   if (kind_ != AttemptKind::kTry && !locks_.waits()) return lock(/*waits=*/true);
-  for (OpenTransaction* member : members_.present()) {
-    if (std::exchange(member->history().has_met_lock, true))
-      member->pause(home_.steps.why_not_locked(plan_.shares[share].shard));
+  for (OpenTransaction* member : members_.participants()) {
+    if (std::exchange(member->history().was_blocked_by_lock, true))
+      member->pause(home_.steps.lock_timeout_reason(plan_.shares[share].shard));
   }
-  wind_up();
+  release_and_finish();
 }
 
 void GroupAttempt::on_locked(std::vector<LockGrant> grants) {
@@ -127,7 +128,7 @@ void GroupAttempt::on_locked(std::vector<LockGrant> grants) {
     if (copies.largest_key.empty() || share == copies.share_of_largest)
       members_.on_too_large(share, printable(copies.largest_key));
   }
-  wind_up();
+  release_and_finish();
 }
 
 // --- large copies ---
@@ -142,14 +143,14 @@ bool GroupAttempt::has_room_for(const CopyPlan& copies) {
 }
 
 void GroupAttempt::fetch(std::vector<LockGrant> grants, CopyPlan copies) {
-  for (OpenTransaction* member : members_.present()) member->set_in_long_work(member->may_go_on());
-  if (members_.present().empty()) return wind_up();
+  for (OpenTransaction* member : members_.participants()) member->set_in_long_work(member->may_proceed());
+  if (members_.participants().empty()) return release_and_finish();
   work_since_ = home_.world.clock.turn_time();
   fetched_ = make_store_for_copies();
   prepare_store(*fetched_);
   const auto failed = [this](std::size_t share, const StepAnswer& answer) {
     members_.on_share_failed(share, answer);
-    wind_up();
+    release_and_finish();
   };
   fetch_ = std::make_unique<CopyFetch>(
       home_, plan_, *fetched_,
@@ -170,8 +171,8 @@ void GroupAttempt::prepare_store(Store& store) const {
 }
 
 void GroupAttempt::refuse_all(std::string_view error) {
-  for (OpenTransaction* member : members_.present()) member->refuse(error);
-  wind_up();
+  for (OpenTransaction* member : members_.participants()) member->refuse(error);
+  release_and_finish();
 }
 
 // --- the decision ---
@@ -182,24 +183,24 @@ void GroupAttempt::on_copied(std::vector<LockGrant> grants) {
 }
 
 void GroupAttempt::decide_when_possible() {
-  shard_.work().when_idle(until_wound_up_.wrap([this] {
+  shard_.work().when_idle(until_released_.wrap([this] {
     // Even a short script may write megabytes, so wait until earlier decisions have freed their memory.
     if (home_.decided_bytes < home_.max.decided_bytes &&
         shard_.state().locks().outcome_bytes() < home_.max.outcome_bytes)
       return decide();
-    home_.steps.retry_later(until_wound_up_.wrap([this] { decide_when_possible(); }));
+    home_.steps.retry_later(until_released_.wrap([this] { decide_when_possible(); }));
   }));
 }
 
 void GroupAttempt::decide() {
-  if (!members_.begin_decision(*decision_)) return wind_up();
+  if (!members_.begin_decision(*decision_)) return release_and_finish();
   phase_ = Phase::kDeciding;
   if (home_.scratch == nullptr) home_.scratch = make_store_for_copies();
   const std::shared_ptr<Store> scratch = fetched_ != nullptr ? fetched_ : home_.scratch;
-  const CopyRun::Means means{*scratch, home_.world.rng, &shard_.scripts(), &shard_.state().functions(),
-                             shard_.state().subscribers()};
-  const auto work = [decision = decision_, scratch, means, &clock = home_.world.clock] {
-    decision->decide(means, clock);
+  const CopyRun::Environment environment{*scratch, home_.world.rng, &shard_.scripts(),
+                                         &shard_.state().functions(), shard_.state().subscribers()};
+  const auto work = [decision = decision_, scratch, environment, &clock = home_.world.clock] {
+    decision->decide(environment, clock);
   };
   if (!plan_.runs_at_home()) {
     work();
@@ -239,7 +240,7 @@ void GroupAttempt::on_decided() {
       member->set_in_long_work(member->stage() == OpenTransaction::Stage::kDeciding);
   }
   members_.end_decision(*decision_);
-  if (decision_->accepted().empty()) return wind_up();
+  if (decision_->accepted().empty()) return release_and_finish();
   decided_bytes_ = decision_->bytes();
   home_.decided_bytes += decided_bytes_;
   reserve_from(0);
@@ -252,15 +253,15 @@ void GroupAttempt::reserve_from(std::size_t share) {
   const auto answered = [this, share](const StepAnswer& answer) {
     if (answer.verdict == StepVerdict::kDone) return reserve_from(share + 1);
     members_.on_share_failed(share, answer);
-    wind_up();
+    release_and_finish();
   };
   home_.steps.send(plan_.shares[share].shard, StepKind::kReserve,
                    encode_step(ReserveStep{locks_.id(), decision_->bytes_to_reserve(share)}),
-                   until_wound_up_.wrap(answered));
+                   until_released_.wrap(answered));
 }
 
 void GroupAttempt::commit() {
-  if (!members_.is_complete(*decision_)) return wind_up();
+  if (!members_.is_complete(*decision_)) return release_and_finish();
   phase_ = Phase::kCommitting;
   CommitStep step = members_.begin_commit(*decision_);
   // Without parts, the locks can be released now. The COMMIT only has to prove that this server is still the
@@ -272,16 +273,16 @@ void GroupAttempt::commit() {
 
 void GroupAttempt::on_committed(const StepAnswer& answer) {
   if (answer.verdict == StepVerdict::kDone || answer.verdict == StepVerdict::kUnknown)
-    locks_.leave_to_outcome();
+    locks_.hand_over_to_outcome();
   members_.on_committed(committed_id_, answer);
   home_.completions.follow(committed_id_, guard_.wrap([this] { end_if_unlocked(); }));
-  wind_up();
+  release_and_finish();
 }
 
 // --- the end ---
 
-void GroupAttempt::wind_up() {
-  until_wound_up_.end();
+void GroupAttempt::release_and_finish() {
+  until_released_.end();
   locks_.release();
   turn_.reset();
   decision_.reset();
@@ -290,7 +291,7 @@ void GroupAttempt::wind_up() {
   work_since_.reset();
   for (const TransactionPtr& member : members_.all()) member->set_in_long_work(false);
   home_.decided_bytes -= std::exchange(decided_bytes_, 0);
-  for (OpenTransaction* member : members_.present()) member->set_stage(OpenTransaction::Stage::kWaiting);
+  for (OpenTransaction* member : members_.participants()) member->set_stage(OpenTransaction::Stage::kWaiting);
   phase_ = Phase::kUnlocking;
   phase_until_ = home_.world.clock.turn_time() + shard_.locks().deadline() / 2;
   end_if_unlocked();

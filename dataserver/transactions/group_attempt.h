@@ -35,7 +35,7 @@ class GroupAttempt {
   void on_lock_answer(std::size_t share, const StepAnswer& answer);
   void on_slot_taken(std::size_t share);
   void on_locked(std::vector<LockGrant> grants);
-  bool lets_go(const std::vector<OpenTransaction*>& present);
+  bool should_release_locks(const std::vector<OpenTransaction*>& participants);
 
   bool has_room_for(const CopyPlan& copies);
   void fetch(std::vector<LockGrant> grants, CopyPlan copies);
@@ -53,7 +53,7 @@ class GroupAttempt {
   void on_committed(const StepAnswer& answer);
 
   // Releases everything that the attempt still holds.
-  void wind_up();
+  void release_and_finish();
   void end_if_unlocked();
 
   TransactionHome& home_;
@@ -78,7 +78,7 @@ class GroupAttempt {
   std::size_t paused_member_ = 0;        // The member that was running when the timer was last started.
   std::size_t decided_bytes_ = 0;        // This attempt's contribution to TransactionHome::decided_bytes.
   Id128 committed_id_;
-  Guard until_wound_up_;
+  Guard until_released_;
   Guard guard_;
 };
 

@@ -23,7 +23,7 @@ GroupDecision::GroupDecision(std::shared_ptr<const GroupPlan> plan, std::vector<
   }
 }
 
-void GroupDecision::decide(const CopyRun::Means& means, const Clock& clock) {
+void GroupDecision::decide(const CopyRun::Environment& environment, const Clock& clock) {
   const std::vector<bool> watches_expired_key = find_expired_watches();
   for (std::size_t member = 0; member < members_.size() && !is_full(); ++member) {
     const TransactionPlan& plan = plan_->plan_of(member);
@@ -32,14 +32,14 @@ void GroupDecision::decide(const CopyRun::Means& means, const Clock& clock) {
       accept_with_nil(member);
       continue;
     }
-    if (plan.runs_at_home() && !may_run(means, clock)) continue;
+    if (plan.runs_at_home() && !may_run(environment, clock)) continue;
     if (plan.runs_at_home() && !load_error_.empty()) {
       members_[member] = {Fate::kRefused, load_error_};
     } else {
-      decide_member(member, means);
+      decide_member(member, environment);
     }
   }
-  drop_copies(means.scratch);
+  drop_copies(environment.scratch);
 }
 
 // The member that exceeds the limit is still accepted, so that its work is not wasted.
@@ -75,10 +75,10 @@ void GroupDecision::accept_with_nil(std::size_t member) {
 
 // --- copies ---
 
-bool GroupDecision::may_run(const CopyRun::Means& means, const Clock& clock) {
+bool GroupDecision::may_run(const CopyRun::Environment& environment, const Clock& clock) {
   if (runs_until_) return clock.now() < *runs_until_;
   for (const LockGrant& grant : grants_) {
-    if (const Result<void> loaded = unpack_keys(grant.copies, means.scratch, grant.lock_time); !loaded)
+    if (const Result<void> loaded = unpack_keys(grant.copies, environment.scratch, grant.lock_time); !loaded)
       load_error_ = unreadable_copies_error(loaded.error());
   }
   runs_until_ = clock.now() + limits::kGroupRunTime;
@@ -105,7 +105,7 @@ void GroupDecision::stop_running_member(Fate fate, std::string_view error) {
 
 // --- one member ---
 
-void GroupDecision::decide_member(std::size_t member, const CopyRun::Means& means) {
+void GroupDecision::decide_member(std::size_t member, const CopyRun::Environment& environment) {
   const GroupPlan::Member& planned = plan_->members[member];
   const TransactionPlan& plan = planned.command->plan;
   const auto probe_replies = find_probe_replies(member);
@@ -115,7 +115,7 @@ void GroupDecision::decide_member(std::size_t member, const CopyRun::Means& mean
   for (std::size_t own = 0; own < grants.size(); ++own) grants[own] = &grants_[planned.shares[own]];
   running_member_ = member;
   Result<TransactionDecision> decision =
-      decide_transaction(plan, grants, *probe_replies, planned.command->resp, means, running_);
+      decide_transaction(plan, grants, *probe_replies, planned.command->resp, environment, running_);
   if (decision && fits(member, *decision)) return accept(member, std::move(*decision), *reply_bytes);
   // An earlier error, for example from SCRIPT KILL, takes precedence over the error of stop_running_member().
   if (!decision && decision.error().message != members_[member].error)

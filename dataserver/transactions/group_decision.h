@@ -32,7 +32,7 @@ class GroupDecision {
   void leave_out(std::size_t member) { members_[member].fate = Fate::kAbsent; }
   // Before the call, the scratch store must contain nothing but the fetched copies. If the store is used, it
   // is empty afterwards. A script may pause during this call.
-  void decide(const CopyRun::Means& means, const Clock& clock);
+  void decide(const CopyRun::Environment& environment, const Clock& clock);
 
   // --- while a script is paused ---
   std::size_t running_member() const { return running_member_; }
@@ -62,9 +62,9 @@ class GroupDecision {
   std::vector<bool> find_expired_watches() const;
   void accept_with_nil(std::size_t member);
   // Returns false if no more members may run on copies. The first call loads the copies.
-  bool may_run(const CopyRun::Means& means, const Clock& clock);
+  bool may_run(const CopyRun::Environment& environment, const Clock& clock);
   void drop_copies(Store& scratch);
-  void decide_member(std::size_t member, const CopyRun::Means& means);
+  void decide_member(std::size_t member, const CopyRun::Environment& environment);
   // These two functions return nullopt if the member has to wait for the next group.
   std::optional<std::vector<std::string_view>> find_probe_replies(std::size_t member) const;
   std::optional<std::vector<std::uint64_t>> estimate_replies(std::size_t member) const;

@@ -45,10 +45,10 @@ GroupMembers::GroupMembers(TransactionHome& home, AttemptKind kind, std::vector<
   plan_ = std::make_shared<const GroupPlan>(plan_group(commands));
 }
 
-std::vector<OpenTransaction*> GroupMembers::present() const {
+std::vector<OpenTransaction*> GroupMembers::participants() const {
   std::vector<OpenTransaction*> members;
   for (std::size_t member = 0; member < all_.size(); ++member) {
-    if (is_present(member)) members.push_back(all_[member].get());
+    if (is_participating(member)) members.push_back(all_[member].get());
   }
   return members;
 }
@@ -59,12 +59,12 @@ void GroupMembers::on_lock_answer(std::size_t share, const StepAnswer& answer) {
   if (answer.verdict == StepVerdict::kTooLarge) return on_too_large(share, answer.text);
   const GroupPlan::Share& planned = plan_->shares[share];
   for (const std::uint64_t key : answer.offenders) {
-    if (key < planned.watchers.size() && is_present(planned.watchers[key]))
+    if (key < planned.watchers.size() && is_participating(planned.watchers[key]))
       all_[planned.watchers[key]]->answer_nil();
   }
   if (answer.verdict == StepVerdict::kDone && answer.missing.empty()) return;
   for (const std::size_t position : planned.members) {
-    if (!is_present(position)) continue;
+    if (!is_participating(position)) continue;
     OpenTransaction& member = *all_[position];
     if (answer.verdict == StepVerdict::kDone || answer.verdict == StepVerdict::kNotServed) {
       on_slots_missing(position, planned.shard, answer);
@@ -96,7 +96,7 @@ void GroupMembers::on_too_large(std::size_t share, std::string_view key) {
   const GroupPlan::Share& planned = plan_->shares[share];
   const auto is_largest = [key](const std::string& one) { return printable(one) == key; };
   for (const std::size_t position : planned.members) {
-    if (!is_present(position)) continue;
+    if (!is_participating(position)) continue;
     OpenTransaction& member = *all_[position];
     member.set_stage(Stage::kWaiting);
     const std::vector<std::string>& copied = plan_->share_of(position, planned.shard).copied;
@@ -118,7 +118,7 @@ void GroupMembers::on_too_large(std::size_t share, std::string_view key) {
 
 void GroupMembers::on_share_failed(std::size_t share, const StepAnswer& answer) {
   for (const std::size_t member : plan_->shares[share].members) {
-    if (!is_present(member)) continue;
+    if (!is_participating(member)) continue;
     answer.verdict == StepVerdict::kTooLarge
         ? split_or_refuse(*all_[member], no_room_error(*plan_->plan_of(member).row))
         : on_step_failed(*all_[member], plan_->shares[share].shard, answer);
@@ -128,7 +128,7 @@ void GroupMembers::on_share_failed(std::size_t share, const StepAnswer& answer) 
 // An error from the link describes the step, not the client's command. For example, it may say that the step
 // was executed, which would mislead the client.
 void GroupMembers::on_step_failed(OpenTransaction& member, const Id128& shard, const StepAnswer& answer) {
-  if (answer.failure == StepFailure::kPassing) return member.pause(home_.steps.why_not_locked(shard));
+  if (answer.failure == StepFailure::kPassing) return member.pause(home_.steps.lock_timeout_reason(shard));
   split_or_refuse(member, answer.failure == StepFailure::kAnswerTooLarge ? kCopiesBeyondBuffers
                                                                          : std::string_view(answer.text));
 }
@@ -145,7 +145,7 @@ void GroupMembers::split_or_refuse(OpenTransaction& member, std::string_view err
 bool GroupMembers::begin_decision(GroupDecision& decision) {
   bool has_members = false;
   for (std::size_t member = 0; member < all_.size(); ++member) {
-    const bool takes_part = is_present(member) && all_[member]->may_go_on();
+    const bool takes_part = is_participating(member) && all_[member]->may_proceed();
     takes_part ? all_[member]->set_stage(Stage::kDeciding) : decision.leave_out(member);
     has_members = has_members || takes_part;
   }
@@ -171,7 +171,7 @@ void GroupMembers::end_decision(GroupDecision& decision) {
 
 bool GroupMembers::is_complete(const GroupDecision& decision) const {
   return std::ranges::all_of(decision.accepted(), [this](std::size_t member) {
-    return is_present(member) && all_[member]->is_at_home();
+    return is_participating(member) && all_[member]->is_at_home();
   });
 }
 

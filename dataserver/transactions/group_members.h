@@ -30,7 +30,7 @@ class GroupMembers {
   // Returns all members in the order of the plan, including those that have left the attempt.
   const std::vector<TransactionPtr>& all() const { return all_; }
   // Returns the members that still take part. Not meaningful while the attempt is deciding or committing.
-  std::vector<OpenTransaction*> present() const;
+  std::vector<OpenTransaction*> participants() const;
   bool has_large_copies() const { return has_large_copies_; }
   std::size_t deferred() const { return deferred_; }
 
@@ -57,7 +57,7 @@ class GroupMembers {
     bool has_shares = false;
   };
 
-  bool is_present(std::size_t member) const { return all_[member]->stage() == Stage::kInAttempt; }
+  bool is_participating(std::size_t member) const { return all_[member]->stage() == Stage::kInAttempt; }
   void on_slots_missing(std::size_t member, const Id128& shard, const StepAnswer& answer);
   void on_step_failed(OpenTransaction& member, const Id128& shard, const StepAnswer& answer);
   // Lets the member try again in a group of half the size. If the member was alone, refuses it with `error`.

@@ -77,13 +77,13 @@ Result<PlannedCommandPtr> plan_command(std::shared_ptr<const std::string> atomic
   return PlannedCommandPtr(std::move(command));
 }
 
-std::size_t DistinctTexts::add(std::string_view text) {
+std::size_t DistinctStrings::add(std::string_view text) {
   const auto [place, is_new] = positions_.try_emplace(std::string(text), texts_.size());
   if (is_new) texts_.emplace_back(text);
   return place->second;
 }
 
-std::size_t DistinctTexts::position_of(std::string_view text) const {
+std::size_t DistinctStrings::position_of(std::string_view text) const {
   const auto found = positions_.find(text);
   return found == positions_.end() ? SIZE_MAX : found->second;
 }

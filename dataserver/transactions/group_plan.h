@@ -24,7 +24,7 @@ Result<PlannedCommandPtr> plan_command(std::shared_ptr<const std::string> atomic
                                        TopologyPtr topology);
 
 // A set of strings that remembers the order of insertion.
-class DistinctTexts {
+class DistinctStrings {
  public:
   // Adds `text` unless it is present, and returns its position.
   std::size_t add(std::string_view text);
@@ -45,9 +45,9 @@ struct GroupPlan {
     bool only_reads = true;
     std::vector<std::string> watched;   // The watched keys, each followed by its state at the WATCH.
     std::vector<std::size_t> watchers;  // For each watched key, the member that watches it.
-    DistinctTexts copied;
-    DistinctTexts probes;
-    DistinctTexts measured;
+    DistinctStrings copied;
+    DistinctStrings probes;
+    DistinctStrings measured;
   };
   // A key whose contents a member's part may return.
   struct ReturnedKey {

@@ -38,7 +38,7 @@ void LockRecovery::ask(const SlotLock& lock) {
     if (!broken("dead-locks-granted")) participant_.return_waiting_locks(home);
     steps_.send(shard_.served_shard(), StepKind::kUnlock, encode_step(UnlockStep{.attempt = attempt}), done);
   };
-  steps_.send(steps_.present_shard(claim.home, claim.home_slot), StepKind::kAsk,
+  steps_.send(steps_.shard_or_successor(claim.home, claim.home_slot), StepKind::kAsk,
               encode_step(AskStep{claim.attempt}), guard_.wrap(answered));
 }
 

@@ -14,7 +14,7 @@ constexpr std::string_view kSlotsWereBusy = "CLUSTERDOWN its slots were busy; th
 // Returns the reply that the log records under a proxy's stamp when the transaction is sent back. The text
 // contains the stamp so that it cannot be forged: a script can return any error after its writes, but does
 // not know its stamp.
-std::string record_of_sending_back(const Stamp& stamp) {
+std::string sent_back_marker(const Stamp& stamp) {
   return encode_error(
       fmt::format("CLUSTERDOWN the slots of request {:x}.{} were busy; the command was not executed",
                   stamp.session, stamp.sequence));
@@ -34,15 +34,15 @@ OpenTransaction::OpenTransaction(TransactionHome& home, const Call& call, Atomic
       is_clients_stamp_(stamp_.sharing == StampSharing::kSame),
       home_slot_(slot_of(call.args[1])),
       term_(shard_.serving_term()),
-      came_at_(home.world.clock.turn_time()),
+      arrived_at_(home.world.clock.turn_time()),
       waited_(std::min<std::uint64_t>(sender.waited_ms, UINT32_MAX)),
-      place_(came_at_ - waited_),
+      queue_time_(arrived_at_ - waited_),
       until_(sender.until),
       ended_(std::move(ended)) {
   stamp_.sharing = StampSharing::kNone;
   // This sender cannot get a new deadline, so it gets a head start of the most extra time that other senders
   // can get.
-  if (!sender.may_return) place_ -= extra_time_after_queue(UINT64_MAX);
+  if (!sender.may_be_sent_back) queue_time_ -= extra_time_after_queue(UINT64_MAX);
   senders_.push_back(std::move(sender));
 }
 
@@ -73,7 +73,7 @@ bool OpenTransaction::is_at_home() const {
 
 // --- time ---
 
-bool OpenTransaction::names_silent_shard() {
+bool OpenTransaction::uses_silent_shard() {
   return home_.watch.has_silent() &&
          std::ranges::any_of(shards(), [this](const Id128& shard) { return home_.watch.is_silent(shard); });
 }
@@ -98,8 +98,8 @@ OpenTransaction::Obstacle OpenTransaction::obstacle() {
   if (home_.world.clock.turn_time() < obstacle_until_) oldest = last_obstacle_;
   if (!home_.watch.has_silent()) return oldest;
   for (const Id128& shard : shards()) {
-    const MonoTime since = std::max(home_.watch.silent_since(shard), came_at_);
-    if (since < oldest.since) oldest = {home_.steps.why_not_locked(shard), since};
+    const MonoTime since = std::max(home_.watch.silent_since(shard), arrived_at_);
+    if (since < oldest.since) oldest = {home_.steps.lock_timeout_reason(shard), since};
   }
   return oldest;
 }
@@ -107,26 +107,26 @@ OpenTransaction::Obstacle OpenTransaction::obstacle() {
 // Returns when to send the transaction back. That is well before its deadline, because a committed
 // transaction cannot be sent back, and would get UNCERTAIN at its deadline.
 MonoTime OpenTransaction::sent_back_at() const {
-  const MonoTime::duration time = until_ - came_at_;
+  const MonoTime::duration time = until_ - arrived_at_;
   if (stage_ == Stage::kInAttempt)
-    return history_.copies == AttemptHistory::Copies::kSmall ? came_at_ + time / 2 : until_;
-  if (has_returned()) return came_at_ + time / 3;
+    return history_.copies == AttemptHistory::Copies::kSmall ? arrived_at_ + time / 2 : until_;
+  if (has_been_sent_back()) return arrived_at_ + time / 3;
   // The transaction may have used most of its deadline before it arrived.
   const auto needed = std::min<MonoTime::duration>(3 * home_.group_time, shard_.locks().deadline() / 2);
-  return std::min(came_at_ + time / 3, until_ - needed);
+  return std::min(arrived_at_ + time / 3, until_ - needed);
 }
 
 void OpenTransaction::check() {
   if (stage_ >= Stage::kDeciding) return;
-  if (!is_at_home()) return end_elsewhere();
+  if (!is_at_home()) return end_with_redirect();
   if (is_in_long_work_ && stage_ == Stage::kInAttempt) return;
   const MonoTime now = home_.world.clock.turn_time();
   const Obstacle met = obstacle();
   // An obstacle that appeared late has not lasted for a whole deadline yet.
-  const bool is_recent = met.since > came_at_ + (until_ - came_at_) / 4;
+  const bool is_recent = met.since > arrived_at_ + (until_ - arrived_at_) / 4;
   // A shard is also silent during a long batch of short scripts.
-  const bool may_be_overload = now - first_came_at() < shard_.locks().overload_grace();
-  if (senders_.back().may_return && (is_recent || may_be_overload)) {
+  const bool may_be_overload = now - first_arrived_at() < shard_.locks().overload_grace();
+  if (senders_.back().may_be_sent_back && (is_recent || may_be_overload)) {
     if (now >= sent_back_at()) send_back();
   } else if (met.why.empty()) {
     if (now >= until_) refuse(kSlotsWereBusy);
@@ -137,7 +137,7 @@ void OpenTransaction::check() {
 
 // --- before an attempt ---
 
-bool OpenTransaction::joins_earlier_copy() {
+bool OpenTransaction::joins_duplicate() {
   const SlotLocks& locks = shard_.state().locks();
   const TransactionOutcome* earlier = broken("commit-ignores-stamp") ? nullptr : locks.outcome_with(stamp_);
   if (earlier == nullptr || !is_at_home()) return false;
@@ -146,8 +146,8 @@ bool OpenTransaction::joins_earlier_copy() {
   return true;
 }
 
-bool OpenTransaction::may_go_on() {
-  if (joins_earlier_copy()) return false;
+bool OpenTransaction::may_proceed() {
+  if (joins_duplicate()) return false;
   const ReplyRecords& records = shard_.state().records();
   const UnixMs now =
       is_in_long_work_ ? stamp_.deadline : std::max(shard_.log_time(), shard_.state().moves().stamps_from());
@@ -159,7 +159,7 @@ bool OpenTransaction::may_go_on() {
 }
 
 PlannedCommandPtr OpenTransaction::prepare() {
-  if (!may_go_on()) return nullptr;
+  if (!may_proceed()) return nullptr;
   if (shard_.state().locks().outcome_bytes() >= home_.max.outcome_bytes) {
     pause("too many committed transactions wait for other shards");
     return nullptr;
@@ -174,25 +174,25 @@ PlannedCommandPtr OpenTransaction::prepare() {
 // --- ends ---
 
 void OpenTransaction::refuse(std::string_view error) {
-  conclude(encode_error(error), /*is_refusal=*/true);
+  end_without_writes(encode_error(error), /*is_refusal=*/true);
 }
 
 // The nil reply is recorded under the stamp, because an earlier duplicate of this command may be what changed
 // the watched key.
 void OpenTransaction::answer_nil() {
-  conclude(std::string(timeout_reply(resp_)), /*is_refusal=*/false);
+  end_without_writes(std::string(timeout_reply(resp_)), /*is_refusal=*/false);
 }
 
 // A proxy resends the command with a new stamp. The error is recorded under the old stamp, so that a late
 // duplicate is not executed.
 void OpenTransaction::send_back() {
   status_ = ReplyStatus::kQueued;
-  conclude(is_clients_stamp_ ? encode_error(kSlotsWereBusy) : record_of_sending_back(stamp_),
-           /*is_refusal=*/is_clients_stamp_);
+  end_without_writes(is_clients_stamp_ ? encode_error(kSlotsWereBusy) : sent_back_marker(stamp_),
+                     /*is_refusal=*/is_clients_stamp_);
 }
 
-void OpenTransaction::conclude(std::string reply, bool is_refusal) {
-  if (!is_at_home()) return end_elsewhere();
+void OpenTransaction::end_without_writes(std::string reply, bool is_refusal) {
+  if (!is_at_home()) return end_with_redirect();
   CommitStep step{.is_refusal = is_refusal};
   TransactionOutcome::Member& logged = step.outcome.members.emplace_back();
   logged.reply_shape = std::move(reply);
@@ -229,7 +229,7 @@ void OpenTransaction::on_committed(const StepAnswer& answer) {
       if (!messages_.empty()) shard_.observers().notify(&ShardObserver::on_messages, messages_);
       return end(status_, reply_);
     case StepVerdict::kRepeated: {
-      const bool was_sent_back = !is_clients_stamp_ && answer.text == record_of_sending_back(stamp_);
+      const bool was_sent_back = !is_clients_stamp_ && answer.text == sent_back_marker(stamp_);
       return end(was_sent_back ? ReplyStatus::kQueued : ReplyStatus::kDone, answer.text);
     }
     case StepVerdict::kTooLate:
@@ -242,7 +242,7 @@ void OpenTransaction::on_committed(const StepAnswer& answer) {
   }
 }
 
-void OpenTransaction::end_elsewhere() {
+void OpenTransaction::end_with_redirect() {
   end(shard_.serving_term() == term_ ? ReplyStatus::kNotOwner : ReplyStatus::kNotLeader);
 }
 
@@ -253,7 +253,7 @@ void OpenTransaction::end(ReplyStatus status, std::string_view reply) {
     if (status != ReplyStatus::kQueued) {
       sender.done(status, reply);
     } else {
-      sender.may_return ? sender.done(status, {}) : sender.done(ReplyStatus::kDone, reply);
+      sender.may_be_sent_back ? sender.done(status, {}) : sender.done(ReplyStatus::kDone, reply);
     }
   }
 }

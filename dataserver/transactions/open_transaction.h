@@ -22,7 +22,7 @@ struct AttemptHistory {
   Copies copies = Copies::kSmall;  // Medium copies need a CopyTurns::Turn only outside a group.
   std::size_t group_size_max = SIZE_MAX;
   int silences = 0;  // The number of attempts that released their locks because a shard was silent.
-  bool has_met_lock = false;
+  bool was_blocked_by_lock = false;
   bool was_deferred = false;
   bool was_queued = false;
 };
@@ -48,14 +48,14 @@ class OpenTransaction {
   // Returns the home and the owners of slots(), according to the current topology.
   const std::vector<Id128>& shards();
   // Returns the time by which the queue is ordered.
-  MonoTime place() const { return place_; }
+  MonoTime queue_time() const { return queue_time_; }
   // Returns when the command first arrived, even if it has been sent back since.
-  MonoTime first_came_at() const { return came_at_ - waited_; }
-  bool has_returned() const { return waited_.count() > 0; }
+  MonoTime first_arrived_at() const { return arrived_at_ - waited_; }
+  bool has_been_sent_back() const { return waited_.count() > 0; }
   MonoTime until() const { return until_; }
   AttemptHistory& history() { return history_; }
   bool is_at_home() const;
-  bool names_silent_shard();
+  bool uses_silent_shard();
 
   // Adds a sender that has sent the same command again.
   void join(AtomicSender sender);
@@ -63,7 +63,7 @@ class OpenTransaction {
   // the leader or the served slots have changed.
   void check();
   // Like check(), but also looks up the stamp. Returns false if the transaction has ended or paused.
-  bool may_go_on();
+  bool may_proceed();
   // Returns the plan for the next attempt, or null if the transaction has ended or paused.
   PlannedCommandPtr prepare();
   // Pauses the transaction, which tries again later. If the obstacle persists, `why` goes into the client's
@@ -76,9 +76,9 @@ class OpenTransaction {
   // Returns when the transaction first met the obstacle that caused its last pause.
   MonoTime paused_since() const { return last_obstacle_.since; }
 
-  // The deadline is suspended during long work. Pass true only if may_go_on() returned true while the attempt
-  // held all its locks, and the attempt still holds them. No duplicate of the command can have been executed
-  // then. See README.md#long-work.
+  // The deadline is suspended during long work. Pass true only if may_proceed() returned true while the
+  // attempt held all its locks, and the attempt still holds them. No duplicate of the command can have been
+  // executed then. See README.md#long-work.
   void set_in_long_work(bool is_in) { is_in_long_work_ = is_in; }
 
   // These two functions end the transaction without any writes. The error of refuse() is not recorded as the
@@ -102,10 +102,10 @@ class OpenTransaction {
 
   Obstacle obstacle();
   MonoTime sent_back_at() const;
-  bool joins_earlier_copy();
+  bool joins_duplicate();
   void send_back();
-  void conclude(std::string reply, bool is_refusal);
-  void end_elsewhere();
+  void end_without_writes(std::string reply, bool is_refusal);
+  void end_with_redirect();
   void end(ReplyStatus status, std::string_view reply = {});
 
   TransactionHome& home_;
@@ -118,9 +118,9 @@ class OpenTransaction {
   const bool is_clients_stamp_;
   const Slot home_slot_;
   const std::uint64_t term_;
-  const MonoTime came_at_;
+  const MonoTime arrived_at_;
   const std::chrono::milliseconds waited_;
-  MonoTime place_;
+  MonoTime queue_time_;
   MonoTime until_;
   std::vector<AtomicSender> senders_;
   std::function<void()> ended_;

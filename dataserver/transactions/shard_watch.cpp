@@ -31,13 +31,13 @@ void ShardWatch::on_answer(const Id128& shard, const StepAnswer& answer, MonoTim
   watched.round_trip =
       std::min<MonoTime::duration>({world_.clock.listening_time() - sent_at,
                                     watched.round_trip + limits::kPollTick, limits::kPollRoundTripMax});
-  end_doubt(shard, watched);
+  mark_responsive(shard, watched);
   if (watched.open_steps > 0) expect_answer(shard);
 }
 
-void ShardWatch::end_doubt(const Id128& shard, Watched& watched) {
+void ShardWatch::mark_responsive(const Id128& shard, Watched& watched) {
   watched.quiet_since.reset();
-  watched.doubted_since.reset();
+  watched.first_polled_at.reset();
   if (silent_.erase(shard) > 0) hooks_.changed();
 }
 
@@ -56,7 +56,7 @@ void ShardWatch::tick() {
       if (watched.quiet_since) check(shard, watched);
       continue;
     }
-    end_doubt(shard, watched);
+    mark_responsive(shard, watched);
     if (watched.open_steps == 0) shards_.erase(place);
   }
 }
@@ -65,8 +65,8 @@ void ShardWatch::check(const Id128& shard, Watched& watched) {
   if (!timer_->active()) timer_->start(limits::kPollTick);
   const MonoTime now = world_.clock.listening_time();
   if (now - *watched.quiet_since < limits::kPollAfter) return;
-  if (!watched.doubted_since) watched.doubted_since = now;
-  if (now - *watched.doubted_since >= limits::kPollPatience + 2 * watched.round_trip &&
+  if (!watched.first_polled_at) watched.first_polled_at = now;
+  if (now - *watched.first_polled_at >= limits::kPollPatience + 2 * watched.round_trip &&
       silent_.try_emplace(shard, world_.clock.turn_time()).second)
     hooks_.changed();
   if (watched.has_open_poll || now - watched.polled_at < limits::kPollAfter) return;
@@ -80,15 +80,15 @@ void ShardWatch::check(const Id128& shard, Watched& watched) {
 
 // A lasting error clears the level, because a cache may have been restarted with an older release.
 void ShardWatch::record_level(const Id128& shard, const StepAnswer& answer) {
-  std::optional<bool>& known = shards_[shard].knows_groups;
+  std::optional<bool>& known = shards_[shard].supports_groups;
   if (answer.verdict != StepVerdict::kUnknown) known = answer.level >= kLevelOfGroups;
   if (answer.failure == StepFailure::kLasting) known.reset();
 }
 
-std::optional<bool> ShardWatch::knows_groups(const Id128& shard) const {
+std::optional<bool> ShardWatch::supports_groups(const Id128& shard) const {
   if (shard == shard_.served_shard()) return shard_.state().level() >= kLevelOfGroups;
   const auto found = shards_.find(shard);
-  return found == shards_.end() ? std::nullopt : found->second.knows_groups;
+  return found == shards_.end() ? std::nullopt : found->second.supports_groups;
 }
 
 }  // namespace ringhold

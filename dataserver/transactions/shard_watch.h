@@ -37,22 +37,22 @@ class ShardWatch {
   // Records the level from the answer to a LOCK or a poll.
   void record_level(const Id128& shard, const StepAnswer& answer);
   // Returns whether the shard's level supports groups, or nullopt if the shard has not answered yet.
-  std::optional<bool> knows_groups(const Id128& shard) const;
+  std::optional<bool> supports_groups(const Id128& shard) const;
 
  private:
   // All times are measured with Clock::listening_time().
   struct Watched {
     std::size_t open_steps = 0;
-    std::optional<MonoTime> quiet_since;    // Nullopt if the shard owes no answer.
-    std::optional<MonoTime> doubted_since;  // The time of the first poll after `quiet_since`.
+    std::optional<MonoTime> quiet_since;      // Nullopt if the shard owes no answer.
+    std::optional<MonoTime> first_polled_at;  // The time of the first poll after `quiet_since`.
     MonoTime polled_at{};
     bool has_open_poll = false;
     MonoTime::duration round_trip{};
-    std::optional<bool> knows_groups;
+    std::optional<bool> supports_groups;
   };
 
   void on_answer(const Id128& shard, const StepAnswer& answer, MonoTime sent_at);
-  void end_doubt(const Id128& shard, Watched& watched);
+  void mark_responsive(const Id128& shard, Watched& watched);
   void tick();
   void check(const Id128& shard, Watched& watched);
 

@@ -38,7 +38,7 @@ void StepSender::abort(const Id128& shard, const Id128& attempt, StepAnswered an
   send(shard, StepKind::kUnlock, encode_step(UnlockStep{.attempt = attempt}), std::move(answered));
 }
 
-Id128 StepSender::present_shard(const Id128& shard, Slot slot) const {
+Id128 StepSender::shard_or_successor(const Id128& shard, Slot slot) const {
   const Topology& topology = *shard_.placement().topology().current();
   return topology.find_shard(shard) != nullptr ? shard : topology.owner(slot).id;
 }
@@ -49,7 +49,7 @@ std::string StepSender::name_of(const Id128& shard) const {
   return listed != nullptr ? listed->name : shard.hex();
 }
 
-std::string StepSender::why_not_locked(const Id128& shard) const {
+std::string StepSender::lock_timeout_reason(const Id128& shard) const {
   return fmt::format("shard '{}' has not locked its slots in time", name_of(shard));
 }
 

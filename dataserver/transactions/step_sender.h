@@ -27,12 +27,12 @@ class StepSender final : private ReplySink {
   void abort(const Id128& shard, const Id128& attempt, StepAnswered answered = nullptr);
   // Returns `shard`, or the current owner of `slot` if the shard has left the cluster. A shard leaves only
   // when it has no locks and no outcomes, so the new owner is right to report that it knows of none.
-  Id128 present_shard(const Id128& shard, Slot slot) const;
+  Id128 shard_or_successor(const Id128& shard, Slot slot) const;
   bool has_busy_shard() const { return router_.has_busy_shard(); }
   // Returns the shard's name for use in messages.
   std::string name_of(const Id128& shard) const;
   // Returns the error text for a client whose transaction timed out while waiting for the shard.
-  std::string why_not_locked(const Id128& shard) const;
+  std::string lock_timeout_reason(const Id128& shard) const;
   // Calls `task` after a pause, which grows with the time since `failing_since`.
   void retry_later(std::function<void()> task, MonoTime failing_since = MonoTime::max());
 

@@ -34,7 +34,7 @@ bool is_in_one_slot(const CommandKeys& keys) {
 
 // Every replica executes a part, and a part cannot be refused. So it must not contain scripts or costly
 // commands.
-bool suits_a_part(const CommandRow& row, CommandArguments args, const CommandKeys& keys) {
+bool can_run_in_part(const CommandRow& row, CommandArguments args, const CommandKeys& keys) {
   if (keys.empty() || is_script(row) || effects_of(row, args).growth.is_costly) return false;
   return row.routing == Routing::kSplit || is_in_one_slot(keys);
 }
@@ -122,7 +122,7 @@ class Planner {
     if (row->routing == Routing::kScatter && (row->group != CommandGroup::kScripting || row->is_write()))
       return false;
     CommandKeys keys = keys_named_by(*row, args);
-    const bool runs_at_home = !suits_a_part(*row, args, keys);
+    const bool runs_at_home = !can_run_in_part(*row, args, keys);
     plan_.commands.push_back({row, args, std::move(keys), runs_at_home, {}});
     return true;
   }

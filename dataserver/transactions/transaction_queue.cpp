@@ -24,7 +24,7 @@ class TransactionQueue::NextGroup {
     return members_.size() >= size_max_ || keys_ >= limits::kGroupKeysMax || bytes_ >= bytes_max_;
   }
   // A transaction that does not suit this group will be the first member of a later group.
-  bool suits(OpenTransaction& transaction) const {
+  bool accepts(OpenTransaction& transaction) const {
     if (empty()) return true;
     if (script_seed_ && runs_scripts(transaction.row()) &&
         store_.seed(transaction.home_slot()) != *script_seed_)
@@ -61,11 +61,12 @@ class TransactionQueue::NextGroup {
 // --- into the queue ---
 
 void TransactionQueue::add(const TransactionPtr& transaction) {
-  users_.resize(kSlotCount);
-  bool must_queue = transaction->has_returned() || transaction->names_silent_shard();
-  for (const Slot slot : transaction->slots()) must_queue = users_[slot.value]++ > 0 || must_queue;
+  slot_users_.resize(kSlotCount);
+  bool must_queue = transaction->has_been_sent_back() || transaction->uses_silent_shard();
+  for (const Slot slot : transaction->slots()) must_queue = slot_users_[slot.value]++ > 0 || must_queue;
   if (must_queue) {
-    transaction->may_go_on();  // A command that was executed before gets its recorded reply without queueing.
+    transaction
+        ->may_proceed();  // A command that was executed before gets its recorded reply without queueing.
   } else if (PlannedCommandPtr command = transaction->prepare()) {
     for (const Slot slot : transaction->slots()) tried_alone_.set(slot.value);
     return start(AttemptKind::kTry, {PlannedTransaction{transaction, std::move(command)}}, Holds::kItsSlots);
@@ -78,7 +79,7 @@ void TransactionQueue::add(const TransactionPtr& transaction) {
 void TransactionQueue::enqueue(const TransactionPtr& transaction, bool goes_first) {
   if (transaction->is_open() && !transaction->history().was_queued) count_or_refuse(*transaction);
   if (!transaction->is_open()) return forget(*transaction);
-  const MonoTime place = transaction->place();
+  const MonoTime place = transaction->queue_time();
   waiting_.emplace_hint(goes_first ? waiting_.lower_bound(place) : waiting_.upper_bound(place), place,
                         transaction);
   resume_later(transaction);
@@ -87,7 +88,7 @@ void TransactionQueue::enqueue(const TransactionPtr& transaction, bool goes_firs
 // The queue may use three eighths of --buffer-memory. New large transactions may not use the last eighth.
 void TransactionQueue::count_or_refuse(OpenTransaction& transaction) {
   const bool is_preferred =
-      transaction.has_returned() || transaction.bytes() < limits::kSmallTransactionBytes;
+      transaction.has_been_sent_back() || transaction.bytes() < limits::kSmallTransactionBytes;
   if (queued_bytes_ >= home_.world.network.memory().limit() / 8 * (is_preferred ? 3U : 2U))
     return transaction.refuse(text_of_error(kNoBufferMemory));
   transaction.history().was_queued = true;
@@ -106,7 +107,7 @@ void TransactionQueue::resume_later(const TransactionPtr& transaction) {
 
 void TransactionQueue::forget(OpenTransaction& transaction) {
   if (transaction.history().was_queued) reserved_.resize(queued_bytes_ -= bytes_in_queue(transaction));
-  for (const Slot slot : transaction.slots()) --users_[slot.value];
+  for (const Slot slot : transaction.slots()) --slot_users_[slot.value];
 }
 
 void TransactionQueue::remove(Waiting::iterator place) {
@@ -117,14 +118,14 @@ void TransactionQueue::remove(Waiting::iterator place) {
 // --- out of the queue ---
 
 bool TransactionQueue::is_ready(OpenTransaction& transaction) const {
-  return transaction.stage() == OpenTransaction::Stage::kWaiting && !transaction.names_silent_shard() &&
+  return transaction.stage() == OpenTransaction::Stage::kWaiting && !transaction.uses_silent_shard() &&
          std::ranges::none_of(transaction.slots(), [this](Slot slot) { return tried_alone_[slot.value]; });
 }
 
 std::optional<bool> TransactionQueue::may_join_group(OpenTransaction& transaction) const {
   std::optional<bool> all_know = true;
   for (const Id128& shard : transaction.shards()) {
-    const std::optional<bool> knows = home_.watch.knows_groups(shard);
+    const std::optional<bool> knows = home_.watch.supports_groups(shard);
     if (!knows.value_or(true)) return knows;
     if (!knows.has_value()) all_know.reset();
   }
@@ -157,7 +158,7 @@ void TransactionQueue::start_group() {
     OpenTransaction& transaction = *place->second;
     const bool contends =
         std::ranges::any_of(transaction.slots(), [this](Slot slot) { return contended_.test(slot.value); });
-    if ((contends && contenders >= contenders_max_) || !group.suits(transaction) || !is_ready(transaction))
+    if ((contends && contenders >= contenders_max_) || !group.accepts(transaction) || !is_ready(transaction))
       continue;
     const std::optional<bool> may_join = may_join_group(transaction);
     if (!may_join.has_value() && !group.empty()) continue;
@@ -166,7 +167,8 @@ void TransactionQueue::start_group() {
     if (contends && may_join.value_or(false)) ++contenders;
     // The answers to a single attempt reveal the levels of its shards.
     if (!may_join.has_value()) return start(AttemptKind::kTry, {*taken}, Holds::kAll);
-    const AttemptKind alone = transaction.history().has_met_lock ? AttemptKind::kInOrder : AttemptKind::kTry;
+    const AttemptKind alone =
+        transaction.history().was_blocked_by_lock ? AttemptKind::kInOrder : AttemptKind::kTry;
     *may_join ? group.add(std::move(*taken)) : start(alone, {*taken}, Holds::kNobody);
   }
   if (!group.empty()) start(AttemptKind::kGroup, group.take(), Holds::kAll);
@@ -217,7 +219,7 @@ void TransactionQueue::tick() {
 
 void TransactionQueue::report_waits(WaitReport& waits) const {
   if (!waiting_.empty())
-    waits.add(WaitName("transaction-queue"), waiting_.begin()->second->first_came_at(),
+    waits.add(WaitName("transaction-queue"), waiting_.begin()->second->first_arrived_at(),
               "{} transactions across shards wait for earlier ones", waiting_.size());
 }
 

@@ -24,7 +24,7 @@ class TransactionQueue {
   void report_waits(WaitReport& waits) const;
 
  private:
-  using Waiting = std::multimap<MonoTime, TransactionPtr>;  // Keyed by OpenTransaction::place().
+  using Waiting = std::multimap<MonoTime, TransactionPtr>;  // Keyed by OpenTransaction::queue_time().
   // Which queued transactions have to wait while an attempt is running.
   enum class Holds : std::uint8_t { kNobody, kItsSlots, kAll };
   class NextGroup;
@@ -56,7 +56,7 @@ class TransactionQueue {
   std::uint64_t last_attempt_ = 0;
   // For each slot, the number of transactions that use it, in the queue or in attempts. Allocated on first
   // use.
-  std::vector<std::uint32_t> users_;
+  std::vector<std::uint32_t> slot_users_;
   SlotSet tried_alone_;
   SlotSet contended_;  // The slots of members that were recently deferred.
   // How many members of the next group may use contended slots.

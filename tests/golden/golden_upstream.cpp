@@ -88,7 +88,7 @@ class UpstreamScript final : public CaseRunner, private ReplySink {
     } else if (words[0] == "timeout") {
       client_->end_wait(number);
     } else if (words[0] == "forbid") {
-      client_->check_again([](const UpstreamRequest& /*request*/) { return "NOPERM not any more"; });
+      client_->recheck_rights([](const UpstreamRequest& /*request*/) { return "NOPERM not any more"; });
     } else if (words[0] == "reconnect") {
       client_ = std::make_unique<ClientPipeline>(*router_, 2);
     } else if (words[0] == "counters") {

@@ -20,7 +20,7 @@ constexpr unsigned kWalkBits = 13;
 struct WalkedPair {
   Delivery before;
   DeliveryEvent event;
-  Circumstances at;
+  RequestFacts at;
 };
 
 bool can_happen(DeliveryEvent event, RequestPlace place, const CommandRow& row) {
@@ -38,7 +38,7 @@ WalkedPair pair_of(const CommandRow& row, RequestPlace place, StampOwner stamp, 
   const auto time = [&](unsigned bit) { return kWalkTime + std::chrono::seconds(flag(bit) ? 1 : -1); };
   return {{.deadline = event == kDeadline ? kWalkTime : time(0),
            .retry_until = time(10),
-           .looks_until = time(11),
+           .first_check_until = time(11),
            .retries = flag(1) ? limits::kRetriesMax : 0,
            .may_have_run = flag(2) || place == RequestPlace::kBlocked,
            .is_paused = flag(3),
@@ -87,7 +87,7 @@ const char* check_progress(const WalkedPair& pair, const Delivery& after, NextSt
   if (event == kLinkLost && at.is_durable && at.stamp != StampOwner::kNobody && at.row.is_write() && !retries)
     return "a lost link fails no stamped write";
   if (event == kClientTimeout && !before.is_ending && at.place == RequestPlace::kInFlight &&
-      after.deadline <= before.looks_until)
+      after.deadline <= before.first_check_until)
     return "a blocking command outlasts its shard's first look";
   const bool is_last_chance =
       (event == kLinkLost || event == kGoodbye) && before.retries == limits::kRetriesMax;
@@ -134,7 +134,7 @@ struct Walk {
 
 TEST_CASE("next step: no element is in doubt when a slot moves while its client leaves") {
   WalkedPair pair = pair_of(*find_row("blpop"), RequestPlace::kBlocked, StampOwner::kClient, kNotOwner, 0);
-  pair.before.has_left = pair.before.is_ending = true;
+  pair.before.is_client_gone = pair.before.is_ending = true;
   CHECK(next_step(pair.before, kNotOwner, pair.at) == kReplyNil);
 }
 
