@@ -87,7 +87,7 @@ void ProxyAdminCommands::execute(const CommandRow& row, Args args) {
     case CommandId::kBgsave:
     case CommandId::kLastsave:
     case CommandId::kSave:
-      // Programs recognise the part before the semicolon.
+      // Other programs match the text before the semicolon, so do not change it.
       return replies_.error(fmt::format(
           "ERR '{}' is not available here; `ringhold backup DIR` backs up the cluster", row.name));
     case CommandId::kEvents:

@@ -27,8 +27,8 @@ namespace ringhold {
 class FileEdits {
  public:
   using Done = std::function<void(const Result<std::string>&)>;
-  // The referenced objects must outlive this object. `apply_unsaved` passes content directly to the reconciler if it
-  // could not be saved to the file.
+  // The referenced objects must outlive this object. `apply_unsaved` passes content directly to the
+  // reconciler if it could not be saved to the file.
   FileEdits(const World& world, ServersFileKeeper& file, const control::Reconciler& reconciler,
             const TopologyHolder& topology, std::function<void(const ServersFile&)> apply_unsaved);
 

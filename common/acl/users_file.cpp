@@ -224,7 +224,7 @@ std::string why_file_refused(const UserSet& running, const UserSet& file, const 
   if (file.revision != 0 && !is_higher)
     return fmt::format("it changes {}, but not its revision: give it revision {}", difference,
                        running.revision + 1);
-  // An empty or truncated file must not open the cluster.
+  // An empty or truncated file must not open the cluster to everybody.
   if (running.users.contains(kDefaultUser) && !file.users.contains(kDefaultUser))
     return "it has no line for the user 'default', which could then do everything; add one";
   return {};

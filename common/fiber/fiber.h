@@ -1,11 +1,11 @@
-// Fiber: a function that may stop in the middle, however deep its calls are, and go on later.
+// Fiber: runs a function that can pause at any call depth, and be resumed later.
 //
-// It has a stack of its own, on the caller's thread: nothing runs beside anything else. Exceptions do not
-// leave it.
+// The function has its own stack, but runs on the caller's thread, so nothing runs in parallel. Exceptions
+// must not escape from the function.
 //
-// Boost.Context's fcontext switches the stacks, without a system call. Its class `fiber` does not fit: that
-// is destroyed by an exception, which Lua would catch, and supports sanitizers only in a special build of
-// Boost.
+// Boost.Context's fcontext switches the stacks without a system call. Boost's class `fiber` is not used,
+// because its destructor unwinds the stack with an exception, which Lua would catch, and because it supports
+// sanitizers only in a special build of Boost.
 #pragma once
 
 #include <cstddef>
@@ -16,27 +16,29 @@ namespace ringhold {
 class Fiber {
  public:
   explicit Fiber(std::size_t stack_bytes);
-  // What has not ended is abandoned, and its destructors do not run: end it first where that matters.
+  // A paused function is abandoned, and the destructors on its stack do not run. If that matters, let the
+  // function finish first.
   ~Fiber();
   Fiber(const Fiber&) = delete;
   Fiber& operator=(const Fiber&) = delete;
 
-  // True: `function` has ended; false: it has paused. Precondition: the one before has ended.
+  // Starts `function`. Returns true if it has finished, or false if it has paused. Precondition: the previous
+  // function has finished.
   bool run(std::function<void()> function);
-  // Lets it go on behind pause(). Likewise.
+  // Continues the function after its call of pause(). The result has the same meaning as for run().
   bool resume();
-  // Within the function: run() or resume() returns false.
+  // Call this from within the function. It makes run() or resume() return false.
   void pause();
   bool is_inside() const { return is_inside_; }
   bool has_paused() const { return function_ != nullptr && !is_inside_; }
 
  private:
-  // One side of a switch.
+  // The saved state of either the fiber or its caller.
   struct Context {
-    void* registers = nullptr;  // an fcontext_t; valid while the other side runs
+    void* registers = nullptr;  // An fcontext_t, valid while the other side runs.
     const void* stack_bottom = nullptr;
     std::size_t stack_bytes = 0;
-    void* sanitizer_state = nullptr;  // AddressSanitizer's fake stack, or ThreadSanitizer's fiber
+    void* sanitizer_state = nullptr;  // AddressSanitizer's fake stack, or ThreadSanitizer's fiber.
   };
 
   [[noreturn]] void run_functions(void* outside_registers);
@@ -44,10 +46,10 @@ class Fiber {
   void switch_context(Context& from, Context& to);
 
   std::size_t mapped_bytes_;
-  char* memory_ = nullptr;  // a guard page, then the stack
+  char* memory_ = nullptr;  // A guard page, followed by the stack.
   std::function<void()> function_;
   bool is_inside_ = false;
-  Context outside_;  // the latest caller of run() or resume(), which may be another fiber
+  Context outside_;  // The latest caller of run() or resume(), which may be another fiber.
   Context inside_;
 };
 

@@ -25,7 +25,7 @@ bool unpack_lzf(std::string_view& packed, std::string& out, LzfStop stop) {
     } else {
       const std::size_t back = ((control & 0x1FU) << 8U | at(step - 1)) + 1;
       if (back > size) return false;
-      // Byte by byte, since a reference may overlap what it writes.
+      // Copy byte by byte, because a reference may overlap its own output.
       for (std::size_t left = (control >> 5U) + (is_long ? at(1) : 0) + 2; left > 0; --left, ++size)
         to[size] = to[size - back];
     }

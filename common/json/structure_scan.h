@@ -88,8 +88,8 @@ class StructureScan {
     return quotes;
   }
 
-  std::uint64_t next_escaped_ = 0;    // 1 if the next block's first byte is escaped
-  std::uint64_t next_in_string_ = 0;  // 1 if the next block begins within a string
+  std::uint64_t next_escaped_ = 0;    // 1 if the next block's first byte is escaped.
+  std::uint64_t next_in_string_ = 0;  // 1 if the next block begins within a string.
 };
 
 }  // namespace ringhold::json

@@ -33,7 +33,7 @@ class UserDirectory {
   // Returns true if the default user has no password, so that `AUTH password` can only be a mistake.
   bool has_no_default_password() const;
 
-  // Makes commands that need the users wait until the first set of users arrives, for at most `users_timeout`.
+  // Makes commands that need the users wait for the first set of users, for at most `users_timeout`.
   void await_users(std::chrono::milliseconds users_timeout) { users_timeout_ = users_timeout; }
   const std::optional<std::chrono::milliseconds>& users_timeout() const { return users_timeout_; }
   // Installs a new set of users. The owner must then call RespSession::on_users_changed() on its sessions.

@@ -57,7 +57,8 @@ class BufferMemory : public std::enable_shared_from_this<BufferMemory> {
   SharedText share(std::string_view bytes, Use use);
 
   // Returns true if a link may start receiving a frame of this size in addition to the frames that are
-  // already arriving. With `is_forced`, it always returns true. An accepted frame is counted until end_frame().
+  // already arriving. With `is_forced`, it always returns true. An accepted frame is counted until
+  // end_frame().
   bool begin_frame(std::size_t bytes, bool is_forced);
   void end_frame(std::size_t bytes) { frame_bytes_ -= bytes; }
 

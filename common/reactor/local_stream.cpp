@@ -205,7 +205,7 @@ void LocalStream::on_received(std::size_t bytes) {
 void LocalStream::pause_reading() {
   is_paused_ = true;
   record_if_high();
-  wake_other();  // input_room() may have grown
+  wake_other();  // input_room() may have grown.
 }
 
 void LocalStream::resume_reading() {

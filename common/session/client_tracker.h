@@ -62,8 +62,8 @@ class ClientTracker final : private TrackedKeys::Cache, private SubscriptionHand
   TrackedKeys& keys_ = upstream_.tracked_keys();
   InvalidationQueue queue_{environment_, client_, replies_};
   TrackingOptions options_;
-  bool is_caching_overridden_ =
-      false;                        // True if CLIENT CACHING has overridden the default for the next command.
+  // True if CLIENT CACHING has overridden the default for the next command.
+  bool is_caching_overridden_ = false;
   bool has_read_ = false;           // True if the client has read a key since all keys were last invalidated.
   std::uint64_t last_read_ = 0;     // The ReplyQueue::mark() after the last read.
   std::uint64_t last_command_ = 0;  // The ReplyQueue::mark() after the last command that does not block.

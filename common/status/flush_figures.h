@@ -10,6 +10,7 @@ namespace ringhold {
 
 struct FlushStats {
   UnixMs newest = 0;  // The time of the newest flush that deleted keys and can be undone.
+  // The time until which that flush can be undone.
   UnixMs kept_until = 0;
   UnixMs given_up = 0;  // The time of the newest non-routine flush whose kept data was deleted early.
 

@@ -12,7 +12,7 @@ inline std::string name_of(Database database) {
   return database == kOneRedis ? "one-redis" : std::to_string(database.number);
 }
 
-// "shop/0" for that of a tenant.
+// For a tenant's database, returns a name such as "shop/0".
 inline std::string name_of(Database database, const TenantTable& tenants) {
   const Tenant* owner = tenants.owner(database);
   return owner == nullptr ? name_of(database)
