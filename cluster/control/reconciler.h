@@ -4,14 +4,17 @@
 // A pure function: step(now, event) → what to do next, and why. Links, files and timers belong to its caller,
 // proxy/control.h.
 //
-//   file read at start ── no topology anywhere: found the cluster, once every listed server has said that it
-//   knows none
-//                      └─ a topology is known: it stands, unless the file has a higher revision; a difference
-//                      is shown, and made only when the file is saved again
-//                      └─ servers come back that remember one: the newest is taken up, once every server of
-//   the file and of that topology has answered, or after limits::kRecallPatience
-//   file changed later ── an edit: compare-and-set against the topology at hand, at the authority, until it
-//   is applied or refused; refused, too, if it would undo an edit that the file has missed (file_basis.h)
+// When the file is read at start-up:
+// - If there is no topology anywhere, the cluster is created, once every listed server has said that it knows
+//   no topology.
+// - If a topology is known, it stays in force, unless the file has a higher revision. A difference is
+//   reported, and is applied only when the file is saved again.
+// - If servers come back that remember a topology, the newest topology is adopted. That happens once every
+//   server of the file and of that topology has answered, or after limits::kRecallPatience.
+//
+// When the file changes later, that is an edit. It is sent to the authority as a compare-and-set against the
+// current topology, until it is applied or refused. It is also refused if it would undo an edit that the file
+// has missed (file_basis.h).
 #pragma once
 
 #include <chrono>

@@ -8,9 +8,11 @@
 //               u8 version = 1 | 16 bytes shard id | 16 bytes replica id
 //               varint index | varint term: of the last entry before this segment
 //               varint index: committed up to here
-//               varint sectors of the segment before that belong to the log | u64 checksum of the last of
-//               them u8 1 if the log begins anew here, behind a snapshot, else 0; if it does: 16 bytes id |
-//               varint index | varint term | varint bytes | its members, to the record's end
+//               varint sectors of the previous segment that belong to the log
+//               u64 checksum of the last of those sectors
+//               u8 1 if the log begins anew here, behind a snapshot, else 0
+//               if it does: 16 bytes id | varint index | varint term | varint bytes
+//                           | the snapshot's members, to the record's end
 //
 // Varints are LEB128. A segment has begun when its header is whole.
 #pragma once

@@ -5,8 +5,8 @@
 //   incoming-<id>.rh             one that another replica sends, as far as it has come
 //   incoming-<id>.meta           what it will be; written, and durable, before the first byte of it
 //   taking.rh.refill             one that this replica fetches because it differs (refill.h)
-//   differed.rh                  the state that it had before the first refill; of later ones,
-//   differed-again.rh
+//   differed.rh                  the state that this replica had before its first refill
+//   differed-again.rh            the state that it had before its latest refill, if there were several
 //
 // The newest snapshot is kept, and those that are being sent to other replicas. A received snapshot is
 // verified as it arrives, and replaces the state only if all of it is valid. It is loaded in slices, between

@@ -1,7 +1,7 @@
 // The vote on the disk: the file `vote`. Two copies, at bytes 0 and 4096 of 8192, each one sector:
 //
-//   "RHVOTE01" | u64 sequence number | u64 term | 16 bytes candidate (zeros: none) | u32 segment | zeros, to
-//   byte 504 | u64 XXH3-64 of the 504 bytes before it                               (numbers: little-endian)
+//   "RHVOTE01" | u64 sequence number | u64 term | 16 bytes candidate (zeros: none) | u32 segment
+//   | zeros, to byte 504 | u64 XXH3-64 of the 504 bytes before it                    (numbers: little-endian)
 //
 // The segment is the log's last one at the time of the save: nothing in a later one counts as durable. So a
 // log that has lost whole files at its end can be told from one that ends there.
