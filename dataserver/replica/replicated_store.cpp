@@ -230,116 +230,148 @@ void ReplicatedStore::reclaim_if_grown() {
   reclaimed_to_ = store_.live_bytes();
 }
 
-// All that happens here beside the handler goes by the command as it stands in the log, so that a leader that
-// runs ahead comes to the same state as the replicas that apply its entry.
+// --- one command ---
+
+// The checks and the recording depend only on the command as it appears in the log. A leader that runs ahead
+// therefore reaches the same state as the replicas that apply its entry.
 bool ReplicatedStore::run(const BatchHead& head, const BatchCommand& command, std::uint64_t seed,
                           OutcomeTaker* taker, const Lead& lead) {
-  if (is_stopped_) return false;
-  const Stamp& stamp = command.stamp;
-  const bool is_part = stamp.sharing != StampSharing::kNone;
-  if (stamp.session != 0) {
-    const UnixMs at = std::max(log_time_, state_.moves().stamps_from());
-    const ReplyRecords::Answer known =
-        is_part ? look_up_part(state_.records(), stamp, at) : state_.records().look_up(stamp, at);
-    if (known.verdict != ReplyRecords::Verdict::kNew) {
-      const bool is_repeated = known.verdict == ReplyRecords::Verdict::kRepeated;
-      if (taker != nullptr)
-        taker->take(is_repeated ? ReplyStatus::kDone : ReplyStatus::kTooLate, known.reply);
-      return false;
-    }
-  }
+  if (is_stopped_ || !check_stamp(command.stamp, taker)) return false;
+  const CommandRow* row = decode_command(command);
+  if (row == nullptr || !check_slots(command, *row, taker)) return false;
+  const bool is_logged_as_writes = lead.writes != nullptr && !broken("read-script-not-counted");
+  const Execution execution{head, command, *row, lead, taker, row->is_read_only() && !is_logged_as_writes};
+  // A read is in the log only to give it a place in the order. Only the replica that proposed it needs the
+  // result.
+  if (taker == nullptr && execution.is_read) return true;
+  const std::uint64_t freed_bytes = execute(execution, seed);
+  record_outcome(execution, freed_bytes);
+  return true;
+}
+
+// Returns false if the command is a repetition or has come too late. The taker then gets that answer.
+inline bool ReplicatedStore::check_stamp(const Stamp& stamp, OutcomeTaker* taker) {
+  if (stamp.session == 0) return true;
+  const UnixMs at = std::max(log_time_, state_.moves().stamps_from());
+  const ReplyRecords::Answer known = stamp.sharing != StampSharing::kNone
+                                         ? look_up_part(state_.records(), stamp, at)
+                                         : state_.records().look_up(stamp, at);
+  if (known.verdict == ReplyRecords::Verdict::kNew) return true;
+  const bool is_repeated = known.verdict == ReplyRecords::Verdict::kRepeated;
+  if (taker != nullptr) taker->take(is_repeated ? ReplyStatus::kDone : ReplyStatus::kTooLate, known.reply);
+  return false;
+}
+
+// Fills args_. If this release does not know the command, stops applying the log and returns null.
+inline const CommandRow* ReplicatedStore::decode_command(const BatchCommand& command) {
   INVARIANT(decode_arguments(command.arguments, args_));
-  const CommandLookup found = find_command(args_);
-  if (found.row == nullptr) {
-    stop_at(fmt::format("the command '{}'", args_.front()));
-    return false;
-  }
-  if (state_.moves().fence() && state_.meets_fence(*found.row, args_, command.database)) {
+  const CommandRow* row = find_command(args_).row;
+  if (row == nullptr) stop_at(fmt::format("the command '{}'", args_.front()));
+  return row;
+}
+
+// Returns false, and tells the taker why, if one of the command's slots is being handed over or is locked, or
+// if a later write of the same client has already changed it.
+inline bool ReplicatedStore::check_slots(const BatchCommand& command, const CommandRow& row,
+                                         OutcomeTaker* taker) {
+  if (state_.moves().fence() && state_.meets_fence(row, args_, command.database)) {
     if (taker != nullptr) taker->take_back(command);
     return false;
   }
-  if (state_.locks().any() && state_.meets_lock(*found.row, args_, command.database)) [[unlikely]] {
+  if (state_.locks().any() && state_.meets_lock(row, args_, command.database)) [[unlikely]] {
     refuse_for_lock(command, taker);
     return false;
   }
   if (command.session_kind == SessionKind::kClient && state_.level() >= kLevelOfOrderedStamps &&
-      is_overtaken(state_.records(), command, *found.row, args_)) [[unlikely]] {
+      is_overtaken(state_.records(), command, row, args_)) [[unlikely]] {
     if (taker != nullptr) taker->take(ReplyStatus::kDone, kOvertaken);
     return false;
   }
-  const bool is_logged_as_writes = lead.writes != nullptr && !broken("read-script-not-counted");
-  const bool is_read = found.row->is_read_only() && !is_logged_as_writes;
-  // Reads are in the log only for their order: only the replica that proposed them needs the result.
-  if (taker == nullptr && is_read) return true;
-  if (broken("field-removed-by-clock") && found.row->group == CommandGroup::kHash &&
+  return true;
+}
+
+// Returns the time at which the command runs. That is the log's time, unless a planted bug uses the clock.
+inline UnixMs ReplicatedStore::time_of(const Execution& execution) {
+  if (broken("field-removed-by-clock") && execution.row.group == CommandGroup::kHash &&
       store_.timed_hashes() > 0) {
     store_.keep_due_after(world_.clock.wall_ms());
-    store_.find(store_.hash(args_[1], command.database), world_.clock.wall_ms(), Use::kWrite);
+    store_.find(store_.hash(args_[1], execution.command.database), world_.clock.wall_ms(), Use::kWrite);
     store_.keep_due_after(log_time_);
   }
-  const bool is_by_clock = broken("idle-by-own-clock") && found.row->id == CommandId::kXautoclaim;
-  const UnixMs now = is_by_clock ? world_.clock.wall_ms() : log_time_;
-  reply_.clear();
-  ReplyWriter reply(reply_, command.resp);
-  if (broken("pick-by-layout")) seed += store_.used_bytes();
-  CommandContext context = state_.begin_command(args_, command.database, !is_read, now, seed, reply);
-  const bool is_old_write = state_.level() < kLevelOfBounds && !is_read;
-  if (is_old_write) {
-    lagging_watches_.before(*found.row, command, args_, state_.changed_keys().moment(), joiner_.term);
-    context.args = args_;
-  }
+  const bool is_by_clock = broken("idle-by-own-clock") && execution.row.id == CommandId::kXautoclaim;
+  return is_by_clock ? world_.clock.wall_ms() : log_time_;
+}
+
+inline void ReplicatedStore::complete_context(const Execution& execution, CommandContext& context) {
+  const auto& [head, command, row, lead, taker, is_read] = execution;
   context.clustered = head.clustered && !command.database.is_whole();
-  // No replica runs a script for an entry of the log.
+  // Scripts run only at a leader that runs ahead, and never for an entry of the log.
   context.scripts = lead.writes == nullptr && !lead.is_kept_read ? nullptr : scripts_.runner;
   context.writes = lead.writes;
   context.messages = taker == nullptr ? nullptr : &messages_;
-  // Only the leader knows the subscribers, so it counts them only where the log gets its reply.
+  // Only the leader knows the subscribers, so it counts them only if its reply goes into the log.
   if (lead.writes != nullptr) context.subscribers = state_.subscribers();
   context.bounds.memory_ceiling = lead.memory_ceiling;
   context.bounds.quota_ceiling = lead.quota_ceiling;
   context.bounds.logged_reply_bytes_max = head.reply_bytes_max;
-  // Only this replica executes a read, so it goes by its own memory.
-  if (found.row->is_read_only() && !CommandCost::is_negligible(*found.row)) {
+  // No other replica executes a read, so this replica's own memory can limit it.
+  if (row.is_read_only() && !CommandCost::is_negligible(row)) {
     context.bounds.memory_ceiling = scripts_.memory().ceiling();
     context.bounds.quota_ceiling = quota_of(store_, command.database).ceiling();
   }
-  // Replicas of earlier releases execute it whatever the size of its reply.
-  if (is_old_write && lead.writes == nullptr)
-    context.bounds.recorded_reply_bytes_max = limits::kRequestBytesMax;
+}
+
+// Runs the handler, and leaves its reply in reply_. Returns how many bytes it has freed in the store.
+inline std::uint64_t ReplicatedStore::execute(const Execution& execution, std::uint64_t seed) {
+  const auto& [head, command, row, lead, taker, is_read] = execution;
+  const UnixMs now = time_of(execution);
+  reply_.clear();
+  ReplyWriter reply(reply_, command.resp);
+  if (broken("pick-by-layout")) seed += store_.used_bytes();
+  CommandContext context = state_.begin_command(args_, command.database, !is_read, now, seed, reply);
+  complete_context(execution, context);
+  const bool is_old_write = state_.level() < kLevelOfBounds && !is_read;
+  if (is_old_write) {
+    lagging_watches_.before(row, command, args_, state_.changed_keys().moment(), joiner_.term);
+    // The releases that wrote such logs executed a write whatever the size of its reply.
+    if (lead.writes == nullptr) context.bounds.recorded_reply_bytes_max = limits::kRequestBytesMax;
+  }
   const std::uint64_t live_before = store_.live_bytes();
   if (lead.is_refused) {
-    reply.error(no_room_error(*found.row));
+    reply.error(no_room_error(row));
   } else {
-    state_.execute(*found.row, context, is_part ? &stamp : nullptr);
+    state_.execute(row, context, command.stamp.sharing != StampSharing::kNone ? &command.stamp : nullptr);
   }
   if (lead.writes != nullptr && lead.writes->is_cancelled()) {
-    const char* head_of_error =
-        is_transaction(*found.row) ? "EXECABORT Transaction discarded because of: " : "";
+    const char* head_of_error = is_transaction(row) ? "EXECABORT Transaction discarded because of: " : "";
     reply_.clear();
     ReplyWriter(reply_, command.resp).error(head_of_error + lead.writes->error());
     messages_.clear();
   }
-  if (is_old_write && found.row->id == CommandId::kWatch)
+  if (is_old_write && row.id == CommandId::kWatch)
     lagging_watches_.after_watch(std::span(args_).subspan(1), command.database,
                                  state_.changed_keys().moment(), joiner_.term);
-  // A client that gets nothing keeps waiting, and will use the same stamp again.
-  const bool waits_on = found.row->has(kBlocking) && (is_nothing(reply_.view()) || broken("turn-forgotten"));
-  const bool is_kept = !waits_on && !is_read;
-  if (stamp.session != 0 && is_kept) state_.records().record(stamp, reply_.view());
+  return live_before - std::min(live_before, store_.live_bytes());
+}
+
+// Keeps the reply for a repetition of the command, and hands the reply and the messages to the taker.
+inline void ReplicatedStore::record_outcome(const Execution& execution, std::uint64_t freed_bytes) {
+  const auto& [head, command, row, lead, taker, is_read] = execution;
+  // A blocked client that gets nothing keeps waiting, and will use the same stamp again.
+  const bool keeps_waiting = row.has(kBlocking) && (is_nothing(reply_.view()) || broken("turn-forgotten"));
+  if (command.stamp.session != 0 && !keeps_waiting && !is_read)
+    state_.records().record(command.stamp, reply_.view());
   if (!messages_.empty()) {
-    // All replicas keep the same reply, without the counts.
-    if (lead.writes == nullptr && is_transaction(*found.row) && state_.subscribers() != nullptr)
+    // The numbers of receivers are inserted only now, so that all replicas keep the same reply.
+    if (lead.writes == nullptr && is_transaction(row) && state_.subscribers() != nullptr)
       insert_receiver_counts(reply_, messages_, *state_.subscribers(), command.database);
     taker->take_messages(std::exchange(messages_, {}));
   }
-  if (taker != nullptr)
-    deliver(*found.row, command.arguments.size() + live_before - std::min(live_before, store_.live_bytes()),
-            *taker);
+  if (taker != nullptr) deliver(row, command.arguments.size() + freed_bytes, *taker);
   if (reply_.capacity() > limits::kMiB) {
     reply_.clear();
     reply_.release_if_empty();
   }
-  return true;
 }
 
 // A proxy repeats the command only if this reply is lost, and later ones of its client may have taken effect

@@ -40,6 +40,7 @@ class CommandWrites;
 class LongWork;
 class RunningBatch;
 class ScriptRunner;
+struct CommandContext;
 
 // Receives the outcomes of a batch's commands, one after the other.
 class OutcomeTaker {
@@ -214,6 +215,23 @@ class ReplicatedStore final : public raft_io::StateMachine {
     if (records.large_replies() != large_replies) set_unit_of_reply(command);
     return is_executed;
   }
+  // A command that has passed the checks of run(). Its arguments are in args_.
+  struct Execution {
+    const BatchHead& head;
+    const BatchCommand& command;
+    const CommandRow& row;
+    const Lead& lead;
+    OutcomeTaker* taker;
+    bool is_read;  // True if the other replicas skip the command.
+  };
+  // The steps of run(), in their order. Every logged command takes them, so they are inlined.
+  inline bool check_stamp(const Stamp& stamp, OutcomeTaker* taker);
+  inline const CommandRow* decode_command(const BatchCommand& command);
+  inline bool check_slots(const BatchCommand& command, const CommandRow& row, OutcomeTaker* taker);
+  inline std::uint64_t execute(const Execution& execution, std::uint64_t seed);
+  inline void record_outcome(const Execution& execution, std::uint64_t freed_bytes);
+  inline UnixMs time_of(const Execution& execution);
+  inline void complete_context(const Execution& execution, CommandContext& context);
   void refuse_for_lock(const BatchCommand& command, OutcomeTaker* taker);
   void set_unit_of_reply(const BatchCommand& command);
   // Hands reply_ to the taker. `paid_bytes`: what the command has brought along, or taken out of the store.
