@@ -12,6 +12,7 @@
 #include "common/reactor/disk_share.h"
 #include "dataserver/backup/read_back.h"
 #include "dataserver/backup/restore.h"
+#include "dataserver/store/keyspace/backup_walk.h"
 #include "dataserver/store/types/stream/stream_value.h"
 
 namespace ringhold {
@@ -30,7 +31,7 @@ BackupJob::~BackupJob() {
 }
 
 void BackupJob::end_walk() {
-  if (std::exchange(is_walking_, false)) store_.end_backup();
+  if (std::exchange(is_walking_, false)) store_.backup_walk().end();
 }
 
 template <typename Callback>
@@ -111,7 +112,7 @@ void BackupJob::go_on() {
 // Another job may be walking.
 void BackupJob::clear_some() {
   if (!is_store_ready()) {
-    if (!store_.backup_running()) store_.clear_backup_slice(limits::kBackupClearEntries);
+    if (!store_.backup_walk().is_running()) store_.backup_walk().clear_slice(limits::kBackupClearEntries);
     timer_->start(limits::kBackupPause);
     return;
   }
@@ -155,7 +156,7 @@ void BackupJob::begin_walk() {
   if (options_.disk_share != nullptr) options_.disk_share->begin_save();
   if (!flushed_) {
     take_point();
-    store_.begin_backup(*this);
+    store_.backup_walk().begin(*this);
     is_walking_ = true;
   }
   writer_->append(pending_, ChunkKind::kHeader, encode_backup_header(header_));
@@ -301,7 +302,7 @@ void BackupJob::walk_some() {
     }
     if (!large_.empty()) {
       write_large();
-    } else if (!store_.backup_slice(
+    } else if (!store_.backup_walk().slice(
                    limits::kBackupSliceEntries,
                    [this](const Entry& entry, Database database) { return write_entry(entry, database); }) &&
                large_.empty()) {

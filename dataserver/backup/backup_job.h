@@ -6,7 +6,7 @@
 // `clear` removes the marks that an abandoned job left. The walk goes in slices: some keys, an append to the
 // disk, a pause. So does the check of what was written (ReadBack).
 //
-// A key that changes before it was written is written at once with its old value (Store::begin_backup), which
+// A key that changes before it was written is written at once with its old value (BackupWalk::begin), which
 // is kept in memory until it is on disk. Large values are read by an ItemReader, and written in parts. The
 // memory for old values is bounded: see writes_must_wait(). If anything fails, FILE.new is removed, FILE is
 // unchanged, and the server continues.
@@ -36,6 +36,7 @@
 #include "dataserver/backup/backup_records.h"
 #include "dataserver/backup/item_reader.h"
 #include "dataserver/backup/part_writer.h"
+#include "dataserver/store/keyspace/backup_walk.h"
 #include "dataserver/store/store.h"
 
 namespace ringhold {
@@ -131,7 +132,9 @@ class BackupJob final : private BackupObserver {
   void on_flush() override;
 
   void begin();
-  bool is_store_ready() const { return !store_.backup_running() && store_.backup_cleared(); }
+  bool is_store_ready() const {
+    return !store_.backup_walk().is_running() && store_.backup_walk().is_cleared();
+  }
   void clear_some();
   void create();
   void begin_walk();

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "common/base/limits.h"
+#include "dataserver/store/memory/evictor.h"
 
 namespace ringhold {
 
@@ -32,7 +33,8 @@ Result<void> BoundedRestorer::take(const BackupRecord& record, bool first, bool 
   if (place.entry->deadline() != record.deadline) store_.set_deadline(key, place, record.deadline);
   place.entry->set_idle_s(record.idle_s, now_);
   if (!last) growing_.insert({record.database, record.key});
-  const std::optional<std::uint64_t> rank = store_.rank_of(key.slot, *place.entry, now_, bound_.policy);
+  const std::optional<std::uint64_t> rank =
+      store_.evictor().rank_of(key.slot, *place.entry, now_, bound_.policy);
   if (needed_bytes_ != 0) {
     if (!rank) needed_bytes_ += store_.entry_bytes(*place.entry) - bytes_before;
     if (rank || last) store_.erase(key, place);
@@ -48,7 +50,7 @@ Result<void> BoundedRestorer::take(const BackupRecord& record, bool first, bool 
 }
 
 void BoundedRestorer::evict() {
-  evicted_rank_ = store_.evict_exactly(now_, bound_.bytes_max, bound_.policy);
+  evicted_rank_ = store_.evictor().evict_exactly(now_, bound_.bytes_max, bound_.policy);
   kept_bytes_ = std::max(store_.live_bytes(), bound_.bytes_max);
   if (kept_bytes_ > bound_.ceiling) needed_bytes_ = kept_bytes_;
 }

@@ -2,6 +2,7 @@
 
 #include "common/base/bug.h"
 #include "common/command/lookup_error.h"
+#include "dataserver/store/memory/evictor.h"
 
 namespace ringhold {
 
@@ -10,7 +11,7 @@ MemoryBound quota_of(const Store& store, Database database) {
   if (tenant == nullptr) return {};
   Evictable which{tenant->settings.eviction, database};
   if (broken("neighbour-evicted")) which.database.reset();
-  return {tenant->settings.memory, store.evictable(which) > 0 ? std::optional(which) : std::nullopt,
+  return {tenant->settings.memory, store.evictor().evictable(which) > 0 ? std::optional(which) : std::nullopt,
           database};
 }
 

@@ -6,14 +6,15 @@
 #include "common/base/limits.h"
 #include "common/base/text.h"
 #include "dataserver/replica/victim_commands.h"
+#include "dataserver/store/memory/evictor.h"
 
 namespace ringhold {
 
 bool LoggedEviction::make_room(Replica& replica, std::uint64_t bytes_max, Evictable which) {
   if (under_way_ > 0) return true;
   if (store_.live_bytes(which) <= bytes_max) return false;
-  std::vector<NamedKey> keys = store_.pick_victims(replica.log_time(), store_.live_bytes(which) - bytes_max,
-                                                   limits::kEvictKeysPerSlice, which);
+  std::vector<NamedKey> keys = store_.evictor().pick_victims(
+      replica.log_time(), store_.live_bytes(which) - bytes_max, limits::kEvictKeysPerSlice, which);
   // Keys stay while a write to them may be in progress.
   std::erase_if(keys,
                 [&](const NamedKey& key) { return replica.writes_to(slot_of(key.name, key.database)); });

@@ -16,6 +16,7 @@
 #include "dataserver/replica/running_batch.h"
 #include "dataserver/replica/victim_commands.h"
 #include "dataserver/scripts/long_work.h"
+#include "dataserver/store/memory/evictor.h"
 
 namespace ringhold {
 
@@ -259,8 +260,8 @@ void ReplicatedStore::evict_ahead(const BatchHead& head, std::optional<Database>
   for (int slice = 0; slice < limits::kSlicesInOneStep; ++slice) {
     const MemoryBound memory = bounded ? quota_of(store_, *bounded) : scripts_.memory();
     if (memory.bytes_max == 0 || !memory.evictable || memory.used(store_) <= memory.bytes_max) return;
-    const std::vector<NamedKey> keys = store_.pick_victims(log_time_, memory.used(store_) - memory.bytes_max,
-                                                           limits::kEvictKeysPerSlice, *memory.evictable);
+    const std::vector<NamedKey> keys = store_.evictor().pick_victims(
+        log_time_, memory.used(store_) - memory.bytes_max, limits::kEvictKeysPerSlice, *memory.evictable);
     if (keys.empty()) return;
     const std::uint64_t before = store_.size();
     for (const auto& [database, args] : unlink_commands(keys)) {

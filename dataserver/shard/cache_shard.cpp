@@ -6,6 +6,8 @@
 #include "common/base/check.h"
 #include "common/base/log.h"
 #include "dataserver/shard/limits.h"
+#include "dataserver/store/keyspace/backup_walk.h"
+#include "dataserver/store/memory/evictor.h"
 
 namespace ringhold {
 
@@ -58,8 +60,8 @@ void CacheShard::propose(std::string payload, bool /*is_barrier*/, const Proposa
 }
 
 bool CacheShard::evict() {
-  return store_.evict_slice(log_time(), memory_.target_bytes(), limits::kEvictKeysPerSlice,
-                            memory_.evictable()) > 0;
+  return store_.evictor().evict_slice(log_time(), memory_.target_bytes(), limits::kEvictKeysPerSlice,
+                                      memory_.evictable()) > 0;
 }
 
 std::optional<TimeStep> CacheShard::read_clock() {
@@ -77,7 +79,7 @@ std::optional<TimeStep> CacheShard::read_clock() {
 void CacheShard::follow_clock(bool sends_keys) {
   const std::optional<TimeStep> step = read_clock();
   if (!step || sends_keys || state_.moves().unsettled().any() || state_.locks().any() || work_.is_busy() ||
-      store_.backup_running())
+      store_.backup_walk().is_running())
     return;
   log::warn("the clock was set {} by {} ms; keys keep their times to live",
             step->to < step->from ? "back" : "forward again", std::abs(step->from - step->to));

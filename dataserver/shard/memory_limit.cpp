@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/base/log.h"
+#include "dataserver/store/memory/evictor.h"
 
 namespace ringhold {
 
@@ -72,7 +73,7 @@ void MemoryLimit::sample() {
 }
 
 bool MemoryLimit::can_evict() const {
-  return store_.evictable(evictable()) > 0 ||
+  return store_.evictor().evictable(evictable()) > 0 ||
          (evicts_any_key(eviction_) && store_.size() == 0 && !store_.is_loading());
 }
 
@@ -83,8 +84,9 @@ bool MemoryLimit::make_room_in_quota(std::span<const std::string_view> args, Dat
   if (quota.bytes_max != 0 && bytes_of_words(args) > quota.ceiling()) return false;
   if (quota.bytes_max == 0 || quota.used(store_) <= quota.bytes_max) return true;
   if (!quota.evictable || evicts_by_log_) return quota.evictable.has_value();
-  store_.evict_slice(clock_.turn_time(), quota.bytes_max,
-                     std::size_t{limits::kSlicesInOneStep} * limits::kEvictKeysPerSlice, *quota.evictable);
+  store_.evictor().evict_slice(clock_.turn_time(), quota.bytes_max,
+                               std::size_t{limits::kSlicesInOneStep} * limits::kEvictKeysPerSlice,
+                               *quota.evictable);
   quota = quota_of(store_, database);
   return quota.used(store_) <= quota.refuses_above();
 }
@@ -96,7 +98,8 @@ bool MemoryLimit::make_room(std::span<const std::string_view> args, Database dat
   if (evicts_by_log_ || !can_evict()) return true;
   const std::size_t bytes = bytes_of_words(args);
   if (bytes > bytes_max_) return false;
-  store_.evict_slice(clock_.turn_time(), bytes_max() - bytes, limits::kEvictKeysPerSlice, evictable());
+  store_.evictor().evict_slice(clock_.turn_time(), bytes_max() - bytes, limits::kEvictKeysPerSlice,
+                               evictable());
   // Any remaining excess is evicted in the background. See is_overdrawn().
   return can_evict() || store_.live_bytes() <= bytes_max_;
 }
@@ -131,7 +134,8 @@ bool MemoryLimit::has_room_for(const Store* arriving) const {
 
 // This is an estimate, which assumes that all keys of a database have the same size.
 std::uint64_t MemoryLimit::unevictable_bytes(const DatabaseFigures& keys) const {
-  if (eviction_ == EvictionPolicy::kNone || store_.is_loading() || store_.spared().has(keys.database))
+  if (eviction_ == EvictionPolicy::kNone || store_.is_loading() ||
+      store_.evictor().spared().has(keys.database))
     return keys.bytes;
   if (evicts_any_key(eviction_) || keys.keys == 0) return 0;
   return keys.bytes - keys.bytes / keys.keys * keys.expires;

@@ -4,13 +4,13 @@ ringhold_library(rh_store
   SOURCES types/string/bitmaps.cpp keyspace/changed_keys.cpp types/list/chunked_list.cpp types/list/chunked_list_blocks.cpp
           memory/counted_heap.cpp keyspace/deadline_ranges.cpp types/documents.cpp keyspace/dropped_tables.cpp
           keyspace/earlier_deadlines.cpp types/element.cpp keyspace/entry.cpp keyspace/entry_packed.cpp keyspace/entry_table.cpp
-          memory/eviction_pool.cpp memory/eviction_sampler.cpp memory/store_eviction.cpp store_expiry.cpp
+          memory/eviction_pool.cpp memory/eviction_sampler.cpp memory/evictor.cpp store_expiry.cpp
           types/hash/field_deadlines.cpp memory/free_queue.cpp types/zset/geo.cpp types/hash/hash_editor.cpp
           types/hashed_items.cpp types/hash/hashes.cpp types/string/hyperloglog.cpp types/stream/items_by_id.cpp
           keyspace/key_ages.cpp keyspace/keys_ahead.cpp types/string/large_string.cpp types/string/lcs.cpp
           types/list/list_chunk.cpp types/list/list_reader.cpp types/list/lists.cpp keyspace/lookup.cpp types/member_reader.cpp
           types/member_table.cpp types/packed.cpp types/set/packed_integers.cpp store.cpp store_listing.cpp store_observers.cpp
-          store_slices.cpp types/zset/packed_scores.cpp types/set/repeated_members.cpp types/zset/score_range.cpp
+          store_slices.cpp keyspace/backup_walk.cpp types/zset/packed_scores.cpp types/set/repeated_members.cpp types/zset/score_range.cpp
           types/zset/score_tree.cpp types/sort.cpp types/zset/sorted_set.cpp types/set/set_algebra.cpp types/set/set_members.cpp
           types/set/sets.cpp memory/small_blocks.cpp types/stream/stream_fields.cpp types/stream/stream_group.cpp
           types/stream/stream_producers.cpp types/stream/stream_recorder.cpp types/stream/stream_references.cpp

@@ -4,7 +4,8 @@
 
 #include "common/base/bug.h"
 #include "common/base/check.h"
-#include "dataserver/store/memory/eviction_sampler.h"
+#include "dataserver/store/keyspace/backup_walk.h"
+#include "dataserver/store/memory/evictor.h"
 #include "dataserver/store/types/string/large_string.h"
 
 namespace ringhold {
@@ -18,10 +19,13 @@ StoreOptions with_small_blocks(StoreOptions options) {
 
 }  // namespace
 
-Store::Store(const StoreOptions& options) : options_(with_small_blocks(options)) {}
+Store::Store(const StoreOptions& options)
+    : options_(with_small_blocks(options)),
+      evictor_(std::make_unique<Evictor>(*this)),
+      backup_walk_(std::make_unique<BackupWalk>(*this)) {}
 
 Store::~Store() {
-  end_backup();
+  backup_walk_->end();
   flush();
   while (free_slice(std::numeric_limits<std::size_t>::max())) {
   }
@@ -31,6 +35,28 @@ Store::~Store() {
 void Store::make_slots_for(Database database) {
   slots_.resize(std::max(end_slot(database), kSharedSlots));
   deadlines_.resize(slots_.size());
+}
+
+// The shard may evict a tenant's keys only if the tenant would give up any of them, too.
+void Store::set_tenants(TenantTable tenants) {
+  tenants_ = std::move(tenants);
+  DatabaseSet kept;
+  DatabaseSet counted;
+  for (const Tenant& tenant : tenants_.all()) {
+    if (!evicts_any_key(tenant.settings.eviction)) kept.add(tenant.all_databases());
+    if (is_lfu(tenant.settings.eviction)) counted.add(tenant.all_databases());
+  }
+  evictor_->spare(kept);
+  count_uses_in(counted);
+}
+
+const OccupiedSlots& Store::slots_with_deadlines() {
+  if (with_deadlines_ == nullptr) {
+    with_deadlines_ = std::make_unique<OccupiedSlots>();
+    for (std::size_t slot = 0; slot < deadlines_.size(); ++slot)
+      with_deadlines_->add(Slot{static_cast<std::uint16_t>(slot)}, deadlines_[slot].count);
+  }
+  return *with_deadlines_;
 }
 
 const Entry* Store::peek(const HashedKey& key) const {

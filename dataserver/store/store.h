@@ -55,7 +55,8 @@
 
 namespace ringhold {
 
-class EvictionSampler;
+class BackupWalk;
+class Evictor;
 
 // Up to where small collections stay packed; Redis's parameters of the same names (CONFIG SET).
 struct EncodingLimits {
@@ -113,16 +114,6 @@ struct ExpirySlice {
   bool more = false;  // the budget ran out before all due keys were found
 };
 
-// Writes a point-in-time copy of the keys while they keep changing.
-class BackupObserver {
- public:
-  virtual ~BackupObserver() = default;
-  // A key that has not been visited yet is about to change or to go: this is what it was.
-  virtual void set_aside(const Entry& entry, Database database) = 0;
-  // All keys have gone, or all of a database. The backup still sees them, unless end_backup() follows.
-  virtual void on_flush() = 0;
-};
-
 // A key by its name.
 struct NamedKey {
   Database database;
@@ -133,9 +124,6 @@ struct NamedKey {
 
 // Thrown in place of a change while the store is on trial: see Store::try_without_change.
 struct ChangeRefused {};
-
-// What a visitor says: whether the slice may go on.
-enum class Walked : std::uint8_t { kGoOn, kEnough };
 
 class Store {
  public:
@@ -335,28 +323,10 @@ class Store {
   void set_active_expiry(bool active) { active_expiry_ = active; }
   bool active_expiry() const { return active_expiry_; }
 
-  // How many keys may go.
-  std::uint64_t evictable(Evictable which) const {
-    if (is_loading(which.database.value_or(Database())) || which.policy == EvictionPolicy::kNone) return 0;
-    if (which.database || spared().any()) return evictable_by_database(which);
-    return evicts_any_key(which.policy) ? size_ : deadlines();
-  }
-  // Removes keys until live_bytes(which) is at most `bytes_max` or `keys_max` are gone, and returns how many.
-  std::size_t evict_slice(UnixMs now, std::uint64_t bytes_max, std::size_t keys_max, Evictable which = {});
-  // The same at once, and in the policy's exact order, for which it looks at all keys. Returns the lowest
-  // rank that had to go; 0 if all that may be evicted were not enough. Precondition: live_bytes() >
-  // bytes_max.
-  std::uint64_t evict_exactly(UnixMs now, std::uint64_t bytes_max, EvictionPolicy policy);
-  // The key with the highest rank goes first; nullopt: the policy may not evict this one. Keys that the
-  // policy does not tell apart are ranked by their hash.
-  std::optional<std::uint64_t> rank_of(Slot slot, const Entry& entry, UnixMs now, EvictionPolicy policy);
-  // Keys that evict_slice would remove to free `bytes`; they stay.
-  std::vector<NamedKey> pick_victims(UnixMs now, std::uint64_t bytes, std::size_t keys_max,
-                                     Evictable which = {});
-  // Keys of these databases are evicted only if Evictable names their database.
-  void spare_from_eviction(DatabaseSet databases) { spared_ = databases; }
-  // These, and those that are being loaded.
-  DatabaseSet spared() const { return DatabaseSet(spared_.bits() | loading_.bits()); }
+  // Removes keys to stay within a memory limit.
+  Evictor& evictor() const { return *evictor_; }
+  // Gives a backup a point-in-time view of the keys.
+  BackupWalk& backup_walk() const { return *backup_walk_; }
 
   // LFU policies need Entry::frequency, which is kept up where either of these two settings asks for it.
   void count_all_uses(bool counts);
@@ -372,20 +342,6 @@ class Store {
   // Frees up to about `steps` entries that were dropped; true while there is more to do. What is still being
   // read (SlowReader) is not.
   bool free_slice(std::size_t steps);
-
-  // A backup sees every key once, as it was when it began: by backup_slice, or by the observer's set_aside if
-  // it is changed before its turn. Keys that come later are not seen. Of a large value it makes a SlowReader,
-  // rather than writing it down at once. Precondition: !backup_running(). An earlier one that was ended has
-  // to be cleared first: while (!backup_cleared()) clear_backup_slice().
-  void begin_backup(BackupObserver& observer);
-  bool backup_running() const { return backup_ != nullptr; }
-  // Visits about `count` entries (const Entry&, Database) in hash order, or fewer: until `visit` says that it
-  // has enough. False once none is left.
-  template <typename Visit>
-  bool backup_slice(std::size_t count, Visit&& visit);
-  void end_backup();
-  bool backup_cleared() const { return walk_.at_end(); }
-  void clear_backup_slice(std::size_t count);
 
   // Reports `topics` to the observer from now on, in place of its earlier ones. Observers of one topic are
   // called in the order in which they subscribed. An observer stops observing before it is destroyed.
@@ -465,15 +421,17 @@ class Store {
   const StoreStats& stats() const { return stats_; }
   hyperloglog::CountCache& count_cache() { return count_cache_; }
   void reset_stats() { stats_ = {}; }
-  // Keys that were deleted to make room, and not by evict_slice.
+  // Adds to the statistics of evicted keys. A durable shard calls it, too, since it evicts by deleting keys.
   void count_evicted(std::uint64_t keys) { stats_.evicted += keys; }
   const StoreOptions& options() const { return options_; }
   void set_value_bytes_max(std::uint64_t bytes) { options_.value_bytes_max = bytes; }
   EncodingLimits& encoding() { return options_.encoding; }
 
  private:
+  friend class BackupWalk;
   friend class Compactor;
   friend class EvictionSampler;
+  friend class Evictor;
   static constexpr UnixMs kNever = std::numeric_limits<UnixMs>::max();
   struct SlotKeys {
     EntryTable table;
@@ -487,16 +445,6 @@ class Store {
     std::uint64_t only_fields = 0;  // those of them that have no deadline of their own
     std::uint64_t expiring = 0;     // the hashes in which a field has a deadline at present
     bool empty() const { return count == 0 && hashes == 0; }
-  };
-  // Where a backup stands: all entries before it have been visited. Entries from it on that need no visit are
-  // marked.
-  struct Walk {
-    std::uint32_t slot = kAllSlots;
-    std::uint64_t order = 0;
-    bool at_end() const { return slot >= kAllSlots; }
-    bool is_before(const HashedKey& key) const {
-      return slot < key.slot.value || (slot == key.slot.value && order <= key.order.value);
-    }
   };
 
   // Adds to a slot's bytes what the heap grows, or shrinks, by in its lifetime.
@@ -577,11 +525,8 @@ class Store {
     return held_.has(database_of(slot)) || (kept_units_ != nullptr && (*kept_units_)[unit_of(slot)]) ||
            stopped_.contains(slot);
   }
-  [[gnu::noinline]] void set_aside(const HashedKey& key, Entry& entry);
   void clear_slot(Slot slot);
   void clear_slots(std::uint32_t first, std::uint32_t end);
-  template <typename Visit>
-  void walk_some(std::size_t count, Visit&& visit);
   std::uint64_t seed_of(std::uint32_t slot) const { return seed(Slot{static_cast<std::uint16_t>(slot)}); }
   Place miss(std::string_view key, Slot slot, Use use);
   // `named`: null if all due fields have to go.
@@ -615,8 +560,6 @@ class Store {
   [[gnu::noinline, gnu::cold]] void age_all_keys(UnixMs now);
   bool next_due_slot(UnixMs now);
   [[gnu::noinline, gnu::cold]] Place count_use(Place place, UnixMs now);
-  std::uint64_t evictable_by_database(Evictable which) const;
-  EvictionSampler& sampler_for(Evictable which);
   // Like occupied_, but it counts only keys with a deadline. It is kept up from the first call on.
   [[gnu::noinline]] const OccupiedSlots& slots_with_deadlines();
   void sweep_range(UnixMs now, std::size_t budget, ExpirySlice& slice);
@@ -643,20 +586,18 @@ class Store {
   // The bound that the current range will have when it has been swept: of what is left, and what is new.
   UnixMs earliest_left_ = kNever;
   bool active_expiry_ = true;
-  std::map<std::optional<Database>, std::unique_ptr<EvictionSampler>> samplers_;  // by Evictable::database
+  std::unique_ptr<Evictor> evictor_;
   std::unique_ptr<OccupiedSlots> with_deadlines_;  // null until slots_with_deadlines() is called
   TenantTable tenants_;
-  DatabaseSet spared_;
   DatabaseSet counted_;
   bool counts_all_uses_ = false;
   bool counts_any_uses_ = false;
   RandomSequence chance_{0};  // for frequencies and ranks, on which replicas need not agree
-  BackupObserver* backup_ = nullptr;
+  std::unique_ptr<BackupWalk> backup_walk_;
   std::vector<Subscription> subscriptions_;
   KeyObserver::Topics observed_ = 0;  // the topics of all subscriptions, kBackupTopic and kTrialTopic
   KeyEventQueue* event_queue_ = nullptr;
   ReleaseLevel values_level_ = kFirstLevel;
-  Walk walk_;
   std::uint64_t changes_ = 0;
   UnixMs kept_after_ = kNever;
   std::unique_ptr<std::bitset<kUnitCount>> kept_units_;  // null: none
@@ -685,47 +626,6 @@ inline Place Store::look_up(const HashedKey& key, UnixMs now, Use use, const Nam
   if (entry->may_be_due(now)) [[unlikely]]
     return find_due(key, {entry, bucket}, now, use, named);
   return hit({entry, bucket}, now, use);
-}
-
-template <typename Visit>
-bool Store::backup_slice(std::size_t count, Visit&& visit) {
-  if (!dropped_.empty()) {
-    count = dropped_.visit_some(count, free_queue_, [&visit](const Entry& entry, Database database) {
-      return visit(entry, database) == Walked::kGoOn;
-    });
-  }
-  if (count > 0) walk_some(count, visit);
-  return !walk_.at_end();
-}
-
-// Entries with equal order are visited together, so that a place between them is never needed. Their order,
-// which may have to be computed, is looked at only where the slice may end.
-template <typename Visit>
-void Store::walk_some(std::size_t count, Visit&& visit) {
-  // Waiting for the entries one by one would be a quarter of a backup's time.
-  constexpr std::ptrdiff_t kBucketsAhead = 12;
-  std::size_t visited = 0;
-  for (; walk_.slot < slots_.size(); walk_ = {walk_.slot + 1, 0}) {
-    const EntryTable& table = slots_[walk_.slot].table;
-    const Database database = database_of(Slot{static_cast<std::uint16_t>(walk_.slot)});
-    const std::uint64_t seed = seed_of(walk_.slot);
-    auto* bucket = table.first_from({walk_.order}, seed);
-    for (auto* ahead = bucket; bucket != nullptr; bucket = table.next(bucket)) {
-      for (; ahead != nullptr && ahead - bucket < kBucketsAhead; ahead = table.next(ahead))
-        __builtin_prefetch(EntryTable::entry_of(*ahead));
-      if (visited >= count) {
-        const std::uint64_t order = EntryTable::order_of(*bucket, seed).value;
-        if (std::exchange(walk_.order, order) != order) return;
-      }
-      Entry* entry = EntryTable::entry_of(*bucket);
-      const Entry& seen = *entry;
-      if (!entry->marked() && visit(seen, database) == Walked::kEnough) visited = count;
-      entry->set_marked(false);
-      if (++visited >= count) walk_.order = EntryTable::order_of(*bucket, seed).value;
-    }
-    ++visited;  // an empty slot is work, too
-  }
-  walk_ = {};
 }
 
 template <typename Visit>

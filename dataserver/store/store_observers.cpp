@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "common/base/check.h"
+#include "dataserver/store/keyspace/backup_walk.h"
 #include "dataserver/store/store.h"
 
 namespace ringhold {
@@ -58,7 +59,7 @@ void Store::report_event(KeyEvent event, const HashedKey& key) {
 
 void Store::report_creation(const HashedKey& key, Entry& entry) {
   INVARIANT(!is_on_trial());
-  if (backup_running() && walk_.is_before(key)) entry.set_marked(true);
+  if (backup_walk_->will_reach(key)) entry.set_marked(true);
   notify<&KeyObserver::before_change>(KeyObserver::kChanges, key);
   notify<&KeyObserver::on_write>(KeyObserver::kWrites, key);
   notify_ready(key);
@@ -67,7 +68,7 @@ void Store::report_creation(const HashedKey& key, Entry& entry) {
 
 void Store::report_change(const HashedKey& key, Entry& entry) {
   refuse_if_on_trial();
-  if (backup_running()) set_aside(key, entry);
+  if (backup_walk_->will_reach(key)) backup_walk_->set_aside(key, entry);
   notify<&KeyObserver::before_change>(KeyObserver::kChanges, key);
   notify<&KeyObserver::on_write>(KeyObserver::kWrites, key);
 }
@@ -76,9 +77,9 @@ void Store::report_change(const HashedKey& key, Entry& entry) {
 ValueEdits* Store::report_edit(const HashedKey& key, bool can_be_described) {
   refuse_if_on_trial();
   notify<&KeyObserver::on_write>(KeyObserver::kWrites, key);
-  if (backup_running() && walk_.is_before(key)) {
+  if (backup_walk_->will_reach(key)) {
     auto* bucket = slots_[key.slot.value].table.find(key.order, key.bytes);
-    if (bucket != nullptr) set_aside(key, *EntryTable::entry_of(*bucket));
+    if (bucket != nullptr) backup_walk_->set_aside(key, *EntryTable::entry_of(*bucket));
   }
   // Only the first observer that asks for the edits gets them. All other observers see a change of the whole
   // value.
@@ -97,7 +98,7 @@ ValueEdits* Store::report_edit(const HashedKey& key, bool can_be_described) {
 void Store::report_removal(const HashedKey& key, Entry& entry, KeyEvent event) {
   refuse_if_on_trial();
   report_event(event, key);
-  if (backup_running()) set_aside(key, entry);
+  if (backup_walk_->will_reach(key)) backup_walk_->set_aside(key, entry);
   notify<&KeyObserver::before_change>(KeyObserver::kChanges, key);
   if (type_row(entry.type()).wakes_on_removal) notify_ready(key);
 }

@@ -4,6 +4,7 @@
 
 #include "common/base/bug.h"
 #include "common/base/check.h"
+#include "dataserver/store/keyspace/backup_walk.h"
 #include "dataserver/store/store.h"
 #include "dataserver/store/types/hash/field_deadlines.h"
 
@@ -117,7 +118,7 @@ std::uint64_t Store::member_seed(std::string_view key) const {
 }
 
 void Store::reseed(std::uint64_t seed) {
-  INVARIANT(size_ == 0 && !backup_running());
+  INVARIANT(size_ == 0 && !backup_walk_->is_running());
   options_.seed = seed;
   unit_seeds_.clear();
   ahead_.clear();
@@ -170,7 +171,7 @@ void Store::drop_slot(Slot slot) {
 }
 
 void Store::take_slot(Slot slot, Store& from) {
-  INVARIANT(!from.backup_running() && heap_.shares_memory_with(from.heap_));
+  INVARIANT(!from.backup_walk_->is_running() && heap_.shares_memory_with(from.heap_));
   drop_slot(slot);
   set_seed(slot, from.seed(slot));
   if (!from.has(slot)) return;
@@ -192,10 +193,10 @@ void Store::take_slot(Slot slot, Store& from) {
   count_slot(slot, 1);
   if (sweep_.slot == slot.value) sweeping_ = false;
   all_deadlines_.earliest = std::min(all_deadlines_.earliest, deadlines.earliest);
-  if (backup_ == nullptr) return;
+  if (!backup_walk_->is_running()) return;
   // They have come after the moment that the backup shows.
   for_each_key(keys.table, slot, seed(slot), [this](const HashedKey& key, Entry& entry) {
-    if (walk_.is_before(key)) entry.set_marked(true);
+    if (backup_walk_->will_reach(key)) entry.set_marked(true);
   });
 }
 
@@ -205,13 +206,7 @@ void Store::clear_slot(Slot slot) {
   ++changes_;
   count_slot(slot, -1);
   deadlines_[slot.value] = {};
-  if (backup_ != nullptr && walk_.slot <= slot.value) {
-    const HashOrder unseen{walk_.slot == slot.value ? walk_.order : 0};
-    const EntryTable::Bucket* first = keys.table.first_from(unseen, seed(slot));
-    dropped_.add(std::exchange(keys.table, {}), first, keys.bytes, database_of(slot));
-  } else {
-    free_queue_.add(keys.table.detach(), keys.bytes);
-  }
+  if (!backup_walk_->keep_table(slot)) free_queue_.add(keys.table.detach(), keys.bytes);
   keys.bytes = 0;
 }
 
@@ -234,36 +229,8 @@ void Store::clear_slots(std::uint32_t first, std::uint32_t end) {
   notify<&KeyObserver::before_flush>(KeyObserver::kChanges, first, end);
   end = std::min(end, static_cast<std::uint32_t>(slots_.size()));
   for (std::uint32_t slot = first; slot < end; ++slot) clear_slot(Slot{static_cast<std::uint16_t>(slot)});
-  if (backup_ != nullptr) backup_->on_flush();
+  if (backup_walk_->is_running()) backup_walk_->observer_->on_flush();
   notify<&KeyObserver::on_flush>(KeyObserver::kReadyKeys);
-}
-
-// --- backups ---
-
-void Store::begin_backup(BackupObserver& observer) {
-  INVARIANT(!backup_running() && backup_cleared());
-  backup_ = &observer;
-  observed_ |= kBackupTopic;
-  walk_ = {0, 0};
-}
-
-void Store::end_backup() {
-  backup_ = nullptr;
-  observed_ &= ~kBackupTopic;
-  dropped_.give_all_to(free_queue_);
-}
-
-void Store::set_aside(const HashedKey& key, Entry& entry) {
-  if (!walk_.is_before(key) || entry.marked() || broken("change-not-set-aside")) return;
-  if (broken("snapshot-of-two-moments") && database_of(key.slot).is_whole()) return;
-  backup_->set_aside(entry, database_of(key.slot));
-  entry.set_marked(true);
-}
-
-// An abandoned backup has left marks from its place on.
-void Store::clear_backup_slice(std::size_t count) {
-  INVARIANT(!backup_running());
-  walk_some(count, [](const Entry& /*entry*/, Database /*database*/) { return Walked::kGoOn; });
 }
 
 bool Store::free_slice(std::size_t steps) {

@@ -161,7 +161,7 @@ class Entry {
   bool was_grown() const { return (flags_ & kGrownFlag) != 0; }
   void mark_grown() { flags_ = static_cast<std::uint8_t>(flags_ | kGrownFlag); }
 
-  // For a backup under way: it need not, or shall not, be written any more. See Store::begin_backup.
+  // For a backup under way: it need not, or shall not, be written any more. See BackupWalk::begin.
   bool marked() const { return (flags_ & kMarkFlag) != 0; }
   void set_marked(bool marked) {
     flags_ = static_cast<std::uint8_t>(marked ? flags_ | kMarkFlag : flags_ & ~kMarkFlag);

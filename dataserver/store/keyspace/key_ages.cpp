@@ -1,4 +1,5 @@
-// Encodes the time at which a key was last used. The time has only 32 bits, so the Store converts the times
+// Tracks when and how often keys were used: the forms of Entry::last_used, and the part of Store that keeps
+// them valid.
 // of long-idle keys to a coarse form before they wrap around.
 #include <algorithm>
 #include <cstdint>
@@ -76,6 +77,30 @@ void Store::age_slice(UnixMs now, std::size_t count) {
   const auto age = [&](const Entry& entry) { age_key(const_cast<Entry&>(entry), now); };
   aging_->next = scan(aging_->next, count, age);
   if (aging_->next.slot >= kAllSlots) restart_aging(aging_->began);
+}
+
+void Store::count_all_uses(bool counts) {
+  counts_all_uses_ = counts;
+  count_uses_in(counted_);
+}
+
+void Store::count_uses_in(DatabaseSet databases) {
+  counted_ = databases;
+  counts_any_uses_ = counts_all_uses_ || counted_.any();
+}
+
+// A use counts with Redis's odds at its default lfu-log-factor: 100 uses give about 10, a million 255.
+Place Store::count_use(Place place, UnixMs now) {
+  constexpr std::uint64_t kLogFactor = 10;
+  if (!counts_uses()) {
+    place.entry->touch(now);
+    return place;
+  }
+  std::uint8_t frequency = place.entry->frequency(now);
+  const auto above = static_cast<std::uint64_t>(std::max(frequency - Entry::kFirstFrequency, 0));
+  if (frequency < UINT8_MAX && chance_.below(above * kLogFactor + 1) == 0) ++frequency;
+  place.entry->touch(now, frequency);
+  return place;
 }
 
 }  // namespace ringhold

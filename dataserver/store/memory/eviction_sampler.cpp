@@ -4,6 +4,7 @@
 
 #include "common/base/bug.h"
 #include "dataserver/store/memory/eviction_rank.h"
+#include "dataserver/store/memory/evictor.h"
 
 namespace ringhold {
 
@@ -40,7 +41,7 @@ std::int64_t EvictionSampler::looks_for(std::size_t victims) {
 }
 
 std::optional<EvictionSampler::Victim> EvictionSampler::next_victim(Slice& slice) {
-  const std::uint64_t keys = store_.evictable(which_);
+  const std::uint64_t keys = store_.evictor().evictable(which_);
   while (keys > 0 && take_samples(slice, keys)) {
     while (const auto candidate = pool_.take()) {
       if (auto victim = confirm(slice, *candidate)) return victim;
@@ -152,7 +153,8 @@ bool EvictionSampler::is_excluded(const Slice& slice, std::uint32_t slot, const 
 }
 
 DatabaseSet EvictionSampler::databases() const {
-  return DatabaseSet(which_.database ? std::uint64_t{1} << which_.database->number : ~store_.spared().bits());
+  return DatabaseSet(which_.database ? std::uint64_t{1} << which_.database->number
+                                     : ~store_.evictor().spared().bits());
 }
 
 }  // namespace ringhold

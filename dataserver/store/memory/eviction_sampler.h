@@ -1,5 +1,5 @@
 // EvictionSampler finds the keys that a policy evicts next, regardless of the slot or database in which they
-// are stored. The Store owns one sampler for the shard, and one for each database with a quota.
+// are stored. The Evictor owns one sampler for the shard, and one for each database with a quota.
 //
 // Think of the keys that may be evicted as lying on a line. Each slot has a part of the line that is as long
 // as its number of such keys, and a key's hash gives its position within that part. A sample is a short

@@ -10,6 +10,7 @@
 
 #include "dataserver/backup/backup_job.h"
 #include "dataserver/backup/restore.h"
+#include "dataserver/store/memory/evictor.h"
 #include "tests/sim/scenario/store_load.h"
 #include "tests/sim/world/sim_world.h"
 
@@ -235,7 +236,7 @@ class StoreLife {
       for (int round = 0; round < 20; ++round) {
         for (int i = 0; i < 50; ++i) load_.run(store, ++time, {"GET", "hot" + std::to_string(i)});
         fill(1000 + round * 100, 1100 + round * 100, "new");
-        while (store.live_bytes() > bound && store.evict_slice(time, bound, 10) > 0) {
+        while (store.live_bytes() > bound && store.evictor().evict_slice(time, bound, 10) > 0) {
         }
         if (store.live_bytes() > bound) return fail("eviction does not make room");
       }

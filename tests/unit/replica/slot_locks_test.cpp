@@ -6,6 +6,7 @@
 #include "dataserver/replica/shard_state.h"
 #include "dataserver/replica/transaction_limits.h"
 #include "dataserver/replica/transaction_part.h"
+#include "dataserver/store/memory/evictor.h"
 #include "tests/unit/shrunk_limit.h"
 
 namespace ringhold {
@@ -62,7 +63,7 @@ TEST_CASE("locks: time stands still in a locked slot") {
   const StepAnswer grant = shard.lock(1, 1500);
   REQUIRE(grant.verdict == StepVerdict::kDone);
   shard.store.expire_slice(3000, 100);
-  CHECK(shard.store.evict_slice(3000, 0, 100, {EvictionPolicy::kAllKeysLru}) == 0);
+  CHECK(shard.store.evictor().evict_slice(3000, 0, 100, {EvictionPolicy::kAllKeysLru}) == 0);
   CHECK(shard.run({"get", "key"}, 3000) == "$-1\r\n");
   CHECK(shard.increment(1, grant.token, 3000).text == "*1\r\n:42\r\n");
   // It has kept its deadline, instead of becoming a new key that lasts.

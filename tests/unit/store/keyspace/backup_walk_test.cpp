@@ -5,6 +5,7 @@
 #include <map>
 #include <string>
 
+#include "dataserver/store/keyspace/backup_walk.h"
 #include "dataserver/store/store.h"
 #include "dataserver/store/types/string/strings.h"
 #include "tests/unit/store/random.h"
@@ -54,18 +55,18 @@ class BackupWalkTest {
     for (int round = 0; round < 6; ++round) {
       Writer writer;
       const Keys expected = everything();
-      store_.begin_backup(writer);
+      store_.backup_walk().begin(writer);
       const bool abandon = round == 2;
-      while (store_.backup_slice(1 + random_.below(400), [&](const Entry& entry, Database database) {
+      while (store_.backup_walk().slice(1 + random_.below(400), [&](const Entry& entry, Database database) {
         return visit(writer, entry, database);
       })) {
         for (std::uint64_t i = random_.below(60); i > 0; --i) change();
         if (random_.one_in(50)) CHECK(store_.recount_bytes() == store_.used_bytes());
         if (abandon && random_.one_in(20)) break;
       }
-      store_.end_backup();
-      while (!store_.backup_cleared()) {
-        store_.clear_backup_slice(100);
+      store_.backup_walk().end();
+      while (!store_.backup_walk().is_cleared()) {
+        store_.backup_walk().clear_slice(100);
         change();
       }
       if (abandon) continue;
@@ -151,12 +152,12 @@ TEST_CASE("backup walk: a flush is told, once the keys are gone") {
     CHECK(store.size() == 0);
     changes = store.changes();
   };
-  store.begin_backup(writer);
+  store.backup_walk().begin(writer);
   store.flush();
   CHECK(writer.flushed);
   CHECK(writer.aside == 0);
   CHECK(changes == store.changes());
-  store.end_backup();
+  store.backup_walk().end();
 }
 
 TEST_CASE("backup walk: changes are counted, reads are not") {

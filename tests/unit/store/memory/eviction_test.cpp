@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "dataserver/store/memory/evictor.h"
 #include "dataserver/store/store.h"
 #include "dataserver/store/types/string/strings.h"
 #include "tests/unit/store/cache_model.h"
@@ -45,7 +46,7 @@ Ratios replay(const std::vector<std::size_t>& trace, std::size_t capacity) {
       hits += warm ? 1 : 0;
     } else {
       strings::set(store, key, value, {}, now);
-      store.evict_slice(now, bytes_max, 64);
+      store.evictor().evict_slice(now, bytes_max, 64);
       REQUIRE(store.live_bytes() <= bytes_max);
     }
     if (exact.use(trace[i]) && warm) ++exact_hits;
@@ -104,7 +105,7 @@ TEST_CASE("eviction: the least recently used go, in whatever slot they are") {
   Store store({});
   for (int i = 0; i < 10000; ++i) strings::set(store, "{one}" + std::to_string(i), "value", {}, 1000 + i);
   const std::uint64_t bytes_max = store.live_bytes() / 2;
-  while (store.live_bytes() > bytes_max) REQUIRE(store.evict_slice(20000, bytes_max, 100) > 0);
+  while (store.live_bytes() > bytes_max) REQUIRE(store.evictor().evict_slice(20000, bytes_max, 100) > 0);
   CHECK(store.stats().evicted + store.size() == 10000);
   int young = 0;
   for (int i = 7000; i < 10000; ++i) {
@@ -131,12 +132,12 @@ TEST_CASE("eviction: of a queue and a cache, only keys with a deadline go") {
   };
   const std::uint64_t bytes_max = store.live_bytes() - store.live_bytes() / 100;
   while (store.live_bytes() > bytes_max)
-    REQUIRE(store.evict_slice(20000, bytes_max, 10, {EvictionPolicy::kVolatileLru}) > 0);
+    REQUIRE(store.evictor().evict_slice(20000, bytes_max, 10, {EvictionPolicy::kVolatileLru}) > 0);
   int old = 0;
   for (int i = 0; i < 5000; i += 20) old += has(i) ? 0 : 1;
   CHECK(old > 0);
   CHECK(old > static_cast<int>(store.stats().evicted) * 9 / 10);  // the least recently used
-  while (store.evict_slice(20000, 0, 100, {EvictionPolicy::kVolatileLru}) > 0) {
+  while (store.evictor().evict_slice(20000, 0, 100, {EvictionPolicy::kVolatileLru}) > 0) {
   }
   CHECK(store.deadlines() == 0);
   CHECK(store.size() == 9500);
@@ -152,22 +153,22 @@ TEST_CASE("eviction: a key that has lost its deadline since it was met stays") {
     store.set_deadline(key, place, 1000);
   }
   // All three are met, one goes.
-  CHECK(store.evict_slice(2, 0, 1, {EvictionPolicy::kVolatileLru}) == 1);
+  CHECK(store.evictor().evict_slice(2, 0, 1, {EvictionPolicy::kVolatileLru}) == 1);
   for (const char* name : {"a", "b", "c"}) {
     const HashedKey key = store.hash(name);
     if (Place place = store.find(key, 2, Use::kLook)) store.set_deadline(key, place, kNoDeadline);
   }
-  CHECK(store.evict_slice(2, 0, 10, {EvictionPolicy::kVolatileLru}) == 0);
+  CHECK(store.evictor().evict_slice(2, 0, 10, {EvictionPolicy::kVolatileLru}) == 0);
   CHECK(store.size() == 2);
 }
 
 TEST_CASE("eviction: an empty store has nothing to give") {
   Store store({});
-  CHECK(store.evict_slice(1, 0, 100) == 0);
+  CHECK(store.evictor().evict_slice(1, 0, 100) == 0);
   strings::set(store, "key", "value", {}, 1);
-  CHECK(store.evict_slice(1, 0, 100) == 1);
+  CHECK(store.evictor().evict_slice(1, 0, 100) == 1);
   CHECK(store.size() == 0);
-  CHECK(store.evict_slice(1, 0, 100) == 0);
+  CHECK(store.evictor().evict_slice(1, 0, 100) == 0);
 }
 
 TEST_CASE("eviction: each policy takes the keys that it names, and no others") {
@@ -181,7 +182,7 @@ TEST_CASE("eviction: each policy takes the keys that it names, and no others") {
     for (std::size_t i = 0; i < 100000; ++i) store.find(key_of(i % 1000), 2000, Use::kRead);
     for (std::size_t i = 3999; i >= 1000; --i)
       store.find(key_of(i), 60000 - 10 * static_cast<UnixMs>(i), Use::kRead);
-    const std::size_t evicted = store.evict_slice(60000, 0, 300, {policy});
+    const std::size_t evicted = store.evictor().evict_slice(60000, 0, 300, {policy});
     CHECK(evicted == (policy == EvictionPolicy::kNone ? 0 : 300));
     CHECK((keys_left(store, 1, 4000, 2) < 2000) == name.starts_with("allkeys"));
     const std::size_t of_first = 1000 - keys_left(store, 0, 1000);
@@ -225,7 +226,7 @@ TEST_CASE("eviction: idle times and frequencies stay right for ten years") {
         REQUIRE(std::abs(old.idle_ms(now) - (now - kStart)) < 66'000);
         REQUIRE(old.frequency(now) == 0);
       }
-      CHECK(store.pick_victims(now, 1, 1, {policy}).at(0).name == "old");
+      CHECK(store.evictor().pick_victims(now, 1, 1, {policy}).at(0).name == "old");
     }
   }
 }
@@ -233,25 +234,25 @@ TEST_CASE("eviction: idle times and frequencies stay right for ten years") {
 TEST_CASE("eviction: within one database, and for the shard without the spared ones") {
   Store store({});
   for (const Database database : {Database{0}, Database{1}, Database{2}}) fill_database(store, database, 200);
-  store.pick_victims(2000, UINT64_MAX, 50);  // the pool has keys of all databases
-  store.spare_from_eviction(DatabaseSet(1U << 1U));
+  store.evictor().pick_victims(2000, UINT64_MAX, 50);  // the pool has keys of all databases
+  store.evictor().spare(DatabaseSet(1U << 1U));
   const Evictable first{EvictionPolicy::kAllKeysLru, Database{1}};
-  const std::vector<NamedKey> victims = store.pick_victims(2000, UINT64_MAX, 10, first);
+  const std::vector<NamedKey> victims = store.evictor().pick_victims(2000, UINT64_MAX, 10, first);
   CHECK(victims.size() == 10);
   for (const NamedKey& key : victims) CHECK(key.database == Database{1});
 
   const std::uint64_t half = store.live_bytes(first) / 2;
-  store.evict_slice(2000, half, 1000, first);
+  store.evictor().evict_slice(2000, half, 1000, first);
   const DatabaseFigures left = store.figures({1});
   CHECK((left.bytes <= half && left.bytes > half / 2));
   CHECK(store.size() == 400 + left.keys);
 
-  while (store.evict_slice(2000, 0, 1000) > 0) {
+  while (store.evictor().evict_slice(2000, 0, 1000) > 0) {
   }
   CHECK(store.figures({1}) == left);
   CHECK(store.size() == left.keys);
-  CHECK(store.evictable({}) == 0);
-  CHECK(store.pick_victims(2000, UINT64_MAX, 10).empty());
+  CHECK(store.evictor().evictable({}) == 0);
+  CHECK(store.evictor().pick_victims(2000, UINT64_MAX, 10).empty());
 }
 
 TEST_CASE("eviction: the figures of a database are the sums of its slots") {

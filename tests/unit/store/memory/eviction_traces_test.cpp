@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "dataserver/store/memory/evictor.h"
 #include "dataserver/store/store.h"
 #include "dataserver/store/types/string/strings.h"
 #include "tests/unit/store/cache_model.h"
@@ -62,7 +63,8 @@ class TracedCache {
     const bool is_hit = bool{store.find(key.name, now_, Use::kRead)};
     const bool is_exact_hit = exact_.use(number);
     strings::set(store, key.name, "value", {.deadline = now_ + Entry::kDayMs}, now_);
-    while (store.evictable(which_) > capacity_) REQUIRE(store.evict_slice(now_, 0, 1, which_) == 1);
+    while (store.evictor().evictable(which_) > capacity_)
+      REQUIRE(store.evictor().evict_slice(now_, 0, 1, which_) == 1);
     if (!is_counted) return;
     ++reads_;
     misses_ += is_hit ? 0 : 1;
@@ -168,7 +170,7 @@ TEST_CASE("eviction: a working set with one tag stays within a tenant's quota, a
   for (const bool is_quota : {true, false}) {
     CAPTURE(is_quota);
     TracedCache cache(kTracedKeys, is_quota ? Evictable{.database = Database{20}} : Evictable{});
-    cache.store.spare_from_eviction(DatabaseSet(std::uint64_t{1} << 18U));
+    cache.store.evictor().spare(DatabaseSet(std::uint64_t{1} << 18U));
     for (std::size_t i = 0; i < kTracedKeys; ++i) put_key(cache.store, in_database<18>(i), kNoDeadline, 1);
     check_working_set(cache, is_quota ? tenant : around, kTracedKeys / 2, 2);
     CHECK(cache.store.figures({18}).keys == kTracedKeys);
@@ -183,8 +185,8 @@ TEST_CASE("eviction: keys that the policy does not tell apart go evenly from all
         Store store({});
         for (std::size_t i = 0; i < 20'000; ++i) put_key(store, layout.key(i, 10'000), kNoDeadline, 1000);
         const std::uint64_t bytes_max = store.live_bytes() - store.live_bytes() / 40;
-        if (is_exact) store.evict_exactly(2000, bytes_max, policy);
-        store.evict_slice(2000, bytes_max, 2000, {policy});
+        if (is_exact) store.evictor().evict_exactly(2000, bytes_max, policy);
+        store.evictor().evict_slice(2000, bytes_max, 2000, {policy});
         const std::size_t percent = 100 * count_gone(store, layout.first, 0, 10'000) / store.stats().evicted;
         CHECK(percent >= 35);
         CHECK(percent <= 65);
@@ -197,7 +199,7 @@ TEST_CASE("eviction: a batch of victims for the log has each key once, and the o
   Store store({});
   for (std::size_t i = 0; i < 4000; ++i)
     put_key(store, kKeyLayouts[0].key(i, 2000), kNoDeadline, 1000 + 2 * static_cast<UnixMs>(4000 - i));
-  const std::vector<NamedKey> victims = store.pick_victims(10'000, UINT64_MAX, 1500);
+  const std::vector<NamedKey> victims = store.evictor().pick_victims(10'000, UINT64_MAX, 1500);
   CHECK(std::set<NamedKey>(victims.begin(), victims.end()).size() == 1500);
   for (const NamedKey& key : victims) REQUIRE(key.database == Database{2});
 }
@@ -209,7 +211,7 @@ TEST_CASE("eviction: the oldest keys go first after slots have arrived and gone,
     Store store({});
     Store arriving(store.options());
     for (std::size_t i = 0; i < 1000; ++i) put_key(store, in_database<5>(i), kDeadline, 1000);
-    REQUIRE(store.evict_slice(6000, 0, 1, {policy}) == 1);
+    REQUIRE(store.evictor().evict_slice(6000, 0, 1, {policy}) == 1);
     for (std::size_t i = 0; i < 20'000; ++i) put_key(store, in_database<0>(i), kDeadline, 5000);
     store.flush({5});
     for (std::size_t i = 1000; i < 20'000; ++i) {
@@ -220,9 +222,9 @@ TEST_CASE("eviction: the oldest keys go first after slots have arrived and gone,
     for (std::size_t i = 0; i < 500; ++i) put_key(arriving, with_tags<7, 1>(i), kDeadline, 2000);
     store.take_slot(slot_of("{tag0}", Database{7}), arriving);
 
-    CHECK(store.evict_slice(6000, 0, 400, {policy}) == 400);
+    CHECK(store.evictor().evict_slice(6000, 0, 400, {policy}) == 400);
     CHECK(count_gone(store, in_database<0>, 0, 1000) <= 2);
-    CHECK(store.evict_slice(6000, 0, 2000, {policy}) == 1100);
+    CHECK(store.evictor().evict_slice(6000, 0, 2000, {policy}) == 1100);
     CHECK(store.size() == 0);
   }
 }
@@ -234,7 +236,7 @@ TEST_CASE("eviction: the search for a few keys with a deadline in a large slot g
     put_key(store, with_tags<0, 1>(i), i < 5 ? 1'000'000 : kNoDeadline, 1000 + 2 * static_cast<UnixMs>(i));
   for (std::size_t oldest = 0; oldest < 5; ++oldest) {
     int slices = 1;
-    while (store.evict_slice(100'000, 0, 1, which) == 0) REQUIRE(++slices < 10);
+    while (store.evictor().evict_slice(100'000, 0, 1, which) == 0) REQUIRE(++slices < 10);
     CHECK(slices > 1);
     CHECK(count_gone(store, with_tags<0, 1>, 0, oldest + 1) == oldest + 1);
   }
