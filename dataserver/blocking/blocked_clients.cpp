@@ -13,6 +13,7 @@
 #include "common/command/stream_options.h"
 #include "common/command/wait_time.h"
 #include "common/session/outcome.h"
+#include "dataserver/blocking/offers.h"
 #include "dataserver/blocking/stream_waits.h"
 #include "dataserver/replica/slot_locks.h"
 #include "dataserver/replica/slot_writes.h"
@@ -51,7 +52,7 @@ BlockedClients::BlockedClients(const World& world, LocalShard& shard, Dispatcher
       store_(shard.store()),
       dispatcher_(dispatcher),
       takes_(world),
-      claims_timer_(world.scheduler.make_timer([this] { end_old_claims(); })),
+      offers_(std::make_unique<Offers>(*this)),
       idle_timer_(world.scheduler.make_timer([this] { wake_for_idle_entries(); })) {}
 
 BlockedClients::~BlockedClients() {
@@ -85,7 +86,7 @@ void BlockedClients::add(const HeldRequest& held, HeldRequestHandler& handler, s
   if (command.is_take) {
     queues_.wake(id);
   } else if (command.offer && row.is_write()) {
-    begin_offer(id, command);
+    offers_->begin(id, command);
   } else {
     client.runs_as_sent = queues_.queues_of(id).empty() || follows_own_write(id) || row.is_read_only() ||
                           has_wrong_type(id) || !effects_of(row, command.args).is_valid ||
@@ -280,10 +281,7 @@ void BlockedClients::serve_ready_keys() {
     }
     run_wakeups();
   } while (!ready_keys_.empty());
-  for (const Id id : std::exchange(decided_, {})) {
-    if (!clients_.contains(id) || queues_.is_woken(id)) continue;
-    clients_.at(id).is_shard_offer ? check_later_keys(id) : send_first_answer(id, kKeyIsEmpty);
-  }
+  offers_->answer_decided();
   run_wakeups();
   is_serving_ = false;
 }
@@ -297,10 +295,10 @@ void BlockedClients::serve_queue(const QueueName& name) {
 // in the queue. Unlike an OFFER, that client cannot wait for the claim to end, because it may time out at any
 // moment.
 void BlockedClients::serve_new_client(const QueueName& name) {
-  const auto claims = claimed_.find(name);
-  if (claims == claimed_.end() || queues_.waiting(name).size() != 1) return serve_queue(name);
+  const std::size_t claims = offers_->claims_on(name);
+  if (claims == 0 || queues_.waiting(name).size() != 1) return serve_queue(name);
   if (const std::size_t elements = count_elements(name); elements > 0)
-    queues_.wake_for(name, elements + claims->second.count);
+    queues_.wake_for(name, elements + claims);
 }
 
 // Wakes each XREAD client for which the stream has new entries.
@@ -358,15 +356,16 @@ void BlockedClients::wake_for_idle_entries() {
 void BlockedClients::wake_after(const CommandRow& row, std::span<const std::string_view> args,
                                 Database database) {
   if (broken("wakeup-lost")) return;
-  for_each_pushed_key(row, args, [this, database](std::string_view key, std::size_t count) {
+  const auto wake_for_key = [this, database](std::string_view key, std::size_t count) {
     for (const QueueName& name : queues_.queues_at({database, std::string(key)})) {
       // XREAD removes nothing, so its clients need the log only if a later write may remove the entry.
       name.kind == QueueKind::kStream ? void(++incoming_entries_[name.key]) : queues_.wake_first(name, count);
     }
-  });
-  // Likewise, the consumers of a group need the log after an XADD only if a later write may remove the entry.
+  };
   for_each_command(row, args, [&](const CommandRow& inner, std::span<const std::string_view> words) {
-    if (inner.id != CommandId::kXadd || words.size() < 2) return;
+    if (inner.id != CommandId::kXadd || words.size() < 2)
+      return for_each_pushed_key(inner, words, wake_for_key);
+    // After an XADD, the consumers of a group also need the log only if a later write may remove the entry.
     if (NamedKey key{database, std::string(words[1])}; queues_.has_key(key))
       ++incoming_entries_[std::move(key)];
   });
@@ -406,7 +405,7 @@ void BlockedClients::run_wakeups() {
     }
     if (shard_.locks().is_active() && defer_if_locked(*id)) continue;
     if (client.is_offer) {
-      make_offer(*id);
+      offers_->make(*id);
       continue;
     }
     const std::string arguments = client.arguments;
@@ -438,12 +437,12 @@ bool BlockedClients::defer_if_locked(Id id) {
   }
   announce(client);
   deferred_[slot].clients.insert(id);
-  if (client.is_shard_offer) serve_unlocked_keys(id);
+  if (client.is_shard_offer) offers_->serve_unlocked_keys(id);
   return true;
 }
 
 void BlockedClients::on_unlocked() {
-  first_id_after_locks_ = next_id_;
+  offers_->on_unlocked();
   for (auto next = deferred_.begin(); next != deferred_.end();) {
     if (shard_.locks().is_closed(next->first)) {
       ++next;
@@ -560,78 +559,11 @@ void BlockedClients::finish_wakeup(Id id, CommandEnd end, std::string_view text)
     finish(id, ReplyStatus::kDone, timeout_reply(client.resp));
   } else {
     announce(client);
-    send_first_answer(id, kKeyIsEmpty);
+    offers_->report_empty(id);
   }
   // Elements may be left for the next clients.
   for (const QueueName& name : names) serve_queue(name);
   run_wakeups();
-}
-
-// --- offers ---
-
-void BlockedClients::begin_offer(Id id, const WaitingCommand& command) {
-  Client& client = clients_.at(id);
-  client.is_offer = true;
-  client.moves = command.row->keys.second_flags != 0;
-  const std::string error = command.offer != OfferMode::kAgain && has_wrong_type(id)
-                                ? std::string(errors::kWrongType)
-                                : error_instead_of_wait(id, *command.row, command.args);
-  if (!error.empty()) return finish(id, ReplyStatus::kDone, encode_error(error));
-  client.is_shard_offer = command.offer == OfferMode::kShard;
-  if (client.is_shard_offer) return check_keys(id, command);
-  const QueueName& name = queues_.queues_of(id).front();
-  // A non-blocking command ignores claims. If the store is ahead of the log, only the take itself can tell
-  // whether there is an element.
-  const bool may_find = client.is_one_shot && (count_elements(name) > 0 || shard_.batch_ahead() != 0);
-  if (may_find || reads_history(id) || ms_until_idle(id) == 0) return queues_.wake(id);
-  if (client.is_one_shot) return finish(id, ReplyStatus::kDone, timeout_reply(client.resp));
-  serve_queue(name);
-  if (queues_.is_woken(id)) return;
-  const auto claims = claimed_.find(name);
-  claims == claimed_.end() ? send_first_answer(id, kKeyIsEmpty) : claims->second.undecided.push_back(id);
-}
-
-void BlockedClients::make_offer(Id id) {
-  Client& client = clients_.at(id);
-  if (client.is_cancelled || (client.moves && count_elements(queues_.queues_of(id).front()) == 0))
-    return finish_wakeup(id, CommandEnd::kDone, timeout_reply(client.resp));
-  client.owes_first_answer = false;
-  client.has_claim = true;
-  client.is_shard_offer ? offer_chosen_key(id) : send_event(client, kKeyIsOffered);
-  ++claimed_[queues_.queues_of(id).front()].count;
-  claims_.emplace_back(world_.clock.turn_time() + limits::kOfferTime, id);
-  if (!claims_timer_->active()) claims_timer_->start(limits::kOfferTime);
-}
-
-void BlockedClients::send_first_answer(Id id, std::string_view event) {
-  Client& client = clients_.at(id);
-  if (std::exchange(client.owes_first_answer, false)) send_event(client, event);
-}
-
-void BlockedClients::send_event(const Client& client, std::string_view event, std::string text) {
-  outcomes_.push_back({client.handler, client.request, ReplyStatus::kWaits, std::move(text), event});
-  notify_soon();
-}
-
-void BlockedClients::end_claim(Id id) {
-  const QueueName& name = queues_.queues_of(id).front();
-  const auto claims = claimed_.find(name);
-  std::ranges::copy(std::exchange(claims->second.undecided, {}), std::back_inserter(decided_));
-  if (--claims->second.count == 0) claimed_.erase(claims);
-  queues_.requeue(id);
-  if (!broken("declined-offer-wakes-nobody")) on_ready(store_.hash(name.key.name, name.key.database));
-}
-
-// The offer remains valid at the client's process, which may still take the element unless another client is
-// faster.
-void BlockedClients::end_old_claims() {
-  const MonoTime now = world_.clock.turn_time();
-  for (; !claims_.empty() && claims_.front().first <= now; claims_.pop_front()) {
-    const auto client = clients_.find(claims_.front().second);
-    if (client != clients_.end())
-      finish(client->first, ReplyStatus::kDone, timeout_reply(client->second.resp));
-  }
-  if (!claims_.empty()) claims_timer_->start(claims_.front().first - now);
 }
 
 // --- the end of a wait ---
@@ -690,7 +622,7 @@ void BlockedClients::return_unserved() {
     if (has_pending_take(id)) continue;
     if (leads && client.is_shard_offer) {
       // The sender then divides the keys among the shards again.
-      if (!owns_queues_of(id)) finish(id, ReplyStatus::kDone, timeout_reply(client.resp));
+      if (!offers_->owns_queues_of(id)) finish(id, ReplyStatus::kDone, timeout_reply(client.resp));
       continue;
     }
     std::vector<std::string_view> args;
@@ -704,7 +636,7 @@ void BlockedClients::return_unserved() {
 // Precondition: !has_pending_take(id)
 void BlockedClients::finish(Id id, ReplyStatus status, std::string_view reply) {
   const Client client = std::move(clients_.extract(id).mapped());
-  if (client.has_claim) end_claim(id);
+  if (client.has_claim) offers_->end_claim(id);
   const bool has_key_records = !expiries_.empty() || !incoming_entries_.empty();
   const std::vector<QueueName> names = has_key_records ? queues_.queues_of(id) : std::vector<QueueName>();
   queues_.remove(id);

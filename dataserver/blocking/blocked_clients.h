@@ -15,8 +15,7 @@
 // elements to (effects.h), the wake-ups directly follow the command in the log, so that no other client sees
 // the elements. The same is true for a script: its wake-ups are inserted into its batch after it has run.
 //
-// A client whose keys are in several slots waits with OFFER commands (common/command/offers.h). The wake-up
-// of an OFFER takes nothing. It notifies the client, and claims the element until the OFFER ends.
+// A client whose keys are in several slots waits with OFFER commands, which offers.h handles.
 #pragma once
 
 #include <cstdint>
@@ -83,6 +82,7 @@ class BlockedClients final : public HeldRequests,
   void on_unlocked() override;
 
  private:
+  class Offers;
   using Id = WaitQueues::Id;
   struct Client {
     HeldRequestHandler* handler = nullptr;  // Null if the connection has closed while a wake-up is in flight.
@@ -108,7 +108,7 @@ class BlockedClients final : public HeldRequests,
     bool bypasses_lock = false;
     bool has_no_reply = false;  // True if the last wake-up that bypassed a lock found no recorded reply.
     std::uint16_t round = 0;    // Counts the wake-ups that ran ahead of the log and found nothing.
-    // The remaining fields are used only for OFFERs.
+    // The remaining fields belong to Offers.
     bool is_offer = false;  // False for the OFFER of an XREAD, which is executed directly.
     bool owes_first_answer = false;
     // True for BLMOVE and similar commands, whose take would fail on a key of another type.
@@ -118,11 +118,6 @@ class BlockedClients final : public HeldRequests,
     std::size_t next_key = 0;  // For a shard offer, the first key that has not been examined yet.
     // For each of the client's queues, the index of its key in the command.
     std::vector<std::size_t> key_indexes = {};
-  };
-  // The outstanding offers of one queue's elements.
-  struct Claims {
-    std::size_t count = 0;
-    std::vector<Id> undecided;  // The OFFERs that get their first answer when one of these claims ends.
   };
   // The wake-ups that wait for a locked slot. The keys are kept even if the clients leave, because other
   // clients may be waiting on those keys.
@@ -174,27 +169,12 @@ class BlockedClients final : public HeldRequests,
   void finish_wakeup(Id id, CommandEnd end, std::string_view text);
   void announce(Client& client);
   void record_take(Id id, std::string_view reply);
-  void begin_offer(Id id, const WaitingCommand& command);
-  void make_offer(Id id);
-  void send_first_answer(Id id, std::string_view event);
-  void send_event(const Client& client, std::string_view event, std::string text = {});
-  void end_claim(Id id);
-  void end_old_claims();
   // Returns true if an element may be being taken for the client, which then has to wait for the outcome.
   bool has_pending_take(Id id) const { return queues_.is_woken(id) && !clients_.at(id).has_claim; }
   void return_unserved();
   void finish(Id id, ReplyStatus status, std::string_view reply);
   void notify_soon();
   void observe_store();
-
-  // --- shard_offers.cpp ---
-  void check_keys(Id id, const WaitingCommand& command);
-  // Returns false if the key has an element for the client, or may have an element when a claim ends.
-  bool check_key(Id id, Client& client, const QueueName& name, std::size_t index);
-  void check_later_keys(Id id);
-  void serve_unlocked_keys(Id id);
-  void offer_chosen_key(Id id);
-  bool owns_queues_of(Id id) const;
 
   World world_;
   LocalShard& shard_;
@@ -207,8 +187,6 @@ class BlockedClients final : public HeldRequests,
   std::map<NamedKey, UnixMs> expiries_;
   std::map<Id, Client> clients_;  // Ids ascend in order of arrival.
   Id next_id_ = 1;
-  // Clients with a lower id were already waiting during some step of a transaction across shards.
-  Id first_id_after_locks_ = 0;
   std::map<std::pair<const HeldRequestHandler*, std::uint64_t>, Id> by_request_;
   std::map<std::uint64_t, Id> by_session_;  // Keyed by the session of the client's stamp.
   std::vector<NamedKey> ready_keys_;        // Keys that have waiting clients and new elements.
@@ -222,10 +200,7 @@ class BlockedClients final : public HeldRequests,
   using WakeupName = std::pair<std::uint64_t, std::uint64_t>;
   std::multiset<WakeupName> lost_wakeups_;
   std::deque<std::pair<MonoTime, WakeupName>> lost_wakeups_by_age_;
-  std::deque<std::pair<MonoTime, Id>> claims_;  // The claims with their end times, in ascending order.
-  std::map<QueueName, Claims> claimed_;
-  std::vector<Id> decided_;  // The OFFERs that get their first answer once the ready keys have been served.
-  std::unique_ptr<Timer> claims_timer_;
+  std::unique_ptr<Offers> offers_;
   std::map<Id, std::int64_t> idle_times_;  // The minimum idle time of each XREADGROUP client that uses CLAIM.
   std::unique_ptr<Timer> idle_timer_;
   bool is_running_ = false;
