@@ -305,7 +305,7 @@ std::string encode_payload(const ArchiveAck& ack) {
   return std::string(out.view());
 }
 
-std::optional<ArchiveAck> decode_archive_ack(std::string_view payload) {
+std::optional<ArchiveAck> decode_archive_ack(std::string_view payload, std::string_view* rest) {
   WireReader in(payload);
   if (in.u8() != byte_of(PayloadKind::kArchiveAck)) return std::nullopt;
   ArchiveAck ack;
@@ -316,6 +316,7 @@ std::optional<ArchiveAck> decode_archive_ack(std::string_view payload) {
   ack.follows = in.u8() != 0;
   ack.stored = in.varint();
   ack.backup_at = static_cast<UnixMs>(in.varint());
+  if (rest != nullptr) *rest = in.rest();
   const bool is_valid =
       in.ok() && ack.kind <= ArchiveAck::Kind::kRelease && ack.time >= 0 && ack.backup_at >= 0;
   return is_valid ? std::optional(ack) : std::nullopt;

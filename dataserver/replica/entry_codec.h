@@ -208,7 +208,8 @@ std::string encode_payload(const Arrival& arrival);
 // Nullopt if the payload is malformed. Views point into `payload`.
 std::optional<Fence> decode_fence(std::string_view payload);
 std::optional<Arrival> decode_arrival(std::string_view payload);
-std::optional<ArchiveAck> decode_archive_ack(std::string_view payload);
+// If `rest` is given, it receives the bytes that follow the acknowledgement.
+std::optional<ArchiveAck> decode_archive_ack(std::string_view payload, std::string_view* rest = nullptr);
 
 // The time that a whole payload brings; 0 if it has none. An entry's archive time is the highest of these so
 // far.

@@ -73,10 +73,10 @@ void ServerEvents::on_transfer_command(const Call& call, std::uint64_t client) {
 // A backup sends the same token to all shards, so their events get the same id. An export has no backup time,
 // and is not recorded.
 void ServerEvents::record_backup(std::string_view argument, std::uint64_t client) {
-  const std::optional<ArchiveAck> ack = decode_archive_ack(argument);
+  std::string_view encoded_note;
+  const std::optional<ArchiveAck> ack = decode_archive_ack(argument, &encoded_note);
   if (!ack) return;
-  const ArchiveNote note =
-      decode_archive_note(argument.substr(std::min(argument.size(), encode_payload(*ack).size())));
+  const ArchiveNote note = decode_archive_note(encoded_note);
   const auto record = [&](std::string_view what, std::uint64_t id, EventSeverity severity, UnixMs from) {
     log_.record({.kind = EventKind::kBackup,
                  .severity = severity,
