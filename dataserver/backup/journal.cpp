@@ -16,7 +16,7 @@ namespace ringhold {
 namespace {
 
 // The longest time that one write of the journal may take. The reply to a flush waits for this write.
-constexpr std::chrono::seconds kJournalPatience{10};
+constexpr std::chrono::seconds kJournalWriteTimeout{10};
 // The most backups that a segment names. Only a series of failed backups reaches this limit. The oldest of
 // those are dropped, because only a recent one can have replaced FILE.
 constexpr std::size_t kJournalBackupsMax = 16;
@@ -26,9 +26,9 @@ constexpr std::size_t kJournalBackupsMax = 16;
 Journal::Journal(const World& world, const std::string& backup_file)
     : world_(world),
       prefix_(world.disk.follow_links(backup_file) + kJournalSuffix),
-      patience_timer_(world.scheduler.make_timer([this] {
+      write_timer_(world.scheduler.make_timer([this] {
         fail(Error{fmt::format("the disk has not written {} within {} s", batches_.front().path,
-                               kJournalPatience.count())});
+                               kJournalWriteTimeout.count())});
       })) {
   const std::size_t slash = prefix_.rfind('/');
   directory_ = slash == std::string::npos ? "." : prefix_.substr(0, std::max<std::size_t>(slash, 1));
@@ -103,7 +103,7 @@ void Journal::append(std::string_view record) {
   } else if (batches_.empty()) {
     batches_.push_back({segments_.back().path, std::nullopt});
     world_.scheduler.defer(writes_.wrap([this] { write_next(); }));
-  } else if (batches_.size() == 1 && patience_timer_->active()) {
+  } else if (batches_.size() == 1 && write_timer_->active()) {
     batches_.push_back({segments_.back().path, std::nullopt});
   }
   batches_.back().records.emplace_back(record);
@@ -126,7 +126,7 @@ DiskDone Journal::then(std::function<void()> next) {
 
 void Journal::write_next() {
   if (batches_.empty()) return;
-  patience_timer_->start(kJournalPatience);
+  write_timer_->start(kJournalWriteTimeout);
   if (!batches_.front().head) return write_batch();
   world_.disk.create_file(batches_.front().path,
                           writes_.wrap([this](Result<std::unique_ptr<WritableFile>> file) {
@@ -153,7 +153,7 @@ void Journal::write_batch() {
 }
 
 void Journal::on_written() {
-  patience_timer_->stop();
+  write_timer_->stop();
   const Batch batch = std::move(batches_.front());
   batches_.pop_front();
   // Remove the segment if a backup has made it obsolete while it was being created.
@@ -169,7 +169,7 @@ void Journal::fail(const Error& why) {
   failure_ = why.message;
   drops_records_ = true;
   writes_ = Guard();
-  patience_timer_->stop();
+  write_timer_->stop();
   file_.reset();
   for (const Batch& batch : std::exchange(batches_, {})) {
     for (const Done& done : batch.waiting) done(why);

@@ -102,7 +102,7 @@ class Journal {
   std::string failure_;
   // True from a failure until the next backup begins.
   bool drops_records_ = false;
-  std::unique_ptr<Timer> patience_timer_;
+  std::unique_ptr<Timer> write_timer_;
   Guard writes_;  // Guards the callbacks of writes. A failure replaces the guard, which cancels them.
   Guard guard_;
 };

@@ -8,7 +8,7 @@
 
 namespace ringhold {
 
-bool passes_ceiling(const CommandContext& context, std::uint64_t added_bytes, std::uint64_t allowed_bytes) {
+bool exceeds_ceiling(const CommandContext& context, std::uint64_t added_bytes, std::uint64_t allowed_bytes) {
   const CostBounds& bounds = context.bounds;
   const Store& store = context.store;
   const auto passes = [=](std::uint64_t used, std::uint64_t ceiling) {
@@ -35,7 +35,7 @@ bool CommandRoom::refuses(std::uint64_t bytes) {
 }
 
 bool CommandRoom::refuses_value(std::uint64_t bytes) {
-  if (is_spent() || !passes_ceiling(context_, bytes)) return refuses(bytes);
+  if (is_spent() || !exceeds_ceiling(context_, bytes)) return refuses(bytes);
   context_.reply.error(kOutOfMemory);
   return true;
 }
@@ -43,7 +43,7 @@ bool CommandRoom::refuses_value(std::uint64_t bytes) {
 bool CommandRoom::refuses_string(std::string_view key, std::uint64_t size) {
   const Store& store = context_.store;
   // If the size exceeds the limit for values, the handler replies with a different error.
-  if (!passes_ceiling(context_, size) || size > store.options().value_bytes_max) return false;
+  if (!exceeds_ceiling(context_, size) || size > store.options().value_bytes_max) return false;
   const Entry* entry = store.peek(store.hash(key));
   const bool is_string = entry != nullptr && entry->type() == ValueType::kString &&
                          !store.is_due(*entry, store.database(), context_.now);

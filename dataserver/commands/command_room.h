@@ -19,8 +19,8 @@ inline constexpr std::string_view kNoScratch =
 
 // Returns true if adding `added_bytes` would take the store or the selected database more than
 // `allowed_bytes` above its memory ceiling.
-bool passes_ceiling(const CommandContext& context, std::uint64_t added_bytes,
-                    std::uint64_t allowed_bytes = 0);
+bool exceeds_ceiling(const CommandContext& context, std::uint64_t added_bytes,
+                     std::uint64_t allowed_bytes = 0);
 
 // Returns the most memory that a tenant's command may hold or return. There is no limit without a quota.
 std::uint64_t tenant_bytes_max(const CostBounds& bounds);

@@ -20,7 +20,7 @@ namespace {
 using hashes::HashEditor;
 
 constexpr std::int64_t kNoSuchField = -2;
-constexpr std::int64_t kFieldLasts = -1;
+constexpr std::int64_t kFieldHasNoExpiry = -1;
 
 // Sets the same expiry time for several fields of one hash, and sends one keyspace notification for all of
 // them. If the time is in the past, the fields are deleted.
@@ -40,7 +40,7 @@ class DeadlineChange {
     if (!hash_.fields().find(field)) return kNoSuchField;
     const UnixMs before = hash_.deadline(field);
     const bool persists = deadline_ == kNoDeadline;
-    if (persists && before == kNoDeadline) return kFieldLasts;
+    if (persists && before == kNoDeadline) return kFieldHasNoExpiry;
     if (!rule_allows(rule, before, deadline_)) return 0;
     // Send the notification first, because the store sends `del` if the hash becomes empty.
     if (!std::exchange(has_notified_, true))
@@ -93,7 +93,7 @@ void httl(CommandContext& context, TimeUnit unit, TimeBase base) {
   const auto time_of = [&](std::string_view field) {
     if (!hash.fields().find(field)) return kNoSuchField;
     const UnixMs deadline = hash.deadline(field);
-    if (deadline == kNoDeadline) return kFieldLasts;
+    if (deadline == kNoDeadline) return kFieldHasNoExpiry;
     // A follower keeps an expired field until the log's time has passed its expiry, so clamp the result at 0.
     const std::int64_t ms = std::max<std::int64_t>(deadline - (base == TimeBase::kNow ? context.now : 0), 0);
     return unit == TimeUnit::kSeconds ? (ms + 999) / 1000 : ms;  // Redis rounds up, too.

@@ -72,7 +72,7 @@ bool JsonCommand::has_room_for(std::uint64_t added_bytes) {
   if (!context.bounds.has_ceiling()) return true;
   std::uint64_t admitted = 0;
   for (const std::string_view word : context.args) admitted += limits::kGrowthPerByte * word.size();
-  return added_bytes <= admitted || !passes_ceiling(context, added_bytes) || fail(kOutOfMemory);
+  return added_bytes <= admitted || !exceeds_ceiling(context, added_bytes) || fail(kOutOfMemory);
 }
 
 bool JsonCommand::commit(documents::Document& document, json::Splices& splices) {

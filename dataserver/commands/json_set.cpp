@@ -61,7 +61,7 @@ Planned plan_new_member(JsonCommand& command, std::string_view document, const A
   return Planned::kDone;
 }
 
-bool fits_at_all(JsonCommand& command, const json::Matches& matches, const json::Canonical& value) {
+bool fits_at_every_match(JsonCommand& command, const json::Matches& matches, const json::Canonical& value) {
   return std::ranges::all_of(
       matches, [&](const json::Match& match) { return command.fits_at_depth(match.depth, value); });
 }
@@ -74,7 +74,7 @@ Planned plan_set(JsonCommand& command, std::string_view document, const Assignme
     return Planned::kNoPlace;
   if (matches.empty()) return plan_new_member(command, document, set, splices);
   json::keep_outermost(matches);
-  if (!fits_at_all(command, matches, set.value)) return Planned::kFailed;
+  if (!fits_at_every_match(command, matches, set.value)) return Planned::kFailed;
   for (const json::Match& match : matches) splices.replace(match, set.value.text());
   return Planned::kDone;
 }
@@ -137,7 +137,7 @@ void json_merge(CommandContext& context) {
   if (!document->exists()) return set_whole(command, *document, *set);
   json::Splices splices(document->text(), command.budget());
   json::Matches matches = json::select(document->text(), set->path, command.budget());
-  if (!command.is_within_limits() || !fits_at_all(command, matches, set->value)) return;
+  if (!command.is_within_limits() || !fits_at_every_match(command, matches, set->value)) return;
   if (matches.empty())
     return reply_planned(command, plan_new_member(command, document->text(), *set, splices), *document,
                          splices);

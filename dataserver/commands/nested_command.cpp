@@ -45,7 +45,7 @@ void publish_later(const CommandRow& row, CommandContext& context) {
 }
 
 bool is_refused_at_ceiling(const CommandRow& row, const CommandContext& context, std::uint64_t paid_bytes) {
-  return context.bounds.has_ceiling() && passes_ceiling(context, 0, paid_bytes) &&
+  return context.bounds.has_ceiling() && exceeds_ceiling(context, 0, paid_bytes) &&
          effects_of(row, context.args).growth.adds;
 }
 

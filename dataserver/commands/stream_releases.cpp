@@ -19,7 +19,7 @@ struct Release {
   // The new delivery count: the value of RETRYCOUNT, or the maximum for FATAL.
   std::optional<std::uint64_t> deliveries;
   // True for FORCE, which also releases entries that are not pending.
-  bool makes = false;
+  bool is_forced = false;
   std::span<const std::string_view> ids;
 };
 
@@ -29,7 +29,7 @@ bool take_release_option(CommandContext& context, std::size_t& at, Release& rele
   const auto args = context.args;
   const bool has_more = at + 1 < args.size();
   if (equals_ignore_case(args[at], "force")) {
-    release.makes = true;
+    release.is_forced = true;
   } else if (has_more && equals_ignore_case(args[at], "ids")) {
     const auto count = bounded_argument(context, args[++at], 1, "ERR numids must be a positive integer");
     if (!count) return false;
@@ -75,7 +75,7 @@ void xnack(CommandContext& context) {
   for (const std::string_view word : release->ids) {
     const auto id = stream_id_argument(context, word);
     if (!id) return;
-    if (group->pending().find(*id) || (release->makes && stream.value().entries().find(*id)))
+    if (group->pending().find(*id) || (release->is_forced && stream.value().entries().find(*id)))
       ids.push_back(*id);
   }
   context.reply.integer(static_cast<std::int64_t>(ids.size()));

@@ -26,7 +26,7 @@ inline bool may_run_on_trial(const CommandRow& row) {
 
 // Returns true if the reply of a trial may be sent to the client. After an error, the command goes to the log
 // instead, where the leader evicts keys first and a script gets more time.
-inline bool is_reply_of_trial(std::string_view reply) {
+inline bool is_valid_trial_reply(std::string_view reply) {
   return !reply.starts_with('-') && reply.size() <= limits::kTrialBytesMax;
 }
 

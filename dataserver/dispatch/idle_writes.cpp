@@ -77,7 +77,7 @@ bool IdleWrites::run_trial(const Call& call, MonoTime fresh_now) {
     reply_.clear();
     ReplyWriter reply(reply_, call.resp);
     shard_.execute(call, reply, {.now = fresh_now});
-    return is_reply_of_trial(reply_.view());
+    return is_valid_trial_reply(reply_.view());
   };
   if (!runs_scripts(*call.row)) return shard_.store().try_without_change(std::ref(execute));
   // Lua must run on the separate stack that LongWork provides.

@@ -17,7 +17,7 @@ constexpr std::uint8_t kListOfJobs = 2;
 
 // The databases of tenants come last, because earlier releases do not send them.
 template <typename Status, typename Visit>
-void for_each_figure(Status& status, const Visit& visit) {
+void for_each_database_total(Status& status, const Visit& visit) {
   for (const DatabaseSet part : {DatabaseSet::shared(), DatabaseSet::for_tenants()}) {
     for (auto* figures : {&status.keys, &status.bytes})
       part.for_each([&](Database one) { visit((*figures)[one.number], one.is_for_tenants()); });
@@ -83,7 +83,7 @@ const LoadJob* find_job(const LoadJobs& jobs, std::uint64_t name) {
   return found != jobs.end() ? &*found : nullptr;
 }
 
-const LoadJob* foremost_job(const LoadJobs& jobs) {
+const LoadJob* job_for_old_loaders(const LoadJobs& jobs) {
   const auto open = std::ranges::find_if(jobs, &LoadJob::is_open);
   return open != jobs.end() ? &*open : jobs.empty() ? nullptr : &jobs.back();
 }
@@ -177,9 +177,9 @@ std::optional<LoadBegin> decode_load_begin(std::string_view bytes) {
 std::string encode_load_status(const LoadStatus& status) {
   ByteBuffer bytes;
   WireWriter out(bytes);
-  const LoadJob* foremost = foremost_job(status.jobs);
+  const LoadJob* foremost = job_for_old_loaders(status.jobs);
   write_jobs(out, foremost != nullptr ? LoadJobs{*foremost} : LoadJobs(), LeftOutUsers::kNone);
-  for_each_figure(status, [&out](std::uint64_t figure, bool /*is_optional*/) { out.varint(figure); });
+  for_each_database_total(status, [&out](std::uint64_t figure, bool /*is_optional*/) { out.varint(figure); });
   if (status.takes_several_jobs) {
     write_jobs(out, status.jobs, status.left_out_users);
     for (const LoadJob& job : status.jobs) job.existing.write(out);
@@ -191,7 +191,7 @@ std::optional<LoadStatus> decode_load_status(std::string_view bytes) {
   WireReader in(bytes);
   LoadStatus status;
   if (!read_jobs(in, status.jobs, status.left_out_users)) return std::nullopt;
-  for_each_figure(status, [&in](std::uint64_t& figure, bool is_optional) {
+  for_each_database_total(status, [&in](std::uint64_t& figure, bool is_optional) {
     figure = is_optional && in.left() == 0 ? 0 : in.varint();
   });
   status.takes_several_jobs = in.left() > 0;

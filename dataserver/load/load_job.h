@@ -122,7 +122,7 @@ SlotSet units_wanted_elsewhere(const Topology& topology);
 const LoadJob* find_job(const LoadJobs& jobs, std::uint64_t name);
 // Returns the only job that loaders before kLevelOfSeveralJobs see: the oldest open job, or else the last
 // job. Returns null if there are no jobs.
-const LoadJob* foremost_job(const LoadJobs& jobs);
+const LoadJob* job_for_old_loaders(const LoadJobs& jobs);
 
 void write_job(WireWriter& out, const LoadJob& job);
 // Returns nullopt if the bytes are malformed.

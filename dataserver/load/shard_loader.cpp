@@ -78,9 +78,9 @@ std::string ShardLoader::begin(const CommandContext& context, const ShardUnits& 
   LoadJob* job = predecessor_of(begin->spec);
   const bool is_same_run = job != nullptr && job->spec.run == begin->spec.run;
   if (is_same_run && job->token == *token) return job->is_open() ? std::string() : displaced();
-  // A loader of an earlier release has seen only the job that foremost_job() returns.
+  // A loader of an earlier release has seen only the job that job_for_old_loaders() returns.
   const bool is_expected = begin->expected_token == token_of_job(job) ||
-                           begin->expected_token == token_of_job(foremost_job(jobs_));
+                           begin->expected_token == token_of_job(job_for_old_loaders(jobs_));
   if (!is_expected || (is_same_run && !job->is_open())) return displaced();
   for (const LoadJob& other : jobs_) {
     if (other.is_open() && other.spec.name != begin->spec.name &&

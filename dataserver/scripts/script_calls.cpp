@@ -87,7 +87,7 @@ void ScriptCalls::call_on_trial(std::span<const std::string_view> args, ReplyWri
 
 void ScriptCalls::end(std::string_view reply) {
   report_error_unless_in(reply);
-  if (!is_reply_of_trial(reply) || !hooks_.on_outcome) return;
+  if (!is_valid_trial_reply(reply) || !hooks_.on_outcome) return;
   for (const CommandRow* row : tried_) hooks_.on_outcome(*row, Outcome::kDone);
 }
 

@@ -115,10 +115,10 @@ void DataSession::execute(const CommandRow& row, Args args) {
       return channels_.answer_cluster_client(row, args, writer);
     }
     forwarder_.reach_itself();
-    if (row.id == CommandId::kSendMessage && answer_unheard_message(row, args)) return;
+    if (row.id == CommandId::kSendMessage && answer_if_no_receiver(row, args)) return;
     // If this message has waited for a commit, each further message would wait for another one. Send the
     // client's later writes through the forwarding pipeline, too, where they can overtake messages.
-    if (std::exchange(has_held_command_, false)) own_in_pipeline_ = true;
+    if (std::exchange(has_held_command_, false)) own_slots_in_pipeline_ = true;
     return forwarder_.can_forward() ? forward(row, args) : cluster_.answer_no_leader();
   }
   if (row.routing == Routing::kKeys || row.routing == Routing::kSplit) return execute_on_keys(row, args);
@@ -129,7 +129,7 @@ void DataSession::execute(const CommandRow& row, Args args) {
 //
 // A message normally travels over a link from this server to itself. The link keeps the message in order with
 // the messages of scripts, and slows down a fast sender. A message without a receiver needs neither.
-bool DataSession::answer_unheard_message(const CommandRow& row, Args args) {
+bool DataSession::answer_if_no_receiver(const CommandRow& row, Args args) {
   const bool is_next = !has_held_command_ && submitted_ == 0 && cluster_.idle() && nothing_to_overtake();
   if (!is_next || !shard_.leads() || shard_.follows() || cluster_.awaits_topology() ||
       shard_.locks().is_active() || shard_.work().is_busy() || client().stamp.session != 0)
@@ -185,7 +185,7 @@ void DataSession::execute_on_keyspace(const CommandRow& row, Args args) {
   const bool is_elsewhere = is_of_one_shard(row, database) && !placement_.ownership().owns(home);
   if (client().tenant != nullptr) {
     // A tenant's command, such as FLUSHALL, may concern other shards, too.
-    own_in_pipeline_ = true;
+    own_slots_in_pipeline_ = true;
     return forwarder_.can_forward() ? forward(row, args) : cluster_.answer_no_leader();
   }
   const bool leads = shard_.leads() && !shard_.follows() && !is_elsewhere;
@@ -196,7 +196,7 @@ void DataSession::execute_on_keyspace(const CommandRow& row, Args args) {
     return run_here(call);
   }
   if (own == nullptr) return cluster_.answer_no_leader();
-  own_in_pipeline_ = true;
+  own_slots_in_pipeline_ = true;
   cluster_.submit_to_shard(row, args, client().stamp, own->name, replies().defer());
 }
 
@@ -247,7 +247,7 @@ void DataSession::execute_on_keys(const CommandRow& row, Args args) {
   } else {
     // A command on this server's own slots is forwarded, too, if it could otherwise overtake earlier commands
     // that are still in flight.
-    own_in_pipeline_ = own_in_pipeline_ || is_owned || !call.slot;
+    own_slots_in_pipeline_ = own_slots_in_pipeline_ || is_owned || !call.slot;
     forward(row, args);
   }
 }
@@ -289,11 +289,11 @@ void DataSession::run_script(const Call& call) {
 // idle again, all commands on this server's slots must then be forwarded.
 bool DataSession::nothing_to_overtake() {
   if (cluster_.idle()) {
-    own_in_pipeline_ = false;
+    own_slots_in_pipeline_ = false;
   } else if (pipeline_version_ != placement_.topology().version()) {
-    own_in_pipeline_ = true;  // Slots may have moved to this server since the commands were forwarded.
+    own_slots_in_pipeline_ = true;  // Slots may have moved to this server since the commands were forwarded.
   }
-  return !own_in_pipeline_ && cluster_.settled();
+  return !own_slots_in_pipeline_ && cluster_.settled();
 }
 
 void DataSession::forward(const CommandRow& row, Args args) {
@@ -357,7 +357,7 @@ void DataSession::on_end(std::uint64_t tag, CommandEnd end, std::string_view tex
 void DataSession::send_moved() {
   std::vector<Moved> moved = std::exchange(moved_, {});
   std::sort(moved.begin(), moved.end(), [](const Moved& a, const Moved& b) { return a.ticket < b.ticket; });
-  own_in_pipeline_ = true;
+  own_slots_in_pipeline_ = true;
   for (const Moved& one : moved) {
     const std::vector<std::string_view> args = sink_arguments(one.arguments);
     const CommandRow& row = *find_command(args).row;

@@ -60,7 +60,7 @@ class DataSession final : public RespSession, private BytesOwner, private Replic
 
   void execute_on_keys(const CommandRow& row, Args args);
   void execute_on_keyspace(const CommandRow& row, Args args);
-  bool answer_unheard_message(const CommandRow& row, Args args);
+  bool answer_if_no_receiver(const CommandRow& row, Args args);
   void execute_about_server(const CommandRow& row, Args args);
   Call make_call(const CommandRow& row, Args args, Database database) const {
     return {&row,
@@ -99,7 +99,7 @@ class DataSession final : public RespSession, private BytesOwner, private Replic
   const bool allows_stale_reads_;  // True if the server runs with --reads local.
   ForwardingClient cluster_;
   // True if a forwarded command that is still in flight may touch this server's slots.
-  bool own_in_pipeline_ = false;
+  bool own_slots_in_pipeline_ = false;
   // True if the next command had to wait for the replica's replies, because the command publishes a message,
   // names several keys or pushes an element.
   bool has_held_command_ = false;

@@ -8,7 +8,7 @@
 namespace ringhold {
 
 std::optional<ReplyStatus> EndedSeries::judge(const Command& command, bool ends_series) {
-  if (command.number >= forgets_at_) forget_old(command.number);
+  if (command.number >= next_cleanup_at_) forget_old(command.number);
   auto found = ended_.find({command.client, command.series});
   if (found != ended_.end() && found->second.first < command.number && !broken("late-series-goes-on")) {
     found->second.last = std::max(found->second.last, command.number);
@@ -26,7 +26,7 @@ std::optional<ReplyStatus> EndedSeries::judge(const Command& command, bool ends_
 void EndedSeries::forget_old(std::uint64_t number) {
   const std::uint64_t in_flight_max = limits::kUpstreamQueueRequestsMax + limits::kRunCommandsMax;
   std::erase_if(ended_, [&](const auto& one) { return one.second.last + in_flight_max < number; });
-  forgets_at_ = number + in_flight_max;
+  next_cleanup_at_ = number + in_flight_max;
 }
 
 }  // namespace ringhold

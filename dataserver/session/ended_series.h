@@ -41,7 +41,7 @@ class EndedSeries {
   // The key is the client and the series.
   std::map<std::pair<std::uint64_t, std::uint32_t>, Span> ended_;
   // The request number at which forget_old() is next called.
-  std::uint64_t forgets_at_ = 0;
+  std::uint64_t next_cleanup_at_ = 0;
 };
 
 }  // namespace ringhold

@@ -25,22 +25,22 @@ class LinkLoad {
   void record_tick(const Sample& now) {
     // On a slow link, several ticks pass between two TLS records of one request.
     const bool has_received = std::exchange(has_received_, false);
-    if (has_received && had_input_) patient_ticks_ = kPatientTicks;
-    patient_ticks_ = now.has_input ? std::max(patient_ticks_ - 1, 0) : 0;
+    if (has_received && had_input_) grace_ticks_ = kGraceTicks;
+    grace_ticks_ = now.has_input ? std::max(grace_ticks_ - 1, 0) : 0;
     had_input_ = now.has_input;
-    const bool is_receiving = now.has_input && (has_received || patient_ticks_ > 0);
+    const bool is_receiving = now.has_input && (has_received || grace_ticks_ > 0);
     occupied_ <<= 1;
     occupied_[0] = is_receiving || now.awaits_memory;
   }
   bool is_saturated() const { return occupied_.count() >= occupied_.size() / 2; }
 
  private:
-  static constexpr int kPatientTicks = limits::kTransferPatience / limits::kHousekeepingInterval;
+  static constexpr int kGraceTicks = limits::kTransferPatience / limits::kHousekeepingInterval;
 
   // Holds one bit for each recent tick, which is set if the link was receiving or waiting for memory.
   std::bitset<8> occupied_;
   // The number of further ticks for which an incomplete request still counts as arriving.
-  int patient_ticks_ = 0;
+  int grace_ticks_ = 0;
   // True if there was unprocessed input at the previous tick.
   bool had_input_ = false;
   bool has_received_ = false;

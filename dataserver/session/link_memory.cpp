@@ -57,7 +57,7 @@ void LinkMemory::resume_waiting() {
     waiting_.pop_front();
     waiting_since_ = world_.clock.turn_time();
     link.is_waiting_ = false;
-    link.has_its_turn_ = true;
+    link.is_next_in_line_ = true;
     link.hooks_.resume();
   }
   if (!waiting_.empty()) timer_->start(limits::kMemoryRetryPause);
@@ -90,7 +90,7 @@ void LinkMemory::Link::forget() {
 
 bool LinkMemory::Link::queue_up() {
   if (is_waiting_) return true;
-  const bool is_next = std::exchange(has_its_turn_, false) || all_.waiting_.empty();
+  const bool is_next = std::exchange(is_next_in_line_, false) || all_.waiting_.empty();
   if (is_next && all_.has_room_for_replies()) return false;
   if (all_.waiting_.empty()) all_.waiting_since_ = all_.world_.clock.turn_time();
   all_.waiting_.push_back(id_);
@@ -124,8 +124,8 @@ void LinkMemory::Link::on_backlog() {
   watch_progress();
 }
 
-std::string_view LinkMemory::Link::fitted(std::string_view reply, bool has_changed_nothing,
-                                          std::uint64_t spare_bytes) {
+std::string_view LinkMemory::Link::reply_or_memory_error(std::string_view reply, bool has_changed_nothing,
+                                                         std::uint64_t spare_bytes) {
   if (reply.size() < limits::kCountedStepBytes) return reply;
   if (!stream_.reserve(reply.size())) {
     stream_.count_memory();

@@ -83,7 +83,8 @@ class LinkMemory::Link {
   // Returns `reply` if the link has memory for it, and otherwise an error to send instead. The reply to a
   // write may exceed the limit by `spare_bytes`, which include the memory that the write has freed in the
   // store.
-  std::string_view fitted(std::string_view reply, bool has_changed_nothing, std::uint64_t spare_bytes);
+  std::string_view reply_or_memory_error(std::string_view reply, bool has_changed_nothing,
+                                         std::uint64_t spare_bytes);
 
   // --- held requests and messages ---
   // See HeldMemory::add and remove.
@@ -118,7 +119,7 @@ class LinkMemory::Link {
   std::size_t input_bytes_ = 0;
   std::size_t unsent_ = 0;
   bool is_waiting_ = false;
-  bool has_its_turn_ = false;
+  bool is_next_in_line_ = false;
   Guard guard_;
 };
 

@@ -63,10 +63,10 @@ void OpenRequests::await_locks(const CommandMessage& message, const Call& call, 
   const Handle handle = add(message, call, Stage::kAwaitsLocks);
   OpenRequest::Copy& copy = keep_copy(handle, message, call);
   LockGate::Waiter waiter = LockGate::waiter_for(call);
-  waiter.until = locks_.patience_until(message.deadline);
+  waiter.until = locks_.wait_limit_for(message.deadline);
   copy.is_announced = announced != 0;
-  waiter.is_patient = call.row->has(kBlocking) && !call.keys.empty();
-  if (waiter.is_patient && message.deadline == 0)
+  waiter.waits_for_stuck_locks = call.row->has(kBlocking) && !call.keys.empty();
+  if (waiter.waits_for_stuck_locks && message.deadline == 0)
     waiter.until = locks_.first_look_until(waiter, message.waited);
   if (copy.is_announced) waiter.until = MonoTime::max();
   if (copy.is_announced || call.row->id == CommandId::kOffer) waiter.sender.reset();

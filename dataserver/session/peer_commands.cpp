@@ -58,7 +58,7 @@ void PeerSession::handle_command(const PeerCommand& command, const CommandRow* r
   // If the sender has an older topology, send the new topology before any refusal.
   if (message.version < placement_.topology().version()) {
     peer_.known_version = std::max(peer_.known_version, message.version);
-    parts_.control.show_topology(peer_);
+    parts_.control.send_newer_topology(peer_);
     if (has_outdated_users(message.version)) return write_reply(message.request, ReplyStatus::kNotOwner);
   }
   Stamp stamp = stamp_of(message);
@@ -66,7 +66,7 @@ void PeerSession::handle_command(const PeerCommand& command, const CommandRow* r
   Call call = call_of(message, row, command.args, stamp);
   if (!accept(message, call)) return;
   // NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): accept() refuses a command without a row
-  if ((row->has(kAcrossShards) || shard_.locks().is_active()) && meets_transactions(message, call))
+  if ((row->has(kAcrossShards) || shard_.locks().is_active()) && divert_for_transactions(message, call))
       [[unlikely]]
     return;
   if (call.row->id != CommandId::kCallScript || !dispatch_put_back(message, call)) dispatch(message, call);
@@ -123,7 +123,7 @@ bool PeerSession::dispatch_put_back(const CommandMessage& message, const Call& c
   return true;
 }
 
-bool PeerSession::meets_transactions(const CommandMessage& message, Call& call) {
+bool PeerSession::divert_for_transactions(const CommandMessage& message, Call& call) {
   if (call.row->id == CommandId::kTransactStep) {
     carries_steps_ = true;
     parts_.coordinator.take_step(call, reply_later(message, call));
@@ -160,7 +160,7 @@ void PeerSession::begin_atomic(const CommandMessage& message, Call& call) {
   const bool can_get_time = message.sharing != StampSharing::kSame || call.row->is_read_only() ||
                             message.deadline > shard_.log_time() + (gate.deadline() + extra).count();
   parts_.coordinator.begin(call, {.done = peer_.guard.wrap(done),
-                                  .until = gate.patience_until(message.deadline, extra),
+                                  .until = gate.wait_limit_for(message.deadline, extra),
                                   .waited_ms = message.waited,
                                   .may_be_sent_back = peer_.level >= kLevelOfGroups && can_get_time});
 }
@@ -291,7 +291,7 @@ void PeerSession::on_end(std::uint64_t handle, CommandEnd end, std::string_view 
 // Returns true if a blocking command may start to wait, and time out with nil, while its keys are still
 // locked. This is not allowed if the command only checks its keys once, if an earlier attempt has taken an
 // element, or if kWaits must report the stream ID that `$` stands for.
-bool PeerSession::may_time_out_unseen(const Call& call) {
+bool PeerSession::may_block_while_locked(const Call& call) {
   if (!call.row->has(kBlocking)) return false;
   const WaitingCommand command = unwrap_waiting(*call.row, call.args);
   return !command.is_take && command.offer != OfferMode::kLook &&
@@ -318,7 +318,7 @@ void PeerSession::on_resumed(const OpenRequest& request, bool is_late) {
     return stream_.flush();
   }
   if (request.stage == OpenRequest::Stage::kAwaitsLocks &&
-      is_sent_back_with_series(message, /*is_late=*/false)) {
+      send_back_with_series(message, /*is_late=*/false)) {
     stream_.flush();
     if (is_finishing_) close_if_done();
     return;
@@ -330,7 +330,7 @@ void PeerSession::on_resumed(const OpenRequest& request, bool is_late) {
   } else if (const bool leads = shard_.leads_in(message.term); !leads || !still_serves(message, call)) {
     write_reply(message.request, leads ? ReplyStatus::kNotOwner : ReplyStatus::kNotLeader);
   } else if (is_late && !request.copy->is_announced && shard_.locks().is_locked(call) &&
-             may_time_out_unseen(call)) {
+             may_block_while_locked(call)) {
     write_reply(message.request, ReplyStatus::kWaits);
     requests_.await_locks(message, call, request.copy->ticket);
   } else if (is_late || call.row->id != CommandId::kCallScript || !dispatch_put_back(message, call)) {
@@ -353,7 +353,7 @@ void PeerSession::on_finished(const OpenRequest& request, ReplyStatus status, st
   }
   const bool has_changed_nothing = row.is_read_only() && !row.has(kAcrossShards);
   write_reply(request.number, status,
-              memory_.fitted(reply, has_changed_nothing, shard_.memory().spare_bytes()));
+              memory_.reply_or_memory_error(reply, has_changed_nothing, shard_.memory().spare_bytes()));
   if (is_done && request.stage == OpenRequest::Stage::kRunning && row.id != CommandId::kTransactStep) {
     const auto usec = (world_.clock.turn_time() - request.since).count();
     process_.stats.record_call(row.id, static_cast<std::uint64_t>(usec), reply);

@@ -151,13 +151,13 @@ void PeerControl::on_message(PeerConnection& peer, const HelloMessage& hello) {
                 WelcomeMessage{shard_.placement().shard_name(), topology_.cluster(), topology_.version(),
                                shard_.log_time(), leadership(), options_.level, self.text()});
   if (peer.level >= kLevelOfBusy) peer.stream->set_busy_signal(busy_frame());
-  show_topology(peer);
+  send_newer_topology(peer);
   if (is_remembered) write_message(peer.stream->output(), topology_.remembered_message());
 }
 
 void PeerControl::on_message(PeerConnection& peer, const PingMessage& ping) {
   peer.known_version = ping.version;
-  show_topology(peer);
+  send_newer_topology(peer);
   if (ping.number != 0 && process_.events != nullptr) {
     process_.events->tick();
     process_.events->send_now(peer);
@@ -174,7 +174,7 @@ void PeerControl::on_message(PeerConnection& peer, const EditMessage& edit) {
   const auto reply = peer.guard.wrap([this, &peer](const EditResultMessage& result) {
     if (!peer.is_open()) return;
     // The sender gets the new topology before the answer.
-    show_topology(peer);
+    send_newer_topology(peer);
     write_message(peer.stream->output(), result);
     peer.stream->flush();
   });
@@ -244,11 +244,11 @@ void PeerControl::send_to_all(Write write) {
   }
 }
 
-void PeerControl::show_topology(PeerConnection& peer) {
+void PeerControl::send_newer_topology(PeerConnection& peer) {
   if (!peer.has_greeted || !peer.is_open() || topology_.current() == nullptr) return;
   const TopologyVersion version = topology_.version();
-  if (version <= peer.known_version || version == peer.shown_version) return;
-  peer.shown_version = version;
+  if (version <= peer.known_version || version == peer.last_sent_version) return;
+  peer.last_sent_version = version;
   write_message(peer.stream->output(), topology_.message());
   peer.stream->flush();
 }
@@ -258,7 +258,7 @@ void PeerControl::show_topology(PeerConnection& peer) {
 void PeerControl::announce_topology(const TopologyPtr& before) {
   if (!authority_.has_made_topology(before))
     return send_to_all([this](PeerConnection& peer) { write_pong(peer); });
-  for (const auto& [id, peer] : peers_) show_topology(*peer);
+  for (const auto& [id, peer] : peers_) send_newer_topology(*peer);
 }
 
 // A cache has no term, and reports itself as the leader. The address lets a proxy detect a cache that is

@@ -42,7 +42,7 @@ struct PeerConnection {
   ReleaseLevel level = kFirstLevel;
   // The topology version that the peer has last reported.
   TopologyVersion known_version;
-  TopologyVersion shown_version;
+  TopologyVersion last_sent_version;
   std::uint64_t reply_bytes_max = 0;  // See HelloMessage::reply_bytes_max.
   LinkLoad load;
   bool has_greeted = false;
@@ -68,7 +68,7 @@ class PeerControl final : public ShardObserver {
   void execute(const Call& call, ReplyWriter& reply);
 
   // Sends the topology if the peer has an older version.
-  void show_topology(PeerConnection& peer);
+  void send_newer_topology(PeerConnection& peer);
   // Writes a Pong with this server's state: its topology version, its counters, and the commands it refuses.
   void write_pong(PeerConnection& peer, std::uint64_t ping = 0);
   // Notifies all peers of a new topology. `before` is the previous topology, or null if there was none.

@@ -28,13 +28,13 @@ bool PeerSession::accept(const CommandMessage& message, Call& call) {
   if (message.version > sent_version_ || message.term > sent_term_) {
     sent_version_ = std::max(sent_version_, message.version);
     sent_term_ = message.term;
-    bounced_.clear();
+    refused_clients_.clear();
   }
   // If the command was sent in an earlier term, another leader may have refused earlier commands of the same
   // client.
   if (!shard_.leads_in(message.term)) return send_back(ReplyStatus::kNotLeader);
   const bool ends_series = message.may_end_series && message.deadline < shard_.log_time();
-  if ((ends_series || !ended_series_.empty()) && is_sent_back_with_series(message, ends_series)) return false;
+  if ((ends_series || !ended_series_.empty()) && send_back_with_series(message, ends_series)) return false;
   // A stamped command may have been executed before, so only the log can decide whether it is too late.
   if (!message.may_end_series && (call.stamp->session == 0 || message.term == 0) &&
       is_overdue(message.deadline))
@@ -51,7 +51,7 @@ bool PeerSession::accept(const CommandMessage& message, Call& call) {
   if (row.routing == Routing::kScatter)
     return serves_keyspace(message, row) || send_back(ReplyStatus::kNotOwner);
   if (row.routing == Routing::kShard) {
-    if (!is_meant(call.args[kShardArgument])) return refuse(kNoSuchShard);
+    if (!is_own_shard(call.args[kShardArgument])) return refuse(kNoSuchShard);
     if (process_.events != nullptr) process_.events->on_transfer_command(call, message.client);
     return true;
   }
@@ -60,7 +60,7 @@ bool PeerSession::accept(const CommandMessage& message, Call& call) {
 }
 
 // If the command belongs to an ended series or ends its series, sends the command back and returns true.
-bool PeerSession::is_sent_back_with_series(const CommandMessage& message, bool is_late) {
+bool PeerSession::send_back_with_series(const CommandMessage& message, bool is_late) {
   const EndedSeries::Command command{message.client, message.series, message.request};
   const std::optional<ReplyStatus> status = ended_series_.judge(command, is_late);
   if (status) write_reply(message.request, *status);
@@ -97,16 +97,16 @@ bool PeerSession::is_overdue(UnixMs deadline) {
 // the same client are sent back, too.
 bool PeerSession::has_outdated_users(TopologyVersion version) {
   const MonoTime now = world_.clock.turn_time();
-  if (users_required_ <= version && version < placement_.users_since() && now >= keeps_required_until_) {
+  if (users_required_ <= version && version < placement_.users_since() && now >= next_users_check_at_) {
     users_required_ = placement_.users_since();
-    keeps_required_until_ = now + limits::kUsersCheckPause;
+    next_users_check_at_ = now + limits::kUsersCheckPause;
   }
   return version < users_required_;
 }
 
 // Returns true if the shard that a command names is this server's shard. The command names the shard by id,
 // because a name may have passed to another shard. A standalone server may also have joined a cluster.
-bool PeerSession::is_meant(std::string_view shard) const {
+bool PeerSession::is_own_shard(std::string_view shard) const {
   return placement_.topology().current() == nullptr ? shard == kOnlyShard
                                                     : shard == shard_.served_shard().hex();
 }
@@ -114,28 +114,28 @@ bool PeerSession::is_meant(std::string_view shard) const {
 // Returns true if this server serves all keys of the command.
 //
 // A command on several keys is refused as a whole, even if this shard still owns some of its slots. Later
-// commands of the same client must not overtake it on those slots. So the client is recorded in `bounced_`,
-// and all its commands are refused until the sender uses a newer topology.
+// commands of the same client must not overtake it on those slots. So the client is recorded in
+// `refused_clients_`, and all its commands are refused until the sender uses a newer topology.
 bool PeerSession::serves_keys(const CommandMessage& message, const Call& call) {
-  const bool is_bounced = bounced_.contains(message.client);
+  const bool was_refused = refused_clients_.contains(message.client);
   // A sender without a topology assumes that this is the only shard.
   const bool lacks_atomic = message.version.is_none() && placement_.is_sharded(call.database) &&
                             call.row->routing == Routing::kKeys &&
                             named_slots(*call.row, call.args).size() > 1;
-  if (!is_bounced && !lacks_atomic && placement_.owned_since(call, message.version)) return true;
+  if (!was_refused && !lacks_atomic && placement_.owned_since(call, message.version)) return true;
   // If a slot is being handed over, a newer topology will show the outcome.
   const bool gets_newer_topology =
       message.version < placement_.topology().version() || placement_.is_handing_over();
   // The hand-over has ended without a newer topology, so the client would be refused for ever. Close the
   // link. The sender then repeats the client's commands in order on a new link.
-  if (is_bounced && !gets_newer_topology && !is_finishing_) {
+  if (was_refused && !gets_newer_topology && !is_finishing_) {
     world_.scheduler.defer(peer_.guard.wrap([this] {
       if (peer_.is_open()) finish();
     }));
   }
   // If the command has waited here, its sender may already use a newer topology. Do not record the client
   // then.
-  if (gets_newer_topology && message.version >= sent_version_) bounced_.insert(message.client);
+  if (gets_newer_topology && message.version >= sent_version_) refused_clients_.insert(message.client);
   return false;
 }
 

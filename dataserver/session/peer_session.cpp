@@ -174,7 +174,7 @@ void PeerSession::on_message(std::vector<std::uint64_t> requests, std::string_vi
                              std::string_view text) {
   if (!peer_.is_open()) return;
   // Send the topology first, so that the peer knows that the channel has moved here (PatternOrder).
-  parts_.control.show_topology(peer_);
+  parts_.control.send_newer_topology(peer_);
   const EventMessage event{std::move(requests), channel, text};
   // If there is no memory for an invalidation, send an empty event instead, which invalidates all keys.
   if (!memory_.send(event)) write_message(stream_.output(), EventMessage{});

@@ -93,11 +93,11 @@ class PeerSession final : private StreamHandler,
 
   // --- peer_routing.cpp ---
   bool accept(const CommandMessage& message, Call& call);
-  bool is_sent_back_with_series(const CommandMessage& message, bool is_late);
+  bool send_back_with_series(const CommandMessage& message, bool is_late);
   bool recall(std::uint64_t handle, bool is_late) override;
   bool is_overdue(UnixMs deadline);
   bool has_outdated_users(TopologyVersion version);
-  bool is_meant(std::string_view shard) const;
+  bool is_own_shard(std::string_view shard) const;
   bool serves_keys(const CommandMessage& message, const Call& call);
   bool serves_keyspace(const CommandMessage& message, const CommandRow& row);
   bool still_serves(const CommandMessage& message, const Call& call);
@@ -116,7 +116,7 @@ class PeerSession final : private StreamHandler,
   // Handles a command that is part of a transaction across shards, or that must wait for a lock. Returns
   // false if the caller should dispatch the command now. In that case an ATOMIC is replaced by the command
   // inside it.
-  bool meets_transactions(const CommandMessage& message, Call& call);
+  bool divert_for_transactions(const CommandMessage& message, Call& call);
   bool dispatch_put_back(const CommandMessage& message, const Call& call);
   void begin_atomic(const CommandMessage& message, Call& call);
   void answer(std::uint64_t request, const Call& call);
@@ -132,7 +132,7 @@ class PeerSession final : private StreamHandler,
   void write_refusal(const CommandMessage& message, std::string_view reply);
   void write_error(const CommandMessage& message, std::string_view error);
   void hold(const CommandMessage& message, const Call& call, bool is_announced);
-  bool may_time_out_unseen(const Call& call);
+  bool may_block_while_locked(const Call& call);
   std::function<void(std::string_view)> reply_later(const CommandMessage& message, const Call& call);
   // Sends the reply to an executed request, after any Pub/Sub messages that the request has published.
   void finish_executed(std::uint64_t handle, std::string_view reply);
@@ -162,7 +162,7 @@ class PeerSession final : private StreamHandler,
   // The term with which the latest commands on this link were sent.
   std::uint64_t sent_term_ = 0;
   // The clients that have had a command refused under `sent_version_`. See serves_keys().
-  std::set<std::uint64_t> bounced_;
+  std::set<std::uint64_t> refused_clients_;
   // The number of input bytes that have been handled.
   std::uint64_t consumed_ = 0;
   // While the session is finishing, frames from this input position on are not executed.
@@ -171,7 +171,7 @@ class PeerSession final : private StreamHandler,
   std::size_t invalidation_bytes_ = 0;
   // Commands that were sent with an older topology version than this are sent back.
   TopologyVersion users_required_;
-  MonoTime keeps_required_until_{};
+  MonoTime next_users_check_at_{};
   // The deadline of the first command in the most recent late burst. See is_overdue().
   UnixMs missed_deadline_ = 0;
   LinkMemory::Link memory_{

@@ -14,7 +14,7 @@ namespace {
 
 // Returns `key` if it is short, and otherwise a short key in the same slot, because each refusal stores a
 // copy of the key. For every slot, some number of at most six digits hashes to that slot.
-std::string short_key_beside(std::string_view key) {
+std::string short_key_in_same_slot(std::string_view key) {
   constexpr std::size_t kShortKeyBytes = 256;
   if (key.size() <= kShortKeyBytes) return std::string(key);
   const Slot slot = slot_of(key);
@@ -45,7 +45,7 @@ void RefusedWrites::add(const Stamp& stamp, std::string_view reply, const Call* 
   const bool is_same = !empty() && *refusals_.back().reply == reply;
   Refusal refusal{stamp, is_same ? refusals_.back().reply : std::make_shared<const std::string>(reply), {}};
   if (idle != nullptr && reply.size() > limits::kSmallReplyBytes)
-    refusal.key = NamedKey{idle->database, short_key_beside(idle->args[idle->keys.front()])};
+    refusal.key = NamedKey{idle->database, short_key_in_same_slot(idle->args[idle->keys.front()])};
   push(std::move(refusal));
 }
 
@@ -70,7 +70,7 @@ bool RefusedWrites::is_open(const NamedKey& key) const {
 // a fence may stop them, the refusals are kept, and are logged again before the following command.
 void RefusedWrites::log_before(const Call& next) {
   if (next.keys.empty() || next.row->has(kPubSub)) return;
-  const NamedKey next_key{next.database, short_key_beside(next.args[next.keys.front()])};
+  const NamedKey next_key{next.database, short_key_in_same_slot(next.args[next.keys.front()])};
   const bool may_meet_fence = !is_open(next_key);
   std::vector<Refusal> repeated;
   while (!empty() && shard_.leads()) {

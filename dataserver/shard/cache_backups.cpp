@@ -116,7 +116,7 @@ Result<void> CacheBackups::lock() {
 
 // Applies a backup's header. This must happen before the keys are read, because the header determines which
 // keys may be evicted, and the time against which they expire.
-Result<void> CacheBackups::take_header(const BackupHeader& header) {
+Result<void> CacheBackups::apply_header(const BackupHeader& header) {
   const Result<TopologyPtr> topology = topology_in(header);
   if (!topology) return topology.error();
   const Shard* own = *topology == nullptr ? nullptr : (*topology)->find_shard(header.shard);
@@ -145,7 +145,7 @@ Result<BackupHeader> CacheBackups::read_file() {
   };
   // Ignore a read error here. restore_backup_within() reports the same error with advice.
   const Result<BackupHeader> header = read_backup_header(world_.disk, path);
-  if (const Result<void> taken = header ? take_header(*header) : Result<void>(); !taken) {
+  if (const Result<void> taken = header ? apply_header(*header) : Result<void>(); !taken) {
     return Error{fmt::format("the backup {} cannot be used: {}; {}", path, taken.error().message,
                              advice_on_backup(world_.disk, path, {}))};
   }
@@ -205,13 +205,13 @@ bool CacheBackups::is_due_early() const {
 
 void CacheBackups::tick() {
   const MonoTime now = world_.clock.turn_time();
-  if (is_closed_ || job_->running() || (!is_due_ && (now < rests_until_ || !is_due_early()))) return;
+  if (is_closed_ || job_->running() || (!is_due_ && (now < next_early_backup_at_ || !is_due_early()))) return;
   if (shard_.state().moves().hidden_bytes() > limits::kArrivingBytesToWaitFor && journal_.failure().empty())
     return;
   is_due_ = false;
   job_->start(BackupJob::Pace::kGentle, [this, now](const Result<void>& outcome) {
     const MonoTime end = world_.clock.turn_time();
-    rests_until_ =
+    next_early_backup_at_ =
         end + std::max<MonoTime::duration>(limits::kEarlyBackupRestFactor * (end - now),
                                            outcome ? limits::kEarlyBackupPause : limits::kFailedBackupPause);
   });

@@ -69,7 +69,7 @@ class CacheBackups final : public ShardBackups {
   // Returns true if a backup should start before the interval has passed, either to save the keys of a slot
   // migration or a restore, or to replace a journal that is too large or has failed.
   bool is_due_early() const;
-  Result<void> take_header(const BackupHeader& header);
+  Result<void> apply_header(const BackupHeader& header);
   void save_up_to(std::uint64_t changes, const Guard::Watch& caller, const Done& done);
   void save_last(const std::function<void()>& done);
 
@@ -84,7 +84,7 @@ class CacheBackups final : public ShardBackups {
   std::unique_ptr<Timer> timer_;
   std::unique_ptr<Timer> retry_timer_;
   // No early backup starts before this time.
-  MonoTime rests_until_{};
+  MonoTime next_early_backup_at_{};
   // True if the backup interval has passed and the file is outdated.
   bool is_due_ = false;
   // The value of ShardState::load_commands() when the last backup began.

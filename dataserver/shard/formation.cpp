@@ -3,7 +3,7 @@
 namespace ringhold {
 
 void Formation::update(const raft::Core& core, const Shard& listed, bool has_keys) {
-  constexpr std::chrono::milliseconds kLookInterval{20};
+  constexpr std::chrono::milliseconds kRecheckInterval{20};
   const raft::Membership& members = core.membership();
   // A log entry has removed all other members, as --force-new-group does, so no voters are expected.
   const bool is_survivor =
@@ -12,9 +12,9 @@ void Formation::update(const raft::Core& core, const Shard& listed, bool has_key
     state_ = State::kComplete;
     return timer_->stop();
   }
-  if (state_ == State::kUnknown) overdue_at_ = clock_.turn_time() + patience_;
+  if (state_ == State::kUnknown) overdue_at_ = clock_.turn_time() + timeout_;
   state_ = clock_.turn_time() < overdue_at_ ? State::kWaiting : State::kOverdue;
-  timer_->start(kLookInterval);
+  timer_->start(kRecheckInterval);
 }
 
 }  // namespace ringhold

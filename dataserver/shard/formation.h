@@ -23,10 +23,10 @@ inline bool has_listed_quorum(const raft::Membership& members, const Shard& list
 
 class Formation {
  public:
-  // While voters are missing, `look_again` is called at short intervals, because no event announces a new
+  // While voters are missing, `recheck` is called at short intervals, because no event announces a new
   // voter.
-  Formation(const World& world, std::chrono::milliseconds patience, std::function<void()> look_again)
-      : clock_(world.clock), patience_(patience), timer_(world.scheduler.make_timer(std::move(look_again))) {}
+  Formation(const World& world, std::chrono::milliseconds timeout, std::function<void()> recheck)
+      : clock_(world.clock), timeout_(timeout), timer_(world.scheduler.make_timer(std::move(recheck))) {}
 
   // The leader calls this function after it has applied its log, until is_complete() is true.
   void update(const raft::Core& core, const Shard& listed, bool has_keys);
@@ -40,7 +40,7 @@ class Formation {
   enum class State : std::uint8_t { kUnknown, kWaiting, kOverdue, kComplete };
 
   const Clock& clock_;
-  std::chrono::milliseconds patience_;
+  std::chrono::milliseconds timeout_;
   std::unique_ptr<Timer> timer_;
   State state_ = State::kUnknown;
   MonoTime overdue_at_{};

@@ -30,11 +30,13 @@ bool any_slot_of(const Call& call, Predicate holds) {
 }  // namespace
 
 bool LockGate::blocks(const Call& call) const {
-  if (senders_.contains(call.sender) && keeps_senders_order(*call.row) && !broken("queued-command-overtaken"))
+  if (waiters_by_sender_.contains(call.sender) && keeps_senders_order(*call.row) &&
+      !broken("queued-command-overtaken"))
     return true;
   if (call.row->is_read_only() && broken("read-passes-lock")) return false;
   const LockScope scope = lock_scope_of(*call.row, call.database);
-  if (scope != LockScope::kOfKeys) return scope == LockScope::kAll && (locks_.any() || !pending_.empty());
+  if (scope != LockScope::kOfKeys)
+    return scope == LockScope::kAll && (locks_.any() || !pending_locks_.empty());
   return any_slot_of(call, [this](Slot slot) { return is_closed(slot); });
 }
 
@@ -45,12 +47,13 @@ bool LockGate::is_locked(const Call& call) const {
 }
 
 bool LockGate::blocks_lock(std::span<const Slot> slots) const {
-  return wanting_all_ > 0 ||
-         std::ranges::any_of(slots, [this](Slot slot) { return is_closed(slot) || wanted_.contains(slot); });
+  return waiters_for_all_ > 0 || std::ranges::any_of(slots, [this](Slot slot) {
+           return is_closed(slot) || waiters_by_slot_.contains(slot);
+         });
 }
 
 // The margin lets the refusal reach the sender before the sender gives up and reports an unknown outcome.
-MonoTime LockGate::patience_until(UnixMs deadline, std::chrono::milliseconds extra) const {
+MonoTime LockGate::wait_limit_for(UnixMs deadline, std::chrono::milliseconds extra) const {
   const auto margin = std::min<std::chrono::milliseconds>(deadline_ / 8, 2 * limits::kHousekeepingInterval);
   const UnixMs now = shard_.log_time();
   const std::chrono::milliseconds left(std::clamp(deadline, now, now + (deadline_ + extra).count()) - now);
@@ -63,7 +66,7 @@ MonoTime LockGate::first_look_until(const Waiter& waiter, std::uint64_t waited_m
   if (meets_stuck_lock(waiter)) return world_.clock.turn_time() + std::chrono::microseconds(1);
   constexpr std::uint64_t kLookMs = std::chrono::milliseconds(limits::kFirstLookTime).count();
   const std::chrono::milliseconds left(kLookMs - std::min(waited_ms, kLookMs));
-  return std::min<MonoTime>(world_.clock.turn_time() + left, patience_until(INT64_MAX));
+  return std::min<MonoTime>(world_.clock.turn_time() + left, wait_limit_for(INT64_MAX));
 }
 
 // --- waiters ---
@@ -82,9 +85,9 @@ LockGate::Waiter LockGate::waiter_for(const Call& call) {
 LockGate::Ticket LockGate::add(Waiter waiter, Ticket ticket) {
   if (ticket == 0) ticket = ++last_ticket_;
   ++activity_;
-  if (waiter.sender) ++senders_[*waiter.sender];
-  if (waiter.is_for_all) ++wanting_all_;
-  for (const Slot slot : waiter.slots) ++wanted_[slot];
+  if (waiter.sender) ++waiters_by_sender_[*waiter.sender];
+  if (waiter.is_for_all) ++waiters_for_all_;
+  for (const Slot slot : waiter.slots) ++waiters_by_slot_[slot];
   if (is_overdue(waiter)) release_soon();
   waiters_[ticket] = {std::move(waiter), world_.clock.turn_time()};
   return ticket;
@@ -93,19 +96,19 @@ LockGate::Ticket LockGate::add(Waiter waiter, Ticket ticket) {
 LockGate::Waiter LockGate::take(Ticket ticket) {
   Waiter waiter = std::move(waiters_.extract(ticket).mapped());
   --activity_;
-  if (waiter.sender) count_down(senders_, *waiter.sender);
-  if (waiter.sender && !senders_.contains(*waiter.sender)) expired_senders_.erase(*waiter.sender);
-  if (waiter.is_for_all) --wanting_all_;
-  for (const Slot slot : waiter.slots) count_down(wanted_, slot);
+  if (waiter.sender) count_down(waiters_by_sender_, *waiter.sender);
+  if (waiter.sender && !waiters_by_sender_.contains(*waiter.sender)) expired_senders_.erase(*waiter.sender);
+  if (waiter.is_for_all) --waiters_for_all_;
+  for (const Slot slot : waiter.slots) count_down(waiters_by_slot_, slot);
   return waiter;
 }
 
 void LockGate::narrow(Ticket ticket, const std::vector<Slot>& slots) {
   Waiter& waiter = waiters_.at(ticket);
-  for (const Slot slot : slots) ++wanted_[slot];
-  for (const Slot slot : waiter.slots) count_down(wanted_, slot);
+  for (const Slot slot : slots) ++waiters_by_slot_[slot];
+  for (const Slot slot : waiter.slots) count_down(waiters_by_slot_, slot);
   waiter.slots = slots;
-  waiter.passes_others = true;
+  waiter.may_overtake_waiters = true;
   release_soon();
 }
 
@@ -122,8 +125,8 @@ void LockGate::expire(Ticket ticket) {
   release_soon();
 }
 
-bool LockGate::meets_closed(const Waiter& waiter) const {
-  if (waiter.is_for_all) return locks_.any() || !pending_.empty();
+bool LockGate::needs_closed_slot(const Waiter& waiter) const {
+  if (waiter.is_for_all) return locks_.any() || !pending_locks_.empty();
   return std::ranges::any_of(waiter.slots, [this](Slot slot) { return is_closed(slot); });
 }
 
@@ -132,7 +135,7 @@ bool LockGate::is_overdue(const Waiter& waiter) const {
   if (now >= waiter.until && (!waiter.may_wait_longer() || now - overload_grace() >= waiter.until))
     return true;
   if (waiter.sender && expired_senders_.contains(*waiter.sender)) return true;
-  return !waiter.is_patient && meets_stuck_lock(waiter);
+  return !waiter.waits_for_stuck_locks && meets_stuck_lock(waiter);
 }
 
 bool LockGate::is_stuck(Slot slot) const {
@@ -165,11 +168,11 @@ void LockGate::release() {
   for (auto next = waiters_.begin(); next != waiters_.end() && !awaits_script_;) {
     const auto& [ticket, queued] = *next++;
     const bool follows_own = queued.sender && held_senders.contains(*queued.sender);
-    const bool follows_other = !queued.sender && !queued.passes_others && queued.until != MonoTime::max() &&
-                               (holds_all || std::ranges::any_of(queued.slots, [&](Slot slot) {
-                                  return held_slots.test(slot.value);
-                                }));
-    const bool is_free = !follows_other && !meets_closed(queued);
+    const bool follows_other =
+        !queued.sender && !queued.may_overtake_waiters && queued.until != MonoTime::max() &&
+        (holds_all ||
+         std::ranges::any_of(queued.slots, [&](Slot slot) { return held_slots.test(slot.value); }));
+    const bool is_free = !follows_other && !needs_closed_slot(queued);
     if (queued.go && (follows_own || !(is_free || !shard_.leads() || is_overdue(queued)))) {
       if (queued.sender) held_senders.insert(*queued.sender);
       for (const Slot slot : queued.slots) held_slots.set(slot.value);
@@ -221,20 +224,20 @@ void LockGate::extend_waits() {
 
 void LockGate::begin_lock(std::span<const Slot> slots) {
   ++activity_;
-  for (const Slot slot : slots) ++pending_[slot];
+  for (const Slot slot : slots) ++pending_locks_[slot];
 }
 
 void LockGate::end_lock(std::span<const Slot> slots) {
   --activity_;
-  for (const Slot slot : slots) count_down(pending_, slot);
+  for (const Slot slot : slots) count_down(pending_locks_, slot);
 }
 
 void LockGate::end_commit(Slot slot) {
   count_down(committing_, slot);
 }
 
-void LockGate::record_doubt() {
-  if (shard_.leads()) doubt_until_ = shard_.log_end().value;
+void LockGate::record_unknown_outcome() {
+  if (shard_.leads()) unknown_outcome_index_ = shard_.log_end().value;
 }
 
 // --- hand-overs ---
@@ -246,8 +249,8 @@ bool LockGate::is_clear() const {
     return std::ranges::any_of(counts, [&closed](const auto& one) { return closed[unit_of(one.first)]; });
   };
   // A step that the leader has executed before its commit still counts as submitted here.
-  return wanting_all_ == 0 && !meets(wanted_) && !meets(pending_) && !meets(committing_) &&
-         shard_.applied() >= doubt_until_ && (locks_.empty() || (locks_.pinned() & closed).none());
+  return waiters_for_all_ == 0 && !meets(waiters_by_slot_) && !meets(pending_locks_) && !meets(committing_) &&
+         shard_.applied() >= unknown_outcome_index_ && (locks_.empty() || (locks_.pinned() & closed).none());
 }
 
 void LockGate::when_clear(std::function<void()> done) {
@@ -260,11 +263,12 @@ SlotSet LockGate::stuck_slots() const {
 }
 
 void LockGate::tick() {
-  if (!shard_.leads()) doubt_until_ = 0;
+  if (!shard_.leads()) unknown_outcome_index_ = 0;
   std::erase_if(long_work_, [this](const auto& one) {
     return !shard_.leads() || !locks_.locks().contains(one.first) || !report_work(one.second);
   });
-  if (overload_grace().count() > 0 && shard_.leads() && (!senders_.empty() || !locks_.outcomes().empty()))
+  if (overload_grace().count() > 0 && shard_.leads() &&
+      (!waiters_by_sender_.empty() || !locks_.outcomes().empty()))
     long_work_until_ = world_.clock.listening_time() + deadline_;
   if (!shard_.is_durable() && !locks_.empty()) shard_.state().locks().advance(shard_.log_time());
   release_if_needed();

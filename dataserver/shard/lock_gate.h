@@ -37,9 +37,9 @@ class LockGate final : public ShardObserver {
     std::vector<Slot> slots;
     bool is_for_all = false;
     // True if the waiter keeps waiting even for a stuck lock. See is_stuck().
-    bool is_patient = false;
+    bool waits_for_stuck_locks = false;
     // True if the waiter waits only for locks, and may overtake earlier waiters.
-    bool passes_others = false;
+    bool may_overtake_waiters = false;
     // When the waiter times out. MonoTime::max() marks a blocking command whose sender has received kWaits.
     // Such a command waits only for its own slots.
     MonoTime until{};
@@ -48,7 +48,7 @@ class LockGate final : public ShardObserver {
     std::function<void(bool is_late)> go;
 
     // Returns true if the gate may extend the timeout. LOCKs and blocking commands extend their own waits.
-    bool may_wait_longer() const { return sender && !is_patient; }
+    bool may_wait_longer() const { return sender && !waits_for_stuck_locks; }
   };
 
   // `deadline` is the value of --deadline.
@@ -57,7 +57,9 @@ class LockGate final : public ShardObserver {
 
   // Returns true if any command may have to wait.
   bool is_active() const { return activity_ != 0 || locks_.any(); }
-  bool is_closed(Slot slot) const { return pending_.contains(slot) || locks_.locked_since(slot).has_value(); }
+  bool is_closed(Slot slot) const {
+    return pending_locks_.contains(slot) || locks_.locked_since(slot).has_value();
+  }
   // Returns true if the command must wait. Precondition: Dispatcher::find_keys has been called.
   bool blocks(const Call& call) const;
   // Returns true if the command would meet a lock if it were executed now. The precondition is as for
@@ -72,7 +74,7 @@ class LockGate final : public ShardObserver {
   bool is_stuck(Slot slot) const;
   // Returns the time until which a command may wait if it must be answered by the log time `deadline`. The
   // wait is limited to --deadline plus `extra`.
-  MonoTime patience_until(UnixMs deadline, std::chrono::milliseconds extra = {}) const;
+  MonoTime wait_limit_for(UnixMs deadline, std::chrono::milliseconds extra = {}) const;
   // Returns the time until which a blocking command without a deadline may wait for its first look at its
   // keys. Its client has already waited for `waited_ms`.
   MonoTime first_look_until(const Waiter& waiter, std::uint64_t waited_ms) const;
@@ -110,7 +112,7 @@ class LockGate final : public ShardObserver {
   void begin_commit(Slot slot) { ++committing_[slot]; }
   void end_commit(Slot slot);
   // Records that a submitted step has ended with an unknown outcome, and so may still be applied.
-  void record_doubt();
+  void record_unknown_outcome();
   // Schedules a check of all waiters. Must be called when a step of a transaction has ended.
   void release_soon();
 
@@ -139,7 +141,7 @@ class LockGate final : public ShardObserver {
     if (!waiters_.empty() || on_clear_) release_soon();
   }
   void release();
-  bool meets_closed(const Waiter& waiter) const;
+  bool needs_closed_slot(const Waiter& waiter) const;
   bool is_overdue(const Waiter& waiter) const;
   bool meets_stuck_lock(const Waiter& waiter) const;
   bool is_in_long_work(Slot slot) const;
@@ -156,17 +158,17 @@ class LockGate final : public ShardObserver {
   Ticket last_ticket_ = 0;
   std::set<std::uint64_t> expired_senders_;
   // The number of waiters of each sender.
-  std::map<std::uint64_t, std::size_t> senders_;
+  std::map<std::uint64_t, std::size_t> waiters_by_sender_;
   // The number of waiters for each slot.
-  std::map<Slot, std::size_t> wanted_;
+  std::map<Slot, std::size_t> waiters_by_slot_;
   // The number of waiters that need all slots.
-  std::size_t wanting_all_ = 0;
+  std::size_t waiters_for_all_ = 0;
   // The number of submitted LOCKs for each slot.
-  std::map<Slot, std::size_t> pending_;
+  std::map<Slot, std::size_t> pending_locks_;
   // The number of submitted COMMITs for each home slot.
   std::map<Slot, std::size_t> committing_;
   // Until this log index is applied, a step with an unknown outcome may still take effect.
-  std::uint64_t doubt_until_ = 0;
+  std::uint64_t unknown_outcome_index_ = 0;
   // When the long work of each attempt began.
   std::map<Id128, MonoTime> long_work_;
   // has_long_work() is true until this time, measured by Clock::listening_time.

@@ -148,7 +148,7 @@ bool MemoryLimit::is_full() const {
 
 // Evicted and deleted values count until their memory is freed. Locked keys do not count, because they cannot
 // be evicted, and the UNLOCK may be queued behind a command that waits for eviction.
-bool MemoryLimit::is_far_above() const {
+bool MemoryLimit::is_far_above_limit() const {
   std::uint64_t used = store_.used_bytes();
   for (const auto& [slot, time] : store_.stopped_slots()) used -= store_.slot_bytes(slot);
   return can_evict() && used > bytes_max() + bytes_max() / limits::kOverMemoryPart &&

@@ -64,11 +64,11 @@ class MemoryLimit {
   bool is_full() const;
   bool needs_eviction() const { return bytes_max_ != 0 && can_evict() && store_.live_bytes() > bytes_max_; }
   // Returns true if commands that add data must wait until eviction and freeing have caught up.
-  bool is_overdrawn() const { return bytes_max_ != 0 && is_far_above(); }
+  bool is_overdrawn() const { return bytes_max_ != 0 && is_far_above_limit(); }
 
  private:
   std::uint64_t unevictable_bytes(const DatabaseFigures& keys) const;
-  bool is_far_above() const;
+  bool is_far_above_limit() const;
   bool has_room_in_bounds(const CommandRow& row, std::span<const std::string_view> args, Database database);
   bool make_room_in_quota(std::span<const std::string_view> args, Database database);
 

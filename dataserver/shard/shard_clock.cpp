@@ -21,7 +21,7 @@ UnixMs ShardClock::of_log(MonoTime now) {
   return broken("wrong-time-kept") ? latest_ = std::max(latest_, time) : time;
 }
 
-UnixMs ShardClock::wall_without_return() {
+UnixMs ShardClock::wall_minus_withheld() {
   using std::chrono::milliseconds;
   // The cache stepped back by less than the clock did, because its time ran slower while it waited.
   constexpr auto kMargin =

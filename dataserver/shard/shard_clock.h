@@ -25,7 +25,7 @@ class ShardClock {
   UnixMs at(MonoTime now) {
     if (is_durable_) return of_log(now);
     // A cache uses the wall clock, except while the wall clock is behind a time that was already returned.
-    const UnixMs wall = set_back_ms_ == 0 ? clock_.wall_ms() : wall_without_return();
+    const UnixMs wall = set_back_ms_ == 0 ? clock_.wall_ms() : wall_minus_withheld();
     return latest_ = wall >= latest_ ? wall : log_clock_.read(latest_, {wall, wall}, now);
   }
   UnixMs turn_time() { return at(clock_.turn_time()); }
@@ -50,7 +50,7 @@ class ShardClock {
 
  private:
   UnixMs of_log(MonoTime now);
-  UnixMs wall_without_return();
+  UnixMs wall_minus_withheld();
 
   Clock& clock_;
   const LongWork& work_;

@@ -60,7 +60,7 @@ void Participant::wait_in_line(OpenLock& open) {
   const std::chrono::milliseconds wait(
       std::min<std::uint64_t>(request.wait_ms, limits::kPartReplyTime.count()));
   open.ticket = shard_.locks().add({.slots = open.slots,
-                                    .is_patient = request.is_for_group,
+                                    .waits_for_stuck_locks = request.is_for_group,
                                     .until = world_.clock.turn_time() + wait,
                                     .go = guard_.wrap(go)});
 }

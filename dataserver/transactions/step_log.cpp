@@ -66,7 +66,7 @@ void StepLog::on_end(std::uint64_t tag, CommandEnd end, std::string_view text, c
   const StepAnswered answered = std::move(submitted_.extract(tag).mapped().answered);
   StepAnswer answer = end == CommandEnd::kDone ? typed_answer(classify_reply(text)) : StepAnswer{};
   answer.archive_time = shard_.archive_time();
-  if (end == CommandEnd::kUnknown) shard_.locks().record_doubt();
+  if (end == CommandEnd::kUnknown) shard_.locks().record_unknown_outcome();
   if (answer.verdict == StepVerdict::kEarly) raised_to_ = 0;
   shard_.locks().release_soon();
   if (answered) answered(std::move(answer));

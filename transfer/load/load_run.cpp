@@ -37,7 +37,7 @@ Result<bool> begin_everywhere(Cluster& cluster, const Target& target, const Load
         const std::optional<LoadJob>& job = shard.job;
         if (has_run(shard, spec.run) && !job->is_open()) return Result<void>();
         const LoadJob* replaced = shard.status.takes_several_jobs ? find_job(shard.status.jobs, spec.name)
-                                                                  : foremost_job(shard.status.jobs);
+                                                                  : job_for_old_loaders(shard.status.jobs);
         ShardLink link(cluster, shard.name);
         const Result<ReplyValue> reply = link.call(
             {"LOAD", "BEGIN", shard.name.id, std::to_string(token),

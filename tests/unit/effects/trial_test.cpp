@@ -17,7 +17,7 @@ std::optional<std::string> reply_on_trial(Shard& shard, const Words& words) {
   std::string reply;
   const bool is_idle = shard.store.try_without_change([&] {
     reply = shard.run(words);
-    return is_reply_of_trial(reply);
+    return is_valid_trial_reply(reply);
   });
   return is_idle ? std::optional(reply) : std::nullopt;
 }
@@ -47,7 +47,7 @@ void try_and_compare(Shard& shard, const Words& words, Wrapping wrapping, Faults
 
   const std::string reply = shard.run(sent);
   shard.free_deleted();
-  const bool is_idle = store.changes() == changes && is_reply_of_trial(reply);
+  const bool is_idle = store.changes() == changes && is_valid_trial_reply(reply);
   if (tried) {
     faults.expect(is_idle && sim::key_contents(store, kNow) == before, words, "passes, but changes a key");
     faults.expect(*tried == reply, words, "has another reply on trial", *tried);
