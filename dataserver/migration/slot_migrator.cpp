@@ -95,7 +95,7 @@ bool SlotMigrator::is_emptied() const {
 // backups have the end of its log.
 bool SlotMigrator::archive_waits() const {
   if (!is_emptied()) return false;
-  const auto stored = shard_.state().claims().stored_by_followers(shard_.clock().fresh());
+  const auto stored = shard_.state().claims().stored_by_continuous_backups(shard_.clock().fresh());
   return stored && (!emptied_at_ || *stored < *emptied_at_);
 }
 
@@ -441,8 +441,9 @@ void SlotMigrator::request_hand_over(MoveStep step) {
     hand_over.number = mover_.set()->number;
     hand_over.to = mover_.set()->to;
     hand_over.slots = mover_.set()->slots;
-    hand_over.stays = shard_.is_durable() && shard_.log_level() >= kLevelOfStaying &&
-                      shard_.state().claims().stored_by_followers(shard_.clock().fresh()).has_value();
+    hand_over.stays =
+        shard_.is_durable() && shard_.log_level() >= kLevelOfStaying &&
+        shard_.state().claims().stored_by_continuous_backups(shard_.clock().fresh()).has_value();
   } else if (step == MoveStep::kLeave) {
     hand_over.number = topology.find_shard(hand_over.from)->settled;
   } else {

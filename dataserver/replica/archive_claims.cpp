@@ -47,7 +47,7 @@ std::optional<std::uint64_t> ArchiveClaims::stored_by_all(UnixMs now) const {
   return least;
 }
 
-std::optional<std::uint64_t> ArchiveClaims::stored_by_followers(UnixMs now) const {
+std::optional<std::uint64_t> ArchiveClaims::stored_by_continuous_backups(UnixMs now) const {
   ArchiveClaims followers = *this;
   std::erase_if(followers.claims_, [](const auto& claim) { return !claim.second.follows; });
   return followers.stored_by_all(now);

@@ -20,7 +20,7 @@ class ArchiveClaims {
   // `now` are ignored. Returns nullopt if no archive remains.
   std::optional<std::uint64_t> stored_by_all(UnixMs now) const;
   // Like stored_by_all(), but considers only continuous backups.
-  std::optional<std::uint64_t> stored_by_followers(UnixMs now) const;
+  std::optional<std::uint64_t> stored_by_continuous_backups(UnixMs now) const;
   // Returns true if a continuous backup has a claim.
   bool is_followed() const;
   // Returns the latest point in time that some archive can restore, or 0 if there has been no backup.

@@ -11,7 +11,7 @@ namespace {
 
 // Returns true if it is cheap enough to create a reader for the value in every batch. The reader of a stream
 // copies all groups, consumers and producers, and keeps destroyed groups from being freed.
-bool suits_a_reader_per_batch(const Entry& entry) {
+bool is_cheap_to_read_slowly(const Entry& entry) {
   constexpr std::size_t kNamesMax = 256;
   if (entry.type() != ValueType::kStream) return true;
   const auto& stream = static_cast<const StreamValue&>(*entry.collection());
@@ -50,7 +50,7 @@ void BatchUndo::before_change(const HashedKey& key) {
   // The reader of a list or a stream records each chunk. Other readers cost nothing until the value changes.
   const bool is_free = entry == nullptr ||
                        (is_table && entry->type() != ValueType::kList && entry->type() != ValueType::kStream);
-  is_complete_ = is_free ? has_room(0) : has_room(entry->bytes()) && suits_a_reader_per_batch(*entry);
+  is_complete_ = is_free ? has_room(0) : has_room(entry->bytes()) && is_cheap_to_read_slowly(*entry);
   if (entry == nullptr || !is_complete_) return;
   Before& before = place->second;
   before.form = {entry->type(), entry->has_field_deadlines()};

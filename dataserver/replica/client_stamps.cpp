@@ -13,8 +13,8 @@ namespace {
 // These are divisors of limits::kReplyRecordsBytesMax, which all client sessions share. One session may keep
 // a quarter. Once half is in use, only sessions that keep less than 1/1,024 are accepted.
 constexpr std::size_t kOneSessionShare = 4;
-constexpr std::size_t kCrowdedShare = 2;
-constexpr std::size_t kModestSessionShare = 1024;
+constexpr std::size_t kContendedShare = 2;
+constexpr std::size_t kSmallSessionShare = 1024;
 
 }  // namespace
 
@@ -29,7 +29,7 @@ std::string_view why_stamp_is_refused(const ReplyRecords& records, const Stamp& 
     own += held.left;
     all -= std::min(all, held.acknowledged);
   }
-  if (own >= bytes_max / (all >= bytes_max / kCrowdedShare ? kModestSessionShare : kOneSessionShare))
+  if (own >= bytes_max / (all >= bytes_max / kContendedShare ? kSmallSessionShare : kOneSessionShare))
     return "ERR this session has too many replies that it has not acknowledged; the command was not executed";
   if (all >= bytes_max)
     return "ERR this shard keeps too many replies that clients have not acknowledged; the command was not "

@@ -14,7 +14,7 @@ namespace {
 // Files are protected for this long after a read, because an undo reads each shard twice, and reads the other
 // shards in between.
 constexpr std::chrono::minutes kFlushReadTime{15};
-constexpr std::chrono::seconds kFlushLookInterval{1};
+constexpr std::chrono::seconds kFlushCheckInterval{1};
 // A stalled log write is retried after a second. Only then is it known whether enough space was freed.
 constexpr std::chrono::milliseconds kFullDiskPause{1500};
 
@@ -53,8 +53,8 @@ void FlushKeeper::add(raft::Position entry, std::uint32_t number, FlushRecord fl
   if (!kept_.add(entry, number, encode_flush_record(flush), has_keys)) return;
   flushes_.push_back(std::move(flush));
   if (has_keys) {
-    figures_.newest = flushes_.back().time;
-    figures_.kept_until = figures_.newest + keep().count();
+    stats_.newest = flushes_.back().time;
+    stats_.kept_until = stats_.newest + keep().count();
   }
   if (flushes_.size() >= 2 * limits::kKeptFlushesMax) forget_surplus();
 }
@@ -82,7 +82,7 @@ void FlushKeeper::mark(raft::Position entry, const FlushMark& mark) {
     }
     kept_.set_note(at, encode_flush_record(flush));
   }
-  update_figures();
+  update_stats();
 }
 
 void FlushKeeper::on_read() {
@@ -94,15 +94,15 @@ void FlushKeeper::tick(UnixMs now) {
   if (!is_being_read()) forget_expired(now);
   if (flushes_.size() > limits::kKeptFlushesMax) forget_surplus();
   make_room();
-  update_figures();
+  update_stats();
   kept_.tick();
 }
 
-void FlushKeeper::forget(const std::vector<bool>& goes) {
-  kept_.forget(goes);
+void FlushKeeper::forget(const std::vector<bool>& is_removed) {
+  kept_.forget(is_removed);
   std::vector<FlushRecord> left;
-  for (std::size_t at = 0; at < goes.size(); ++at) {
-    if (!goes[at]) left.push_back(std::move(flushes_[at]));
+  for (std::size_t at = 0; at < is_removed.size(); ++at) {
+    if (!is_removed[at]) left.push_back(std::move(flushes_[at]));
   }
   flushes_ = std::move(left);
 }
@@ -112,9 +112,9 @@ void FlushKeeper::forget_expired(UnixMs now) {
     return keep().count() == 0 || now - flush.time >= keep().count();
   };
   if (std::none_of(flushes_.begin(), flushes_.end(), has_expired)) return;
-  std::vector<bool> goes(flushes_.size());
-  std::transform(flushes_.begin(), flushes_.end(), goes.begin(), has_expired);
-  forget(goes);
+  std::vector<bool> is_removed(flushes_.size());
+  std::transform(flushes_.begin(), flushes_.end(), is_removed.begin(), has_expired);
+  forget(is_removed);
 }
 
 // Forgets the least valuable flushes beyond the limit. The newest flush always stays, because it tells a
@@ -125,13 +125,13 @@ void FlushKeeper::forget_surplus() {
   std::iota(order.begin(), order.end(), 0);
   std::stable_sort(order.begin(), order.end(),
                    [&](std::size_t a, std::size_t b) { return ranks[a] < ranks[b]; });
-  std::vector<bool> goes(flushes_.size());
+  std::vector<bool> is_removed(flushes_.size());
   for (std::size_t at = 0; at < flushes_.size() - limits::kKeptFlushesMax; ++at) {
-    goes[order[at]] = true;
+    is_removed[order[at]] = true;
     if (ranks[order[at]] != FlushRank::kRoutine && kept_.list().points[order[at]].has_files())
       warn_of_loss(flushes_[order[at]], "there are too many flushes");
   }
-  forget(goes);
+  forget(is_removed);
 }
 
 void FlushKeeper::make_room() {
@@ -143,8 +143,8 @@ void FlushKeeper::make_room() {
   const bool is_full = lacks_room && now >= next_give_up_;
   const std::optional<DiskSpace> disk = disk_ ? disk_() : std::nullopt;
   const bool is_short = missing_room(disk, is_full) > 0;
-  if (kept_.is_removing() || (!is_short && (now < next_look_ || is_being_read()))) return;
-  next_look_ = now + kFlushLookInterval;
+  if (kept_.is_removing() || (!is_short && (now < next_check_at_ || is_being_read()))) return;
+  next_check_at_ = now + kFlushCheckInterval;
   if (is_full) next_give_up_ = now + kFullDiskPause;
 
   const std::vector<FlushRank> ranks = rank_flushes(flushes_);
@@ -168,7 +168,7 @@ void FlushKeeper::make_room() {
     for (const std::string& name : points[members[group].back()].files())
       files[group].bytes += kept_.bytes_of(name).value_or(0);
   }
-  const std::vector<std::size_t> chosen = choose_given_up(files, disk, is_full);
+  const std::vector<std::size_t> chosen = choose_files_to_delete(files, disk, is_full);
   for (const std::size_t group : chosen) {
     for (const std::size_t at : members[group]) {
       if (ranks[at] != FlushRank::kRoutine) warn_of_loss(flushes_[at], "the disk is short");
@@ -183,17 +183,17 @@ void FlushKeeper::warn_of_loss(const FlushRecord& flush, std::string_view why) c
             std::max<UnixMs>(clock_.wall_ms() - flush.time, 0) / 1000);
 }
 
-void FlushKeeper::update_figures() {
-  figures_ = {};
+void FlushKeeper::update_stats() {
+  stats_ = {};
   const std::vector<FlushRank> ranks = rank_flushes(flushes_);
   for (std::size_t at = 0; at < flushes_.size(); ++at) {
     const FlushRecord& flush = flushes_[at];
     if (is_wholly_undone(flush)) continue;
     if (kept_.list().points[at].has_files()) {
-      figures_.newest = flush.time;
-      figures_.kept_until = flush.time + keep().count();
+      stats_.newest = flush.time;
+      stats_.kept_until = flush.time + keep().count();
     } else if (ranks[at] != FlushRank::kRoutine && !flush.keys.empty()) {
-      figures_.given_up = flush.time;
+      stats_.given_up = flush.time;
     }
   }
 }

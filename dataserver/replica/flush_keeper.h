@@ -34,28 +34,28 @@ class FlushKeeper {
   // Must be called when a kept file is read. For a while afterwards, files are deleted only if disk space is
   // short.
   void on_read();
-  FlushStats figures() const { return figures_; }
+  FlushStats stats() const { return stats_; }
 
  private:
   std::chrono::milliseconds keep() const { return kept_.list().keep; }
   bool is_being_read() const { return clock_.turn_time() < read_until_; }
   void read_notes();
-  void forget(const std::vector<bool>& goes);
+  void forget(const std::vector<bool>& is_removed);
   void forget_expired(UnixMs now);
   void forget_surplus();
   void make_room();
   void warn_of_loss(const FlushRecord& flush, std::string_view why) const;
-  void update_figures();
+  void update_stats();
 
   Clock& clock_;
   raft_io::Driver& driver_;
   raft_io::KeptHistory& kept_;
   DiskGauge disk_;
   std::vector<FlushRecord> flushes_;  // Has one element for each point of `kept_`.
-  FlushStats figures_;
+  FlushStats stats_;
   MonoTime read_until_{};
   // When the files are next compared with their limits, unless disk space is short.
-  MonoTime next_look_{};
+  MonoTime next_check_at_{};
   MonoTime next_give_up_{};
 };
 

@@ -9,19 +9,19 @@
 namespace ringhold {
 
 bool is_unusual(const FlushRecord& flush, std::span<const FlushRecord> earlier) {
-  bool has_like = false;
+  bool has_similar = false;
   DatabaseSet larger;  // The databases in which this flush is much larger than all flushes examined so far.
   for (const auto& [database, keys] : flush.keys) larger.add(database);
-  for (auto one = earlier.rbegin(); one != earlier.rend() && (!has_like || larger.any()); ++one) {
+  for (auto one = earlier.rbegin(); one != earlier.rend() && (!has_similar || larger.any()); ++one) {
     if (flush.time - one->time > limits::kUsualFlushTime.count()) break;
     if (one->cause != flush.cause || one->is_forgotten) continue;
-    has_like = has_like || one->databases == flush.databases;
+    has_similar = has_similar || one->databases == flush.databases;
     for (const auto& [database, keys] : one->keys) {
       const auto own = flush.keys.find(database);
       if (own != flush.keys.end() && own->second <= 2 * keys) larger.remove(database);
     }
   }
-  return !has_like || larger.any();
+  return !has_similar || larger.any();
 }
 
 std::vector<FlushRank> rank_flushes(std::span<const FlushRecord> flushes) {
@@ -56,8 +56,8 @@ std::uint64_t missing_room(const std::optional<DiskSpace>& disk, bool is_full) {
   return std::max(least, reserve - std::min(reserve, disk->free_bytes));
 }
 
-std::vector<std::size_t> choose_given_up(std::span<const FlushFiles> files,
-                                         const std::optional<DiskSpace>& disk, bool is_full) {
+std::vector<std::size_t> choose_files_to_delete(std::span<const FlushFiles> files,
+                                                const std::optional<DiskSpace>& disk, bool is_full) {
   std::vector<std::size_t> order(files.size());
   std::iota(order.begin(), order.end(), 0);
   // Among flushes of the same rank and a similar number of keys, the oldest is given up first.

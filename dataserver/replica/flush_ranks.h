@@ -58,7 +58,7 @@ struct FlushFiles {
 std::uint64_t missing_room(const std::optional<DiskSpace>& disk, bool is_full);
 // Returns the indexes of the elements of `files` that must be deleted. `files` must be in the order of the
 // log.
-std::vector<std::size_t> choose_given_up(std::span<const FlushFiles> files,
-                                         const std::optional<DiskSpace>& disk, bool is_full);
+std::vector<std::size_t> choose_files_to_delete(std::span<const FlushFiles> files,
+                                                const std::optional<DiskSpace>& disk, bool is_full);
 
 }  // namespace ringhold

@@ -21,7 +21,7 @@ namespace {
 std::size_t full_batch_bytes() {
   return limits::kEntryPayloadBytes / 8 * 7;
 }
-// The longest time for which a batch waits for more commands. See gathers_on().
+// The longest time for which a batch waits for more commands. See should_keep_gathering().
 constexpr std::chrono::milliseconds kGatherTimeMax{16};
 // This is about the duration of a write to a fast disk.
 constexpr std::chrono::milliseconds kPumpRetryPause{1};
@@ -44,15 +44,15 @@ void report_unknown_outcome(CommandOutcomes& outcomes, PendingCommand& command) 
 
 }  // namespace
 
-ProposalQueue::ProposalQueue(const World& world, Means means)
+ProposalQueue::ProposalQueue(const World& world, Dependencies dependencies)
     : world_(world),
-      driver_(means.driver),
-      state_(means.state),
-      outcomes_(means.outcomes),
-      scripts_(means.scripts),
-      next_log_time_(std::move(means.next_log_time)),
-      on_command_ran_(std::move(means.on_ran_ahead)),
-      deadline_(means.deadline),
+      driver_(dependencies.driver),
+      state_(dependencies.state),
+      outcomes_(dependencies.outcomes),
+      scripts_(dependencies.scripts),
+      next_log_time_(std::move(dependencies.next_log_time)),
+      on_command_ran_(std::move(dependencies.on_ran_ahead)),
+      deadline_(dependencies.deadline),
       retry_timer_(world.scheduler.make_timer([this] { pump(); })) {}
 
 // --- adding to the queue ---
@@ -127,7 +127,7 @@ void ProposalQueue::pump_at_turn_end() {
   is_gathering_ = true;
   world_.scheduler.at_turn_end(guard_.wrap([this] {
     pumps_soon_ = false;
-    is_gathering_ = gathers_on();
+    is_gathering_ = should_keep_gathering();
     if (is_gathering_) world_.scheduler.post(guard_.wrap([this] { pump_at_turn_end(); }));
     pump();
   }));
@@ -137,7 +137,7 @@ void ProposalQueue::pump_at_turn_end() {
 // batch will send more commands, but not all in the same loop turn. Without a wait, the first command would
 // get a batch of its own, and all others would wait for that batch. So the batch stays open while every turn
 // brings more commands, but no longer than the previous batch took.
-bool ProposalQueue::gathers_on() {
+bool ProposalQueue::should_keep_gathering() {
   const std::size_t before = std::exchange(gathered_, open_ == nullptr ? 0 : open_->commands.size());
   return proposed_.empty() && gathered_ != before && world_.clock.turn_time() < gather_until_;
 }
@@ -263,7 +263,7 @@ void ProposalQueue::on_part_end(std::uint64_t origin, std::size_t bytes, raft_io
     if (!proposal->is_batch()) {
       Proposal entry = remove(*proposal);
       report(entry, /*is_applied=*/true);
-    } else if (proposal == taking_) {
+    } else if (proposal == replying_batch_) {
       record_commit(remove(*proposal));
     } else {
       // The state machine has lost its state, and so has delivered no replies.
@@ -356,10 +356,10 @@ void ProposalQueue::on_ran_ahead(std::string in_log) {
   for (PendingCommand& command : batch.commands) command.since = world_.clock.turn_time();
   put_back(batch, executed);
   if (broken("script-replied-before-commit")) {
-    taking_ = &batch;
-    taken_ = 0;
+    replying_batch_ = &batch;
+    replies_taken_ = 0;
     state_.tell_ahead();
-    taking_ = nullptr;
+    replying_batch_ = nullptr;
   }
   set_parts(batch, raft::make_payload(std::move(in_log)));
   pump();
@@ -402,16 +402,16 @@ void ProposalQueue::end_script() {
 // --- replies ---
 
 bool ProposalQueue::is_own(const BatchHead& head) {
-  taking_ = find(head.origin);
-  taken_ = 0;
-  return taking_ != nullptr;
+  replying_batch_ = find(head.origin);
+  replies_taken_ = 0;
+  return replying_batch_ != nullptr;
 }
 
 std::uint64_t ProposalQueue::noloop_client() const {
   const auto client_at = [](const Proposal& batch, std::size_t index) {
     return index < batch.commands.size() ? batch.commands[index].noloop_client : 0;
   };
-  if (taking_ != nullptr) return client_at(*taking_, taken_);
+  if (replying_batch_ != nullptr) return client_at(*replying_batch_, replies_taken_);
   const bool runs_ahead = is_running_ahead() && state_.batch_ahead() == queued_.front().origin;
   return runs_ahead && !state_.is_evicting() ? client_at(queued_.front(), state_.commands_ahead()) : 0;
 }
@@ -437,7 +437,7 @@ ProposalQueue::Proposal* ProposalQueue::find(std::uint64_t origin) {
 
 ProposalQueue::Proposal ProposalQueue::remove(Proposal& proposal) {
   if (&proposal == open_) close_open_batch();
-  if (&proposal == taking_) taking_ = nullptr;
+  if (&proposal == replying_batch_) replying_batch_ = nullptr;
   bytes_ -= proposal.writer.bytes();
   for (std::size_t i = proposal.parts_proposed; i < proposal.parts.size(); ++i)
     bytes_ -= cost_of_part(proposal.parts[i]);

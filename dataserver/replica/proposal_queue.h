@@ -38,7 +38,7 @@ using ProposalDone = std::function<void(bool is_applied)>;
 class ProposalQueue {
  public:
   // The queue's dependencies. All of them must outlive the queue.
-  struct Means {
+  struct Dependencies {
     raft_io::Driver& driver;
     ReplicatedStore& state;
     CommandOutcomes& outcomes;
@@ -47,7 +47,7 @@ class ProposalQueue {
     std::function<void()> on_ran_ahead;  // See ReplicaOwner::on_ran_ahead.
     std::chrono::milliseconds deadline;  // The longest wait for a majority.
   };
-  ProposalQueue(const World& world, Means means);
+  ProposalQueue(const World& world, Dependencies dependencies);
 
   // Returns true if this replica may propose entries.
   bool leads() const {
@@ -82,7 +82,7 @@ class ProposalQueue {
   // --- replies: see ReplyTaker ---
   bool is_own(const BatchHead& head);
   void take(CommandEnd end, std::string_view text, const Stamp& stamp = {}) {
-    outcomes_.end(taking_->commands[taken_++], end, text, stamp);
+    outcomes_.end(replying_batch_->commands[replies_taken_++], end, text, stamp);
   }
   std::uint64_t noloop_client() const;
 
@@ -142,7 +142,7 @@ class ProposalQueue {
   void begin_writing(Proposal& batch);
   void close_open_batch();
   void pump_at_turn_end();
-  bool gathers_on();
+  bool should_keep_gathering();
 
   // Returns what the first proposal in the queue is waiting for, or an empty string if it can proceed.
   std::string_view obstacle() const;
@@ -194,9 +194,9 @@ class ProposalQueue {
   // The size of the parts that have been passed to the driver and have not ended.
   std::size_t proposed_bytes_ = 0;
   // The batch that is being applied, and whose replies take() receives.
-  Proposal* taking_ = nullptr;
-  // The number of replies that `taking_` has received.
-  std::size_t taken_ = 0;
+  Proposal* replying_batch_ = nullptr;
+  // The number of replies that `replying_batch_` has received.
+  std::size_t replies_taken_ = 0;
   // Set only between two commands of a batch that is running ahead. submit() then inserts into that batch.
   RunningBatch* inserting_ = nullptr;
 

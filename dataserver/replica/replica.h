@@ -120,7 +120,7 @@ class Replica final : private raft_io::DriverHandler, private ReplyTaker {
   // For `ringhold undo-flush`.
   const raft_io::KeptHistory& kept() const { return driver_.kept(); }
   void on_kept_file_read() { flushes_.on_read(); }
-  FlushStats flush_figures() const { return flushes_.figures(); }
+  FlushStats flush_figures() const { return flushes_.stats(); }
   raft_io::Consistency consistency() const { return driver_.consistency(); }
   void force_new_group() { driver_.force_new_group(); }
   BackupState snapshot_figures() const { return state_.snapshot_figures(); }

@@ -131,7 +131,7 @@ void SlotLocks::drop_old_replies(UnixMs now) {
   change().replies_checked_until = earliest;
 }
 
-std::string_view SlotLocks::lasting_name(std::string_view name) {
+std::string_view SlotLocks::intern_event_name(std::string_view name) {
   constexpr std::size_t kNamesMax = 256;
   constexpr std::size_t kNameBytesMax = 64;
   if (const auto known = event_names_.find(name); known != event_names_.end()) return *known;

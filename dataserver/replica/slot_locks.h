@@ -83,7 +83,7 @@ class SlotLocks {
 
   // Returns a copy of the name of a keyspace notification that stays valid as long as this object. Returns an
   // empty string if the name is too long or too many names are stored.
-  std::string_view lasting_name(std::string_view name);
+  std::string_view intern_event_name(std::string_view name);
 
   // Between set_savepoint() and release_savepoint(), roll_back() restores the state as of set_savepoint().
   void set_savepoint() {

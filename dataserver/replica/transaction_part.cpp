@@ -87,7 +87,7 @@ class PartWrites {
           store_.notify_event(static_cast<KeyEvent>(in.u8()), store_.hash(first));
           break;
         case PartWrite::kNamedEvent:
-          tell(first, in);
+          notify_named_event(first, in);
           break;
       }
     }
@@ -124,9 +124,9 @@ class PartWrites {
     store_.set_event_queue(events);
   }
 
-  void tell(std::string_view key, WireReader& in) {
+  void notify_named_event(std::string_view key, WireReader& in) {
     const auto which = static_cast<KeyEventClass>(in.u8());
-    const std::string_view name = locks_.lasting_name(in.bytes());
+    const std::string_view name = locks_.intern_event_name(in.bytes());
     if (!name.empty()) tell_key_event(context_, name, which, key);
   }
 

@@ -356,7 +356,8 @@ bool read_step(WireReader& in, StepAnswer& answer) {
   answer.verdict = static_cast<StepVerdict>(in.u8());
   if (answer.verdict > StepVerdict::kLost || !read_time(in, answer.archive_time)) return false;
   answer.text = in.bytes();
-  if (answer.verdict == StepVerdict::kUnknown && !answer.text.empty()) answer.failure = StepFailure::kLasting;
+  if (answer.verdict == StepVerdict::kUnknown && !answer.text.empty())
+    answer.failure = StepFailure::kPermanent;
   answer.token = in.u64();
   if (!read_time(in, answer.lock_time)) return false;
   answer.value_bytes_max = in.varint();
@@ -389,7 +390,7 @@ StepAnswer answer_in_reply(std::string_view reply) {
   const std::size_t head = reply.find(kLineEnd);
   if (head == std::string_view::npos || head == 0) return {};
   if (reply.front() != '$')
-    return {.text = std::string(reply.substr(1, head - 1)), .failure = StepFailure::kLasting};
+    return {.text = std::string(reply.substr(1, head - 1)), .failure = StepFailure::kPermanent};
   WireReader in(reply.substr(head + kLineEnd.size()));
   StepAnswer answer;
   return read_step(in, answer) ? answer : StepAnswer{};

@@ -188,13 +188,13 @@ enum class StepVerdict : std::uint8_t {
 // The reason why a step has the verdict kUnknown.
 enum class StepFailure : std::uint8_t {
   // No leader has answered. The step may succeed if it is sent again.
-  kPassing,
+  kTransient,
   // The shard temporarily had no memory for the request.
   kNoBuffer,
   // The step was executed, but some process had no memory for its answer.
   kAnswerTooLarge,
   // Any other error.
-  kLasting,
+  kPermanent,
 };
 
 struct MeasuredKey {
@@ -215,7 +215,7 @@ struct StepAnswer {
   // For UNLOCK, the replies of the part as an array, or a page of replies. See also StepVerdict.
   std::string text;
   // Set by the receiver if the verdict is kUnknown.
-  StepFailure failure = StepFailure::kPassing;
+  StepFailure failure = StepFailure::kTransient;
 
   // The remaining fields describe a LOCK that was granted.
   std::uint64_t token = 0;
@@ -301,7 +301,7 @@ std::optional<Step> decode_step(std::string_view body) {
 }
 
 // The reply to a step is a bulk string that contains the encoded answer. answer_in_reply() turns an error
-// reply into StepFailure::kLasting with the error's text.
+// reply into StepFailure::kPermanent with the error's text.
 void reply_with_answer(ReplyWriter& reply, const StepAnswer& answer);
 StepAnswer answer_in_reply(std::string_view reply);
 

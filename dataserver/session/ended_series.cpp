@@ -7,7 +7,7 @@
 
 namespace ringhold {
 
-std::optional<ReplyStatus> EndedSeries::judge(const Command& command, bool ends_series) {
+std::optional<ReplyStatus> EndedSeries::check(const Command& command, bool ends_series) {
   if (command.number >= next_cleanup_at_) forget_old(command.number);
   auto found = ended_.find({command.client, command.series});
   if (found != ended_.end() && found->second.first < command.number && !broken("late-series-goes-on")) {

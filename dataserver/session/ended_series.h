@@ -27,7 +27,7 @@ class EndedSeries {
   bool has(const Command& command) const { return ended_.contains({command.client, command.series}); }
   // Returns the status with which the command must be sent back, or nullopt if the command may be executed.
   // `ends_series` is true if the command has missed its deadline and its sender will retry it.
-  std::optional<ReplyStatus> judge(const Command& command, bool ends_series);
+  std::optional<ReplyStatus> check(const Command& command, bool ends_series);
 
  private:
   // The request numbers of the first and the last command of a series that were sent back.

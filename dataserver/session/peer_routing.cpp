@@ -62,7 +62,7 @@ bool PeerSession::accept(const CommandMessage& message, Call& call) {
 // If the command belongs to an ended series or ends its series, sends the command back and returns true.
 bool PeerSession::send_back_with_series(const CommandMessage& message, bool is_late) {
   const EndedSeries::Command command{message.client, message.series, message.request};
-  const std::optional<ReplyStatus> status = ended_series_.judge(command, is_late);
+  const std::optional<ReplyStatus> status = ended_series_.check(command, is_late);
   if (status) write_reply(message.request, *status);
   return status.has_value();
 }
@@ -75,7 +75,7 @@ bool PeerSession::recall(std::uint64_t handle, bool is_late) {
   const EndedSeries::Command command{request.client, request.series, request.number};
   const bool ends_series = is_late && request.may_end_series;
   if ((!ends_series && !ended_series_.has(command)) || requests_.is_followed_by_wait(request)) return false;
-  const std::optional<ReplyStatus> status = ended_series_.judge(command, ends_series);
+  const std::optional<ReplyStatus> status = ended_series_.check(command, ends_series);
   if (status) requests_.set_late_status(handle, *status);
   return status.has_value();
 }

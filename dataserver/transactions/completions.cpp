@@ -123,7 +123,7 @@ void Completions::on_unlock_answer(Completion& completion, std::size_t part, Ste
     // If a process on the way has no memory for a reply, asking again would fail forever. So the reply is
     // treated as lost.
     const bool is_lost =
-        answer.failure == StepFailure::kAnswerTooLarge || answer.failure == StepFailure::kLasting;
+        answer.failure == StepFailure::kAnswerTooLarge || answer.failure == StepFailure::kPermanent;
     if (is_lost && own.replies.size() < own.replies_wanted) own.replies.emplace_back();
     return retry(completion, answer, [this, &completion, part] { unlock(completion, part); });
   }

@@ -128,7 +128,7 @@ void GroupMembers::on_share_failed(std::size_t share, const StepAnswer& answer) 
 // An error from the link describes the step, not the client's command. For example, it may say that the step
 // was executed, which would mislead the client.
 void GroupMembers::on_step_failed(OpenTransaction& member, const Id128& shard, const StepAnswer& answer) {
-  if (answer.failure == StepFailure::kPassing) return member.pause(home_.steps.lock_timeout_reason(shard));
+  if (answer.failure == StepFailure::kTransient) return member.pause(home_.steps.lock_timeout_reason(shard));
   split_or_refuse(member, answer.failure == StepFailure::kAnswerTooLarge ? kCopiesBeyondBuffers
                                                                          : std::string_view(answer.text));
 }

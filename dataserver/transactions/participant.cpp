@@ -23,7 +23,7 @@ void Participant::handle(StepKind kind, std::string_view body, StepAnswered answ
     if (const auto step = decode_step<AskStep>(body)) return ask(*step, std::move(answered));
   }
   log_.answer_later(std::move(answered),
-                    {.text = "ERR malformed step of a transaction", .failure = StepFailure::kLasting});
+                    {.text = "ERR malformed step of a transaction", .failure = StepFailure::kPermanent});
 }
 
 // --- LOCK ---

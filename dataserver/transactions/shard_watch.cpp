@@ -26,7 +26,7 @@ void ShardWatch::expect_answer(const Id128& shard) {
 void ShardWatch::on_answer(const Id128& shard, const StepAnswer& answer, MonoTime sent_at) {
   Watched& watched = shards_.at(shard);
   --watched.open_steps;
-  if (answer.verdict == StepVerdict::kUnknown && answer.failure == StepFailure::kPassing) return;
+  if (answer.verdict == StepVerdict::kUnknown && answer.failure == StepFailure::kTransient) return;
   // The estimate falls immediately but rises slowly, so that one stall does not hide the next.
   watched.round_trip =
       std::min<MonoTime::duration>({world_.clock.listening_time() - sent_at,
@@ -82,7 +82,7 @@ void ShardWatch::check(const Id128& shard, Watched& watched) {
 void ShardWatch::record_level(const Id128& shard, const StepAnswer& answer) {
   std::optional<bool>& known = shards_[shard].supports_groups;
   if (answer.verdict != StepVerdict::kUnknown) known = answer.level >= kLevelOfGroups;
-  if (answer.failure == StepFailure::kLasting) known.reset();
+  if (answer.failure == StepFailure::kPermanent) known.reset();
 }
 
 std::optional<bool> ShardWatch::supports_groups(const Id128& shard) const {

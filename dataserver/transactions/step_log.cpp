@@ -75,7 +75,7 @@ void StepLog::on_end(std::uint64_t tag, CommandEnd end, std::string_view text, c
 StepAnswer typed_answer(const TypedReply& reply) {
   StepAnswer answer = answer_in_reply(reply.bytes);
   if (reply.error == ErrorKind::kShardUnavailable || reply.outcome == CommandOutcome::kUnknown)
-    answer.failure = StepFailure::kPassing;
+    answer.failure = StepFailure::kTransient;
   if (reply.error == ErrorKind::kBuffersFull) answer.failure = StepFailure::kNoBuffer;
   if (reply.error == ErrorKind::kReplyTooLarge) answer.failure = StepFailure::kAnswerTooLarge;
   return answer;

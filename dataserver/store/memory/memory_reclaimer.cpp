@@ -63,13 +63,13 @@ bool MemoryReclaimer::needs_pass(std::uint64_t gap_bytes) {
   const CountedHeap& heap = compactor_.heap();
   const std::uint64_t allowed = kGapBytesMin + heap.used_bytes() / kGapPart;
   if (std::exchange(has_pass_ended_, false)) {
-    lasting_gap_bytes_ = gap_bytes - std::min(gap_bytes, churn() - std::min(churn(), churn_at_pass_));
+    permanent_gap_bytes_ = gap_bytes - std::min(gap_bytes, churn() - std::min(churn(), churn_at_pass_));
     if (compactor_.skipped_bytes() - skipped_at_pass_ < allowed) trimmed_bytes_ = vacated_at_pass_;
   }
-  lasting_gap_bytes_ = std::min(lasting_gap_bytes_, gap_bytes);
+  permanent_gap_bytes_ = std::min(permanent_gap_bytes_, gap_bytes);
   trimmed_bytes_ = std::min(trimmed_bytes_, heap.vacated_bytes());
   const std::uint64_t wasted = gap_bytes + (heap.vacated_bytes() - trimmed_bytes_);
-  return wasted > std::max(allowed, lasting_gap_bytes_ + allowed / 2);
+  return wasted > std::max(allowed, permanent_gap_bytes_ + allowed / 2);
 }
 
 void MemoryReclaimer::compact(const std::function<bool()>& has_time) {

@@ -41,7 +41,7 @@ class MemoryReclaimer {
   // The part of CountedHeap::vacated_bytes() that earlier passes have already trimmed.
   std::uint64_t trimmed_bytes_ = 0;
   // The gaps that no pass can close, such as the gaps between Lua's blocks.
-  std::uint64_t lasting_gap_bytes_ = 0;
+  std::uint64_t permanent_gap_bytes_ = 0;
 };
 
 }  // namespace ringhold

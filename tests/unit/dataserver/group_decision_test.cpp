@@ -148,11 +148,11 @@ TEST_CASE("groups: a part names the first slot that was locked, by which a resto
 
 TEST_CASE("steps: an answer has the type of its error") {
   const auto failure_of = [](std::string_view reply) { return typed_answer(classify_reply(reply)).failure; };
-  CHECK(failure_of("-CLUSTERDOWN no leader\r\n") == StepFailure::kPassing);
-  CHECK(failure_of("-UNCERTAIN no answer\r\n") == StepFailure::kPassing);
+  CHECK(failure_of("-CLUSTERDOWN no leader\r\n") == StepFailure::kTransient);
+  CHECK(failure_of("-UNCERTAIN no answer\r\n") == StepFailure::kTransient);
   CHECK(failure_of(kNoBufferMemory) == StepFailure::kNoBuffer);
   CHECK(failure_of(reply_too_large(false)) == StepFailure::kAnswerTooLarge);
-  CHECK(failure_of(kRequestBeyondBufferMemory) == StepFailure::kLasting);
+  CHECK(failure_of(kRequestBeyondBufferMemory) == StepFailure::kPermanent);
 }
 
 }  // namespace

@@ -45,17 +45,17 @@ TEST_CASE("flush ranks: routine flushes have a bound, and others go only for a s
                               {kGiB, FlushRank::kRoutine, 1002},
                               {kGiB, FlushRank::kLatest, 1003}};
   const auto with_free = [&files](std::uint64_t bytes, bool is_full = false) {
-    return choose_given_up(files, DiskSpace{bytes, 100 * kGiB}, is_full);
+    return choose_files_to_delete(files, DiskSpace{bytes, 100 * kGiB}, is_full);
   };
   CHECK(with_free(50 * kGiB) == Places{1});
-  CHECK(choose_given_up(files, std::nullopt, false) == Places{1});
+  CHECK(choose_files_to_delete(files, std::nullopt, false) == Places{1});
   CHECK(with_free(2 * kGiB) == Places{1, 2});
   CHECK(with_free(0) == Places{1, 2, 3});
   const FlushFiles left[] = {files[0], files[4]};
-  CHECK(choose_given_up(left, DiskSpace{2 * kGiB, 100 * kGiB}, false).empty());
-  CHECK(choose_given_up(left, DiskSpace{kGiB / 2, 100 * kGiB}, false) == Places{1});
-  CHECK(choose_given_up(left, DiskSpace{0, 100 * kGiB}, false) == Places{1, 0});
-  CHECK(choose_given_up(left, std::nullopt, true) == Places{1});
+  CHECK(choose_files_to_delete(left, DiskSpace{2 * kGiB, 100 * kGiB}, false).empty());
+  CHECK(choose_files_to_delete(left, DiskSpace{kGiB / 2, 100 * kGiB}, false) == Places{1});
+  CHECK(choose_files_to_delete(left, DiskSpace{0, 100 * kGiB}, false) == Places{1, 0});
+  CHECK(choose_files_to_delete(left, std::nullopt, true) == Places{1});
 }
 
 TEST_CASE("kept list: its format stays, and any damage is noticed") {

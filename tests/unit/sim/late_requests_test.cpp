@@ -34,17 +34,17 @@ TEST_CASE("late requests: a pipeline is sent again in its order, unless a later 
 TEST_CASE("late requests: the rest of a series is sent back, until its sender must have noticed") {
   constexpr std::uint64_t kFar = 4 * limits::kUpstreamQueueRequestsMax;
   EndedSeries ended;
-  CHECK(ended.judge({7, 1, 10}, /*ends_series=*/true) == ReplyStatus::kLateEndsSeries);
-  CHECK(ended.judge({7, 1, 11}, false) == ReplyStatus::kSeriesEnded);
-  CHECK_FALSE(ended.judge({7, 1, 9}, false));
-  CHECK_FALSE(ended.judge({8, 1, 12}, false));
-  CHECK_FALSE(ended.judge({7, 2, 13}, false));
+  CHECK(ended.check({7, 1, 10}, /*ends_series=*/true) == ReplyStatus::kLateEndsSeries);
+  CHECK(ended.check({7, 1, 11}, false) == ReplyStatus::kSeriesEnded);
+  CHECK_FALSE(ended.check({7, 1, 9}, false));
+  CHECK_FALSE(ended.check({8, 1, 12}, false));
+  CHECK_FALSE(ended.check({7, 2, 13}, false));
   // An earlier command has waited for the log in vain.
-  CHECK(ended.judge({7, 1, 5}, true) == ReplyStatus::kLateEndsSeries);
-  CHECK(ended.judge({7, 1, 9}, false) == ReplyStatus::kSeriesEnded);
+  CHECK(ended.check({7, 1, 5}, true) == ReplyStatus::kLateEndsSeries);
+  CHECK(ended.check({7, 1, 9}, false) == ReplyStatus::kSeriesEnded);
   for (std::uint64_t number = 14; number < kFar; number += limits::kUpstreamQueueRequestsMax)
-    CHECK(ended.judge({7, 1, number}, false) == ReplyStatus::kSeriesEnded);
-  CHECK_FALSE(ended.judge({8, 1, 2 * kFar}, false));
+    CHECK(ended.check({7, 1, number}, false) == ReplyStatus::kSeriesEnded);
+  CHECK_FALSE(ended.check({8, 1, 2 * kFar}, false));
   CHECK(ended.empty());
 }
 

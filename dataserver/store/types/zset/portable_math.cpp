@@ -84,12 +84,12 @@ constexpr auto kKnownAngles = [] {
 }();
 
 // Rounds to the nearest integer. Precondition: 0 <= x < 2^31.
-unsigned nearest_count(double x) {
+unsigned round_to_unsigned(double x) {
   return (static_cast<unsigned>(2 * x) + 1) / 2;
 }
 
 // Returns value * cos(step) + slope * sin(step). Precondition: `step` is at most half of kAngleStep.
-double follow_wave(const DoubleDouble& value, const DoubleDouble& slope, const DoubleDouble& step) {
+double advance_by_step(const DoubleDouble& value, const DoubleDouble& slope, const DoubleDouble& step) {
   const double h = step.high;
   const double square = h * h;
   const double of_cosine = square * (-1.0 / 2 + square * (1.0 / 24 - square * (1.0 / 720)));
@@ -103,24 +103,24 @@ double follow_wave(const DoubleDouble& value, const DoubleDouble& slope, const D
 // Returns sin(x + right_angles * pi/2). Precondition: x is not negative.
 double sine_after(double x, unsigned right_angles) {
   if (std::isnan(x) || x > kRadiansMax) return std::numeric_limits<double>::quiet_NaN();
-  const unsigned whole = nearest_count(x * (1 / kRightAngle.high));
+  const unsigned whole = round_to_unsigned(x * (1 / kRightAngle.high));
   DoubleDouble rest = DoubleDouble::sum(x - whole * kRightAngleParts[0], whole * -kRightAngleParts[1]);
   rest.low -= whole * kRightAngleParts[2];
   const bool is_negative = rest.high < 0;
   if (is_negative) rest = -rest;
-  const KnownAngle& near = kKnownAngles[nearest_count(rest.high / kAngleStep)];
+  const KnownAngle& near = kKnownAngles[round_to_unsigned(rest.high / kAngleStep)];
   const DoubleDouble step = DoubleDouble::sum(rest.high - near.radians, rest.low);
   const unsigned quadrant = (whole + right_angles) % 4;
   const double sign = quadrant < 2 ? 1 : -1;
-  if (quadrant % 2 == 1) return sign * follow_wave(near.cosine, -near.sine, step);
-  return (is_negative ? -sign : sign) * follow_wave(near.sine, near.cosine, step);
+  if (quadrant % 2 == 1) return sign * advance_by_step(near.cosine, -near.sine, step);
+  return (is_negative ? -sign : sign) * advance_by_step(near.sine, near.cosine, step);
 }
 
 // Returns atan(y / x). Precondition: 0 <= y <= x, and x > 0.
-DoubleDouble flat_angle_of(const DoubleDouble& y, const DoubleDouble& x) {
+DoubleDouble angle_in_first_octant(const DoubleDouble& y, const DoubleDouble& x) {
   // Estimate the angle to within 0.005, and rotate the point back by the nearest angle in the table.
   const double ratio = y.high / x.high;
-  const KnownAngle& near = kKnownAngles[nearest_count(ratio / (1 + 0.28 * ratio * ratio) / kAngleStep)];
+  const KnownAngle& near = kKnownAngles[round_to_unsigned(ratio / (1 + 0.28 * ratio * ratio) / kAngleStep)];
   const DoubleDouble tangent = (y * near.cosine - x * near.sine) / (x * near.cosine + y * near.sine);
   const double square = tangent.high * tangent.high;
   const double series = -1.0 / 3 + square * (1.0 / 5 + square * (-1.0 / 7 + square * (1.0 / 9)));
@@ -129,7 +129,8 @@ DoubleDouble flat_angle_of(const DoubleDouble& y, const DoubleDouble& x) {
 
 // Returns atan2(up, right). Precondition: neither argument is negative, and at least one is positive.
 DoubleDouble acute_angle_of(const DoubleDouble& up, const DoubleDouble& right) {
-  return up.high <= right.high ? flat_angle_of(up, right) : kRightAngle - flat_angle_of(right, up);
+  return up.high <= right.high ? angle_in_first_octant(up, right)
+                               : kRightAngle - angle_in_first_octant(right, up);
 }
 
 }  // namespace
