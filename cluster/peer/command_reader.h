@@ -1,4 +1,4 @@
-// CommandReader: decodes the commands at the front of a peer's input, from Command and Run frames alike.
+// CommandReader decodes the commands at the front of a peer's input, from Command and Run frames alike.
 //
 // A Run is a Command frame with the arguments of further commands appended. Each further command has the same
 // header as the previous command, with the request number and the sequence incremented. So a run is

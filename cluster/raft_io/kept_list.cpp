@@ -11,7 +11,7 @@ namespace ringhold::raft_io {
 namespace {
 
 constexpr std::string_view kKeptMagic = "RHKEPT01";
-// At 16 MB each, that is 16 TB.
+// At 16 MB per segment, this allows 16 TB of log for one point.
 constexpr std::uint32_t kKeptSegmentsMax = 1U << 20U;
 
 std::optional<KeptPoint> read_point(WireReader& in) {

@@ -50,7 +50,7 @@ class ClientPipeline final : public Sender {
   void send_or_hold(UpstreamRequest& request, bool is_kept);
   void send(UpstreamRequest& request, bool is_chained);
   void hold_again(UpstreamRequest& request);
-  // For a request that has to wait. Returns false if it may go on waiting.
+  // Fails a held request and returns true if the request is overdue. Returns false if it may keep waiting.
   bool fail_if_overdue(UpstreamRequest& request);
 
   const RouteState& route_;

@@ -1,4 +1,4 @@
-// The limits of the way into the cluster, with the reasons for their values.
+// The limits for sending commands to the shards, with the reasons for their values.
 #pragma once
 
 #include <chrono>

@@ -64,8 +64,8 @@ class Order {
       : backlog_(backlog), route_(route), wave_(wave) {}
 
   [[gnu::always_inline]] Verdict judge(const Command& command) const {
-    if (wave_ == nullptr && !is_settled(backlog_.held_messages)) return Verdict::kHold;  // rules 1 and 2
-    if (waits_for_barrier(command)) return Verdict::kHold;                               // rule 3
+    if (wave_ == nullptr && !is_settled(backlog_.held_messages)) return Verdict::kHold;  // Rules 1 and 2.
+    if (waits_for_barrier(command)) return Verdict::kHold;                               // Rule 3.
     // Rule 4. Messages also stay in order among themselves.
     const bool follows_message = wave_ != nullptr ? wave_->has_message_aside : backlog_.held_messages > 0;
     if (command.row.id == CommandId::kSendMessage)
@@ -103,7 +103,7 @@ class Order {
            is_route_settled();
   }
 
-  // These are true, unless the simulator plants a bug.
+  // These functions return true, unless the simulator has switched on a canary bug.
   static bool has_barriers();
   static bool orders_transactions();
   static bool orders_messages();

@@ -72,7 +72,7 @@ class RemoteSubscriptions final : private ReplySink {
   Sender sender_;
   SubscriptionHandler& handler_;
   Database home_;
-  std::unique_ptr<PatternOrder> pattern_order_;  // null until the first pattern
+  std::unique_ptr<PatternOrder> pattern_order_;  // Null until the first pattern.
   std::map<std::uint64_t, Subscription> all_;
   std::unordered_map<std::uint64_t, std::uint64_t> by_tag_;
   std::unordered_map<std::uint64_t, std::uint64_t> ending_;  // Like `by_tag_`, for subscriptions after end().

@@ -30,7 +30,7 @@ struct ClientCommand {
   Role role = Role::kClient;
   Stamp stamp = {};  // Set by the client with CLIENT STAMP.
   Database database = {};
-  std::uint8_t tracking = 0;    // TrackingFlags
+  std::uint8_t tracking = 0;    // A combination of TrackingFlags.
   bool may_join_run = false;    // True if the sink implements on_run_replies().
   bool keeps_retrying = false;  // True if a subscription must not fail while its shard is unreachable.
   // True if a blocking command should fail at the usual deadline when its shard is unreachable.

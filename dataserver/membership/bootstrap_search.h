@@ -46,7 +46,7 @@ class BootstrapSearch final : private PeerLinkHandler {
   TopologyHolder& topology_;
   Authority& authority_;
   std::map<Address, Server> servers_;
-  TopologyVersion version_;       // The topology that `servers_` and `caches_` refer to.
+  TopologyVersion version_;       // The topology that `caches_` refers to.
   std::set<std::string> caches_;  // The names of shards whose servers are caches.
   bool is_appointing_ = false;
   Guard guard_;

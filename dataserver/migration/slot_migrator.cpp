@@ -141,7 +141,7 @@ void SlotMigrator::on_moves_changed() {
   world_.scheduler.defer(guard_.wrap([this] { reconcile(); }));
 }
 
-// The authority sends its topology on every new link.
+// A link to the authority confirms the topology, because the authority sends its topology on every new link.
 bool SlotMigrator::is_topology_confirmed() const {
   if (!needs_confirmation_) return true;
   if (!shard_.leads()) return shard_.follows() && !shard_.leadership().leader.empty();
@@ -216,7 +216,7 @@ void SlotMigrator::reconcile() {
   // The topology must be in the log first, because the log's topology decides what is handed over.
   if (now.topology != nullptr && now.topology->version != placement_.topology().version()) return;
   if (is_request_obsolete(now)) {
-    // The last keys may or may not have arrived.
+    // Start the attempt again, because the last keys may or may not have arrived.
     if (!asks_authority_) mover_.on_refused();
     leaders_.erase(asked_);
     end_step();

@@ -11,7 +11,7 @@ namespace {
 std::set<std::string_view> keys_read_by(const GroupPlan& plan) {
   std::set<std::string_view> keys;
   for (const GroupPlan::Member& member : plan.members) {
-    // A script can reach every key that its transaction copies, also one that it has not declared.
+    // A script can reach every key that its transaction copies, even a key that it has not declared.
     const bool has_script = std::ranges::any_of(member.command->plan.commands,
                                                 [](const auto& one) { return is_script(*one.row); });
     for (const TransactionPlan::Command& command : member.command->plan.commands) {

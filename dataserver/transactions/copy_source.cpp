@@ -6,7 +6,7 @@ namespace ringhold {
 namespace {
 
 KeyPiece stand_in_for(const Entry& entry) {
-  const ScoreItem item = score_item(0);  // valid as a member, a field, a value and a score
+  const ScoreItem item = score_item(0);  // Valid as a member, a field, a value and a score.
   EntriesEncoder encoder;
   encoder.begin_record({entry.type(), entry.deadline()}, entry.key());
   encoder.item(item.view());
