@@ -29,170 +29,174 @@ bool is_repeatable(const CommandRow& row) {
 
 namespace {
 
-NextStep give_up(const Delivery& delivery, const RequestFacts& at) {
-  return delivery.may_have_run && !at.row.is_read_only() ? NextStep::kFailUnknown
-                                                         : NextStep::kFailNotExecuted;
+NextStep give_up(const Delivery& delivery, const RequestFacts& facts) {
+  return delivery.may_have_run && !facts.row.is_read_only() ? NextStep::kFailUnknown
+                                                            : NextStep::kFailNotExecuted;
 }
 
-bool keeps_retrying(const Delivery& delivery, const RequestFacts& at) {
-  return !delivery.is_ending && at.now < delivery.retry_until;
+bool keeps_retrying(const Delivery& delivery, const RequestFacts& facts) {
+  return !delivery.is_ending && facts.now < delivery.retry_until;
 }
 
 // A short timeout must not end a blocking command before a shard has looked at its keys.
-bool needs_first_check(const Delivery& delivery, const RequestFacts& at) {
-  return at.now < delivery.first_check_until && !broken("timeout-before-look");
+bool needs_first_check(const Delivery& delivery, const RequestFacts& facts) {
+  return facts.now < delivery.first_check_until && !broken("timeout-before-look");
 }
 
-void restart_clock(Delivery& delivery, const RequestFacts& at) {
-  delivery.retry_until = at.row.has(kPubSub) ? MonoTime::max() : at.now + limits::kWaitPatience;
-  delivery.deadline = at.now + at.timeout;
+void restart_clock(Delivery& delivery, const RequestFacts& facts) {
+  delivery.retry_until = facts.row.has(kPubSub) ? MonoTime::max() : facts.now + limits::kWaitPatience;
+  delivery.deadline = facts.now + facts.timeout;
 }
 
-NextStep count_retry(Delivery& delivery, const RequestFacts& at, NextStep how = NextStep::kRetry) {
+NextStep count_retry(Delivery& delivery, const RequestFacts& facts, NextStep how = NextStep::kRetry) {
   // The client has disconnected, so a retry could take an element that nobody receives. AbandonedWaits finds
   // out what the earlier attempts did.
   if (delivery.is_client_gone) return delivery.may_have_run ? NextStep::kFailUnknown : NextStep::kReplyNil;
-  if (++delivery.retries > limits::kRetriesMax && !keeps_retrying(delivery, at)) return give_up(delivery, at);
-  if (at.place == RequestPlace::kBlocked) restart_clock(delivery, at);
+  if (++delivery.retries > limits::kRetriesMax && !keeps_retrying(delivery, facts))
+    return give_up(delivery, facts);
+  if (facts.place == RequestPlace::kBlocked) restart_clock(delivery, facts);
   return how;
 }
 
-NextStep on_link_ended(Delivery& delivery, const RequestFacts& at, bool may_have_run) {
+NextStep on_link_ended(Delivery& delivery, const RequestFacts& facts, bool may_have_run) {
   // A PUBLISH has a stamp, but the shard keeps no record of it. A retried read must not see a later write of
   // its client. At a durable shard, rule 5 of order.h has already prevented that.
-  const bool is_recognised = at.is_durable && at.stamp != StampOwner::kNobody &&
-                             (at.row.id != CommandId::kSendMessage || broken("message-twice"));
-  const bool is_safe =
-      !may_have_run || is_recognised || (is_repeatable(at.row) && (at.is_durable || !at.has_later_write));
-  if (!is_safe || (at.place == RequestPlace::kBlocked &&
-                   (at.row.has(kPubSub) ? broken("ears-not-renewed") : broken("waiter-lost-at-failover")))) {
+  const bool is_recognised = facts.is_durable && facts.stamp != StampOwner::kNobody &&
+                             (facts.row.id != CommandId::kSendMessage || broken("message-twice"));
+  const bool is_safe = !may_have_run || is_recognised ||
+                       (is_repeatable(facts.row) && (facts.is_durable || !facts.has_later_write));
+  if (!is_safe ||
+      (facts.place == RequestPlace::kBlocked &&
+       (facts.row.has(kPubSub) ? broken("ears-not-renewed") : broken("waiter-lost-at-failover")))) {
     delivery.may_have_run = true;
-    return give_up(delivery, at);
+    return give_up(delivery, facts);
   }
   if (may_have_run) delivery.script.on_lost();
-  if (may_have_run && delivery.takes_elements) delivery.record_missed_reply(at.now);
-  if (may_have_run && at.stamp != StampOwner::kNobody) delivery.may_have_run = true;
+  if (may_have_run && delivery.takes_elements) delivery.record_missed_reply(facts.now);
+  if (may_have_run && facts.stamp != StampOwner::kNobody) delivery.may_have_run = true;
   // Only the deadline limits these retries, because giving up now would lose a reply that the shard has kept.
   delivery.retries = std::min(delivery.retries, limits::kRetriesMax - 1);
-  return count_retry(delivery, at);
+  return count_retry(delivery, facts);
 }
 
 // A late first attempt proves nothing, because it may have waited behind a burst or a script.
-bool is_too_large_for_link(const Delivery& delivery, const RequestFacts& at) {
+bool is_too_large_for_link(const Delivery& delivery, const RequestFacts& facts) {
   return delivery.retries > 0 &&
-         std::chrono::milliseconds(delivery.total_late_ms) > limits::kLateDeadlinesMax * at.timeout;
+         std::chrono::milliseconds(delivery.total_late_ms) > limits::kLateDeadlinesMax * facts.timeout;
 }
 
 // The request may still have time left in this process, if its deadline was extended while the shard was
 // busy.
-NextStep on_too_late(Delivery& delivery, const RequestFacts& at) {
+NextStep on_too_late(Delivery& delivery, const RequestFacts& facts) {
   delivery.script = {};
-  if (keeps_retrying(delivery, at)) return count_retry(delivery, at);
-  if (delivery.may_have_run || is_too_large_for_link(delivery, at)) return give_up(delivery, at);
+  if (keeps_retrying(delivery, facts)) return count_retry(delivery, facts);
+  if (delivery.may_have_run || is_too_large_for_link(delivery, facts)) return give_up(delivery, facts);
   // A shard may also return a blocking command because its slot is locked.
   if (delivery.is_ending)
-    return needs_first_check(delivery, at) ? count_retry(delivery, at) : NextStep::kReplyNil;
-  if (delivery.deadline <= at.now || (at.stamp == StampOwner::kClient && !at.row.has(kBlocking)))
-    return give_up(delivery, at);
-  if (at.client_deadline > at.now)
-    delivery.deadline = std::max({delivery.deadline, at.client_deadline, at.now + at.timeout});
+    return needs_first_check(delivery, facts) ? count_retry(delivery, facts) : NextStep::kReplyNil;
+  if (delivery.deadline <= facts.now || (facts.stamp == StampOwner::kClient && !facts.row.has(kBlocking)))
+    return give_up(delivery, facts);
+  if (facts.client_deadline > facts.now)
+    delivery.deadline = std::max({delivery.deadline, facts.client_deadline, facts.now + facts.timeout});
   delivery.was_late = true;
-  return count_retry(delivery, at, NextStep::kRetryWithNewStamp);
+  return count_retry(delivery, facts, NextStep::kRetryWithNewStamp);
 }
 
 // No later command can have overtaken the request. It gets a full deadline once the rest of its series has
 // come back.
-NextStep on_late_ends_series(Delivery& delivery, const RequestFacts& at) {
-  const NextStep step = on_too_late(delivery, at);
+NextStep on_late_ends_series(Delivery& delivery, const RequestFacts& facts) {
+  const NextStep step = on_too_late(delivery, facts);
   delivery.was_late = false;
   if (step == NextStep::kRetryWithNewStamp) delivery.is_paused = true;
   return step;
 }
 
-NextStep on_series_ended(Delivery& delivery, const RequestFacts& at) {
-  if (delivery.may_have_run || at.row.has(kBlocking)) return count_retry(delivery, at);
+NextStep on_series_ended(Delivery& delivery, const RequestFacts& facts) {
+  if (delivery.may_have_run || facts.row.has(kBlocking)) return count_retry(delivery, facts);
   delivery.script = {};
   delivery.is_paused = true;
-  return count_retry(delivery, at, NextStep::kRetryWithNewStamp);
+  return count_retry(delivery, facts, NextStep::kRetryWithNewStamp);
 }
 
 // If the stamp came from the router, the home's log has used it up. So no attempt with that stamp was
 // executed, or ever will be.
-NextStep on_queued(Delivery& delivery, const RequestFacts& at) {
-  const bool is_used_up = at.stamp == StampOwner::kRouter;
+NextStep on_queued(Delivery& delivery, const RequestFacts& facts) {
+  const bool is_used_up = facts.stamp == StampOwner::kRouter;
   if (is_used_up) delivery.may_have_run = false;
   delivery.script = {};
   delivery.is_paused = true;
   delivery.queued_ms = 1;  // A placeholder. The router measures the time when the retry is sent.
-  return count_retry(delivery, at, is_used_up ? NextStep::kRetryWithNewStamp : NextStep::kRetry);
+  return count_retry(delivery, facts, is_used_up ? NextStep::kRetryWithNewStamp : NextStep::kRetry);
 }
 
-NextStep on_client_timeout(Delivery& delivery, const RequestFacts& at) {
-  if (delivery.is_client_gone && at.place != RequestPlace::kInFlight && at.place != RequestPlace::kBlocked)
-    return count_retry(delivery, at);
+NextStep on_client_timeout(Delivery& delivery, const RequestFacts& facts) {
+  if (delivery.is_client_gone && facts.place != RequestPlace::kInFlight &&
+      facts.place != RequestPlace::kBlocked)
+    return count_retry(delivery, facts);
   if (std::exchange(delivery.is_ending, true)) return NextStep::kContinue;
-  restart_clock(delivery, at);
-  if (at.place == RequestPlace::kBlocked) return NextStep::kEndWait;
+  restart_clock(delivery, facts);
+  if (facts.place == RequestPlace::kBlocked) return NextStep::kEndWait;
   // If the slot is locked, the shard does not answer until its first tick after `first_check_until`.
-  if (at.place == RequestPlace::kInFlight)
+  if (facts.place == RequestPlace::kInFlight)
     delivery.deadline =
         std::max(delivery.deadline, delivery.first_check_until + 3 * limits::kHousekeepingInterval);
-  if (at.row.has(kPubSub)) delivery.may_have_run = false;  // A subscription ends with its link.
+  if (facts.row.has(kPubSub)) delivery.may_have_run = false;  // A subscription ends with its link.
   const bool needs_shard =
-      at.place == RequestPlace::kInFlight || delivery.may_have_run || needs_first_check(delivery, at);
+      facts.place == RequestPlace::kInFlight || delivery.may_have_run || needs_first_check(delivery, facts);
   return needs_shard ? NextStep::kContinue : NextStep::kReplyNil;
 }
 
-NextStep on_deadline(Delivery& delivery, const RequestFacts& at) {
-  const bool is_in_flight = at.place == RequestPlace::kInFlight;
+NextStep on_deadline(Delivery& delivery, const RequestFacts& facts) {
+  const bool is_in_flight = facts.place == RequestPlace::kInFlight;
   const bool may_reply_nil =
-      delivery.is_ending && !delivery.may_have_run && !(is_in_flight && at.row.is_write());
-  if (at.is_being_served && (is_in_flight || !may_reply_nil)) {
-    delivery.deadline = at.now + limits::kTransferPatience;
+      delivery.is_ending && !delivery.may_have_run && !(is_in_flight && facts.row.is_write());
+  if (facts.is_being_served && (is_in_flight || !may_reply_nil)) {
+    delivery.deadline = facts.now + limits::kTransferPatience;
     return NextStep::kExtendClient;
   }
   if (may_reply_nil) return NextStep::kReplyNil;
-  if ((at.place == RequestPlace::kHeld || at.place == RequestPlace::kRetry) && at.client_deadline > at.now) {
+  if ((facts.place == RequestPlace::kHeld || facts.place == RequestPlace::kRetry) &&
+      facts.client_deadline > facts.now) {
     // Expire just after the command that this request is waiting for.
-    delivery.deadline = at.client_deadline + std::chrono::microseconds(1);
+    delivery.deadline = facts.client_deadline + std::chrono::microseconds(1);
     return NextStep::kContinue;
   }
-  if (keeps_retrying(delivery, at) || (delivery.is_paused && !delivery.is_ending)) {
-    delivery.deadline = at.now + at.timeout;
+  if (keeps_retrying(delivery, facts) || (delivery.is_paused && !delivery.is_ending)) {
+    delivery.deadline = facts.now + facts.timeout;
     return NextStep::kContinue;
   }
   if (is_in_flight) delivery.may_have_run = true;
-  return give_up(delivery, at);
+  return give_up(delivery, facts);
 }
 
 }  // namespace
 
-NextStep next_step(Delivery& delivery, DeliveryEvent event, const RequestFacts& at) {
+NextStep next_step(Delivery& delivery, DeliveryEvent event, const RequestFacts& facts) {
   switch (event) {
     case DeliveryEvent::kNoBuffer:
       // A command that the shard drops while it is blocked has taken no element, and a subscription never
       // takes any.
-      if (at.place == RequestPlace::kBlocked || (at.row.has(kBlocking) && at.row.has(kPubSub)))
+      if (facts.place == RequestPlace::kBlocked || (facts.row.has(kBlocking) && facts.row.has(kPubSub)))
         return NextStep::kPassError;
       [[fallthrough]];
     case DeliveryEvent::kRefused:
-      return delivery.may_have_run ? give_up(delivery, at) : NextStep::kPassError;
+      return delivery.may_have_run ? give_up(delivery, facts) : NextStep::kPassError;
     case DeliveryEvent::kNotOwner:
       delivery.script = {};  // The recorded terms are meaningless at another shard.
       // A shard ends a wait in this way only if it has taken nothing for the client.
-      if (at.place == RequestPlace::kBlocked && delivery.takes_elements) delivery.may_have_run = false;
-      return count_retry(delivery, at);
+      if (facts.place == RequestPlace::kBlocked && delivery.takes_elements) delivery.may_have_run = false;
+      return count_retry(delivery, facts);
     case DeliveryEvent::kNotLeader:
       // The next leader may still commit this attempt.
-      if (at.stamp != StampOwner::kNobody) delivery.may_have_run = true;
-      if (delivery.takes_elements) delivery.record_missed_reply(at.now);
-      return count_retry(delivery, at);
+      if (facts.stamp != StampOwner::kNobody) delivery.may_have_run = true;
+      if (delivery.takes_elements) delivery.record_missed_reply(facts.now);
+      return count_retry(delivery, facts);
     case DeliveryEvent::kTooLate:
-      return on_too_late(delivery, at);
+      return on_too_late(delivery, facts);
     case DeliveryEvent::kLateEndsSeries:
-      return on_late_ends_series(delivery, at);
+      return on_late_ends_series(delivery, facts);
     case DeliveryEvent::kSeriesEnded:
-      return on_series_ended(delivery, at);
+      return on_series_ended(delivery, facts);
     case DeliveryEvent::kChainBroken:
       delivery = {.began_at = delivery.began_at,
                   .deadline = delivery.deadline,
@@ -200,7 +204,7 @@ NextStep next_step(Delivery& delivery, DeliveryEvent event, const RequestFacts& 
                   .is_paused = true};
       return NextStep::kStartOver;
     case DeliveryEvent::kQueued:
-      return on_queued(delivery, at);
+      return on_queued(delivery, facts);
     case DeliveryEvent::kBlocks:
       delivery.retries = 0;
       delivery.reply_kept_until = {};
@@ -208,32 +212,33 @@ NextStep next_step(Delivery& delivery, DeliveryEvent event, const RequestFacts& 
       return delivery.is_ending ? NextStep::kEndWait : NextStep::kContinue;
     case DeliveryEvent::kGoodbye:
     case DeliveryEvent::kLinkLost:
-      return on_link_ended(delivery, at, /*may_have_run=*/event == DeliveryEvent::kLinkLost);
+      return on_link_ended(delivery, facts, /*may_have_run=*/event == DeliveryEvent::kLinkLost);
     case DeliveryEvent::kRetryDue:
-      return std::exchange(delivery.was_late, false) && at.was_overtaken ? give_up(delivery, at)
-                                                                         : NextStep::kContinue;
+      return std::exchange(delivery.was_late, false) && facts.was_overtaken ? give_up(delivery, facts)
+                                                                            : NextStep::kContinue;
     case DeliveryEvent::kSeveralOwners:
       // The router would give new stamps to the parts, so they could be executed twice. A client's stamp is
       // shared by all parts.
-      return delivery.may_have_run && at.stamp == StampOwner::kRouter ? NextStep::kAskOutcome
-                                                                      : NextStep::kSplit;
+      return delivery.may_have_run && facts.stamp == StampOwner::kRouter ? NextStep::kAskOutcome
+                                                                         : NextStep::kSplit;
     case DeliveryEvent::kSuspectScript:
       // Even for a read-only script, because clients would retry after CLUSTERDOWN.
       return NextStep::kFailUnknown;
     case DeliveryEvent::kForbidden:
       // Only the shard knows whether it has taken an element, and that element must not be lost.
-      if (delivery.may_have_run && at.row.has(kBlocking)) return NextStep::kContinue;
-      return give_up(delivery, at) == NextStep::kFailUnknown ? NextStep::kFailUnknown : NextStep::kPassError;
+      if (delivery.may_have_run && facts.row.has(kBlocking)) return NextStep::kContinue;
+      return give_up(delivery, facts) == NextStep::kFailUnknown ? NextStep::kFailUnknown
+                                                                : NextStep::kPassError;
     case DeliveryEvent::kClientTimeout:
-      return on_client_timeout(delivery, at);
+      return on_client_timeout(delivery, facts);
     case DeliveryEvent::kDeadline:
-      return on_deadline(delivery, at);
+      return on_deadline(delivery, facts);
     case DeliveryEvent::kHeldTooLong:
     case DeliveryEvent::kShardGone:
     case DeliveryEvent::kUnreachable:
       break;
   }
-  return give_up(delivery, at);
+  return give_up(delivery, facts);
 }
 
 }  // namespace ringhold

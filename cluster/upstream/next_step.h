@@ -67,7 +67,7 @@ struct RequestFacts {
   bool has_later_write = false;  // True if the client sent a later write on the lost link.
 };
 
-NextStep next_step(Delivery& delivery, DeliveryEvent event, const RequestFacts& at);
+NextStep next_step(Delivery& delivery, DeliveryEvent event, const RequestFacts& facts);
 bool is_repeatable(const CommandRow& row);
 inline bool has_deadline(const Delivery& delivery, RequestPlace place) {
   return place != RequestPlace::kBlocked || delivery.is_ending;
