@@ -283,7 +283,7 @@ class DataServer::Impl final : private AcceptHandler,
 
   void visit(std::optional<std::uint64_t> id, Visitor visitor, std::function<void(bool)> done) override {
     world_.scheduler.post([this, id, visitor = std::move(visitor), done = std::move(done)] {
-      done(visit_here(sessions_, id, visitor));
+      done(visit_local_sessions(sessions_, id, visitor));
     });
   }
 

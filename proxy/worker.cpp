@@ -194,7 +194,7 @@ void Worker::visit(std::optional<std::uint64_t> id, Visitor visitor, std::functi
   const auto visit = std::make_shared<Visit>(Visit{std::move(visitor), std::move(done), workers.size()});
   for (const auto& worker : workers) {
     worker->post([this, &worker = *worker, id, visit] {
-      post([visit, any = visit_here(worker.sessions_, id, visit->visitor)] {
+      post([visit, any = visit_local_sessions(worker.sessions_, id, visit->visitor)] {
         visit->any = visit->any || any;
         if (--visit->missing == 0) visit->done(visit->any);
       });

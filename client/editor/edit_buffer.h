@@ -33,7 +33,7 @@ class EditBuffer {
   void cut_to_end() { cut(cursor_, text_.size()); }
   void cut_to_begin() { cut(0, cursor_); }
   void cut_word_before() { cut(blank_word_begin(), cursor_); }
-  void cut_word_behind() { cut(cursor_, word_end()); }
+  void cut_word_after() { cut(cursor_, word_end()); }
   void paste_cut() { insert(cut_); }
   // Swaps the two characters around the cursor, as Ctrl-T does everywhere.
   void transpose();

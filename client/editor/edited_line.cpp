@@ -70,7 +70,7 @@ Action EditedLine::handle(const Key& key) {
       return handle_control(key.text.front());
     case KeyKind::kAlt:
       if (key.text != "d") return Action::kBeep;
-      buffer_.cut_word_behind();
+      buffer_.cut_word_after();
       return Action::kNone;
     case KeyKind::kEnter:
       return Action::kAccept;

@@ -43,7 +43,7 @@ LineEditor::Outcome LineEditor::read(std::string_view prompt, std::string& line)
   while (!outcome) {
     if (const auto key = keys_.next(no_more)) {
       was_pasted_ = key->pasted;
-      outcome = carry_out(line_.handle(*key));
+      outcome = perform_action(line_.handle(*key));
       drawn = false;
       continue;
     }
@@ -73,7 +73,7 @@ LineEditor::Outcome LineEditor::read(std::string_view prompt, std::string& line)
   return line_.is_cut() ? Outcome::kTooLong : Outcome::kLine;
 }
 
-std::optional<LineEditor::Outcome> LineEditor::carry_out(EditedLine::Action action) {
+std::optional<LineEditor::Outcome> LineEditor::perform_action(EditedLine::Action action) {
   switch (action) {
     case EditedLine::Action::kAccept:
       return Outcome::kLine;

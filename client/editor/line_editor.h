@@ -59,7 +59,7 @@ class LineEditor {
   void take_rest_of_paste();
   void take_early_interrupt();
   // Returns nullopt if the line is still being edited.
-  std::optional<Outcome> carry_out(EditedLine::Action action);
+  std::optional<Outcome> perform_action(EditedLine::Action action);
   void list(const std::vector<std::string>& words, const std::string& note);
   void draw(bool with_hint);
   void finish_drawing(std::string_view mark);  // `mark` is shown after the line.

@@ -152,7 +152,7 @@ CommandWords sort_words(int argc, const char* const* argv) {
   return words;
 }
 
-std::string asked_subcommand_help(const CommandWords& words) {
+std::string requested_subcommand_help(const CommandWords& words) {
   const std::vector<std::string>& command = words.command;
   // Without one of the client's own verbs, `cluster` begins a command for the server.
   const bool is_bare_cluster = words.subcommand == nullptr && command.size() == 2 &&

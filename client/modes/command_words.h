@@ -34,7 +34,7 @@ struct CommandWords {
 CommandWords sort_words(int argc, const char* const* argv);
 
 // Returns the subcommand's help if the words contain --help or -h, and otherwise an empty string.
-std::string asked_subcommand_help(const CommandWords& words);
+std::string requested_subcommand_help(const CommandWords& words);
 
 // Returns the position of the last option with one of these names. Nullopt compares less than any position.
 std::optional<std::size_t> find_last_option(const std::vector<std::string>& options,

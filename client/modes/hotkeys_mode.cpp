@@ -122,9 +122,9 @@ class HotKeySearch {
     HotKeys hot{HotKeysMethod::kMonitor, uses.top(options_.top), uses.uses(), *seconds, uses.is_exact(), {}};
     if (!uses.is_exact())
       hot.notes.emplace_back("There was too much to count it all: the counts may be too low.");
-    if (uses.commands_elsewhere() > 0) {
+    if (uses.commands_in_other_databases() > 0) {
       hot.notes.push_back(fmt::format("Commands in other databases, which -n selects: {}.",
-                                      count_text(static_cast<double>(uses.commands_elsewhere()))));
+                                      count_text(static_cast<double>(uses.commands_in_other_databases()))));
     }
     return Attempt{.hot = std::move(hot)};
   }

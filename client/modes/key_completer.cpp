@@ -25,12 +25,12 @@ EditedLine::Candidates KeyCompleter::complete(const Session& session, const Part
     const KeyScan scan({.pattern = prefix_pattern(begun.prefix), .count = kKeySearchStep});
     search_ = Search{begun.prefix, scan, {}};
   }
-  if (const auto searched = go_on(session, *search_); !searched)
+  if (const auto searched = continue_search(session, *search_); !searched)
     return {.note = "Keys cannot be completed: " + printable(searched.error().message, kSentenceBytesMax)};
   return search_->matches.candidates(begun, search_->scan.done(), session.output.style.unicode_values);
 }
 
-Result<void> KeyCompleter::go_on(const Session& session, Search& search) {
+Result<void> KeyCompleter::continue_search(const Session& session, Search& search) {
   ConnectionOptions options = session.connection;
   options.timeout = kKeySearchTimeout;
   const auto connection = Connection::open(session.tls, options);

@@ -26,7 +26,7 @@ class KeyCompleter {
     KeyScan scan;
     KeyMatches matches;
   };
-  static Result<void> go_on(const Session& session, Search& search);
+  static Result<void> continue_search(const Session& session, Search& search);
 
   std::optional<Search> search_;
 };

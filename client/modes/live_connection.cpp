@@ -129,9 +129,9 @@ void LiveConnection::record_session_state(std::span<const std::string> args, con
   } else if (equals_ignore_case(args[0], "shutdown")) {
     drop();
   } else if (equals_ignore_case(args[0], "reset") && args.size() == 1) {
-    options.version = at_start_.version;
-    options.credentials = at_start_.credentials;
-    options.database = at_start_.database;
+    options.version = initial_options_.version;
+    options.credentials = initial_options_.credentials;
+    options.database = initial_options_.database;
     name_.clear();
     drop();  // The next connection starts with the original options.
   }

@@ -17,7 +17,7 @@ namespace ringhold::client {
 
 class LiveConnection {
  public:
-  explicit LiveConnection(const Session& session) : session_(session), at_start_(session.connection) {}
+  explicit LiveConnection(const Session& session) : session_(session), initial_options_(session.connection) {}
 
   // The reason why a call got no reply.
   struct Failure {
@@ -54,7 +54,7 @@ class LiveConnection {
   void record_session_state(std::span<const std::string> args, const ReplyValue& reply);
 
   Session session_;
-  ConnectionOptions at_start_;
+  ConnectionOptions initial_options_;
   std::string name_;
   std::optional<std::uint32_t> queued_database_;  // Set by a SELECT within MULTI.
   std::unique_ptr<Connection> connection_;        // Null if not connected.

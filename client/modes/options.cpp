@@ -433,7 +433,7 @@ std::variant<ClientOptions, int> parse_options(int argc, const char* const* argv
   if (argc == 3 && argv[1] == std::string_view("--complete")) return print_completion(argv[2]);
   CommandWords words = sort_words(argc, argv);
   if (words.transfer_help) return run_transfer_help(words.command.front());
-  if (const std::string help = asked_subcommand_help(words); !help.empty()) {
+  if (const std::string help = requested_subcommand_help(words); !help.empty()) {
     fmt::print("{}", help);
     return 0;
   }

@@ -17,8 +17,8 @@ namespace ringhold::client {
 namespace {
 
 // Commands are pipelined up to these limits, which match the servers' own limits.
-const std::size_t kAheadCommandsMax = limits::kInFlightCommandsMax;
-constexpr std::size_t kAheadBytesMax = limits::kInFlightBytesMax;
+const std::size_t kPipelinedCommandsMax = limits::kInFlightCommandsMax;
+constexpr std::size_t kPipelinedBytesMax = limits::kInFlightBytesMax;
 // Commands are flushed in batches of about this size.
 constexpr std::size_t kSendBytes = 32 * limits::kKiB;
 // Replies are printed in pieces of about this size.
@@ -72,13 +72,13 @@ Result<void> PipedCommands::send(const std::vector<std::string>& args, std::uint
   const bool is_judged = stops_at_error_ && equals_ignore_case(args[0], "exec");
   sent_.push_back({number, bytes, text || is_judged ? args : std::vector<std::string>{}});
   unsent_bytes_ += bytes;
-  ahead_bytes_ += bytes;
+  in_flight_bytes_ += bytes;
   if (stops_at_error_) return receive_until(0, 0);
   if (unsent_bytes_ >= kSendBytes) {
     if (const auto flushed = flush(); !flushed) return flushed.error();
   }
-  if (sent_.size() < kAheadCommandsMax && ahead_bytes_ < kAheadBytesMax) return {};
-  return receive_until(sent_.size() / 2, kAheadBytesMax / 2);
+  if (sent_.size() < kPipelinedCommandsMax && in_flight_bytes_ < kPipelinedBytesMax) return {};
+  return receive_until(sent_.size() / 2, kPipelinedBytesMax / 2);
 }
 
 Result<void> PipedCommands::drain() {
@@ -149,7 +149,7 @@ Result<void> PipedCommands::receive_until(std::size_t commands, std::size_t byte
   if (unsent_bytes_ > 0) {
     if (auto flushed = flush(); !flushed) return flushed;
   }
-  while (!sent_.empty() && (sent_.size() > commands || ahead_bytes_ > bytes)) {
+  while (!sent_.empty() && (sent_.size() > commands || in_flight_bytes_ > bytes)) {
     auto reply = connection_.receive();
     if (!reply) {
       return Error{fmt::format("{}; the replies from {} {} on are missing", reply.error().message, unit(),
@@ -158,7 +158,7 @@ Result<void> PipedCommands::receive_until(std::size_t commands, std::size_t byte
     hide_echoed_url(*reply);
     ++stats_.commands;
     show(*reply, sent_.front());
-    ahead_bytes_ -= sent_.front().bytes;
+    in_flight_bytes_ -= sent_.front().bytes;
     sent_.pop_front();
     if (unprinted_.size() < kPrintBytes) continue;
     if (auto printed = print_pending(); !printed) return printed;
@@ -190,7 +190,7 @@ void PipedCommands::report_error(const std::string& why, std::uint64_t number) {
 
 Result<void> PipedCommands::print_pending() {
   if (unprinted_.empty()) return {};
-  progress_.hide_if_shared();
+  progress_.hide_if_stdout_is_terminal();
   const bool printed = print(unprinted_);
   unprinted_.clear();
   if (!printed) return Error{"cannot write to the standard output"};

@@ -78,7 +78,7 @@ class PipedCommands {
   bool listens_ = false;
   std::deque<Sent> sent_;
   std::size_t unsent_bytes_ = 0;
-  std::size_t ahead_bytes_ = 0;
+  std::size_t in_flight_bytes_ = 0;
   std::string unprinted_;
   ProgressStats stats_;
 };

@@ -73,7 +73,7 @@ void Tunnel::drain() {
 bool Tunnel::accept() {
   Result<Descriptor> program = listener_.accept();
   if (!program) {
-    complain(program.error());
+    report_throttled(program.error());
     // Descriptors may become free in the meantime.
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
     return true;
@@ -86,16 +86,16 @@ bool Tunnel::accept() {
     const Error full{fmt::format("max number of clients reached ({}); start another tunnel", relays_.size())};
     const std::string reply = policy_.make_gate()->unavailable(full);
     (void)::send(program->get(), reply.data(), reply.size(), MSG_NOSIGNAL);
-    complain(full);
+    report_throttled(full);
     return true;
   }
   if (const Result<void> loaded = load_certificate(); !loaded)
-    complain(Error{loaded.error().message + "; the previous certificates stay in use"});
+    report_throttled(Error{loaded.error().message + "; the previous certificates stay in use"});
   try {
     relays_.push_back(
         std::async(std::launch::async, &Tunnel::serve, this, std::move(*program), tls_.context()));
   } catch (const std::system_error& error) {
-    complain(Error{fmt::format("cannot start a thread for a connection: {}", error.what())});
+    report_throttled(Error{fmt::format("cannot start a thread for a connection: {}", error.what())});
   }
   return true;
 }
@@ -129,16 +129,16 @@ void Tunnel::serve(Descriptor program, const TlsContextPtr& tls) {
                        .admit_by = deadline_after(policy_.admission_timeout),
                        .connect = [&] { return connect(tls); },
                        .make_gate = policy_.make_gate};
-  if (const Result<void> outcome = relay_connection(ends); !outcome) complain(outcome.error());
+  if (const Result<void> outcome = relay_connection(ends); !outcome) report_throttled(outcome.error());
 }
 
 // Reports the same error at most once a minute, because a program may reconnect constantly.
-void Tunnel::complain(const Error& why) {
-  const std::scoped_lock lock(complaint_mutex_);
+void Tunnel::report_throttled(const Error& why) {
+  const std::scoped_lock lock(report_mutex_);
   const auto now = std::chrono::steady_clock::now();
-  if (why.message == complaint_ && now - complained_at_ < std::chrono::minutes(1)) return;
-  complaint_ = why.message;
-  complained_at_ = now;
+  if (why.message == last_error_ && now - reported_at_ < std::chrono::minutes(1)) return;
+  last_error_ = why.message;
+  reported_at_ = now;
   report(why);
 }
 

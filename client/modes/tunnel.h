@@ -52,7 +52,7 @@ class Tunnel {
   ConnectionOptions connection_options() const;
   Result<std::unique_ptr<TlsConnection>> connect(const TlsContextPtr& tls) const;
   void serve(Descriptor program, const TlsContextPtr& tls);
-  void complain(const Error& why);
+  void report_throttled(const Error& why);
 
   const ClientOptions& options_;
   const Policy policy_;
@@ -60,9 +60,9 @@ class Tunnel {
   TunnelListener listener_;
   CertificateFiles tls_;
   std::atomic<bool> is_stopping_ = false;
-  std::mutex complaint_mutex_;
-  std::string complaint_;
-  std::chrono::steady_clock::time_point complained_at_;
+  std::mutex report_mutex_;
+  std::string last_error_;
+  std::chrono::steady_clock::time_point reported_at_;
   // This is the last member, because destroying it waits for the threads.
   std::list<std::future<void>> relays_;
 };

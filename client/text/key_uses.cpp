@@ -32,7 +32,7 @@ void KeyUses::add_line(std::string_view line) {
     return;
   }
   if (parse_uint64(line.substr(open + 1, line.find(' ', open) - open - 1)) != database_) {
-    ++commands_elsewhere_;
+    ++commands_in_other_databases_;
     return;
   }
   // The commands that a script calls have lines of their own.

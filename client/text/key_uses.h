@@ -25,8 +25,10 @@ class KeyUses {
   void add_line(std::string_view line);
 
   std::vector<ScoredKey> top(std::size_t size) const;
-  std::uint64_t uses() const { return uses_; }                              // The total for all keys.
-  std::uint64_t commands_elsewhere() const { return commands_elsewhere_; }  // Commands in other databases.
+  std::uint64_t uses() const { return uses_; }  // The total for all keys.
+  std::uint64_t commands_in_other_databases() const {
+    return commands_in_other_databases_;
+  }  // Commands in other databases.
   // Returns false if the server dropped lines or keys were forgotten. The counts may then be too low.
   bool is_exact() const { return is_exact_; }
 
@@ -39,7 +41,7 @@ class KeyUses {
   std::unordered_map<std::string, std::int64_t> counts_;
   std::size_t bytes_ = 0;
   std::uint64_t uses_ = 0;
-  std::uint64_t commands_elsewhere_ = 0;
+  std::uint64_t commands_in_other_databases_ = 0;
   bool is_exact_ = true;
 };
 

@@ -17,24 +17,24 @@ namespace {
 
 constexpr std::string_view kMark = "\xEF\xBB\xBF";
 
-// Returns the end of the first command in `stretch`: the first '\r' outside quotes that is not the last byte,
-// or else the end of `stretch`. The quoting rules are those of split_arguments().
-std::size_t end_of_command(std::string_view stretch) {
-  std::size_t at = stretch.find('\r');
-  if (at == std::string_view::npos || at + 1 >= stretch.size()) return stretch.size();
+// Returns the end of the first command in `segment`: the first '\r' outside quotes that is not the last byte,
+// or else the end of `segment`. The quoting rules are those of split_arguments().
+std::size_t end_of_command(std::string_view segment) {
+  std::size_t at = segment.find('\r');
+  if (at == std::string_view::npos || at + 1 >= segment.size()) return segment.size();
   char quote = '\0';
-  for (at = 0; at + 1 < stretch.size(); ++at) {
-    const char c = stretch[at];
+  for (at = 0; at + 1 < segment.size(); ++at) {
+    const char c = segment[at];
     if (quote == '\0' && c == '\r') return at;
     if (quote == '\0' && (c == '"' || c == '\'')) {
       quote = c;
-    } else if (quote != '\0' && c == '\\' && (quote == '"' || stretch[at + 1] == quote)) {
+    } else if (quote != '\0' && c == '\\' && (quote == '"' || segment[at + 1] == quote)) {
       ++at;
     } else if (c == quote) {
       quote = '\0';
     }
   }
-  return stretch.size();
+  return segment.size();
 }
 
 }  // namespace
@@ -78,30 +78,30 @@ bool would_wait(int input) {
   return ::poll(&descriptor, 1, 0) == 0;
 }
 
-bool LineReader::find_stretch() {
+bool LineReader::find_segment() {
   const std::string_view rest = pending_.view().substr(taken_);
   const std::size_t newline = rest.find('\n', taken_ == 0 ? searched_ : 0);
   if (newline == std::string_view::npos && !(at_end_ && !rest.empty())) {
     searched_ = rest.size();
     return false;
   }
-  stretch_ = newline == std::string_view::npos ? rest.size() : newline + 1;
+  segment_bytes_ = newline == std::string_view::npos ? rest.size() : newline + 1;
   searched_ = 0;
   return true;
 }
 
 bool LineReader::next(std::string_view& line) {
-  if (stretch_ == 0 && !find_stretch()) return false;
-  std::string_view stretch = pending_.view().substr(taken_, stretch_);
-  has_newlines_ = has_newlines_ || stretch.ends_with('\n');
-  if (stretch.ends_with('\n')) stretch.remove_suffix(1);
-  line = stretch.substr(0, end_of_command(stretch));
+  if (segment_bytes_ == 0 && !find_segment()) return false;
+  std::string_view segment = pending_.view().substr(taken_, segment_bytes_);
+  has_newlines_ = has_newlines_ || segment.ends_with('\n');
+  if (segment.ends_with('\n')) segment.remove_suffix(1);
+  line = segment.substr(0, end_of_command(segment));
   constexpr std::string_view kBlanks(" \t\r\0", 4);
   has_ambiguous_end_ = has_newlines_ && !line.empty() &&
-                       stretch.find_first_not_of(kBlanks, line.size()) != std::string_view::npos;
-  const std::size_t taken = std::min(line.size() + 1, stretch_);
+                       segment.find_first_not_of(kBlanks, line.size()) != std::string_view::npos;
+  const std::size_t taken = std::min(line.size() + 1, segment_bytes_);
   taken_ += taken;
-  stretch_ -= taken;
+  segment_bytes_ -= taken;
   ++lines_;
   // If files were concatenated, each may begin with a byte-order mark.
   if (line.starts_with(kMark)) line.remove_prefix(kMark.size());

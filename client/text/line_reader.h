@@ -37,7 +37,7 @@ class LineReader {
 
  private:
   Result<void> take(std::size_t bytes);
-  bool find_stretch();
+  bool find_segment();
 
   int input_;
   TextDecoder decoder_;
@@ -45,7 +45,7 @@ class LineReader {
   std::size_t taken_ = 0;  // The bytes of pending_ that have been returned as lines.
   // The size of the text after taken_, up to the next '\n' or the end of the input. It is one line, or
   // several lines that end with '\r'.
-  std::size_t stretch_ = 0;
+  std::size_t segment_bytes_ = 0;
   std::size_t searched_ = 0;  // The bytes of the unfinished line that have already been searched for '\n'.
   std::uint64_t lines_ = 0;
   std::uint64_t bytes_ = 0;

@@ -95,7 +95,7 @@ std::string kept_flush_text(const Json& left_shard) {
       dash_if_empty(text_of(left_shard, "name")), time_text(*until));
 }
 
-std::string left_text(const Json& left, const Json& given_up) {
+std::string departed_shards_text(const Json& left, const Json& given_up) {
   std::string text;
   for (const Json& shard : items_of(left)) {
     text += fmt::format("shard {} has left, and is empty: {} may be stopped\n",

@@ -10,7 +10,7 @@ namespace ringhold::client {
 // Returns a line such as "5,461 slots have yet to move" and a table of sources and destinations, or an empty
 // string if nothing has to move. The arguments of these functions are fields of CLUSTER STATUS.
 std::string moves_text(const Json& migration);
-std::string left_text(const Json& left, const Json& given_up);
+std::string departed_shards_text(const Json& left, const Json& given_up);
 // Describes the flushed keys that a shard in the list `left` still holds, or returns an empty string.
 std::string kept_flush_text(const Json& left_shard);
 // Formats the reply to CLUSTER PLAN.

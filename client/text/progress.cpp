@@ -69,7 +69,7 @@ std::string render_progress(const ProgressStats& stats, std::uint64_t bytes_tota
 
 Progress::Progress(int input, bool unicode, bool colours)
     : enabled_(isatty(STDERR_FILENO) == 1),
-      shared_(isatty(STDOUT_FILENO) == 1),
+      is_stdout_terminal_(isatty(STDOUT_FILENO) == 1),
       unicode_(unicode),
       colours_(colours),
       bytes_total_(bytes_left(input)) {}

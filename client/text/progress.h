@@ -31,15 +31,15 @@ class Progress {
   // Erases the line. Call this before writing anything else to the terminal.
   void hide();
   // Erases the line only if stdout is also a terminal.
-  void hide_if_shared() {
-    if (shared_) hide();
+  void hide_if_stdout_is_terminal() {
+    if (is_stdout_terminal_) hide();
   }
   bool was_shown() const { return was_shown_; }
   std::chrono::duration<double> elapsed() const { return std::chrono::steady_clock::now() - begun_; }
 
  private:
   bool enabled_;
-  bool shared_;
+  bool is_stdout_terminal_;
   bool unicode_;
   bool colours_;
   std::uint64_t bytes_total_ = 0;

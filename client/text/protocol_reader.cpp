@@ -37,7 +37,7 @@ Result<bool> ProtocolReader::next(std::vector<std::string>& args) {
       if (at_end_ && !input.empty()) return refuse("the input ends within it, or its lines lack \\r\\n");
       return false;
     }
-    if (const std::string_view damage = describe_damage(); !damage.empty()) return refuse(damage);
+    if (const std::string_view damage = describe_framing_error(); !damage.empty()) return refuse(damage);
     args.assign(parser_.args().begin(), parser_.args().end());
     pending_.consume(parser_.consumed());
     offset_ += parser_.consumed();
@@ -46,7 +46,7 @@ Result<bool> ProtocolReader::next(std::vector<std::string>& args) {
   return true;
 }
 
-std::string_view ProtocolReader::describe_damage() const {
+std::string_view ProtocolReader::describe_framing_error() const {
   const std::string_view input = pending_.view();
   if (input.starts_with('$') || input.substr(parser_.consumed()).starts_with('$'))
     return "there are more arguments than the count says";

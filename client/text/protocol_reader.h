@@ -29,7 +29,7 @@ class ProtocolReader {
 
  private:
   // Describes a framing error in the request that was just parsed, or returns an empty string.
-  std::string_view describe_damage() const;
+  std::string_view describe_framing_error() const;
   Error refuse(std::string_view why) const;
 
   int input_;

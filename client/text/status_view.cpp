@@ -356,7 +356,7 @@ Result<std::string> render_status(std::string_view document, const StatusStyle& 
   out += reasons_text(shards, style);
   out += warnings_text(status, style);
   for (const std::string& text : {moves_text(field(status, "migration")),
-                                  left_text(field(status, "left"), field(status, "given_up"))}) {
+                                  departed_shards_text(field(status, "left"), field(status, "given_up"))}) {
     if (!text.empty()) out += "\n" + text;
   }
   return out + pending_text(field(status, "pending"), style);

@@ -34,7 +34,7 @@ const ForeignType* first_foreign_type(Fits&& fits) {
 
 }  // namespace
 
-std::string ForeignType::misfit() const {
+std::string ForeignType::unsupported_reason() const {
   return "it is " + std::string(one) + ", a type that Ringhold does not have";
 }
 

@@ -15,7 +15,7 @@ struct ForeignType {
   std::string_view commands;  // The type's commands. A word that ends in a dot is a prefix of command names.
 
   // Returns the end of the message "the key does not fit: ...".
-  std::string misfit() const;
+  std::string unsupported_reason() const;
 };
 
 // These two functions return null if no foreign type matches.

@@ -29,7 +29,7 @@ void Reader::drop_command() {
   buffer_.consume(at_);
   offset_ += std::exchange(at_, 0);
   words_.clear();
-  places_.clear();
+  word_ranges_.clear();
 }
 
 Result<bool> Reader::next() {
@@ -46,7 +46,7 @@ Result<bool> Reader::next() {
     if (Result<bool> read = read_word(); !read || !*read) return read;
   }
   const char* const bytes = buffer_.view().data();
-  for (const auto& [begin, size] : places_) words_.emplace_back(bytes + begin, size);
+  for (const auto& [begin, size] : word_ranges_) words_.emplace_back(bytes + begin, size);
   return true;
 }
 
@@ -97,7 +97,7 @@ Result<bool> Reader::read_word() {
   }
   if (buffer_.view().substr(at_ + size, kLineEnd.size()) != kLineEnd)
     return error_at(at_ + size, fmt::format("a word does not end after its {} bytes", size));
-  places_.emplace_back(at_, size);
+  word_ranges_.emplace_back(at_, size);
   at_ += size + kLineEnd.size();
   return true;
 }

@@ -36,7 +36,7 @@ bool Reader::is_intact() const {
   return rdb::little_endian(payload_.substr(checked)) == rdb::crc64(payload_.substr(0, checked));
 }
 
-bool Reader::has_odd_version() const {
+bool Reader::has_implausible_version() const {
   constexpr std::uint64_t kOneByteMax = 255;
   return payload_version(payload_) > kOneByteMax;
 }

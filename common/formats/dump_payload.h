@@ -30,7 +30,7 @@ class Reader {
   // Returns true if the checksum is correct and the version is within the Scope of the options.
   bool is_intact() const;
   // Returns true if the version is far higher than any that Redis or Valkey writes.
-  bool has_odd_version() const;
+  bool has_implausible_version() const;
   // Returns nullopt if the type byte is unknown or outside the Scope of the options.
   std::optional<Type> type() const;
   // Passes the value to `visitor`. An error states the offset and the cause. The visitor has then already

@@ -41,7 +41,9 @@ class ValueVisitor {
   // Called when the value was skipped because Ringhold cannot store it. `detail` is a clause such as "the
   // stream is too large".
   virtual bool unfit(Unfit reason, std::string_view detail) = 0;
-  virtual bool foreign(const ForeignType& type) { return unfit(Unfit::kOtherType, type.misfit()); }
+  virtual bool foreign(const ForeignType& type) {
+    return unfit(Unfit::kOtherType, type.unsupported_reason());
+  }
   // Called when reading a DUMP payload failed because it exceeded ReadOptions::room_bytes.
   virtual void out_of_room() {}
 };

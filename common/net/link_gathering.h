@@ -26,19 +26,19 @@ class LinkGathering {
     // A single client causes two reads: its last reply and its next command.
     constexpr std::uint64_t kReadsOfOneClient = 2;
     constexpr int kFlushesPerPoll = 2;  // A loop flushes before and after it polls.
-    if (!since_) since_ = turn_began;
+    if (!waiting_since_) waiting_since_ = turn_began;
     if (reads_ > kReadsOfOneClient && quiet_flushes_++ < kFlushesPerPoll &&
-        now - *since_ < limits::kLinkGatherTimeMax)
+        now - *waiting_since_ < limits::kLinkGatherTimeMax)
       return true;
     reads_ = 0;
-    since_.reset();
+    waiting_since_.reset();
     return false;
   }
 
  private:
   std::uint64_t reads_ = 0;  // The number of reads since commands were last sent.
   int quiet_flushes_ = 0;    // The number of flushes since the last read.
-  std::optional<MonoTime> since_;
+  std::optional<MonoTime> waiting_since_;
 };
 
 }  // namespace ringhold

@@ -7,8 +7,8 @@
 namespace ringhold {
 
 TenantView::TenantView(const ServerCommandContext& context)
-    : whole_(context.process), client_(context.client), facts_(whole_.facts) {
-  const WorkerSnapshot& all = whole_.workers;
+    : unfiltered_(context.process), client_(context.client), facts_(unfiltered_.facts) {
+  const WorkerSnapshot& all = unfiltered_.workers;
   if (client_.tenant == nullptr) workers_ = all;
   const auto copy_own = [this](const auto& from, auto& to, auto tenant_of) {
     to.clear();
@@ -23,7 +23,7 @@ TenantView::TenantView(const ServerCommandContext& context)
   const Tenant& tenant = *client_.tenant;
   for (KeySample::Use& use : workers_.key_uses)
     use.database = {static_cast<std::uint8_t>(client_.number_of(use.database))};
-  use_ = context.users.meters().of(tenant.id)->stats(whole_.now);
+  use_ = context.users.meters().of(tenant.id)->stats(unfiltered_.now);
   workers_.stats = ServerStats::of_commands(use_.commands, use_.commands_per_second);
   facts_.shard.clear();
   if (tenant.settings.clients != 0) facts_.clients_max = static_cast<std::uint32_t>(tenant.settings.clients);
@@ -32,7 +32,7 @@ TenantView::TenantView(const ServerCommandContext& context)
 
 // The tenant's databases appear under the numbers that its clients use.
 void TenantView::add_keys(const Tenant& tenant) {
-  for (DatabaseFigures one : whole_.store.databases) {
+  for (DatabaseFigures one : unfiltered_.store.databases) {
     if (!client_.sees(one.database)) continue;
     store_.keys += one.keys;
     store_.expires += one.expires;
@@ -44,11 +44,11 @@ void TenantView::add_keys(const Tenant& tenant) {
   store_.resident_bytes = store_.used_bytes;
   store_.max_memory = tenant.settings.memory_of_all();
   store_.eviction = name_of(tenant.settings.eviction);
-  store_.is_durable = whole_.store.is_durable;
+  store_.is_durable = unfiltered_.store.is_durable;
 }
 
 ProcessSnapshot TenantView::process() const {
-  const ProcessSnapshot& all = whole_;
+  const ProcessSnapshot& all = unfiltered_;
   if (client_.tenant != nullptr)
     return {.facts = facts_,
             .workers = workers_,

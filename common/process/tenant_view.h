@@ -18,7 +18,7 @@ class TenantView {
  private:
   void add_keys(const Tenant& tenant);
 
-  const ProcessSnapshot& whole_;
+  const ProcessSnapshot& unfiltered_;
   const ClientState& client_;
   ProcessFacts facts_;
   WorkerSnapshot workers_;

@@ -93,19 +93,19 @@ void ReplyStream::write_fatal(std::string_view text) {
 }
 
 void ReplyStream::write_slowly(std::unique_ptr<ReplySource> source) {
-  INVARIANT(buffer_ == &stream_->output() && slow_ == nullptr);
-  slow_ = std::move(source);
+  INVARIANT(buffer_ == &stream_->output() && slow_reply_ == nullptr);
+  slow_reply_ = std::move(source);
 }
 
 void ReplyStream::write_slow_piece() {
   ByteBuffer& out = stream_->output();
   const std::size_t before = out.size();
   ReplyWriter writer(out, client_.version);
-  if (!slow_->write_some(writer, limits::kSlowReplyPieceBytes)) slow_.reset();
+  if (!slow_reply_->write_some(writer, limits::kSlowReplyPieceBytes)) slow_reply_.reset();
   stats_.record_output(out.size() - before);
-  if (slow_ != nullptr || after_slow_.empty()) return;
-  out.append(after_slow_.view());
-  after_slow_ = ByteBuffer();
+  if (slow_reply_ != nullptr || messages_after_slow_reply_.empty()) return;
+  out.append(messages_after_slow_reply_.view());
+  messages_after_slow_reply_ = ByteBuffer();
 }
 
 ByteBuffer& ReplyStream::begin_compound() {
@@ -134,7 +134,7 @@ void ReplyStream::end_compound() {
 // Returns the buffer in which messages wait for the end of a reply, or null if they can be sent now.
 ByteBuffer* ReplyStream::message_buffer() {
   if (compound_ != nullptr) return &compound_->messages;
-  return slow_ != nullptr && !broken("push-inside-reply") ? &after_slow_ : nullptr;
+  return slow_reply_ != nullptr && !broken("push-inside-reply") ? &messages_after_slow_reply_ : nullptr;
 }
 
 void ReplyStream::send_messages(std::span<const std::string_view> pieces) {
@@ -176,17 +176,19 @@ void ReplyStream::close_for_memory() {
 }
 
 std::size_t ReplyStream::unsent_with_messages() const {
-  return stream_->unsent() + after_slow_.size() + (compound_ != nullptr ? compound_->messages.size() : 0);
+  return stream_->unsent() + messages_after_slow_reply_.size() +
+         (compound_ != nullptr ? compound_->messages.size() : 0);
 }
 
 std::size_t ReplyStream::held_bytes() const {
-  return queue_.bytes() + (slow_ != nullptr ? slow_->held() + after_slow_.capacity() : 0) +
+  return queue_.bytes() +
+         (slow_reply_ != nullptr ? slow_reply_->held() + messages_after_slow_reply_.capacity() : 0) +
          (compound_ != nullptr ? compound_->reply.capacity() + compound_->messages.capacity() : 0);
 }
 
 void ReplyStream::clear() {
   queue_.clear();
-  slow_.reset();
+  slow_reply_.reset();
 }
 
 }  // namespace ringhold

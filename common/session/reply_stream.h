@@ -162,7 +162,7 @@ class ReplyStream {
   void set_stream(Stream& stream) { stream_ = &stream; }
   // Returns true if no further command may be executed until replies have arrived or been sent.
   [[gnu::always_inline]] bool is_full() const {
-    if (holds_ > 0 || slow_ != nullptr) return true;
+    if (holds_ > 0 || slow_reply_ != nullptr) return true;
     if (queue_.empty()) return false;
     // Fewer commands may be in flight if this client's replies are large.
     return queue_.size() >= limits::kInFlightCommandsMax ||
@@ -170,8 +170,8 @@ class ReplyStream {
            (queue_.size() + 1) * bytes_expected_ > limits::kInFlightBytesMax ||
            queue_.bytes() > limits::kOutputHighBytes;
   }
-  bool is_writing_slowly() const { return slow_ != nullptr; }
-  bool is_in_reply() const { return slow_ != nullptr || compound_ != nullptr; }
+  bool is_writing_slowly() const { return slow_reply_ != nullptr; }
+  bool is_in_reply() const { return slow_reply_ != nullptr || compound_ != nullptr; }
   void write_slow_piece();
   std::size_t held_bytes() const;
   // From now on, deferred replies and messages are dropped.
@@ -226,9 +226,9 @@ class ReplyStream {
   std::size_t start_ = 0;  // The reply's offset in buffer_.
   ReplyFilter* filter_ = nullptr;
   std::unique_ptr<Compound> compound_;
-  std::unique_ptr<ReplySource> slow_;
-  ByteBuffer after_slow_;         // Messages that wait until the slow reply has been sent.
-  std::size_t pushed_bytes_ = 0;  // An upper bound on the unsent bytes from push().
+  std::unique_ptr<ReplySource> slow_reply_;
+  ByteBuffer messages_after_slow_reply_;  // Messages that wait until the slow reply has been sent.
+  std::size_t pushed_bytes_ = 0;          // An upper bound on the unsent bytes from push().
   int holds_ = 0;
   bool ignores_reply_mode_ = false;
   bool drops_messages_ = false;

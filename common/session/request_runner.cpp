@@ -166,7 +166,7 @@ bool RequestRunner::reserve(const CommandRow& row, Args args) {
   const std::size_t copies = is_kept ? limits::kKeptCommandCopies : is_queued ? 1 : backend_.request_copies();
   std::size_t bytes = copies * parser_.consumed() +
                       (is_kept ? limits::kKeptBytesPerArgument : limits::kBytesPerArgument) * args.size();
-  if (row.id == CommandId::kExec && is_in_transaction()) bytes += transactions_->bytes_to_exec();
+  if (row.id == CommandId::kExec && is_in_transaction()) bytes += transactions_->exec_memory_bytes();
   if (bytes < limits::kCountedStepBytes) return true;
   if (!replies_.stream().reserve(bytes)) return false;
   if (!is_kept) return true;

@@ -29,7 +29,8 @@ class SessionOwner {
  protected:
   // Implements visit() for the sessions of one loop.
   template <typename Sessions>
-  static bool visit_here(const Sessions& sessions, std::optional<std::uint64_t> id, const Visitor& visitor) {
+  static bool visit_local_sessions(const Sessions& sessions, std::optional<std::uint64_t> id,
+                                   const Visitor& visitor) {
     bool any = false;
     auto [next, end] = id ? sessions.equal_range(*id) : std::pair(sessions.begin(), sessions.end());
     for (; next != end; ++next) any = visitor(*next->second) || any;

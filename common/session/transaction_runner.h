@@ -75,7 +75,7 @@ class TransactionRunner final : private ReplyFilter {
   void watch(const CommandRow& row, Args args);
   std::size_t held_bytes() const;
   // Returns the memory that EXEC would need now.
-  std::size_t bytes_to_exec() const {
+  std::size_t exec_memory_bytes() const {
     return backend_.request_copies() * transaction_.combined_bytes() + transaction_.bytes_to_combine();
   }
 

@@ -37,7 +37,7 @@ Result<void> CertificateFiles::load() {
     return refusal_->why;
   refusal_.reset();
   Result<void> taken = take(*material);
-  if (!taken) refusal_ = Refusal{*material, taken.error(), now_s, next_date(*material, now_s)};
+  if (!taken) refusal_ = Refusal{*material, taken.error(), now_s, next_validity_change(*material, now_s)};
   return taken;
 }
 
@@ -74,7 +74,7 @@ void CertificateFiles::warn_of_lost_hosts(const TlsContext& next) {
 }
 
 // Returns the next time at which a refused certificate, or a certificate in use, becomes valid or expires.
-std::int64_t CertificateFiles::next_date(const TlsMaterial& material, std::int64_t now_s) const {
+std::int64_t CertificateFiles::next_validity_change(const TlsMaterial& material, std::int64_t now_s) const {
   std::int64_t next_s = std::numeric_limits<std::int64_t>::max();
   const auto consider = [&next_s, now_s](std::int64_t date_s) {
     // A certificate's last second counts as valid in some versions of OpenSSL, and as expired in others.

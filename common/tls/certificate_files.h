@@ -56,7 +56,7 @@ class CertificateFiles {
   Result<void> take(const TlsMaterial& material);
   void warn(const std::string& text);
   void warn_of_lost_hosts(const TlsContext& next);
-  std::int64_t next_date(const TlsMaterial& material, std::int64_t now_s) const;
+  std::int64_t next_validity_change(const TlsMaterial& material, std::int64_t now_s) const;
 
   Options options_;
   TlsContextPtr context_;

@@ -220,7 +220,7 @@ std::optional<CheckedValue> checked_value(CommandContext& context, const dumps::
   // Replicas have no such bound, so the failure must be a refusal.
   if (size.lacks_room) return refuse(context, kNoScratch);
   if (!read || !size.has_value)
-    return refuse(context, payload.has_odd_version() ? kNotIntact : std::string_view(size.refusal));
+    return refuse(context, payload.has_implausible_version() ? kNotIntact : std::string_view(size.refusal));
   if (size.has_deadlines && !can_hold(context.store.level(), kTimedHashNeeds))
     return refuse(context, "ERR the value cannot be restored: fields of the hash have deadlines");
   if (room.refuses_value(size.bytes + size.members * kBytesOfMember)) return std::nullopt;

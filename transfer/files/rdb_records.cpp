@@ -127,7 +127,7 @@ class RdbRecordMaker final : public rdb::FileVisitor {
     return passed(sink_.take_misfit(record_.database, record_.key, {misfit, std::string(detail)}));
   }
   bool foreign(const ForeignType& type) override {
-    const MisfitCause cause{Misfit::kModule, type.misfit(), std::string(type.many)};
+    const MisfitCause cause{Misfit::kModule, type.unsupported_reason(), std::string(type.many)};
     return passed(sink_.take_misfit(record_.database, record_.key, cause));
   }
 

@@ -22,7 +22,7 @@ TEST_CASE("KeyUses: counts keys, not values, in one database") {
     uses.add_line(line);
   }
   CHECK(ranking_of(uses, 9) == "a=2;b\n] \"=1;");
-  CHECK(uses.commands_elsewhere() == 1);
+  CHECK(uses.commands_in_other_databases() == 1);
   CHECK(uses.is_exact());
   uses.add_line(R"line(1.0 [0 lua] "(lines dropped)" "7")line");
   CHECK_FALSE(uses.is_exact());
