@@ -31,7 +31,6 @@
 #include "dataserver/backup/restore.h"
 #include "dataserver/data_server_flags.h"
 #include "dataserver/server.h"
-#include "dataserver/shard/memory_shares.h"
 #include "proxy/proxy.h"
 #include "proxy/proxy_flags.h"
 
@@ -76,7 +75,6 @@ Result<void> serve(const Flags& flags) {
   queue_standard_streams();
   const std::uint64_t memory_limit = read_cgroup_limits().memory_bytes;
   const MemoryBudget budget = budget_of(flags, memory_limit);
-  fit_limits_into(budget.buffer_bytes);
   if (memory_limit != 0 || !flags.data_dir.empty())
     keep_freed_memory(memory_limit != 0 ? kFreedMemoryTimeInCgroup : kFreedMemoryTime);
   give_memory_back_aside();
@@ -109,6 +107,7 @@ Result<void> serve(const Flags& flags) {
   options.connections_max = connections_max_of(flags, budget.buffer_bytes);
   options.max_memory = budget.keys_bytes;
   options.script_memory = budget.script_bytes;
+  options.memory_limits = memory_limits_for(budget.buffer_bytes);
   options.report_file_waits = [&certificates, &passwords](WaitReport& waits) {
     certificates.report_waits(waits);
     passwords.report_waits(waits);

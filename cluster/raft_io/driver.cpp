@@ -177,7 +177,7 @@ void Driver::carry_out(raft::Output out, ProposalDone done) {
 
 void Driver::apply(const std::vector<raft::Entry>& entries) {
   if (entries.empty()) return;
-  const bool is_urgent = held_bytes_ > limits::kHeldEntriesBytesMax;
+  const bool is_urgent = held_bytes_ > options_.held_entries_bytes_max;
   if (!machine_.may_change(entries.back().position.term, is_urgent)) {
     for (const raft::Entry& entry : entries) held_bytes_ += entry.cost();
     held_.insert(held_.end(), entries.begin(), entries.end());

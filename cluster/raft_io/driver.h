@@ -38,6 +38,7 @@
 #include "cluster/raft_io/state_machine.h"
 #include "cluster/raft_io/transport.h"
 #include "common/base/guard.h"
+#include "common/base/memory_limits.h"
 #include "common/reactor/wait_report.h"
 #include "common/reactor/world.h"
 
@@ -69,6 +70,8 @@ struct DriverOptions {
   std::uint64_t snapshot_log_bytes = limits::kSnapshotLogBytes;
   // At most so much log is kept for archives: see StateMachine::archived_up_to.
   std::uint64_t archive_log_bytes_max = limits::kArchiveLogBytesMax;
+  // When more committed entries than this wait for the state machine, it is told that they are urgent.
+  std::size_t held_entries_bytes_max = kDefaultMemoryLimits.held_entries_bytes_max;
   // For how long the owner keeps points of the KeptHistory, whose list says so to its readers.
   std::chrono::milliseconds keep_time{0};
   // The free space and size of the disk. Without them, a full disk shows only when the log stalls.

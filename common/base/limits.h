@@ -8,8 +8,7 @@
 
 namespace ringhold::limits {
 
-// A limit that tests may shrink, so that they meet it with little data (tests/sim/everything/knobs.h). At its
-// start, a data server lowers those that bound memory to fit its flags (dataserver/shard/memory_shares.h).
+// A limit that tests may shrink, so that they meet it with little data (tests/sim/everything/knobs.h).
 using Knob = std::size_t;
 
 inline constexpr std::size_t kKiB = 1024;
@@ -70,8 +69,6 @@ inline constexpr std::size_t kBatchesInFlightMax = 16;
 inline constexpr std::size_t kInlineBytesMax = 64 * kKiB;
 // A whole command: one value of the greatest size plus a generous key and options.
 inline constexpr std::size_t kRequestBytesMax = 640 * kMiB;
-// The reply to one command, unless it is sent in pieces.
-inline constinit Knob kReplyBytesMax = kRequestBytesMax;
 // Limits for clients that have not authenticated: enough for AUTH and HELLO (as in Redis 7).
 inline constexpr std::size_t kUnauthenticatedArgumentsMax = 10;
 inline constexpr std::size_t kUnauthenticatedBulkBytesMax = 16 * kKiB;
@@ -106,6 +103,9 @@ inline constexpr std::size_t kConsumedBytesMax = 16 * kMiB;
 // The default of --buffer-memory, and its least value. Its shares are in common/reactor/limits.h.
 inline constexpr std::size_t kBufferBytesTotal = 2 * kGiB;
 inline constexpr std::size_t kBufferBytesMin = kMiB;
+// A smaller --buffer-memory gets the same MemoryLimits as this size. Smaller limits would refuse ordinary
+// commands, and save little.
+inline constexpr std::size_t kBufferSharesBytesMin = 32 * kMiB;
 // For each answer of a peer during its handshake.
 inline constexpr auto kHandshakeTimeout = std::chrono::seconds(10);
 inline constexpr auto kConnectTimeout = std::chrono::seconds(2);
@@ -279,9 +279,6 @@ inline constexpr std::size_t kSubscriptionsMax = 100'000;
 inline constexpr std::size_t kMessagesWaitingMax = 32 * kMiB;
 inline constexpr std::size_t kMessagesWaitingHigh = 8 * kMiB;
 inline constexpr auto kSlowListenerTime = std::chrono::seconds(60);
-// Key events that wait for the end of their transaction, script or batch; further ones are dropped. No
-// subscriber could take them all at once.
-inline constinit Knob kKeyEventsBytesMax = 2 * kMessagesWaitingMax;
 // A server that has just become responsible for a channel delays messages for this long, until the
 // subscribers have registered with it.
 inline constexpr auto kListenersReturn = std::chrono::milliseconds(200);
@@ -534,9 +531,6 @@ inline constexpr std::size_t kStreamPackedBytesMax = 4 * kKiB;
 inline constexpr std::size_t kEvictKeysPerSlice = 2000;
 // If memory exceeds its limit by more than 1/16, commands wait until eviction has caught up.
 inline constexpr std::uint64_t kOverMemoryPart = 16;
-// A transaction or script that has begun may go this much further before its commands are refused. The
-// largest transaction of plain writes that a durable shard accepts needs less.
-inline constinit Knob kMemoryOverdraftBytes = 64 * kMiB;
 // What plain writes add to the store is at most so many times their size in the log: a set's member of four
 // bytes takes about 60.
 inline constexpr std::uint64_t kGrowthPerByte = 16;
@@ -550,8 +544,6 @@ inline constexpr std::size_t kProducedEntriesMax = 1'000'000;
 inline constexpr std::chrono::milliseconds kIdleEntriesLookInterval{100};
 // Of GEOSEARCH BYPOLYGON: each place near it is compared with each of them.
 inline constexpr std::size_t kPolygonVerticesMax = 10'000;
-// What one command may hold for a moment, beside the memory that the keys leave free under --max-memory.
-inline constinit Knob kScratchBytesMax = kGiB;
 // A command of a tenant may hold twice its ceiling, or return as much; but at least this.
 inline constexpr std::size_t kTenantScratchBytesMin = 16 * kMiB;
 // What a handler holds for each of its arguments, at most. It matters in commands with thousands.
@@ -583,13 +575,6 @@ inline constexpr auto kScriptLongAfter = std::chrono::seconds(1);
 inline constexpr int kScriptLeadersMax = 2;
 // Lua's memory for all scripts together: a value of the maximum size, and room to work on it.
 inline constinit Knob kScriptMemoryBytesMax = 2 * kGiB;
-// The reply of a script, which could be infinite: tables may contain themselves.
-inline constinit Knob kScriptReplyBytesMax = kBulkBytesMax;
-// The writes of one script on a durable shard, where they are one unit in the log. Less with a small
-// --max-memory: see MemoryBound.
-inline constinit Knob kScriptWritesBytesMax = 256 * kMiB;
-// The messages of one script, which are kept until it ends. A subscriber cannot take more at once.
-inline constinit Knob kScriptMessagesBytesMax = kMessagesWaitingMax;
 // Scripts of EVAL that are kept by their SHA-1. BullMQ has 141 with 250 KB; if a client generates new scripts
 // for each call, the least recently used ones are dropped.
 inline constinit Knob kScriptsMax = 10'000;
@@ -636,9 +621,6 @@ inline constexpr int kLastBackupAttempts = 5;
 inline constexpr auto kLastBackupPause = std::chrono::seconds(1);
 inline constexpr auto kProgressInterval = std::chrono::seconds(1);
 inline constexpr auto kBackupPause = std::chrono::milliseconds(1);
-// Old values of keys that change before the backup has written them are kept in memory until they are on
-// disk: up to a tenth of the data, or this if it is more. Beyond that, writes wait for the disk.
-inline constinit Knob kBackupSetAsideBytesMin = 64 * kMiB;
 
 // --- Loads and archives, at a data server (those of ringhold-transfer: transfer/base/limits.h) ---
 // What a loader stores with its job. A position has about 70 bytes for each master of a Redis Cluster.
@@ -706,8 +688,6 @@ inline constexpr std::size_t kProposedBytesMax = 16 * kMiB;
 // The slots that are recorded for a command over several slots, while it is being written to the log. With
 // more, it counts as a command on all slots.
 inline constinit Knob kTouchedSlotsMax = 4096;
-// Log entries that wait for a read-only script. Beyond that, the script is ended.
-inline constinit Knob kHeldEntriesBytesMax = 64 * kMiB;
 // Keys are sent to another shard in pieces of about this size, each an entry in its log. Larger ones would be
 // faster, but delay clients more.
 inline constinit Knob kMovePieceBytes = 32 * kKiB;
@@ -725,9 +705,6 @@ inline constexpr int kClockComparisons = 5;
 inline constinit Knob kMoveEditedBytesMin = 4 * kKiB;
 // A piece has up to this many times kMovePieceBytes of edits: they must leave faster than clients make them.
 inline constexpr std::size_t kMoveEditPieces = 8;
-// Edits that wait to be sent may take this much memory, and a quarter of the keys' on top. Beyond that, a
-// value is sent again instead.
-inline constinit Knob kMoveEditsBytesMax = 64 * kMiB;
 // While the last changed keys are sent, the slots are not served: this many keys take a few milliseconds.
 inline constinit Knob kMoveChangedMax = 500;
 inline constinit Knob kMoveChangedBytesMax = kMiB;
@@ -739,12 +716,6 @@ inline constexpr auto kNewsPatience = std::chrono::seconds(1);
 // Slots are not served while they are being handed over. If the target shard does not answer for this long,
 // the old one serves them again. Longer than the election of a leader.
 inline constexpr auto kFencePatience = std::chrono::seconds(1);
-// Replies that are kept because a write may be sent again, for each kind of session. Nothing waits at this
-// limit: see dataserver/replica/README.md#kept-replies.
-inline constinit Knob kReplyRecordsBytesMax = 64 * kMiB;
-// Replies that a leader has made while it applies entries, and has not handed to their sessions yet. Beyond
-// that, large ones become errors: a pipeline can ask for the same large value a thousand times.
-inline constinit Knob kHeldRepliesBytesMax = 256 * kMiB;
 // Unacknowledged entries are sent again after this time. Broken links are detected earlier; this is for
 // undetected losses.
 inline constexpr auto kResendAfter = std::chrono::seconds(3);

@@ -549,7 +549,7 @@ void BackupJob::end(const Result<void>& outcome) {
 
 // What is set aside may grow to a tenth of the data, or to the least bound if that is more.
 std::size_t BackupJob::set_aside_bytes_max() const {
-  return std::max<std::size_t>(limits::kBackupSetAsideBytesMin, store_.used_bytes() / 10);
+  return std::max<std::size_t>(store_.memory_limits().backup_set_aside_bytes_min, store_.used_bytes() / 10);
 }
 
 std::size_t BackupJob::granted_bytes_max() const {

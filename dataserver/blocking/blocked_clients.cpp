@@ -394,7 +394,7 @@ void BlockedClients::run_wakeups() {
   if (std::exchange(is_running_, true)) return;
   // Each reader gets its own copy of a large entry. To bound memory, the remaining wake-ups run after those
   // replies have been delivered.
-  while (outcome_bytes_ <= limits::kHeldRepliesBytesMax / 4) {
+  while (outcome_bytes_ <= store_.memory_limits().held_replies_bytes_max / 4) {
     const std::optional<Id> id = queues_.next_woken();
     if (!id) break;
     Client& client = clients_.at(*id);

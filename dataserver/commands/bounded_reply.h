@@ -6,8 +6,9 @@
 #include <cstddef>
 #include <string_view>
 
-#include "common/base/limits.h"
 #include "common/resp/reply_writer.h"
+#include "dataserver/commands/handler.h"
+#include "dataserver/store/store.h"
 
 namespace ringhold {
 
@@ -17,9 +18,11 @@ inline constexpr std::string_view kTooLargeToReply = "ERR the reply is too large
 // What a bulk string takes beside its bytes, at least.
 inline constexpr std::size_t kBulkFramingMin = 6;
 
-// What the reply may still take.
-inline std::size_t reply_bytes_left(ReplyWriter& reply) {
-  if (reply.end_max() == SIZE_MAX) return limits::kReplyBytesMax;  // see CommandCost::is_negligible
+// Returns the number of bytes by which the reply may still grow.
+inline std::size_t reply_bytes_left(const CommandContext& context) {
+  ReplyWriter& reply = context.reply;
+  // Some commands run without a bound: see CommandCost::is_negligible.
+  if (reply.end_max() == SIZE_MAX) return context.store.memory_limits().reply_bytes_max;
   return reply.end_max() - std::min(reply.end_max(), reply.out().size());
 }
 

@@ -23,7 +23,7 @@ inline constexpr std::string_view kReplyDropped =
 // Returns the limit on the size of a reply that follows from --buffer-memory.
 inline std::size_t reply_bytes_bound(const CommandContext& context) {
   const std::size_t logged = context.bounds.logged_reply_bytes_max;
-  return logged != 0 ? logged : limits::kReplyBytesMax;
+  return logged != 0 ? logged : context.store.memory_limits().reply_bytes_max;
 }
 
 // Returns the limit on the size of the reply to a write. On a durable shard, the limit depends only on the
@@ -70,8 +70,8 @@ class CommandCost {
     const CostBounds& bounds = context_.bounds;
     if (bounds.recorded_reply_bytes_max != 0) return bounds.recorded_reply_bytes_max;
     if (!row_.is_read_only()) return write_reply_bytes_max(context_);
-    if (bounds.quota_ceiling == 0) return limits::kReplyBytesMax;
-    return std::min<std::uint64_t>(limits::kReplyBytesMax, tenant_bytes_max(bounds));
+    const std::size_t own = context_.store.memory_limits().reply_bytes_max;
+    return bounds.quota_ceiling == 0 ? own : std::min<std::uint64_t>(own, tenant_bytes_max(bounds));
   }
   void free_as_much_as_allocated();
 

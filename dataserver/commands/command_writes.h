@@ -15,7 +15,7 @@
 #include <utility>
 
 #include "common/base/byte_buffer.h"
-#include "common/base/limits.h"
+#include "common/base/memory_limits.h"
 #include "common/base/release_level.h"
 #include "common/reactor/clock.h"
 #include "dataserver/commands/handler.h"
@@ -30,7 +30,7 @@ class CommandWrites {
 
   // `level`: the level that all replicas support.
   explicit CommandWrites(std::uint64_t seed, ReleaseLevel level = kOwnLevel,
-                         std::size_t bytes_max = limits::kScriptWritesBytesMax)
+                         std::size_t bytes_max = kDefaultMemoryLimits.script_writes_bytes_max)
       : seed_(seed), level_(level), bytes_max_(bytes_max) {}
 
   // Adds a command that is about to be executed; returns its seed.

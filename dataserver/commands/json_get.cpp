@@ -63,12 +63,13 @@ struct ResultText {
 struct TextCounter {
   const json::Layout& layout;
   json::Budget& budget;
+  std::uint64_t size_max;  // Values are not measured once the text is larger than this.
   std::uint64_t size = 0;
 
   void text(std::string_view bytes) { size += bytes.size(); }
   void line(std::size_t depth) { size += layout.newline.size() + depth * layout.indent.size(); }
   void value(std::string_view bytes, std::size_t depth) {
-    if (size <= limits::kReplyBytesMax && (layout.is_compact() || budget.step(bytes.size())))
+    if (size <= size_max && (layout.is_compact() || budget.step(bytes.size())))
       size += json::laid_out_size(bytes, layout, depth);
   }
 };
@@ -91,10 +92,10 @@ struct TextWriter {
 // Short arguments can ask for gigabytes of output, so measure the text before writing it.
 bool reply_result_text(JsonCommand& command, const ResultText& text) {
   ReplyWriter& reply = command.context.reply;
-  TextCounter counter{text.layout, command.budget()};
+  TextCounter counter{text.layout, command.budget(), command.context.store.memory_limits().reply_bytes_max};
   text.write(counter);
   if (!command.is_within_limits()) return false;
-  if (counter.size > reply_bytes_left(reply)) return command.fail(kTooLargeToReply);
+  if (counter.size > reply_bytes_left(command.context)) return command.fail(kTooLargeToReply);
   reply.bulk_head(counter.size);
   TextWriter writer{text.layout, reply.out()};
   text.write(writer);

@@ -57,7 +57,7 @@ void keys(CommandContext& context) {
   const Result<Glob> pattern = Glob::parse(context.args[1]);
   if (reply_if_invalid(context, pattern)) return;
   std::deque<const Entry*> found;
-  const std::size_t bytes_max = reply_bytes_left(context.reply);
+  const std::size_t bytes_max = reply_bytes_left(context);
   std::size_t bytes = 0;
   const Database database = context.store.database();
   const auto visit = [&](const Entry& entry) {

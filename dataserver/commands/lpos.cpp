@@ -76,7 +76,7 @@ void lpos(CommandContext& context) {
   const List list(context.store, context.args[1], context.now, Use::kRead);
   if (reply_if_wrong_type(context, list)) return;
   // So many make the reply too large.
-  const std::size_t too_many = reply_bytes_left(context.reply) / std::string_view(":0\r\n").size() + 1;
+  const std::size_t too_many = reply_bytes_left(context) / std::string_view(":0\r\n").size() + 1;
   const std::deque<std::size_t> found = matches(list, *search, context.args[2], too_many);
   if (search->matches_max) {
     context.reply.array(found.size());

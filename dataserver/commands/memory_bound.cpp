@@ -17,7 +17,7 @@ MemoryBound quota_of(const Store& store, Database database) {
 
 std::uint64_t scratch_bytes_max(const Store& store, std::uint64_t ceiling) {
   if (ceiling == 0) return UINT64_MAX;
-  return limits::kScratchBytesMax + (ceiling - std::min(ceiling, store.live_bytes()));
+  return store.memory_limits().scratch_bytes_max + (ceiling - std::min(ceiling, store.live_bytes()));
 }
 
 std::string_view no_room_error(const CommandRow& row) {

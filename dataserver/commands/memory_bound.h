@@ -26,23 +26,24 @@ struct MemoryBound {
 
   // Returns the hard limit, or 0 if there is no limit. A transaction or script that has already started may
   // exceed `bytes_max`, but not the ceiling.
-  std::uint64_t ceiling() const {
-    const std::uint64_t overdraft = limits::kMemoryOverdraftBytes;
+  std::uint64_t ceiling(const Store& store) const {
+    const std::uint64_t overdraft = store.memory_limits().memory_overdraft_bytes;
     return bytes_max == 0 ? 0
                           : bytes_max + bytes_max / limits::kOverMemoryPart +
                                 (database ? std::min(overdraft, bytes_max) : overdraft);
   }
   // Returns the usage above which a command that needs memory is refused. Precondition: there is a limit.
-  std::uint64_t refuses_above() const { return evictable ? ceiling() : bytes_max; }
+  std::uint64_t refuses_above(const Store& store) const { return evictable ? ceiling(store) : bytes_max; }
   bool is_above_ceiling(const Store& store, std::uint64_t added_bytes = 0) const {
-    return bytes_max != 0 && used(store) + added_bytes > ceiling();
+    return bytes_max != 0 && used(store) + added_bytes > ceiling(store);
   }
   // Returns the limit on the size of a script's writes. Every replica holds several copies of these writes,
   // so they may not be larger than the shard's memory limit.
-  std::size_t script_writes_max() const {
-    const std::uint64_t most = limits::kScriptWritesBytesMax;
+  std::size_t script_writes_max(const Store& store) const {
+    const std::uint64_t most = store.memory_limits().script_writes_bytes_max;
     return bytes_max == 0 ? most
-                          : std::min(most, std::max<std::uint64_t>(bytes_max, limits::kMemoryOverdraftBytes));
+                          : std::min(most, std::max<std::uint64_t>(
+                                               bytes_max, store.memory_limits().memory_overdraft_bytes));
   }
 };
 

@@ -30,7 +30,7 @@ void publish_later(const CommandRow& row, CommandContext& context) {
   if (context.messages == nullptr) return context.reply.integer(0);
   std::vector<SentMessage>& messages = *context.messages;
   const std::size_t before = messages.empty() ? 0 : messages.back().bytes_so_far;
-  if (context.in_script && before > limits::kScriptMessagesBytesMax)
+  if (context.in_script && before > context.store.memory_limits().script_messages_bytes_max)
     return context.reply.error("ERR the script has published too much: publish less per call");
   messages.push_back({row.id == CommandId::kPublish ? ChannelKind::kChannel : ChannelKind::kShard,
                       std::string(context.args[1]), std::string(context.args[2]),

@@ -36,7 +36,7 @@ std::optional<std::size_t> picks_of(CommandContext& context, const RandomArgumen
   if (how.repeated && how.count > limits::kRandomPicksMax)
     return refuse(context, "ERR value is out of range");
   const std::size_t picks = how.repeated ? how.count : std::min(how.count, size);
-  if (picks > reply_bytes_left(context.reply) / kBulkFramingMin) return refuse(context, kTooLargeToReply);
+  if (picks > reply_bytes_left(context) / kBulkFramingMin) return refuse(context, kTooLargeToReply);
   if (!how.repeated && CommandRoom(context).refuses(bytes_to_pick_distinct(size, picks))) return std::nullopt;
   return picks;
 }

@@ -98,8 +98,7 @@ std::deque<PendingEntry> select_pending(const CommandContext& context, const Str
                                         const ItemsById& listed, const PendingArguments& arguments) {
   // One more would make the reply too large.
   constexpr std::size_t kEntryReplyBytesMin = 27;
-  const std::size_t wanted =
-      std::min(arguments.count, reply_bytes_left(context.reply) / kEntryReplyBytesMin + 1);
+  const std::size_t wanted = std::min(arguments.count, reply_bytes_left(context) / kEntryReplyBytesMin + 1);
   std::deque<PendingEntry> found;
   const std::size_t first = listed.count_before(arguments.range.first);
   const std::size_t end = listed.count_through(arguments.range.last);

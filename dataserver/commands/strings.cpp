@@ -22,7 +22,7 @@ using strings::Status;
 bool reply_text(CommandContext& context, const Entry& string) {
   if (string.is_large_string()) [[unlikely]] {
     if (reply_slowly(context, string, 0, string.text_size())) return true;
-    if (string.text_size() > reply_bytes_left(context.reply)) return fail(context, kTooLargeToReply);
+    if (string.text_size() > reply_bytes_left(context)) return fail(context, kTooLargeToReply);
   }
   BoundedReply bound(context.reply);
   IntText scratch;

@@ -62,7 +62,8 @@ std::size_t whole_reply_bytes_max(const CommandContext& context) {
 std::size_t read_replies_bytes_max(const CommandContext& context) {
   const std::size_t of_writes = write_reply_bytes_max(context);
   if (of_writes < reply_bytes_bound(context)) return of_writes;
-  return std::clamp<std::size_t>(limits::kReplyBytesMax, of_writes, whole_reply_bytes_max(context));
+  return std::clamp<std::size_t>(context.store.memory_limits().reply_bytes_max, of_writes,
+                                 whole_reply_bytes_max(context));
 }
 
 // Executes a transaction's commands within the bound on their replies. Reads and writes each have all of it:

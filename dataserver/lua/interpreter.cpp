@@ -37,6 +37,7 @@ struct Output {
   ReplyWriter& reply;
   bool has_booleans;
   StepBudget& budget;
+  std::size_t bytes_max;
 };
 
 Interpreter* owner_of(lua_State* lua) {
@@ -310,7 +311,7 @@ int Interpreter::add_place(lua_State* lua) {
 int Interpreter::write_result(lua_State* lua) {
   const Output& output = *static_cast<const Output*>(lua_touserdata(lua, 2));
   lua_settop(lua, 1);
-  write_value(lua, output.reply, output.has_booleans, output.budget);
+  write_value(lua, output.reply, output.has_booleans, output.budget, output.bytes_max);
   return 0;
 }
 
@@ -362,7 +363,7 @@ void Interpreter::call(const Script& script, const Arguments& arguments, ReplyWr
   const std::size_t start = reply.out().size();
   bool is_done = (is_function ? lua_pcall(lua, 2, 1, -4) : lua_pcall(lua, 0, 1, -2)) == 0;
   if (is_done) {
-    Output output{reply, redis_.is_resp3(), *this};
+    Output output{reply, redis_.is_resp3(), *this, arguments.reply_bytes_max};
     lua_pushcfunction(lua, until_ended<write_result>);
     lua_insert(lua, -2);
     lua_pushlightuserdata(lua, &output);

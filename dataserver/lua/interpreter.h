@@ -14,6 +14,7 @@
 #include <string_view>
 #include <vector>
 
+#include "common/base/memory_limits.h"
 #include "dataserver/lua/heap.h"
 #include "dataserver/lua/libraries.h"
 #include "dataserver/lua/lua_api.h"
@@ -51,6 +52,7 @@ class Interpreter final : private StepBudget {
   struct Arguments {
     std::span<const std::string_view> keys;
     std::span<const std::string_view> others;
+    std::size_t reply_bytes_max = kDefaultMemoryLimits.script_reply_bytes_max;
   };
   // Writes one reply. Precondition: compile() has said that it can be run.
   void run(const Script& script, const Arguments& arguments, ScriptHost& host, ReplyWriter& reply);

@@ -23,15 +23,15 @@ std::int64_t integer_of(lua_Number number) {
 
 class ValueWriter {
  public:
-  ValueWriter(lua_State* lua, ReplyWriter& reply, bool has_booleans, StepBudget& budget)
-      : lua_(lua), reply_(reply), has_booleans_(has_booleans), budget_(budget) {}
+  ValueWriter(lua_State* lua, ReplyWriter& reply, bool has_booleans, StepBudget& budget,
+              std::size_t bytes_max)
+      : lua_(lua), reply_(reply), has_booleans_(has_booleans), budget_(budget), bytes_max_(bytes_max) {}
 
   void write_top() {
     budget_.spend(1);
     // Tables may stand in themselves.
     const std::size_t bytes = lua_type(lua_, -1) == LUA_TSTRING ? text_at(lua_, -1).size() : 0;
-    if (reply_.out().size() + bytes > limits::kScriptReplyBytesMax + limits::kKiB)
-      luaL_error(lua_, "the reply is too large");
+    if (reply_.out().size() + bytes > bytes_max_ + limits::kKiB) luaL_error(lua_, "the reply is too large");
     switch (lua_type(lua_, -1)) {
       case LUA_TSTRING:
         reply_.bulk(text_at(lua_, -1));
@@ -161,12 +161,14 @@ class ValueWriter {
   ReplyWriter& reply_;
   bool has_booleans_;
   StepBudget& budget_;
+  std::size_t bytes_max_;
 };
 
 }  // namespace
 
-void write_value(lua_State* lua, ReplyWriter& reply, bool has_booleans, StepBudget& budget) {
-  ValueWriter(lua, reply, has_booleans, budget).write_top();
+void write_value(lua_State* lua, ReplyWriter& reply, bool has_booleans, StepBudget& budget,
+                 std::size_t bytes_max) {
+  ValueWriter(lua, reply, has_booleans, budget, bytes_max).write_top();
 }
 
 }  // namespace ringhold::lua

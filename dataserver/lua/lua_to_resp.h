@@ -10,6 +10,7 @@ namespace ringhold::lua {
 
 // Writes the value on top of the stack, and pops it. `has_booleans`: the script has asked for RESP3, where
 // false is not null. May raise a Lua error; what was written by then is no reply.
-void write_value(lua_State* lua, ReplyWriter& reply, bool has_booleans, StepBudget& budget);
+void write_value(lua_State* lua, ReplyWriter& reply, bool has_booleans, StepBudget& budget,
+                 std::size_t bytes_max);
 
 }  // namespace ringhold::lua

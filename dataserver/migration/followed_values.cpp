@@ -25,7 +25,9 @@ void FollowedValues::clear() {
 
 ValueEdits* FollowedValues::edits_of(const NamedKey& key) {
   const auto found = values_.find(key);
-  if (found == values_.end() || bytes_ > limits::kMoveEditsBytesMax + store_.live_bytes() / 4) return nullptr;
+  if (found == values_.end() ||
+      bytes_ > store_.memory_limits().move_edits_bytes_max + store_.live_bytes() / 4)
+    return nullptr;
   if (found->second.empty()) edited_.insert(key);
   return &found->second;
 }

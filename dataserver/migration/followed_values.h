@@ -24,7 +24,7 @@ class FollowedValues {
   void forget(const NamedKey& key);
   void clear();
   // Returns the list to which the value's next edit should be added. Returns null if the value is not
-  // followed, or if too many edits are waiting (limits::kMoveEditsBytesMax).
+  // followed, or if too many edits are waiting (MemoryLimits::move_edits_bytes_max).
   ValueEdits* edits_of(const NamedKey& key);
 
   bool has_edits() const { return bytes_ > 0; }

@@ -73,7 +73,7 @@ void KeyspaceNotifications::insert(std::string_view name, KeyEventClass which, c
 void KeyspaceNotifications::add(std::string_view name, KeyEventClass which, NamedKey key,
                                 std::size_t position) {
   if (!is_enabled(which)) return;
-  if (bytes_ > limits::kKeyEventsBytesMax) {
+  if (bytes_ > shard_.store().memory_limits().key_events_bytes_max) {
     ++dropped_;
     return;
   }

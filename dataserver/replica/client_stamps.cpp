@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "common/base/limits.h"
 #include "dataserver/replica/client_order.h"
 #include "dataserver/replica/shared_stamps.h"
 
@@ -10,7 +9,7 @@ namespace ringhold {
 
 namespace {
 
-// These are divisors of limits::kReplyRecordsBytesMax, which all client sessions share. One session may keep
+// These are divisors of ReplyRecords::bytes_max(), which all client sessions share. One session may keep
 // a quarter. Once half is in use, only sessions that keep less than 1/1,024 are accepted.
 constexpr std::size_t kOneSessionShare = 4;
 constexpr std::size_t kContendedShare = 2;
@@ -19,7 +18,7 @@ constexpr std::size_t kSmallSessionShare = 1024;
 }  // namespace
 
 std::string_view why_stamp_is_refused(const ReplyRecords& records, const Stamp& stamp, UnixMs now) {
-  const std::size_t bytes_max = limits::kReplyRecordsBytesMax;
+  const std::size_t bytes_max = records.bytes_max();
   const std::size_t room = records.room_bytes(SessionKind::kClient);
   if (room < bytes_max / kOneSessionShare || !records.is_new(stamp, now)) return {};
   std::size_t own = 0;
@@ -40,7 +39,7 @@ std::string_view why_stamp_is_refused(const ReplyRecords& records, const Stamp& 
 // If a session has acknowledged all its earlier commands, it has no other commands in flight.
 bool may_stamp_be_refused(const ReplyRecords& records, const Stamp& stamp) {
   return stamp.sequence > stamp.acknowledged_below ||
-         records.room_bytes(SessionKind::kClient) >= limits::kReplyRecordsBytesMax / kOneSessionShare;
+         records.room_bytes(SessionKind::kClient) >= records.bytes_max() / kOneSessionShare;
 }
 
 }  // namespace ringhold

@@ -114,7 +114,7 @@ void ProposalQueue::begin_writing(Proposal& batch) {
   head.value_bytes_max = state_.shard().store().options().value_bytes_max;
   const std::size_t of_peers = state_.shard().peer_reply_bytes_max();
   if (state_.log_level() >= kLevelOfReplyBounds)
-    head.reply_bytes_max = of_peers != 0 ? of_peers : limits::kReplyBytesMax;
+    head.reply_bytes_max = of_peers != 0 ? of_peers : state_.shard().store().memory_limits().reply_bytes_max;
   batch.writer.begin(head, state_.log_level());
 }
 
@@ -187,7 +187,7 @@ bool ProposalQueue::must_run_ahead(const Proposal& batch) const {
     return bound.bytes_max != 0 && (batch.growth.is_costly || bound.used(store) + added > most);
   };
   const MemoryBound memory = scripts_.memory();
-  bool must = may_exceed(memory, memory.refuses_above());
+  bool must = may_exceed(memory, memory.refuses_above(store));
   (batch.growing & DatabaseSet::for_tenants()).for_each([&](Database database) {
     const MemoryBound quota = quota_of(store, database);
     must = must || may_exceed(quota, quota.bytes_max);

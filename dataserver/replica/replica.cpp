@@ -123,7 +123,7 @@ void Replica::forget(const ReplicaClient& client) {
 std::string_view Replica::why_loaded() {
   if (queue_.bytes() >= limits::kProposedBytesMax) return "too many writes are waiting for a majority";
   if (queue_.bytes() >= limits::kDiskStepBytes && driver_.is_disk_tight()) return "the disk is nearly full";
-  if (broken("replies-hold-writes") && records_.bytes() >= limits::kReplyRecordsBytesMax)
+  if (broken("replies-hold-writes") && records_.bytes() >= records_.bytes_max())
     return "too many replies are kept";
   if (state_.is_behind()) return "the disk is too slow for the snapshot that is being written";
   if (driver_.followers_are_far()) return "a follower is catching up";

@@ -316,8 +316,8 @@ inline void ReplicatedStore::complete_context(const Execution& execution, Comman
   context.bounds.logged_reply_bytes_max = head.reply_bytes_max;
   // No other replica executes a read, so this replica's own memory can limit it.
   if (row.is_read_only() && !CommandCost::is_negligible(row)) {
-    context.bounds.memory_ceiling = scripts_.memory().ceiling();
-    context.bounds.quota_ceiling = quota_of(store_, command.database).ceiling();
+    context.bounds.memory_ceiling = scripts_.memory().ceiling(store_);
+    context.bounds.quota_ceiling = quota_of(store_, command.database).ceiling(store_);
   }
 }
 
@@ -415,7 +415,8 @@ bool only_pops(const CommandRow& row, std::span<const std::string_view> args) {
 void ReplicatedStore::deliver(const CommandRow& row, std::uint64_t paid_bytes, OutcomeTaker& taker) {
   constexpr std::uint64_t kFraming = 8;  // a small element is so many times larger in a reply
   if (reply_.size() > limits::kSmallReplyBytes && reply_.size() > kFraming * paid_bytes &&
-      ahead_ == nullptr && taker.held_bytes() > limits::kHeldRepliesBytesMax && !only_pops(row, args_)) {
+      ahead_ == nullptr && taker.held_bytes() > store_.memory_limits().held_replies_bytes_max &&
+      !only_pops(row, args_)) {
     ReplyWriter error(reply_, RespVersion::k2);
     replace_large_reply(row, error, 0);
   }
@@ -492,7 +493,7 @@ Result<std::string> ReplicatedStore::decode_state(std::string_view state, bool t
   const std::string_view topology = in.bytes();
   const raft::Term parts_term{in.varint()};
   const std::string_view parts = in.bytes();
-  ReplyRecords records(state_.records().changes());
+  ReplyRecords records(store_.memory_limits(), state_.records().changes());
   const bool has_moves = format >= kStateFormatWithMoves;
   const bool has_watches = format >= kStateFormatWithWatches;
   if (!records.read(in) || (!has_moves && !has_functions && !has_transfers && !has_locks && !in.done()))

@@ -130,7 +130,7 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
   const MemoryBound memory = is_bounded ? scripts_.memory() : MemoryBound{};
   const MemoryBound quota = is_bounded ? quota_of(store_, command.database) : MemoryBound{};
   const std::uint64_t seed = seed_of_next(head, log);
-  CommandWrites writes(seed, state_.level(), memory.script_writes_max());
+  CommandWrites writes(seed, state_.level(), memory.script_writes_max(store_));
   writes.can_undo = [this] { return undo_.can_roll_back(); };
   writes.clock = &world_.clock;
   Lead lead;
@@ -141,13 +141,13 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
     lead.writes = &writes;
   // Nothing may be refused within a transaction that enters the log as it is.
   if (lead.writes != nullptr || !is_transaction(row)) {
-    lead.memory_ceiling = memory.ceiling();
-    lead.quota_ceiling = quota.ceiling();
+    lead.memory_ceiling = memory.ceiling(store_);
+    lead.quota_ceiling = quota.ceiling(store_);
   }
   const auto refuses = [&](const MemoryBound& bound) {
     if (bound.bytes_max == 0 || !growth.adds) return false;
-    if (effects.needs_room) return bound.used(store_) > bound.refuses_above();
-    return lead.writes == nullptr && bound.used(store_) > bound.ceiling();
+    if (effects.needs_room) return bound.used(store_) > bound.refuses_above(store_);
+    return lead.writes == nullptr && bound.used(store_) > bound.ceiling(store_);
   };
   lead.is_refused = refuses(memory) || refuses(quota);
   // A repeated MSET gets past its stamp, since it may have slots left to write.
@@ -207,7 +207,7 @@ void ReplicatedStore::run_step_ahead(const BatchHead& head, BatchCommand command
   const std::uint64_t seed = seed_of_next(head, log);
   CommandWrites failed_step(seed);
   run_stamped(head, command, seed, ahead_.get(),
-              {.writes = &failed_step, .memory_ceiling = scripts_.memory().ceiling()});
+              {.writes = &failed_step, .memory_ceiling = scripts_.memory().ceiling(store_)});
   undo_.after(command_row(CommandId::kLoadStep));
   if (!failed_step.bytes().empty()) command.arguments = failed_step.bytes();
   log.add(command);
@@ -234,7 +234,7 @@ void ReplicatedStore::keep_read_ahead(const BatchHead& head, BatchCommand comman
       !loader.restricts() || loader.refusal(command_row(CommandId::kScriptWrites), command.database).empty();
   if (!takes_writes || reply.size() > limits::kKeptReadBytesMax ||
       state_.records().room_bytes(SessionKind::kProxy) + reply.size() >
-          limits::kReplyRecordsBytesMax / limits::kKeptReadsShare)
+          store_.memory_limits().reply_records_bytes_max / limits::kKeptReadsShare)
     return log.add(command);
   const ByteBuffer outcome = encode_outcome(key, reply, {});
   command.arguments = outcome.view();

@@ -28,10 +28,6 @@ std::size_t large_bytes_of(const ReplyRecords::Record& record) {
   return record.reply.size() > limits::kSmallReplyBytes ? record.reply.size() : 0;
 }
 
-std::size_t room_bytes_max() {
-  return limits::kReplyRecordsBytesMax + ReplyRecords::reply_kept_max();
-}
-
 }  // namespace
 
 // A few larger ones would fill what all clients share. A replica's largest value still fits.

@@ -20,6 +20,7 @@
 
 #include "common/base/byte_buffer.h"
 #include "common/base/ids.h"
+#include "common/base/memory_limits.h"
 #include "common/wire/codec.h"
 #include "dataserver/replica/entry_codec.h"
 
@@ -57,8 +58,9 @@ class ReplyRecords {
   using Sessions = std::map<std::uint64_t, Session>;
 
   ReplyRecords() = default;
-  // `changes`: those of the records that these replace.
-  explicit ReplyRecords(std::uint64_t changes) : changes_(changes) {}
+  // `memory_limits` must outlive the records. If these records replace others, pass their changes().
+  explicit ReplyRecords(const MemoryLimits& memory_limits, std::uint64_t changes = 0)
+      : memory_limits_(&memory_limits), changes_(changes) {}
   // The release level whose rules apply.
   void set_level(ReleaseLevel level) { level_ = level; }
 
@@ -86,6 +88,8 @@ class ReplyRecords {
   // What is kept for `count` sequence numbers from the stamp's on. Valid until the next change.
   std::vector<std::string_view> kept_from(const Stamp& stamp, std::uint64_t count) const;
 
+  // The size of each kind's room. One more reply of the largest size may be kept on top of it.
+  std::size_t bytes_max() const { return memory_limits_->reply_records_bytes_max; }
   std::size_t bytes() const { return rooms_[0].bytes + rooms_[1].bytes + rooms_[2].bytes; }
   // The bytes in the room that sessions of this kind share.
   std::size_t room_bytes(SessionKind kind) const {
@@ -145,6 +149,7 @@ class ReplyRecords {
   template <typename Records>
   static auto place_of(Records& records, std::uint64_t sequence);
   const Record* find(const Stamp& stamp) const;
+  std::size_t room_bytes_max() const { return bytes_max() + reply_kept_max(); }
   Room& room_of(const Session& session) { return rooms_[static_cast<std::size_t>(session.kind)]; }
   // All changes go through these, which count the bytes and serve the savepoint.
   Sessions::value_type& use_session(std::uint64_t id);
@@ -155,6 +160,7 @@ class ReplyRecords {
   void drop_below(Sessions::value_type& session, std::uint64_t sequence);
   void drop_oldest_wakeup_replies();
 
+  const MemoryLimits* memory_limits_ = &kDefaultMemoryLimits;
   Sessions sessions_;
   std::array<Room, kSessionKinds> rooms_{};
   std::size_t records_ = 0;

@@ -127,7 +127,7 @@ class ShardState {
 
   Store& store_;
   ReleaseLevel level_;
-  ReplyRecords records_;
+  ReplyRecords records_{store_.memory_limits()};
   SlotMoves moves_{store_};
   ChangedKeys changed_keys_{store_};
   FunctionLibraries functions_;

@@ -344,8 +344,10 @@ bool ScriptEngine::run_script(CommandContext& context) {
   running_function_ = {script->function, args};
   running_since_ = options_.now ? options_.now() : 0;
   const std::size_t start = context.reply.out().size();
-  interpreter().run(*script, {args.subspan(3, positions.size()), args.subspan(3 + positions.size())}, calls,
-                    context.reply);
+  const std::size_t reply_bytes_max = context.store.memory_limits().script_reply_bytes_max;
+  interpreter().run(*script,
+                    {args.subspan(3, positions.size()), args.subspan(3 + positions.size()), reply_bytes_max},
+                    calls, context.reply);
   if (calls.has_failed_trial()) end_ = End::kFailedTrial;
   if (end_ != End::kFailedTrial) calls.end(context.reply.out().view().substr(start));
   running_ = nullptr;

@@ -61,7 +61,7 @@ PeerControl::PeerControl(const DataServerOptions& options, LocalShard& shard, Du
 void PeerControl::remove(const PeerConnection& peer) {
   peers_.erase(peer.client.id);
   if (process_.events != nullptr) process_.events->remove(peer);
-  if (peer.reply_bytes_max < limits::kReplyBytesMax) update_reply_bound();
+  if (peer.reply_bytes_max < options_.memory_limits.reply_bytes_max) update_reply_bound();
 }
 
 // Limits replies to the size that the peer with the least memory accepts. A popped element exists only in its
@@ -71,7 +71,7 @@ void PeerControl::update_reply_bound() {
   std::uint64_t least = 0;
   for (const auto& [id, peer] : peers_) {
     const std::uint64_t own = peer->reply_bytes_max;
-    if (own != 0 && own < (least != 0 ? least : limits::kReplyBytesMax)) least = own;
+    if (own != 0 && own < (least != 0 ? least : options_.memory_limits.reply_bytes_max)) least = own;
   }
   shard_.state().set_peer_reply_bytes_max(least);
 }
@@ -138,7 +138,7 @@ void PeerControl::on_message(PeerConnection& peer, const HelloMessage& hello) {
   peer.level = hello.level;
   peer.client.name = hello.name;
   peer.reply_bytes_max = hello.reply_bytes_max;
-  if (peer.reply_bytes_max < limits::kReplyBytesMax) update_reply_bound();
+  if (peer.reply_bytes_max < options_.memory_limits.reply_bytes_max) update_reply_bound();
   // Abort older connections of the same link, so that they do not execute commands that they have buffered.
   for (const auto& [id, other] : peers_) {
     if (other->link != peer.link || other->link_generation >= peer.link_generation || !other->is_open())

@@ -153,8 +153,8 @@ Result<BackupHeader> CacheBackups::read_file() {
   const MemoryLimit& memory = shard_.memory();
   const TimeStep step{.from = shard_.log_time(), .to = world_.clock.wall_ms()};
   const auto summary =
-      restore_backup_within({memory.bytes_max(), memory.bound().ceiling(), memory.eviction()}, world_.disk,
-                            path, store, step.from, log_progress);
+      restore_backup_within({memory.bytes_max(), memory.bound().ceiling(shard_.store()), memory.eviction()},
+                            world_.disk, path, store, step.from, log_progress);
   if (!summary) return summary.error();
   // The file's log time was also ahead of the wall clock that wrote the file, so move the keys to the clock.
   if (step.from > step.to && age_of_backup(summary->header, step.to)) {

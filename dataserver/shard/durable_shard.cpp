@@ -32,6 +32,7 @@ raft_io::DriverOptions driver_options(const DataServerOptions& options) {
   driver.bounds.memory_bytes = limits::kLogMemoryBytes;
   driver.bounds.chunk_bytes = limits::kSnapshotChunkBytes;
   driver.bounds.window_chunks = limits::kSnapshotWindowChunks;
+  driver.held_entries_bytes_max = options.memory_limits.held_entries_bytes_max;
   driver.snapshot_log_bytes = options.snapshot_log_bytes;
   driver.archive_log_bytes_max = options.archive_log_bytes_max;
   driver.keep_time = options.keep_flushed;

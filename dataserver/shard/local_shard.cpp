@@ -5,7 +5,9 @@ namespace ringhold {
 LocalShard::LocalShard(const World& world, const DataServerOptions& options)
     : world_(world),
       options_(options),
-      store_(StoreOptions{.seed = world.rng.next(), .value_bytes_max = options.value_bytes_max}),
+      store_(StoreOptions{.seed = world.rng.next(),
+                          .value_bytes_max = options.value_bytes_max,
+                          .memory_limits = &options.memory_limits}),
       state_(store_, options.is_durable() ? kFirstLevel : kOwnLevel),
       clock_(world.clock, work_, options.is_durable()),
       scripts_({.is_full = [this] { return !memory_.make_room({}, store_.database()); },

@@ -196,15 +196,15 @@ class LocalShard {
     context.scripts = &scripts_;
     context.messages = &messages;
     context.subscribers = state_.subscribers();
-    context.bounds.memory_ceiling = MemoryBound{memory_.bytes_max(), {}}.ceiling();
+    context.bounds.memory_ceiling = MemoryBound{memory_.bytes_max(), {}}.ceiling(store_);
     if (call.database.is_for_tenants())
-      context.bounds.quota_ceiling = quota_of(store_, call.database).ceiling();
+      context.bounds.quota_ceiling = quota_of(store_, call.database).ceiling(store_);
     context.bounds.logged_reply_bytes_max = state_.peer_reply_bytes_max();
     context.owner = caller.owner;
     // A reply that is written in pieces keeps the values that its write has removed in memory. Limit its
     // size, because the client would be disconnected if it held too much.
     if (caller.takes_slow_replies)
-      context.slow_reply_bytes_max = is_write ? limits::kScratchBytesMax : SIZE_MAX;
+      context.slow_reply_bytes_max = is_write ? store_.memory_limits().scratch_bytes_max : SIZE_MAX;
     noloop_client_ = call.noloop_client;
     state_.execute(*call.row, context, shared);
     noloop_client_ = 0;

@@ -81,14 +81,14 @@ bool MemoryLimit::can_evict() const {
 // durable shard, ReplicatedStore::evict_ahead does the same.
 bool MemoryLimit::make_room_in_quota(std::span<const std::string_view> args, Database database) {
   MemoryBound quota = quota_of(store_, database);
-  if (quota.bytes_max != 0 && bytes_of_words(args) > quota.ceiling()) return false;
+  if (quota.bytes_max != 0 && bytes_of_words(args) > quota.ceiling(store_)) return false;
   if (quota.bytes_max == 0 || quota.used(store_) <= quota.bytes_max) return true;
   if (!quota.evictable || evicts_by_log_) return quota.evictable.has_value();
   store_.evictor().evict_slice(clock_.turn_time(), quota.bytes_max,
                                std::size_t{limits::kSlicesInOneStep} * limits::kEvictKeysPerSlice,
                                *quota.evictable);
   quota = quota_of(store_, database);
-  return quota.used(store_) <= quota.refuses_above();
+  return quota.used(store_) <= quota.refuses_above(store_);
 }
 
 bool MemoryLimit::make_room(std::span<const std::string_view> args, Database database) {
@@ -110,7 +110,7 @@ bool MemoryLimit::has_room_in_bounds(const CommandRow& row, std::span<const std:
                                      Database database) {
   const MemoryBound memory{bytes_max(), {}};
   if (args.size() > limits::kFewElements &&
-      args.size() * limits::kScratchBytesPerWord > scratch_bytes_max(store_, memory.ceiling()))
+      args.size() * limits::kScratchBytesPerWord > scratch_bytes_max(store_, memory.ceiling(store_)))
     return false;
   if (row.has(kDenyOom)) return make_room(args, database);
   const bool is_above_ceiling =

@@ -58,7 +58,7 @@ class MemoryLimit {
   bool may_bound(Database database) const { return bytes_max_ != 0 || database.is_for_tenants(); }
   // Returns the memory that the keys leave free, plus the scratch memory that one command may use.
   std::uint64_t spare_bytes() const {
-    return scratch_bytes_max(store_, MemoryBound{bytes_max(), {}}.ceiling());
+    return scratch_bytes_max(store_, MemoryBound{bytes_max(), {}}.ceiling(store_));
   }
   // Returns true if even a write that adds a small key would be refused.
   bool is_full() const;

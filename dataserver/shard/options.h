@@ -11,6 +11,7 @@
 #include "cluster/topology/topology.h"
 #include "common/base/eviction_policy.h"
 #include "common/base/limits.h"
+#include "common/base/memory_limits.h"
 #include "common/base/release_level.h"
 #include "common/process/authenticator.h"
 #include "common/process/process_probe.h"
@@ -65,6 +66,7 @@ struct DataServerOptions {
   bool reclaims_memory = false;
   // The memory limit of Lua in bytes. If it is 0, limits::kScriptMemoryBytesMax applies.
   std::uint64_t script_memory = 0;
+  MemoryLimits memory_limits;
   EvictionPolicy eviction = EvictionPolicy::kAllKeysLru;
   // The backup file of a cache. If it is empty, no backups are made.
   std::string backup_file;

@@ -33,6 +33,7 @@
 #include "common/base/ids.h"
 #include "common/base/large_bytes.h"
 #include "common/base/limits.h"
+#include "common/base/memory_limits.h"
 #include "common/base/release_level.h"
 #include "common/base/slot.h"
 #include "common/tenants/tenants.h"
@@ -78,6 +79,8 @@ struct StoreOptions {
   // Stores that take slots from each other have the same; null: the store makes its own, which is in
   // options().
   std::shared_ptr<SmallBlocks> small_blocks;
+  // The limits of the server, for the code that works on this store. They must outlive the store.
+  const MemoryLimits* memory_limits = &kDefaultMemoryLimits;
 };
 
 // Why a key is looked up.
@@ -424,6 +427,7 @@ class Store {
   // Adds to the statistics of evicted keys. A durable shard calls it, too, since it evicts by deleting keys.
   void count_evicted(std::uint64_t keys) { stats_.evicted += keys; }
   const StoreOptions& options() const { return options_; }
+  const MemoryLimits& memory_limits() const { return *options_.memory_limits; }
   void set_value_bytes_max(std::uint64_t bytes) { options_.value_bytes_max = bytes; }
   EncodingLimits& encoding() { return options_.encoding; }
 

@@ -82,7 +82,7 @@ Result<std::string> CopyRun::execute(RespVersion resp, std::vector<SentMessage>&
   for (const TransactionPlan::Command& command : plan_.commands) {
     if (command.runs_at_home) commands.add(command.args);
   }
-  CommandWrites writes(0);
+  CommandWrites writes(0, kOwnLevel, store_.memory_limits().script_writes_bytes_max);
   writes.copies = this;
   writes.can_undo = [] { return true; };
   ByteBuffer replies;

@@ -9,13 +9,13 @@ namespace {
 
 // A server that shuts down abandons a paused script together with its stack. The CopyRun lives on that stack,
 // so the deleter detaches the store from the run.
-std::shared_ptr<Store> make_store_for_copies() {
+std::shared_ptr<Store> make_store_for_copies(const MemoryLimits& memory_limits) {
   const auto destroy = [](Store* store) {
     if (KeyEventQueue* const run = store->event_queue()) store->stop_observing(*run);
     store->set_event_queue(nullptr);
     std::default_delete<Store>()(store);
   };
-  return {std::make_unique<Store>(StoreOptions{}).release(), destroy};
+  return {std::make_unique<Store>(StoreOptions{.memory_limits = &memory_limits}).release(), destroy};
 }
 
 }  // namespace
@@ -146,7 +146,7 @@ void GroupAttempt::fetch(std::vector<LockGrant> grants, CopyPlan copies) {
   for (OpenTransaction* member : members_.participants()) member->set_in_long_work(member->may_proceed());
   if (members_.participants().empty()) return release_and_finish();
   work_since_ = home_.world.clock.turn_time();
-  fetched_ = make_store_for_copies();
+  fetched_ = make_store_for_copies(shard_.store().memory_limits());
   prepare_store(*fetched_);
   const auto failed = [this](std::size_t share, const StepAnswer& answer) {
     members_.on_share_failed(share, answer);
@@ -195,7 +195,7 @@ void GroupAttempt::decide_when_possible() {
 void GroupAttempt::decide() {
   if (!members_.begin_decision(*decision_)) return release_and_finish();
   phase_ = Phase::kDeciding;
-  if (home_.scratch == nullptr) home_.scratch = make_store_for_copies();
+  if (home_.scratch == nullptr) home_.scratch = make_store_for_copies(shard_.store().memory_limits());
   const std::shared_ptr<Store> scratch = fetched_ != nullptr ? fetched_ : home_.scratch;
   const CopyRun::Environment environment{*scratch, home_.world.rng, &shard_.scripts(),
                                          &shard_.state().functions(), shard_.state().subscribers()};

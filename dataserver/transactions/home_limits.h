@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "common/base/memory_limits.h"
 #include "dataserver/replica/transaction_limits.h"
 
 namespace ringhold {
@@ -19,9 +20,7 @@ struct HomeLimits {
 };
 
 inline HomeLimits home_limits_for(std::size_t buffer_bytes) {
-  // As in fit_limits_into(), ordinary commands and the largest value of a durable shard must always fit.
-  const std::size_t whole = std::max(buffer_bytes, 32 * limits::kMiB);
-  const std::size_t half_or_value = std::max(whole / 2, limits::kReplicaCommandBytesMax + limits::kMiB);
+  const auto [whole, half, half_or_value] = BufferShares(buffer_bytes);
   const std::size_t copy_bytes = std::min(half_or_value, limits::kCopyBytesMax);
   return {.copy_bytes = copy_bytes,
           .large_copiers = std::min(half_or_value / copy_bytes, limits::kLargeCopiersMax),

@@ -174,7 +174,7 @@ void Participant::add_to_grant(const LockRequest& request, StepAnswer& grant) {
   // The lock may have been granted to an earlier duplicate of this LOCK, which left out different slots.
   add_missing_slots(request, held->second->claim.slots, grant);
   grant.is_full = shard_.memory().is_full();
-  const std::uint64_t ceiling = shard_.memory().bound().ceiling();
+  const std::uint64_t ceiling = shard_.memory().bound().ceiling(shard_.store());
   // Earlier groups may have just filled the memory. RESERVE waits until eviction has freed it.
   const bool will_evict = request.is_for_group && shard_.memory().needs_eviction();
   const std::uint64_t used = will_evict ? shard_.memory().bytes_max() : shard_.store().live_bytes();

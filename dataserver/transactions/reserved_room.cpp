@@ -8,7 +8,7 @@ namespace ringhold {
 
 std::uint64_t ReservedRoom::margin_bytes() const {
   const MemoryBound bound = shard_.memory().bound();
-  return bound.ceiling() - bound.bytes_max;
+  return bound.ceiling(shard_.store()) - bound.bytes_max;
 }
 
 // Once locks account for half of the margin, further locks are granted without any memory.

@@ -3,11 +3,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cctype>
 
 #include "cluster/upstream/limits.h"
 #include "dataserver/migration/limits.h"
 #include "dataserver/replica/kept_read_limits.h"
 #include "dataserver/replica/transaction_limits.h"
+#include "tests/sim/world/memory_caps.h"
 
 namespace ringhold::sim {
 
@@ -17,6 +19,7 @@ using limits::kKiB;
 using limits::kMiB;
 
 #define KNOB(name) #name, limits::name
+#define CAP(name) #name, memory_caps.name
 const KnobRow kKnobs[] = {
     {KNOB(kArgumentsMax), 128},
     {KNOB(kBackupChunkBytes), 100, Bounds::kPiece},
@@ -37,33 +40,33 @@ const KnobRow kKnobs[] = {
     {KNOB(kGroupKeysMax), 4},
     {KNOB(kGroupMembersMax), 2},
     {KNOB(kHeldMessageBytesMax), 100},
-    {KNOB(kHeldRepliesBytesMax), kMiB, Bounds::kMemory},
+    {CAP(held_replies_bytes_max), kMiB, Bounds::kMemory},
     {KNOB(kInFlightCommandsMax), 2},
     {KNOB(kKeptReadBytesMax), 16},
     {KNOB(kLoadedScriptsMax), 1},
     {KNOB(kMemberLeafBucketsMax), 32},
-    {KNOB(kMemoryOverdraftBytes), 512 * kKiB, Bounds::kMemory},
+    {CAP(memory_overdraft_bytes), 512 * kKiB, Bounds::kMemory},
     {KNOB(kMoveBytesMax), 2 * kKiB},
     {KNOB(kMoveChangedBytesMax), 100},
     {KNOB(kMoveChangedMax), 1},
     {KNOB(kMoveEditedBytesMin), 50},
-    {KNOB(kMoveEditsBytesMax), kKiB, Bounds::kMemory},
+    {CAP(move_edits_bytes_max), kKiB, Bounds::kMemory},
     {KNOB(kMovePieceBytes), 100, Bounds::kPiece},
     {KNOB(kMoveRepliesBytesMax), kKiB},
     {KNOB(kMoveSlotsMax), 1000},
     {KNOB(kReplicaCommandBytesMax), 256 * kKiB, Bounds::kMemory},
-    {KNOB(kReplyBytesMax), kMiB, Bounds::kMemory},
+    {CAP(reply_bytes_max), kMiB, Bounds::kMemory},
     {KNOB(kReplyPageBytes), 16},
-    {KNOB(kReplyRecordsBytesMax), kMiB, Bounds::kMemory},
+    {CAP(reply_records_bytes_max), kMiB, Bounds::kMemory},
     {KNOB(kRunBytesMax), 100},
     {KNOB(kRunCommandsMax), 2},
-    {KNOB(kScratchBytesMax), 512 * kKiB, Bounds::kMemory},
+    {CAP(scratch_bytes_max), 512 * kKiB, Bounds::kMemory},
     {KNOB(kScriptMemoryBytesMax), kMiB, Bounds::kMemory},
-    {KNOB(kScriptMessagesBytesMax), 100},
-    {KNOB(kScriptReplyBytesMax), kMiB, Bounds::kMemory},
+    {CAP(script_messages_bytes_max), 100},
+    {CAP(script_reply_bytes_max), kMiB, Bounds::kMemory},
     {KNOB(kScriptSliceSteps), 1},
     {KNOB(kScriptsMax), 3},
-    {KNOB(kScriptWritesBytesMax), 4 * kKiB, Bounds::kMemory},
+    {CAP(script_writes_bytes_max), 4 * kKiB, Bounds::kMemory},
     {KNOB(kSlowReplyBytesMin), 200},
     {KNOB(kSlowReplyPieceBytes), 100, Bounds::kPiece},
     {KNOB(kSmallCopyBytes), 50},
@@ -75,13 +78,25 @@ const KnobRow kKnobs[] = {
     {KNOB(kUndoBytesMax), 16 * kKiB, Bounds::kMemory},
 };
 #undef KNOB
+#undef CAP
+
+// Each knob has random numbers of its own, so that a new one leaves the others as they were. The stream of
+// scripts_max is called kScriptsMax. The seeds in canaries.txt depend on that spelling.
+SimRng rng_of(std::uint64_t seed, const KnobRow& row) {
+  std::string stream = "k";
+  bool begins_word = true;
+  for (const char c : row.name) {
+    if (c != '_') stream += begins_word ? static_cast<char>(std::toupper(c)) : c;
+    begins_word = c == '_';
+  }
+  return SimRng(seed, stream);
+}
 
 }  // namespace
 
-// Each knob has random numbers of its own, so that a new one leaves the others as they were.
 ShrunkKnobs::ShrunkKnobs(std::uint64_t seed, bool has_large_values) {
   for (const KnobRow& row : kKnobs) {
-    SimRng rng(seed, row.name);
+    SimRng rng = rng_of(seed, row);
     const bool goes_by_values = has_large_values && row.bounds != Bounds::kCount;
     if (goes_by_values ? row.bounds == Bounds::kPiece : !rng.one_in(3)) continue;
     shrink(row, rng);
@@ -90,7 +105,7 @@ ShrunkKnobs::ShrunkKnobs(std::uint64_t seed, bool has_large_values) {
 
 ShrunkKnobs::ShrunkKnobs(std::uint64_t seed, std::span<const KnobRow> rows, bool all) {
   for (const KnobRow& row : rows) {
-    SimRng rng(seed, row.name);
+    SimRng rng = rng_of(seed, row);
     if (all || !rng.one_in(4)) shrink(row, rng);
   }
 }

@@ -9,6 +9,7 @@
 #include "common/command/effects.h"
 #include "common/command/stream_options.h"
 #include "tests/sim/everything/reply_match.h"
+#include "tests/sim/world/memory_caps.h"
 
 namespace ringhold::sim {
 
@@ -31,7 +32,8 @@ bool flushes_libraries(const Call& call) {
 bool may_reach_write_limit(const Call& script) {
   std::size_t bytes = 0;
   for (const std::string& word : script.words) bytes += word.size() + limits::kScratchBytesPerWord;
-  return bytes > std::min<std::size_t>(limits::kScriptWritesBytesMax, limits::kMemoryOverdraftBytes);
+  return bytes >
+         std::min<std::size_t>(memory_caps.script_writes_bytes_max, memory_caps.memory_overdraft_bytes);
 }
 
 std::vector<NamedKey> named_keys(const Call& call) {

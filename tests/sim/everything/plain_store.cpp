@@ -9,6 +9,7 @@
 #include "dataserver/commands/command_events.h"
 #include "dataserver/store/types/hash/field_deadlines.h"
 #include "tests/sim/raft/state_hash.h"
+#include "tests/sim/world/memory_caps.h"
 
 namespace ringhold::sim {
 
@@ -67,7 +68,8 @@ KeyContents key_contents(const Store& store, UnixMs now) {
   return contents;
 }
 
-PlainStore::PlainStore(std::uint64_t value_bytes_max) : store_({.value_bytes_max = value_bytes_max}) {
+PlainStore::PlainStore(std::uint64_t value_bytes_max)
+    : store_({.value_bytes_max = value_bytes_max, .memory_limits = &memory_caps}) {
   store_.select(kScratchDatabase);  // makes the tables of whole databases
 }
 

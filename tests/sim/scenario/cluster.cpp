@@ -10,6 +10,7 @@
 #include "common/process/run_id.h"
 #include "dataserver/replica/replicated_store.h"
 #include "tests/sim/raft/state_hash.h"
+#include "tests/sim/world/memory_caps.h"
 
 namespace ringhold::sim {
 
@@ -154,6 +155,7 @@ void SimCluster::start(SimServer& server) {
       if (named) options.name = server.shard;
       if (plan_.has_distinct_ids) options.first_client_id = draw_first_client_id(loop.world().rng);
       options.max_memory = plan_.max_memory;
+      options.memory_limits = memory_limits_for(server.buffer_memory, memory_caps);
       options.eviction = plan_.eviction;
       if (plan_.backups) options.backup_file = kBackupFile;
       options.backup_interval = plan_.backup_interval;

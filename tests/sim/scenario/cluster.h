@@ -34,6 +34,8 @@ struct SimServer {
   std::string machine;  // see Plan::shares_machines
   std::string zone;
   LeaderZones leader_zones;
+  // The --buffer-memory from which its MemoryLimits are computed at its next start.
+  std::uint64_t buffer_memory = limits::kBufferBytesTotal;
   SimProcess* process = nullptr;
   std::string join;                     // --join: of one without a proxy
   bool bootstrap = false;               // --bootstrap

@@ -8,6 +8,7 @@
 #include "dataserver/replica/slot_locks.h"
 #include "tests/sim/scenario/long_commands.h"
 #include "tests/sim/scenario/replica_audit.h"
+#include "tests/sim/world/memory_caps.h"
 
 namespace ringhold::sim {
 
@@ -20,7 +21,7 @@ std::size_t memory_cap(const Plan& plan) {
   constexpr std::size_t kFixed = 30 * limits::kMiB;
   constexpr std::size_t kWithoutLimit = 256 * limits::kMiB;
   // A snapshot that is being written has a copy of the kept replies.
-  const std::size_t replies = 2 * limits::kReplyRecordsBytesMax + 2 * limits::kReplyBytesMax;
+  const std::size_t replies = 2 * memory_caps.reply_records_bytes_max + 2 * memory_caps.reply_bytes_max;
   return plan.max_memory == 0 ? kWithoutLimit : 2 * plan.max_memory + kFixed + replies;
 }
 
@@ -230,7 +231,7 @@ void Everything::finish_mixed_clients() {
   const auto are_idle = [&] { return std::all_of(clients_.begin(), clients_.end(), is_idle); };
   // A shard that is full of unacknowledged replies holds writes until their stamps expire.
   const auto keeps_too_much = [](const SimServer& server) {
-    return server.program->replica().reply_bytes >= limits::kReplyRecordsBytesMax;
+    return server.program->replica().reply_bytes >= memory_caps.reply_records_bytes_max;
   };
   if (!are_idle() && std::any_of(cluster_.servers().begin(), cluster_.servers().end(), keeps_too_much))
     world_.run_until(are_idle, milliseconds(MixedLoad::kStampTimeMs));

@@ -135,7 +135,7 @@ Audit audit_replica(SimServer& server, const Plan& plan) {
   const auto term = view.core->log().term_at(applied);
   if (!identity.ok() || !identity->has_value() || !term) return {};
 
-  Store keys({.seed = view.store->options().seed});
+  Store keys({.seed = view.store->options().seed, .memory_limits = &view.store->memory_limits()});
   Bystander bystander((*identity)->shard);
   ShardState state(keys);
   ReplicatedStore fresh(world, state, bystander, server.level);

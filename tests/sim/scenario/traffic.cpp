@@ -10,6 +10,7 @@
 #include "dataserver/replica/kept_read_limits.h"
 #include "dataserver/replica/replicated_store.h"
 #include "tests/sim/load/resp_client.h"
+#include "tests/sim/world/memory_caps.h"
 
 namespace ringhold::sim {
 
@@ -53,7 +54,7 @@ std::vector<KnobRow> knobs_of_traffic(const Plan& plan) {
   if (rng.one_in(2)) rows.push_back({"kKeptReadBytesMax", limits::kKeptReadBytesMax, 4 * kKiB});
   if (rng.one_in(3)) return rows;
   rows.push_back({"kReplicaCommandBytesMax", limits::kReplicaCommandBytesMax, 128 * kKiB});
-  rows.push_back({"kReplyRecordsBytesMax", limits::kReplyRecordsBytesMax, limits::kMiB});
+  rows.push_back({"reply_records_bytes_max", memory_caps.reply_records_bytes_max, limits::kMiB});
   rows.push_back({"kUnacknowledgedBytesMax", limits::kUnacknowledgedBytesMax, 16 * kKiB});
   return rows;
 }

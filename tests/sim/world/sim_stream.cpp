@@ -6,6 +6,7 @@
 #include "common/base/limits.h"
 #include "common/base/work_count.h"
 #include "tests/sim/world/link.h"
+#include "tests/sim/world/memory_caps.h"
 #include "tests/sim/world/sim_loop.h"
 
 namespace ringhold::sim {
@@ -60,7 +61,8 @@ std::size_t SimStream::unsent() const {
 
 // Stands in for --buffer-memory, of which the largest reply is half.
 bool SimStream::reserve(std::size_t bytes) {
-  return !carries_commands() || unsent() + bytes <= limits::kOutputHighBytes + 2 * limits::kReplyBytesMax;
+  return !carries_commands() ||
+         unsent() + bytes <= limits::kOutputHighBytes + 2 * memory_caps.reply_bytes_max;
 }
 
 void SimStream::pause_reading() {

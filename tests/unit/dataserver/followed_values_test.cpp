@@ -97,8 +97,8 @@ TEST_CASE("followed values: what arrives is what there is, whatever is done to i
     const ShrunkLimit piece(limits::kMovePieceBytes, seed % 2 == 0 ? 100 : 1000);
     const ShrunkLimit part(limits::kBackupPartBytes, 500);
     const ShrunkLimit edited(limits::kMoveEditedBytesMin, seed % 3 == 0 ? 0 : 1000);
-    const ShrunkLimit waiting(limits::kMoveEditsBytesMax, seed % 4 == 0 ? 0 : limits::kMiB);
     Hand hand;
+    hand.memory_limits.move_edits_bytes_max = seed % 4 == 0 ? 0 : limits::kMiB;
     hand.random.seed(seed);
     hand.choose({1});
     fill_with_large_values(hand.source);

@@ -72,7 +72,8 @@ inline std::string numbered(std::string_view prefix, int first, int end) {
 struct Hand {
   std::mt19937 random{7};
   FakeRng rng;
-  Store source{{.seed = 1}};
+  MemoryLimits memory_limits;
+  Store source{{.seed = 1, .memory_limits = &memory_limits}};
   Store target{{.seed = 2}};
   SlotMoves moves{target};
   ReplyRecords replies;

@@ -14,7 +14,7 @@ constexpr std::size_t kCrowd = 24;
 constexpr std::uint64_t kCrowdMemory = limits::kMiB;
 constexpr std::uint64_t kGreedBytesMax = 64 * limits::kKiB;
 const sim::KnobRow kSmallOverdraft[] = {
-    {"kMemoryOverdraftBytes", limits::kMemoryOverdraftBytes, 48 * limits::kKiB}};
+    {"memory_overdraft_bytes", sim::memory_caps.memory_overdraft_bytes, 48 * limits::kKiB}};
 
 struct Greed {
   std::vector<Words> sources;  // the commands that make what it reads
@@ -86,7 +86,7 @@ class Crowd {
     const bool may_not_fit = effects_of(greed.words).growth.extra_bytes > kGreedBytesMax;
     faults.expect(used() > before || may_not_fit, greed.words, "is refused for all");
     // The last plain command may pass it, and the allocator rounds sizes up.
-    const std::uint64_t bound = MemoryBound{kCrowdMemory, {}}.ceiling() + kGreedBytesMax;
+    const std::uint64_t bound = MemoryBound{kCrowdMemory, {}}.ceiling(Shard().store) + kGreedBytesMax;
     faults.expect(used() <= bound, greed.words, "passes the ceiling", fmt::format("{} of {}", used(), bound));
   }
 

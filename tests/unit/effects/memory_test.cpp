@@ -24,10 +24,10 @@ constexpr std::uint64_t kRoomBytes = 16 * kKiB;  // below the ceiling
 constexpr Database kOriginals{1};
 
 const sim::KnobRow kSmallBudget[] = {
-    {"kReplyBytesMax", limits::kReplyBytesMax, 8 * kKiB},
-    {"kScriptReplyBytesMax", limits::kScriptReplyBytesMax, 8 * kKiB},
+    {"reply_bytes_max", sim::memory_caps.reply_bytes_max, 8 * kKiB},
+    {"script_reply_bytes_max", sim::memory_caps.script_reply_bytes_max, 8 * kKiB},
     {"kScanKeysMax", limits::kScanKeysMax, 500},
-    {"kScratchBytesMax", limits::kScratchBytesMax, 8 * kKiB},
+    {"scratch_bytes_max", sim::memory_caps.scratch_bytes_max, 8 * kKiB},
 };
 
 // Of each type: a key with many elements, one with a few large ones, and one with many numbers.
@@ -85,14 +85,15 @@ std::uint64_t budget_of(const Words& words, const Growth& growth, Wrapping wrapp
   // Partly used slabs, and a leaf that is split.
   std::uint64_t bytes = 128 * kKiB + growth.extra_bytes;
   // A buffer that doubles holds its old bytes, too.
-  bytes += 3 * limits::kReplyBytesMax;
+  bytes += 3 * sim::memory_caps.reply_bytes_max;
   // A command may hold a few copies of one element, which has come in one request.
   const auto has_large_elements = [](const std::string& word) {
     return word.starts_with(kKeyPrefix) && word.ends_with('1');
   };
   if (std::ranges::any_of(words, has_large_elements)) bytes += 4 * kLargeElementBytes;
   // A script may call a costly command at any time.
-  if (growth.is_costly || wrapping == Wrapping::kScript) bytes += limits::kScratchBytesMax + 2 * kRoomBytes;
+  if (growth.is_costly || wrapping == Wrapping::kScript)
+    bytes += sim::memory_caps.scratch_bytes_max + 2 * kRoomBytes;
   if (wrapping == Wrapping::kScript) bytes += kLuaBytesMax;
   // Only tiny elements take limits::kGrowthPerByte.
   for (const std::string& word : words) bytes += limits::kScratchBytesPerWord + 3 * word.size();

@@ -16,6 +16,7 @@
 #include "dataserver/scripts/script_engine.h"
 #include "dataserver/store/store.h"
 #include "tests/sim/everything/command_draw.h"
+#include "tests/sim/world/memory_caps.h"
 
 namespace ringhold::table_walk {
 
@@ -135,7 +136,7 @@ class Shard {
     }
   }
 
-  Store store{{.value_bytes_max = limits::kStringBytesMax}};
+  Store store{{.value_bytes_max = limits::kStringBytesMax, .memory_limits = &sim::memory_caps}};
 
  private:
   ScriptEngine scripts_{{.is_full = [] { return false; },

@@ -44,7 +44,7 @@ struct BoundedShard : TwoReplicas {
 
   const std::string large = std::string(kLarge, 'x');
   const ShrunkLimit replies{limits::kTransactionReplyBytesMax, 1};
-  const ShrunkLimit overdraft{limits::kMemoryOverdraftBytes, 2 * kLarge};
+  const ShrunkLimit overdraft{memory_limits.memory_overdraft_bytes, 2 * kLarge};
   const ShrunkLimit backlog{limits::kFreeBacklogBytes, kLarge};
 };
 
@@ -128,7 +128,7 @@ TEST_CASE_FIXTURE(BoundedShard, "bounds: a transaction or script goes beyond --m
     CHECK(got.front().starts_with("-OOM"));
   }
   CHECK(follower->store.live_bytes() > kBound + kLarge);
-  CHECK(follower->store.live_bytes() < leader->memory.ceiling() + 2 * kLarge);
+  CHECK(follower->store.live_bytes() < leader->memory.ceiling(leader->store) + 2 * kLarge);
   CHECK(agree());
 }
 
@@ -204,7 +204,7 @@ TEST_CASE_FIXTURE(BoundedShard,
 
 TEST_CASE_FIXTURE(BoundedShard, "bounds: the replies of a batch do not pile up") {
   SUBCASE("for retries") {
-    const ShrunkLimit kept(limits::kReplyRecordsBytesMax, kLarge);
+    memory_limits.reply_records_bytes_max = kLarge;
     const ShrunkLimit command(limits::kReplicaCommandBytesMax, kValueBytesMax);
     stamps = true;
     apply(repeated({"GETEX", "k"}));
@@ -213,7 +213,7 @@ TEST_CASE_FIXTURE(BoundedShard, "bounds: the replies of a batch do not pile up")
     CHECK(agree());
   }
   SUBCASE("for clients, but what is popped is delivered") {
-    const ShrunkLimit held(limits::kHeldRepliesBytesMax, 2 * kLarge);
+    memory_limits.held_replies_bytes_max = 2 * kLarge;
     apply_one({"RPUSH", "l", large});
     std::vector<Words> commands = repeated({"GET", "k"});
     commands.push_back({"LPOP", "l"});
@@ -222,7 +222,7 @@ TEST_CASE_FIXTURE(BoundedShard, "bounds: the replies of a batch do not pile up")
     CHECK(got.back().starts_with("$80000"));
   }
   SUBCASE("also if the pop frees no memory") {
-    const ShrunkLimit held(limits::kHeldRepliesBytesMax, 2 * kLarge);
+    memory_limits.held_replies_bytes_max = 2 * kLarge;
     for (int i = 0; i < 40; ++i) apply_one({"RPUSH", "l", std::string(1000, 'j')});
     std::vector<Words> commands = repeated({"GET", "k"});
     commands.insert(commands.end(), 4, Words{"LPOP", "l"});
@@ -245,7 +245,7 @@ TEST_CASE_FIXTURE(BoundedShard,
 }
 
 TEST_CASE_FIXTURE(BoundedShard, "bounds: a script cannot publish or write without end") {
-  const ShrunkLimit messages(limits::kScriptMessagesBytesMax, 1000);
+  memory_limits.script_messages_bytes_max = 1000;
   leader->memory = {kBound, {}};
   const Replies got =
       run_ahead({script("for i = 1, 100 do redis.call('PUBLISH', 'c', 'm') end"),

@@ -25,8 +25,8 @@ struct SmallShard : TwoReplicas {
   }
 
   const std::string large = std::string(kValueBytes, 'x');
-  const ShrunkLimit overdraft{limits::kMemoryOverdraftBytes, kValueBytes};
-  const ShrunkLimit scratch{limits::kScratchBytesMax, kValueBytes};
+  const ShrunkLimit overdraft{memory_limits.memory_overdraft_bytes, kValueBytes};
+  const ShrunkLimit scratch{memory_limits.scratch_bytes_max, kValueBytes};
 };
 
 TEST_CASE_FIXTURE(SmallShard, "costly: a SORT that has no room does not enter the log") {
@@ -66,7 +66,7 @@ TEST_CASE_FIXTURE(SmallShard, "costly: new consumers are refused at the ceiling"
     reads.push_back(
         {"XREADGROUP", "GROUP", "g", large + std::to_string(i), "COUNT", "1", "STREAMS", "s", "0"});
   CHECK(run_ahead(reads).back().starts_with("-OOM"));
-  CHECK(follower->store.live_bytes() < leader->memory.ceiling() + 3 * kValueBytes);
+  CHECK(follower->store.live_bytes() < leader->memory.ceiling(leader->store) + 3 * kValueBytes);
   CHECK(run_ahead({{"XGROUP", "DELCONSUMER", "s", "g", large + "0"}}).front() == ":0\r\n");
   CHECK(agree());
 }
@@ -79,7 +79,7 @@ TEST_CASE_FIXTURE(SmallShard, "costly: all replicas go by the bound on replies i
     CHECK(follower->store.size() == 4);
   }
   SUBCASE("their own is smaller") {
-    const ShrunkLimit own(limits::kReplyBytesMax, kValueBytes);
+    memory_limits.reply_bytes_max = kValueBytes;
     CHECK(apply_one({"LPOP", "jobs", "2"}).starts_with("*2"));
     CHECK(follower->store.size() == 3);
   }
@@ -103,7 +103,7 @@ TEST_CASE_FIXTURE(SmallShard,
   CHECK(growth_of_step(args_of(step)).is_costly);
 
   CHECK(run_ahead({{"LOAD", "STEP", "-", step}}).front().find("OOM") != std::string::npos);
-  CHECK(follower->store.live_bytes() <= leader->memory.ceiling());
+  CHECK(follower->store.live_bytes() <= leader->memory.ceiling(leader->store));
   const LoadJob& at_leader = leader->shard.loader().jobs().at(0);
   const LoadJob& at_follower = follower->shard.loader().jobs().at(0);
   CHECK(at_follower.counts.commands > 2);

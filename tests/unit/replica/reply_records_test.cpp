@@ -135,9 +135,9 @@ struct FullRecords {
   }
   Verdict retry(std::uint64_t session) { return records.look_up({session, 1, 1, kNow}, kNow).verdict; }
 
-  testing::ShrunkLimit kept{limits::kReplyRecordsBytesMax, 100'000};
+  const MemoryLimits memory_limits{.reply_records_bytes_max = 100'000};
   testing::ShrunkLimit command{limits::kReplicaCommandBytesMax, 10'000};
-  ReplyRecords records;
+  ReplyRecords records{memory_limits};
 };
 
 TEST_CASE_FIXTURE(FullRecords, "reply records: other kinds of sessions do not take the room of proxies") {
@@ -145,7 +145,7 @@ TEST_CASE_FIXTURE(FullRecords, "reply records: other kinds of sessions do not ta
     for (const ReleaseLevel level : {kLevelOfTenants, kLevelOfSessionKinds}) {
       records.clear();
       fill(level, kind);
-      ReplyRecords restored;
+      ReplyRecords restored(memory_limits);
       const std::string snapshot = written(records);
       WireReader in(snapshot);
       REQUIRE(restored.read(in));

@@ -24,8 +24,9 @@ using Words = std::vector<std::string>;
 using Replies = std::vector<std::string>;
 
 struct ReplicaState final : ReplyTaker {
-  ReplicaState(sim::SimLoop& loop, bool is_leader)
+  ReplicaState(sim::SimLoop& loop, bool is_leader, const MemoryLimits& memory_limits)
       : leads(is_leader),
+        store({.memory_limits = &memory_limits}),
         work(loop.world()),
         state(loop.world(), shard, *this, kOwnLevel, {&scripts, &work, [this] { return memory; }}) {}
 
@@ -61,7 +62,7 @@ struct ReplicaState final : ReplyTaker {
   bool leads;
   MemoryBound memory;
   Replies replies;
-  Store store{{}};
+  Store store;
   LongWork work;
   std::function<void()> on_slice_end = [] {};
   ScriptEngine scripts{{.is_full = [] { return false; }, .on_slice_end = [this] { on_slice_end(); }}};
@@ -76,8 +77,8 @@ class TwoReplicas {
   explicit TwoReplicas(ReleaseLevel level = kOwnLevel) {
     log::set_level(log::Level::kOff);
     run([this] {
-      leader.emplace(loop_, true);
-      follower.emplace(loop_, false);
+      leader.emplace(loop_, true, memory_limits);
+      follower.emplace(loop_, false, memory_limits);
     });
     commit(encode_level_payload(level));
   }
@@ -124,6 +125,7 @@ class TwoReplicas {
     return *outcome;
   }
 
+  MemoryLimits memory_limits;  // Both replicas use these, and a test may change them at any time.
   std::optional<ReplicaState> leader;
   std::optional<ReplicaState> follower;
   raft::Term term{1};

@@ -5,14 +5,19 @@
 #include <string>
 #include <vector>
 
+#include "tests/sim/world/memory_caps.h"
 #include "tests/unit/shrunk_limit.h"
 #include "tests/unit/sim/cluster_fixture.h"
 
 namespace ringhold::sim {
 namespace {
 
+struct SmallRecords {
+  testing::ShrunkLimit kept{memory_caps.reply_records_bytes_max, 1'000'000};
+};
+
 // One shard that may keep 20 of these jobs as replies, and has 60 in the list "jobs".
-struct CrowdedShard : ClusterWorld {
+struct CrowdedShard : SmallRecords, ClusterWorld {
   CrowdedShard() : ClusterWorld(Plan{.servers = 1, .replicas = 3, .spares = 0}) {
     REQUIRE(is_complete_within(*this, seconds(5)));
     sim.run_for(seconds(1));
@@ -34,7 +39,6 @@ struct CrowdedShard : ClusterWorld {
   bool is_job(const std::string& reply) const { return reply.size() > job.size(); }
   std::string jobs_left() { return ask(*other, {"LLEN", "jobs"}); }
 
-  testing::ShrunkLimit kept{limits::kReplyRecordsBytesMax, 1'000'000};
   testing::ShrunkLimit command{limits::kReplicaCommandBytesMax, 100'000};
   const std::string job = std::string(50'000, 'j');
   RespClient* other = nullptr;

@@ -1,0 +1,30 @@
+#include "common/base/memory_limits.h"
+
+#include <doctest/doctest.h>
+
+#include <cstring>
+
+namespace ringhold {
+namespace {
+
+TEST_CASE("memory limits: the default --buffer-memory lowers none") {
+  const MemoryLimits usual = memory_limits_for(limits::kBufferBytesTotal);
+  CHECK(std::memcmp(&usual, &kDefaultMemoryLimits, sizeof usual) == 0);
+}
+
+TEST_CASE("memory limits: they are shares of --buffer-memory") {
+  const MemoryLimits small = memory_limits_for(48 * limits::kMiB);
+  CHECK(small.held_replies_bytes_max == 48 * limits::kMiB);
+  CHECK(small.reply_bytes_max == 24 * limits::kMiB);
+  CHECK(small.script_messages_bytes_max == 12 * limits::kMiB);
+}
+
+TEST_CASE("memory limits: the largest value of a durable shard always fits") {
+  const MemoryLimits least = memory_limits_for(limits::kBufferBytesMin);
+  CHECK(least.reply_bytes_max > limits::kReplicaCommandBytesMax);
+  CHECK(least.script_reply_bytes_max > limits::kReplicaCommandBytesMax);
+  CHECK(least.script_writes_bytes_max > limits::kReplicaCommandBytesMax);
+}
+
+}  // namespace
+}  // namespace ringhold
