@@ -11,7 +11,7 @@ target_compile_options(ringhold_flags INTERFACE -fsigned-char)
 # A call into a shared library takes one jump less.
 target_compile_options(ringhold_flags INTERFACE -fno-plt)
 if(NOT RINGHOLD_TESTS)
-  # Leaves out what only the simulator needs: common/base/work_count.h.
+  # Leaves out what only the simulator needs (common/base/work_count.h), and makes every limits::Knob a constant.
   target_compile_definitions(ringhold_flags INTERFACE RINGHOLD_WITHOUT_TESTS=1)
 endif()
 if(RINGHOLD_WERROR)

@@ -11,7 +11,7 @@ namespace ringhold {
 namespace {
 
 // Under load, a backlog of up to two sets of moved slots is freed one slice at a time, with longer pauses.
-const std::uint64_t kGentleFreeBytesMax = 2 * limits::kMoveBytesMax;
+const std::uint64_t kGentleFreeBytesMax = 2 * limits::move_bytes_max;
 constexpr auto kGentleFreePause = std::chrono::milliseconds(8);
 
 }  // namespace
@@ -56,7 +56,7 @@ void Housekeeping::relocate_blocks(std::size_t steps) {
 
 void Housekeeping::expire() {
   if (!expires_keys_) return;
-  if (shard_.store().expire_slice(shard_.clock().reclaim_time(), limits::kExpirySliceKeys).more)
+  if (shard_.store().expire_slice(shard_.clock().reclaim_time(), limits::expiry_slice_keys).more)
     expiry_timer_->start(limits::kExpiryPause);
 }
 
@@ -73,7 +73,7 @@ void Housekeeping::free_memory() {
   shard_.memory().follow_eviction();
   bool to_free = true;
   for (int i = 0; i < limits::kFreeSlicesPerTurn && to_free; ++i) {
-    to_free = shard_.store().free_slice(limits::kFreeSliceEntries);
+    to_free = shard_.store().free_slice(limits::free_slice_entries);
     if (clock_.now() - started >= limits::kFreeTimePerTurn || is_gentle) break;
   }
   if (to_evict || to_free) free_timer_->start(is_gentle ? kGentleFreePause : limits::kFreePause);

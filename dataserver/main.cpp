@@ -238,7 +238,7 @@ Result<void> check_use(const CommandLine& line, const Flags& flags) {
        IfUnused::kRefuse},
       {"backup-interval", !is_durable, "with --data-dir: every write is in the log"},
       {"backup-interval", has_backup, "without --backup: this cache loses its keys when it stops"},
-      {"value-bytes-max", !is_durable || flags.value_bytes_max <= limits::kReplicaCommandBytesMax,
+      {"value-bytes-max", !is_durable || flags.value_bytes_max <= limits::replica_command_bytes_max,
        "above 16mb, which is the limit with --data-dir"},
       {"proxy", !flags.is_once(), without_proxy},
       {"proxy-advertise proxy-health-addr", has_proxy, without_proxy},

@@ -107,7 +107,7 @@ Commands Exchange::next_window() const {
   const Commands rest = commands_.subspan(replies_.size());
   std::size_t bytes = 0;
   std::size_t count = 0;
-  while (count < rest.size() && count < limits::kInFlightCommandsMax) {
+  while (count < rest.size() && count < limits::in_flight_commands_max) {
     const std::size_t at = replies_.size() + count;
     if (count > 0 && has_stamp(at) &&
         (!has_stamp(at - 1) || traits_[at].spans_shards || traits_[at - 1].spans_shards))

@@ -17,7 +17,7 @@ namespace ringhold::client {
 namespace {
 
 // Commands are pipelined up to these limits, which match the servers' own limits.
-const std::size_t kPipelinedCommandsMax = limits::kInFlightCommandsMax;
+const std::size_t kPipelinedCommandsMax = limits::in_flight_commands_max;
 constexpr std::size_t kPipelinedBytesMax = limits::kInFlightBytesMax;
 // Commands are flushed in batches of about this size.
 constexpr std::size_t kSendBytes = 32 * limits::kKiB;

@@ -55,13 +55,13 @@ void Mover::choose(const MoveFacts& facts, const Shard& own) {
   MoveSet set{.attempt = {facts.term, attempts_ + 1}, .number = own.settled};
   std::size_t count = 0;
   std::uint64_t bytes = 0;
-  for (std::uint32_t unit = 0; unit < topology.units() && count < limits::kMoveSlotsMax; ++unit) {
+  for (std::uint32_t unit = 0; unit < topology.units() && count < limits::move_slots_max; ++unit) {
     const Shard& owner = topology.shards[topology.owner_of_unit(unit)];
     const Shard& wanted = topology.shards[topology.wanted_of_unit(unit)];
     if (&owner != &own || &wanted == &own || facts.pinned[unit] || (count > 0 && wanted.id != set.to))
       continue;
     bytes += facts.bytes_of(unit);
-    if (count > 0 && bytes > limits::kMoveBytesMax) break;
+    if (count > 0 && bytes > limits::move_bytes_max) break;
     set.to = wanted.id;
     set.slots.set(unit);
     ++count;

@@ -622,7 +622,7 @@ bool read_arguments(WireReader& in, std::vector<std::string_view>& args) {
   const std::uint64_t count = in.varint();
   // Each argument takes at least its length byte, so a hostile count cannot make this loop long.
   if (!in.ok() || count == 0 || count > in.left()) return false;
-  if (broken("added-words-not-decoded") && count > limits::kArgumentsMax) return false;
+  if (broken("added-words-not-decoded") && count > limits::arguments_max) return false;
   for (std::uint64_t i = 0; i < count; ++i) args.push_back(in.bytes());
   return in.ok();
 }

@@ -27,7 +27,7 @@ void ReplyFrames::begin_frame(std::uint64_t request) {
 ByteBuffer& ReplyFrames::begin(std::uint64_t request) {
   began_at_ = out_.size();
   const bool joins = next_request_ != 0 && request == next_request_ && frame_.can_grow(out_) &&
-                     frame_.bytes() < limits::kRunBytesMax;
+                     frame_.bytes() < limits::run_bytes_max;
   if (!joins) begin_frame(request);
   if (is_sharing_) {
     next_request_ = request + 1;
@@ -62,7 +62,7 @@ std::size_t ReplyFrames::write(const ReplyMessage& message) {
 }
 
 bool read_message(std::string_view body, RepliesMessage& message) {
-  // Far more replies than can fit into limits::kRunBytesMax.
+  // Far more replies than can fit into limits::run_bytes_max.
   constexpr std::size_t kRepliesMax = 64 * limits::kKiB;
   WireReader in(body);
   message.first = in.varint();

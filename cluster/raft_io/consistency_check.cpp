@@ -48,7 +48,7 @@ void ConsistencyCheck::begin_round() {
   // Ask only about recent entries. The other replicas will have advanced by the time they answer, and forget
   // their oldest digests.
   const raft::LogIndex recent{last.value -
-                              std::min<std::uint64_t>(last.value, (limits::kDigestsKept + 1) / 2)};
+                              std::min<std::uint64_t>(last.value, (limits::digests_kept + 1) / 2)};
   const EntryRange range{std::max({checked_, history_.known_after(), recent}), last};
   if (range.after >= range.last) return;
   checked_ = last;

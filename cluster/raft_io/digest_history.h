@@ -1,4 +1,4 @@
-// DigestHistory holds the digests (StateMachine::digest) of the last limits::kDigestsKept applied entries.
+// DigestHistory holds the digests (StateMachine::digest) of the last limits::digests_kept applied entries.
 //
 // The digest of a range is the sum of the digests of its entries. So it does not depend on earlier entries,
 // and neither the log nor a snapshot has to store a digest.
@@ -25,7 +25,7 @@ class DigestHistory {
     if (!digest || index != last_.next()) return restart(index);
     last_ = index;
     sums_.push_back(sums_.back() + *digest);
-    if (sums_.size() > limits::kDigestsKept + 1) sums_.pop_front();
+    if (sums_.size() > limits::digests_kept + 1) sums_.pop_front();
   }
 
   std::optional<std::uint64_t> of(const EntryRange& range) const {

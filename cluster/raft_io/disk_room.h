@@ -18,7 +18,7 @@ namespace ringhold::limits {
 inline constexpr std::uint64_t kDiskMarginShare = 16;
 inline constexpr std::uint64_t kDiskMarginBytesMax = 128 * kMiB;
 // The last part of the reserve, which is kept for writes in progress, elections and restarts.
-inline constinit Knob kLastReserveBytes = 4 * kMiB;
+inline constinit Knob last_reserve_bytes = 4 * kMiB;
 // The free space is measured again after this many bytes of log. On a nearly full disk, this also limits the
 // writes in progress. On a full disk, it limits the size of a command. So the reserve is never used up by
 // surprise.
@@ -56,7 +56,7 @@ inline raft::DiskRoom room_on(const DiskFacts& disk) {
   const std::uint64_t margin =
       std::min(disk.size_bytes / limits::kDiskMarginShare, limits::kDiskMarginBytesMax);
   if (!disk.log.lacks_spare && disk.free_bytes >= margin) return raft::DiskRoom::kEnough;
-  const bool has_reserve = disk.log.allocated_bytes + disk.usable_bytes() >= limits::kLastReserveBytes;
+  const bool has_reserve = disk.log.allocated_bytes + disk.usable_bytes() >= limits::last_reserve_bytes;
   return has_reserve ? raft::DiskRoom::kReserve : raft::DiskRoom::kNone;
 }
 

@@ -329,7 +329,7 @@ class Driver final : public ArchiveAccess, private TransportHandler {
   raft::LogIndex keep_log_from(const raft::SnapshotMeta& snapshot) const;
   // To spare a follower this snapshot: not if it fits into one message.
   static bool is_worth_keeping_log(const raft::SnapshotMeta& snapshot) {
-    return snapshot.bytes > limits::kSnapshotChunkBytes;
+    return snapshot.bytes > limits::snapshot_chunk_bytes;
   }
   raft::LogIndex kept_for_followers(const raft::SnapshotMeta& snapshot) const;
   // The growth of the log after which a snapshot is due.

@@ -29,7 +29,7 @@ template <typename Append>
   if (run->row->has(kPubSub) != command.row->has(kPubSub)) return false;
   if (broken("run-ignores-database")) context.database = run->context.database;
   const std::size_t start = run->arguments.size();
-  if (run->context != context || start + bytes > limits::kRunBytesMax) return false;
+  if (run->context != context || start + bytes > limits::run_bytes_max) return false;
   if (!run->is_run()) {
     run->run.add(
         {run->row, run->origin.tag, run->origin.order, static_cast<std::uint32_t>(start), run->target.slot});
@@ -121,7 +121,7 @@ void ClientPipeline::send_wave(std::span<UpstreamRequest* const> requests) {
   wave_ = nullptr;
   if (wave.has_chain()) {
     backlog_.has_sent_chain = true;
-    chain_commands_max_ = std::min(2 * chain_commands_max_, limits::kInFlightCommandsMax);
+    chain_commands_max_ = std::min(2 * chain_commands_max_, limits::in_flight_commands_max);
   }
   if (wave.has_sent_keys && gathered_waves_ > 0) --gathered_waves_;
   // A single read is not worth gathering: waiting for it costs no more than keeping its reply.

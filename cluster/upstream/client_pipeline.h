@@ -57,7 +57,7 @@ class ClientPipeline final : public Sender {
   bool may_have_messages_ = false;  // False if no PUBLISH is unanswered.
   Wave* wave_ = nullptr;            // Non-null while a wave is being sent.
   std::size_t last_run_bytes_ = 0;  // The size of the last run, which is preallocated for the next run.
-  std::size_t chain_commands_max_ = limits::kInFlightCommandsMax;
+  std::size_t chain_commands_max_ = limits::in_flight_commands_max;
   // For this many more waves, new commands are held until the session has submitted everything that it has
   // parsed. That lets the first reads of a pipeline join a chain, too.
   int gathered_waves_ = 0;

@@ -21,7 +21,7 @@ class LaneLoads {
   // returns the lane with the fewest clients.
   std::uint32_t choose() const {
     auto chosen = loads_.begin();
-    while (chosen != loads_.end() && (chosen->busy >= limits::kBusyClientsPerLink || chosen->parked > 0))
+    while (chosen != loads_.end() && (chosen->busy >= limits::busy_clients_per_link || chosen->parked > 0))
       ++chosen;
     if (chosen == loads_.end()) {
       chosen = std::min_element(loads_.begin(), loads_.end(),

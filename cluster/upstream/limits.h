@@ -12,7 +12,7 @@ namespace ringhold::limits {
 // How many clients with commands in flight share one link to a data server before the next link is used. In a
 // measurement with 50 clients, one link cost the proxy and the servers a third less CPU than ten links,
 // because the commands share writes and reads.
-inline constinit Knob kBusyClientsPerLink = 64;
+inline constinit Knob busy_clients_per_link = 64;
 // A slot becomes hot when the transactions of this many clients in a row have used it, each within
 // kHotSlotGap of the previous client. That rarely happens by chance. The slot stays hot as long as another
 // client follows within kHotSlotTime.
@@ -40,7 +40,7 @@ inline constexpr std::size_t kSendWindowInitial = 32;
 // The replies to wake-ups are acknowledged after this time, or as soon as they add up to this size. A busy
 // client's next wake-up acknowledges the previous reply earlier, at no cost.
 inline constexpr auto kAcknowledgeAfter = std::chrono::seconds(1);
-inline constinit Knob kUnacknowledgedBytesMax = kMiB;
+inline constinit Knob unacknowledged_bytes_max = kMiB;
 // The most keys of one BLPOP, XREAD or similar command, if the keys are in several slots. Each key may need
 // its own request.
 inline constexpr std::size_t kSpreadKeysMax = 10'000;

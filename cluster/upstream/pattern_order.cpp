@@ -29,7 +29,7 @@ void PatternOrder::take(std::uint64_t id, const std::string& shard, Slot slot, s
   if (!is_owner && unanswered_.contains(shard)) return;
   held_.push_back({id, shard, slot, std::string(channel), std::string(text), router_.topology()->version});
   bytes_ += held_.back().bytes();
-  if (bytes_ > limits::kHeldMessageBytesMax || !reserved_.try_resize(bytes_))
+  if (bytes_ > limits::held_message_bytes_max || !reserved_.try_resize(bytes_))
     release(router_.topology()->version);
   if (missing_ == 0) ask_shards();
 }

@@ -23,7 +23,7 @@ class RecentEffects {
   };
 
   void add(const Command& command) {
-    if (commands_.size() >= 2 * limits::kInFlightCommandsMax) forget(commands_.size() / 2);
+    if (commands_.size() >= 2 * limits::in_flight_commands_max) forget(commands_.size() / 2);
     commands_.push_back(command);
   }
   // Call this when the client has no unanswered commands. All its commands so far must have an order below

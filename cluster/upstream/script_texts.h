@@ -60,7 +60,7 @@ class ScriptTexts {
   struct Cache {
     ScriptCache<Text> texts;
     // Their names, by a faster hash.
-    RecentlyUsed<std::string> seen{limits::kScriptsMax, limits::kScriptTextBytesMax};
+    RecentlyUsed<std::string> seen{limits::scripts_max, limits::kScriptTextBytesMax};
 
     std::size_t bytes() const {
       constexpr std::size_t kNodeBytes = 256;

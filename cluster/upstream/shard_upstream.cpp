@@ -509,7 +509,7 @@ void ShardUpstream::tell_scripts(Lane& lane, const UpstreamRequest& request) con
     write_message(lane.link->output(),
                   ScriptMessage{*text, options_.scripts->is_loaded(request.origin.tenant, name),
                                 request.origin.tenant});
-    if (lane.scripts.size() >= limits::kScriptsMax) lane.scripts.clear();
+    if (lane.scripts.size() >= limits::scripts_max) lane.scripts.clear();
     lane.scripts.insert(told);
   });
 }

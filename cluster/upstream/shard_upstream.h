@@ -77,8 +77,8 @@ struct RouterOptions {
   LaggingShards* lagging_shards = nullptr;  // outlives the router; null: the process has only this loop
 };
 
-// The owner of the requests, which a ShardUpstream tells what happens to them. Unless a method says otherwise,
-// it may submit new requests, also to the calling ShardUpstream.
+// The owner of the requests, which a ShardUpstream tells what happens to them. Unless a method says
+// otherwise, it may submit new requests, also to the calling ShardUpstream.
 class ShardUpstreamHandler {
  public:
   virtual ~ShardUpstreamHandler() = default;
@@ -108,7 +108,8 @@ class ShardUpstreamHandler {
   virtual void on_invalidations(std::string_view text) = 0;
   // A connection that had tracked reads is gone.
   virtual void on_tracking_lost(const ShardUpstream& upstream) = 0;
-  // Logs and counts that the elements which a blocking command took may be neither at its client nor in `key`.
+  // Logs and counts that the elements which a blocking command took may be neither at its client nor in
+  // `key`.
   virtual void report_lost_elements(std::string_view key, std::string_view why) = 0;
 };
 

@@ -12,7 +12,7 @@ UpstreamRequest* ShardUpstream::open_run(std::uint32_t lane_number, const Comman
   // The time is checked because a frame stays in the output beyond its loop turn if the server is not
   // reading.
   if (request == nullptr || !lane.last_frame.can_grow(lane.link->output()) ||
-      request->attempt.sent_at != world_.clock.turn_time() || request->commands() >= limits::kRunCommandsMax)
+      request->attempt.sent_at != world_.clock.turn_time() || request->commands() >= limits::run_commands_max)
     return nullptr;
   if (!lane.window.admits(lane.next_number()) && lane.link->was_busy_lately()) return nullptr;
   if (request->stamps == nullptr) return row.is_read_only() || !lane.needs_stamps ? request : nullptr;

@@ -22,7 +22,7 @@ void WakeupReceipts::add(const UpstreamRequest& request, std::size_t reply_bytes
   reply_bytes_ += reply_bytes - receipt.reply_bytes;
   receipt = {request.stamp.sequence, std::string(args[keys.front()]), request.context.database,
              request.origin.tenant, reply_bytes};
-  if (reply_bytes_ >= limits::kUnacknowledgedBytesMax) return timer_->start(std::chrono::microseconds(0));
+  if (reply_bytes_ >= limits::unacknowledged_bytes_max) return timer_->start(std::chrono::microseconds(0));
   if (!timer_->active()) timer_->start(limits::kAcknowledgeAfter);
 }
 

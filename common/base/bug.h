@@ -1,7 +1,7 @@
 // Canaries are known bugs that the simulator must be able to find. tests/sim/known_bugs.h describes them.
 //
-// broken("NAME") is true only in `ringhold-sim-broken --break NAME`. In all other programs it is a constant, so
-// the compiler removes the code of the bug.
+// broken("NAME") is true only in `ringhold-sim-broken --break NAME`. In all other programs it is a constant,
+// so the compiler removes the code of the bug.
 #pragma once
 
 #include <string_view>

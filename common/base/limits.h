@@ -1,5 +1,5 @@
-// All limits, with the reasons for their values. Everything that grows with data from other processes needs
-// one.
+// The limits, with the reasons for their values. Everything that grows with data from other processes needs
+// one. The limits that depend on a data server's --buffer-memory are in memory_limits.h.
 #pragma once
 
 #include <chrono>
@@ -8,8 +8,13 @@
 
 namespace ringhold::limits {
 
-// A limit that tests may shrink, so that they meet it with little data (tests/sim/everything/knobs.h).
+// A knob is a limit that tests shrink, so that they reach it with little data (tests/sim/everything/knobs.h).
+// It is a variable, and is named like one. The programs never change it, as a build without tests checks.
+#ifdef RINGHOLD_WITHOUT_TESTS
+using Knob = const std::size_t;
+#else
 using Knob = std::size_t;
+#endif
 
 inline constexpr std::size_t kKiB = 1024;
 inline constexpr std::size_t kMiB = 1024 * kKiB;
@@ -24,13 +29,13 @@ inline constexpr std::size_t kLargeBytesMin = 4 * kMiB;
 // Redis's proto-max-bulk-len; a longer argument is a protocol error before its bytes are read.
 inline constexpr std::size_t kBulkBytesMax = 512 * kMiB;
 // Redis takes 1M arguments; a pipelining client that sends more in one command is broken.
-inline constinit Knob kArgumentsMax = 1024 * kKiB;
+inline constinit Knob arguments_max = 1024 * kKiB;
 // The words of a transaction's commands, and the keys that a client watches.
 inline std::size_t transaction_words_max() {
-  return kArgumentsMax / 4;
+  return arguments_max / 4;
 }
 inline std::size_t watched_keys_max() {
-  return kArgumentsMax / 2;
+  return arguments_max / 2;
 }
 // A command on its way to a shard has more words than its client has sent: a few in front, and in a
 // transaction up to three for each word and for each watched key.
@@ -40,26 +45,26 @@ inline std::size_t inner_arguments_max() {
 // Commands between MULTI and EXEC. A shard executes this many in less than 100 ms, during which other clients
 // wait: EXEC of plain SET, INCR, HSET or LPUSH takes 10 to 25 ms of CPU on a cache, and 17 to 47 ms on a
 // durable shard. Libraries that send thousands in one transaction stay far below. On durable shards,
-// kReplicaCommandBytesMax also applies.
-inline constinit Knob kTransactionCommandsMax = 64 * kKiB;
-inline constinit Knob kTransactionBytesMax = 512 * kMiB;
+// replica_command_bytes_max also applies.
+inline constinit Knob transaction_commands_max = 64 * kKiB;
+inline constinit Knob transaction_bytes_max = 512 * kMiB;
 // The names of the keys that a client watches. EXEC carries them twice, in one frame with its commands.
 inline constexpr std::size_t kWatchedBytesMax = 32 * kMiB;
 // The reply to a write; in a transaction, the replies to all writes, and apart from those the replies to all
 // reads. Every replica builds them, also at each start, and the leader holds three copies. Where twice the
 // largest value is more, that is the bound: see write_reply_bytes_max().
-inline constinit Knob kTransactionReplyBytesMax = 64 * kMiB;
+inline constinit Knob transaction_reply_bytes_max = 64 * kMiB;
 // No bound on the sum of many replies refuses or drops one of this size: a status, a number, an error.
 inline constexpr std::size_t kSmallReplyBytes = 256;
 // A WATCH is valid for at least this long. Libraries such as RQ need milliseconds.
 inline constexpr auto kWatchTime = std::chrono::milliseconds(60'000);
 // Changed keys that are recorded while clients use WATCH; they take 6 MB. Beyond that, all watched keys count
 // as changed.
-inline constinit Knob kChangedKeysMax = 100'000;
+inline constinit Knob changed_keys_max = 100'000;
 // What a leader sets aside to take back a batch that it runs ahead of its log, and the size of a list or
 // stream whose chunks it notes for that. Beyond it, scripts would pay too much for a rare event: if that
 // leader is deposed, it rebuilds its keys from its disk.
-inline constinit Knob kUndoBytesMax = 8 * kMiB;
+inline constinit Knob undo_bytes_max = 8 * kMiB;
 // If no commit is quicker than this, a leader has several batches in flight (BatchPace). Fast disks in one
 // data centre need about half of it.
 inline constexpr auto kSlowCommitTime = std::chrono::milliseconds(1);
@@ -86,9 +91,9 @@ inline constexpr std::size_t kReadChunkBytes = 64 * kKiB;
 // A session makes room for this many bytes of replies at once, if the last ones took as many.
 inline constexpr std::size_t kOutputExpectedMax = 16 * kKiB;
 // A session stops executing commands while this much of its output is unsent; a single reply may be larger.
-inline constinit Knob kOutputHighBytes = 256 * kKiB;
+inline constexpr std::size_t kOutputHighBytes = 256 * kKiB;
 // ... and continues when it has fallen to this.
-inline constinit Knob kOutputLowBytes = 64 * kKiB;
+inline constexpr std::size_t kOutputLowBytes = 64 * kKiB;
 // Many libraries write a whole pipeline before they read its first reply. A client that blocks its session
 // and has read nothing for kStallTime is treated as one of them: it may send this much, as Redis allows by
 // default, unless all clients together hold too much.
@@ -185,7 +190,7 @@ inline constexpr std::chrono::milliseconds kStopWithBackupTimeout = std::chrono:
 
 // --- Sessions (one client connection) ---
 // Commands of one client that may be waiting for replies; beyond that, its stream is not read.
-inline constinit Knob kInFlightCommandsMax = 1024;
+inline constinit Knob in_flight_commands_max = 1024;
 inline constexpr std::size_t kInFlightBytesMax = 8 * kMiB;  // unless a single command is larger
 // The assumed size of a new client's replies, which keeps its first burst of commands small.
 inline constexpr std::size_t kReplyBytesExpected = kMiB;
@@ -211,8 +216,8 @@ inline constexpr std::size_t kUpstreamQueueBytesMax = 64 * kMiB;
 inline constexpr std::size_t kUpstreamQueueRequestsMax = 256 * kKiB;
 // A run, or a frame of replies, takes no more once it has this much. Its receiver starts only when all of it
 // has come, and longer ones would save nothing.
-inline constinit Knob kRunCommandsMax = 128;
-inline constinit Knob kRunBytesMax = 32 * kKiB;
+inline constinit Knob run_commands_max = 128;
+inline constinit Knob run_bytes_max = 32 * kKiB;
 inline constexpr auto kReconnectDelayMin = std::chrono::milliseconds(50);
 // The longest pause between two attempts to connect, so that a server is used again within 1 s of its return.
 inline constexpr auto kReconnectDelayMax = std::chrono::milliseconds(400);
@@ -284,7 +289,7 @@ inline constexpr auto kSlowListenerTime = std::chrono::seconds(60);
 inline constexpr auto kListenersReturn = std::chrono::milliseconds(200);
 // Messages that are held back meanwhile, of one link or for one subscriber. Beyond this they are delivered at
 // once. It is what 200 ms bring at 40 MB a second.
-inline constinit Knob kHeldMessageBytesMax = 8 * kMiB;
+inline constinit Knob held_message_bytes_max = 8 * kMiB;
 // The texts of scripts that go along with slots. They are sent while the slots are not served, and this much
 // takes a few milliseconds; BullMQ's scripts have 250 KB.
 inline constexpr std::size_t kMoveScriptBytesMax = 8 * kMiB;
@@ -416,7 +421,7 @@ inline constexpr auto kCompareInterval = std::chrono::milliseconds(250);
 // It repeats a question this often before it goes on to later entries: others may be down, or behind.
 inline constexpr int kCompareTries = 8;
 // The digests of so many entries are kept (512 KB): several seconds of the busiest shard.
-inline constinit Knob kDigestsKept = 65'536;
+inline constinit Knob digests_kept = 65'536;
 // The digest of an entry covers the keys of so many of its commands for each millisecond since the entry
 // before, and for one more. So it takes less than a hundredth of a busy replica's time, and covers all that a
 // quiet one writes, up to the two maxima.
@@ -438,10 +443,10 @@ inline constexpr int kRefillTries = 20;
 inline constexpr std::uint64_t kRefillLogFactor = 4;
 
 // --- Large replies ---
-// Larger replies of commands that read a large value are written in pieces of kSlowReplyPieceBytes, as fast
+// Larger replies of commands that read a large value are written in pieces of slow_reply_piece_bytes, as fast
 // as the client reads them.
-inline constinit Knob kSlowReplyBytesMin = kMiB;
-inline constinit Knob kSlowReplyPieceBytes = 64 * kKiB;
+inline constinit Knob slow_reply_bytes_min = kMiB;
+inline constinit Knob slow_reply_piece_bytes = 64 * kKiB;
 
 // --- HTTP ---
 // A page uses its ticket for a WebSocket at once, and opens one socket for each database. Beyond these
@@ -477,9 +482,9 @@ inline constexpr std::size_t kStringBytesMax = kGiB;
 // memory.
 inline constexpr std::size_t kInlineValueBytesMax = kKiB;
 // A deleted value of at least this size is freed in a slice of its own time rather than by the command.
-inline constinit Knob kFreeLaterBytesMin = 64 * kKiB;
+inline constinit Knob free_later_bytes_min = 64 * kKiB;
 // The most keys that one SCAN visits, regardless of COUNT; the client then gets another cursor.
-inline constinit Knob kScanKeysMax = 100000;
+inline constinit Knob scan_keys_max = 100000;
 // The length of a glob pattern. Real ones have dozens of characters, and a longer one would take too long to
 // parse.
 inline constexpr std::size_t kPatternBytesMax = 64 * kKiB;
@@ -500,14 +505,14 @@ inline constexpr std::size_t kLcsTableBytesMax = 512 * kMiB;
 inline constexpr auto kHousekeepingInterval = std::chrono::milliseconds(100);
 // Active expiry visits this many keys in one slice (about 0.2 ms), with a pause between slices while more
 // have expired.
-inline constinit Knob kExpirySliceKeys = 2000;
+inline constinit Knob expiry_slice_keys = 2000;
 inline constexpr auto kExpiryPause = std::chrono::milliseconds(2);
 // A leaf of a large hash, set or sorted set is split when it is full with at least so many buckets, which
 // takes some 0.2 ms.
-inline constinit Knob kMemberLeafBucketsMax = 2048;
+inline constinit Knob member_leaf_buckets_max = 2048;
 // Deleted keys (FLUSHALL, slots that moved) are freed in slices of this many (about 0.2 ms), several in one
 // turn, with a pause between turns.
-inline constinit Knob kFreeSliceEntries = 500;
+inline constinit Knob free_slice_entries = 500;
 inline constexpr int kFreeSlicesPerTurn = 8;
 inline constexpr auto kFreeTimePerTurn = std::chrono::milliseconds(1);
 inline constexpr auto kFreePause = std::chrono::milliseconds(1);
@@ -552,13 +557,13 @@ inline constexpr std::size_t kScratchBytesPerWord = 128;
 inline constexpr int kSlicesInOneStep = 64;
 // While more than this waits to be freed, a command frees as much as it allocates: a transaction or a batch
 // can replace a large value many times before the next slice.
-inline constinit Knob kFreeBacklogBytes = 16 * kMiB;
+inline constinit Knob free_backlog_bytes = 16 * kMiB;
 
 // --- Scripts ---
 // Scripts pause for other work after this time, however many they are and whatever they do ...
 inline constexpr auto kScriptSliceTime = std::chrono::milliseconds(10);
 // ... and one script after this many steps, which take about as long. See lua::StepBudget.
-inline constinit Knob kScriptSliceSteps = 100'000;
+inline constinit Knob script_slice_steps = 100'000;
 // Commands wait this long for a running script, and are then refused: Redis's busy-reply-threshold.
 inline constexpr auto kScriptPatience = std::chrono::seconds(5);
 // A tenant's script is ended after this time if somebody else needs the shard: tenant-script-time-limit.
@@ -574,14 +579,14 @@ inline constexpr auto kScriptLongAfter = std::chrono::seconds(1);
 // clients must not notice; a second within one deadline is not.
 inline constexpr int kScriptLeadersMax = 2;
 // Lua's memory for all scripts together: a value of the maximum size, and room to work on it.
-inline constinit Knob kScriptMemoryBytesMax = 2 * kGiB;
+inline constinit Knob script_memory_bytes_max = 2 * kGiB;
 // Scripts of EVAL that are kept by their SHA-1. BullMQ has 141 with 250 KB; if a client generates new scripts
 // for each call, the least recently used ones are dropped.
-inline constinit Knob kScriptsMax = 10'000;
+inline constinit Knob scripts_max = 10'000;
 inline constexpr std::size_t kScriptTextBytesMax = 64 * kMiB;
 // Scripts of SCRIPT LOAD, which are never dropped: further ones are refused. Only a client that generates its
 // scripts gets this far.
-inline constinit Knob kLoadedScriptsMax = 100'000;
+inline constinit Knob loaded_scripts_max = 100'000;
 inline constexpr std::size_t kLoadedScriptBytesMax = 64 * kMiB;
 // The code of all libraries of functions: it goes along with slots that move, in one piece.
 inline constexpr std::size_t kFunctionBytesMax = 8 * kMiB;
@@ -591,7 +596,7 @@ inline constexpr std::size_t kScriptStackBytes = 4 * kMiB;
 
 // --- Backups ---
 // A chunk of small keys: large enough that its head costs nothing, small enough to be a slice of work.
-inline constinit Knob kBackupChunkBytes = 16 * kKiB;
+inline constinit Knob backup_chunk_bytes = 16 * kKiB;
 // The size of one write to disk.
 inline constexpr std::size_t kBackupAppendBytes = 2 * kMiB;
 // Longer chunks are not compressed, because that would delay other work.
@@ -602,17 +607,17 @@ inline constexpr std::size_t kBackupChunkBytesMax = 2 * kGiB;
 // smaller.
 inline constexpr std::size_t kBackupEntriesBytesMax = 16 * kMiB;
 inline constexpr std::size_t kBackupPartItemsMax = kMiB;
-inline constinit Knob kBackupReadBytes = kMiB;
+inline constinit Knob backup_read_bytes = kMiB;
 // A check of a backup builds at most this much of one value at a time, so that it needs no second copy of a
 // huge one. It overlooks a member that comes twice with more than this in between.
-inline constinit Knob kCheckedValueBytesMax = 16 * kMiB;
+inline constinit Knob checked_value_bytes_max = 16 * kMiB;
 // Chunks that are read back in one turn (about 1 ms) while somebody waits for the backup; else it is one.
 inline constexpr int kReadBackStepsInHurry = 8;
 // A value of more than this is written in parts, over several slices.
-inline constinit Knob kBackupPartBytes = 256 * kKiB;
+inline constinit Knob backup_part_bytes = 256 * kKiB;
 // The number of keys in one slice of a backup (about 0.01 ms), and in one that only clears marks. After a
 // number of slices there is a pause if clients are active; if that is unknown, after more slices.
-inline constinit Knob kBackupSliceEntries = 24;
+inline constinit Knob backup_slice_entries = 24;
 inline constexpr int kBackupSlicesInRow = 3;
 inline constexpr int kBackupSlicesUnwatched = 40;
 inline constexpr std::size_t kBackupClearEntries = 10000;
@@ -636,7 +641,7 @@ inline constexpr auto kLoadHeartbeat = std::chrono::seconds(2);
 inline constexpr auto kLoadSilenceMax = std::chrono::seconds(15);
 // Archives for which a shard keeps its log, and snapshots that are being read. One more displaces the one
 // that has been silent longest.
-inline constinit Knob kArchiveClaimsMax = 16;
+inline constexpr std::size_t kArchiveClaimsMax = 16;
 // A claim on the log ends after so long a silence: of a single backup, and of one that follows the log.
 inline constexpr auto kArchiveClaimTime = std::chrono::hours(1);
 inline constexpr auto kArchiveFollowClaimTime = std::chrono::hours(7 * 24);
@@ -645,31 +650,31 @@ inline constexpr auto kArchiveIdleMax = std::chrono::seconds(120);
 // The same for a cache, whose own backups have to wait meanwhile.
 inline constexpr auto kArchiveStreamIdleMax = std::chrono::seconds(30);
 // One reply to an archiver. Clients' replies share its link, and wait for about 1 ms behind it.
-inline constinit Knob kArchiveReadBytes = 512 * kKiB;
+inline constinit Knob archive_read_bytes = 512 * kKiB;
 // Default of --archive-log-max.
 inline constexpr std::uint64_t kArchiveLogBytesMax = 2 * kGiB;
 // --keep-flushed: an accident in the evening is noticed by the next morning.
 inline constexpr std::chrono::milliseconds kKeepFlushedTime = std::chrono::hours(24);
 
 // --- A replica's state ---
-// The largest command and the largest reply of a trial (dataserver/commands/trial.h). The reply may have to be
-// kept for a retry.
+// The largest command and the largest reply of a trial (dataserver/commands/trial.h). The reply may have to
+// be kept for a retry.
 inline constexpr std::size_t kTrialBytesMax = 64 * kKiB;
 // When one link holds more than this in large replies to writes that changed nothing, its further writes go
 // through the log (RefusedWrites). That is room for 16 of the largest replies of trials.
 inline constexpr std::size_t kRefusedWritesBytesMax = kMiB;
 // The payload of one log entry; larger ones are split. Small enough that other commands do not wait long for
 // one.
-inline constinit Knob kEntryPayloadBytes = 512 * kKiB;
+inline constinit Knob entry_payload_bytes = 512 * kKiB;
 // The size of one command, and so of one value, on a durable shard. Each replica copies it several times.
 // With 64 MB, that would hold up other clients for a third of a second.
-inline constinit Knob kReplicaCommandBytesMax = 16 * kMiB;
+inline constinit Knob replica_command_bytes_max = 16 * kMiB;
 // The log grows by this, or by the size of the store if that is more, before the next snapshot. A restart
 // reads this much in about a second.
 inline constexpr std::uint64_t kSnapshotLogBytes = 256 * kMiB;
 // A snapshot travels in chunks. The window fills 125 MB/s at round trips of 30 ms, and fits
 // kRaftUnsentBytesMax.
-inline constinit Knob kSnapshotChunkBytes = kMiB;
+inline constinit Knob snapshot_chunk_bytes = kMiB;
 inline constexpr std::size_t kSnapshotWindowChunks = 8;
 // A replica that loads a received snapshot answers its leader and its probes between slices of this length.
 inline constexpr auto kSnapshotLoadSliceTime = std::chrono::milliseconds(20);
@@ -687,27 +692,27 @@ inline constexpr auto kSlowFollowerPatience = std::chrono::seconds(1);
 inline constexpr std::size_t kProposedBytesMax = 16 * kMiB;
 // The slots that are recorded for a command over several slots, while it is being written to the log. With
 // more, it counts as a command on all slots.
-inline constinit Knob kTouchedSlotsMax = 4096;
+inline constinit Knob touched_slots_max = 4096;
 // Keys are sent to another shard in pieces of about this size, each an entry in its log. Larger ones would be
 // faster, but delay clients more.
-inline constinit Knob kMovePieceBytes = 32 * kKiB;
+inline constinit Knob move_piece_bytes = 32 * kKiB;
 // Slots, and their bytes, that are handed over together. Each hand-over makes a new topology, which must be
 // sent to every process and every client that knows Redis Cluster; but more bytes would delay snapshots that
 // are taken meanwhile.
-inline constinit Knob kMoveSlotsMax = 4096;
-inline constinit Knob kMoveBytesMax = 16 * kMiB;
+inline constinit Knob move_slots_max = 4096;
+inline constinit Knob move_bytes_max = 16 * kMiB;
 // If the clocks of two shards seem to differ by no more than this, they are equal: a message takes so long.
 // Otherwise several messages are compared, since one may have waited in a busy process.
 inline constexpr auto kSameClockMax = std::chrono::milliseconds(40);
 inline constexpr int kClockComparisons = 5;
 // Of a value that is larger than this, the edits are sent when it changes during a move; a smaller one is
 // sent again. Following a value takes about 200 bytes.
-inline constinit Knob kMoveEditedBytesMin = 4 * kKiB;
-// A piece has up to this many times kMovePieceBytes of edits: they must leave faster than clients make them.
+inline constinit Knob move_edited_bytes_min = 4 * kKiB;
+// A piece has up to this many times move_piece_bytes of edits: they must leave faster than clients make them.
 inline constexpr std::size_t kMoveEditPieces = 8;
 // While the last changed keys are sent, the slots are not served: this many keys take a few milliseconds.
-inline constinit Knob kMoveChangedMax = 500;
-inline constinit Knob kMoveChangedBytesMax = kMiB;
+inline constinit Knob move_changed_max = 500;
+inline constinit Knob move_changed_bytes_max = kMiB;
 // If writes keep changing more keys than that, they are slowed down this long after every key was sent once.
 inline constexpr auto kMovePatience = std::chrono::seconds(5);
 // A restarted server asks the shard that decides what has become of its slots. If there is no answer for this

@@ -59,7 +59,7 @@ struct BufferShares {
   std::size_t whole;
   std::size_t half = whole / 2;
   // This is half, unless the largest value of a durable shard needs more.
-  std::size_t half_or_value = std::max(half, limits::kReplicaCommandBytesMax + limits::kMiB);
+  std::size_t half_or_value = std::max(half, limits::replica_command_bytes_max + limits::kMiB);
 };
 
 // Returns the limits of a server with this --buffer-memory. No limit exceeds its value in `most`.

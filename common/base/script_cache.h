@@ -49,7 +49,7 @@ class ScriptCache {
 
   std::size_t loaded_bytes() const { return loaded_bytes_; }
   bool can_load(std::string_view name, std::size_t bytes) const {
-    return is_loaded(name) || (loaded_.size() < limits::kLoadedScriptsMax &&
+    return is_loaded(name) || (loaded_.size() < limits::loaded_scripts_max &&
                                loaded_bytes_ + bytes <= limits::kLoadedScriptBytesMax);
   }
   // Adds a script that stays until clear(), or replaces its value. Precondition: can_load().
@@ -79,7 +79,7 @@ class ScriptCache {
  private:
   std::map<std::string, Value, std::less<>> loaded_;
   std::size_t loaded_bytes_ = 0;
-  RecentlyUsed<Value> recent_{limits::kScriptsMax, limits::kScriptTextBytesMax};
+  RecentlyUsed<Value> recent_{limits::scripts_max, limits::kScriptTextBytesMax};
 };
 
 }  // namespace ringhold

@@ -12,7 +12,7 @@ namespace ringhold {
 struct MemoryBudget {
   std::uint64_t keys_bytes = 0;  // 0 means no limit.
   std::uint64_t buffer_bytes = limits::kBufferBytesTotal;
-  std::uint64_t script_bytes = limits::kScriptMemoryBytesMax;
+  std::uint64_t script_bytes = limits::script_memory_bytes_max;
 };
 
 enum class ServerKind : std::uint8_t { kProxy, kCache, kDurable };

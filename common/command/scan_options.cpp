@@ -17,7 +17,7 @@ Result<ScanOptions> parse_scan_options(std::span<const std::string_view> words, 
     if (has_value && equals_ignore_case(word, "count")) {
       const auto count = parse_int64(words[++i]);
       if (!count || *count < 1) return Error{count ? errors::kSyntax : errors::kNotInteger};
-      options.count = std::min(static_cast<std::size_t>(*count), limits::kScanKeysMax);
+      options.count = std::min(static_cast<std::size_t>(*count), limits::scan_keys_max);
     } else if (has_value && equals_ignore_case(word, "match")) {
       Result<Glob> pattern = Glob::parse(words[++i]);
       if (!pattern) return pattern.error();

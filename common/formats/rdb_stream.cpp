@@ -44,7 +44,7 @@ class StreamParser {
   void hold(std::size_t bytes) {
     held_ += bytes;
     in_.take_room(bytes);
-    if (held_ > kStreamBytesMax) in_.fail("the groups of a stream are too large to be read");
+    if (held_ > stream_bytes_max) in_.fail("the groups of a stream are too large to be read");
   }
 
   std::string name(std::size_t owner_bytes) {
@@ -71,7 +71,7 @@ class StreamParser {
     if (stream_.is_too_large) return;
     held_ += sizeof node + node.listpack.bytes.size();
     stream_.nodes.push_back(std::move(node));
-    if (held_ <= kStreamBytesMax) return;
+    if (held_ <= stream_bytes_max) return;
     stream_.is_too_large = true;
     stream_.nodes = {};
     held_ = 0;

@@ -20,7 +20,7 @@ namespace ringhold::rdb {
 
 // The memory that one stream may use while it is read. Without a limit, a damaged count could pull a whole
 // file into memory.
-inline constinit limits::Knob kStreamBytesMax = 4096 * limits::kMiB;
+inline constinit limits::Knob stream_bytes_max = 4096 * limits::kMiB;
 // The maximum number of names and values in one entry. Each takes about 100 bytes while the entry is read,
 // but as few as 2 bytes in a node.
 inline constexpr std::uint64_t kEntryFieldsMax = 1024 * limits::kKiB;
@@ -115,7 +115,8 @@ using VisitEntry = std::function<bool(const EntryId& id, std::span<const std::st
 struct Stream : StreamState {
   std::vector<StreamNode> nodes;
   StreamLosses losses;
-  bool is_too_large = false;  // True if the stream exceeds kStreamBytesMax. Its nodes have then been dropped.
+  // True if the stream exceeds stream_bytes_max. Its nodes have then been dropped.
+  bool is_too_large = false;
 
   // Returns false if `visit` stopped the iteration.
   bool visit_entries(const VisitEntry& visit) const;

@@ -187,7 +187,7 @@ class ValueParser {
   void give_stream() {
     const Stream stream = read_stream(in_, form_);
     if (stream.is_too_large)
-      return give_unfit(Unfit::kTooLarge, fmt::format("the stream has more than {} bytes", kStreamBytesMax));
+      return give_unfit(Unfit::kTooLarge, fmt::format("the stream has more than {} bytes", stream_bytes_max));
     if (in_.ok()) stop_unless(visitor_.stream(stream), in_);
   }
 

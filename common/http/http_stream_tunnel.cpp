@@ -26,7 +26,7 @@ void HttpStream::flush_tunnel() {
 
 bool HttpStream::write_frame() {
   if (output().empty()) return false;
-  const std::string_view piece = output().view().substr(0, limits::kSlowReplyPieceBytes);
+  const std::string_view piece = output().view().substr(0, limits::slow_reply_piece_bytes);
   append_websocket_frame(outer_->output(), WebSocketOpcode::kBinary, piece);
   output().consume(piece.size());
   output().release_if_empty();

@@ -145,7 +145,7 @@ RequestParser::Status RequestParser::read_count(std::string_view input) {
   }
   if (count > 0 && static_cast<std::size_t>(count) > limits_.arguments_max) {
     const bool for_want_of_auth =
-        limits_.unauthenticated && static_cast<std::size_t>(count) <= limits::kArgumentsMax;
+        limits_.unauthenticated && static_cast<std::size_t>(count) <= limits::arguments_max;
     return fail(for_want_of_auth ? "unauthenticated multibulk length" : "invalid multibulk length");
   }
   missing_ = count > 0 ? static_cast<std::size_t>(count) : 0;

@@ -21,7 +21,7 @@ namespace ringhold {
 
 struct RequestLimits {
   std::size_t bulk_bytes_max = limits::kBulkBytesMax;
-  std::size_t arguments_max = limits::kArgumentsMax;
+  std::size_t arguments_max = limits::arguments_max;
   std::size_t inline_bytes_max = limits::kInlineBytesMax;  // also of a header line
   std::size_t request_bytes_max = limits::kRequestBytesMax;
   // Error texts mention that the client is not authenticated.

@@ -55,7 +55,7 @@ void EventRecorder::queue(ClusterEvent event) {
   event.text += ", in a transaction";
   const auto is_same = [&event](const Draft& draft) { return draft.event.text == event.text; };
   if (event.kind == EventKind::kFlush && std::any_of(queued_.begin(), queued_.end(), is_same)) return;
-  if (queued_.size() < limits::kInFlightCommandsMax)
+  if (queued_.size() < limits::in_flight_commands_max)
     queued_.push_back({std::move(event), static_cast<std::size_t>(client_.queued)});
 }
 

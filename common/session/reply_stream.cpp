@@ -101,7 +101,7 @@ void ReplyStream::write_slow_piece() {
   ByteBuffer& out = stream_->output();
   const std::size_t before = out.size();
   ReplyWriter writer(out, client_.version);
-  if (!slow_reply_->write_some(writer, limits::kSlowReplyPieceBytes)) slow_reply_.reset();
+  if (!slow_reply_->write_some(writer, limits::slow_reply_piece_bytes)) slow_reply_.reset();
   stats_.record_output(out.size() - before);
   if (slow_reply_ != nullptr || messages_after_slow_reply_.empty()) return;
   out.append(messages_after_slow_reply_.view());

@@ -165,7 +165,7 @@ class ReplyStream {
     if (holds_ > 0 || slow_reply_ != nullptr) return true;
     if (queue_.empty()) return false;
     // Fewer commands may be in flight if this client's replies are large.
-    return queue_.size() >= limits::kInFlightCommandsMax ||
+    return queue_.size() >= limits::in_flight_commands_max ||
            (queue_.size() >= limits::kTightInFlightCommandsMax && memory_.is_tight()) ||
            (queue_.size() + 1) * bytes_expected_ > limits::kInFlightBytesMax ||
            queue_.bytes() > limits::kOutputHighBytes;

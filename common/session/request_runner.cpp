@@ -477,7 +477,7 @@ void RequestRunner::set_bulk_bytes_max(std::size_t bytes_max) {
   const BufferMemory& memory = environment_.world.network.memory();
   parser_.set_limits(
       {.bulk_bytes_max = bytes_max,
-       .arguments_max = std::min(limits::kArgumentsMax, limits::message_arguments_max(memory.limit())),
+       .arguments_max = std::min(limits::arguments_max, limits::message_arguments_max(memory.limit())),
        .request_bytes_max = std::min(limits::kRequestBytesMax, memory.message_bytes_max())});
 }
 

@@ -93,7 +93,7 @@ class Subscriber final : private SubscriptionHandler {
   std::map<std::uint64_t, const ChannelName*> names_;  // Points to the keys of ids_.
   std::uint64_t next_id_ = 1;
   std::unique_ptr<Change> change_;
-  std::list<Published> published_;  // At most limits::kInFlightCommandsMax entries.
+  std::list<Published> published_;  // At most limits::in_flight_commands_max entries.
   std::size_t delayed_bytes_ = 0;   // The size of all messages in published_.
   // The time since which the client has been reading messages too slowly.
   std::optional<MonoTime> slow_since_;

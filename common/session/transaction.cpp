@@ -73,15 +73,15 @@ std::optional<Transaction::Place> Transaction::place_of(const CommandRow& row, A
 
 std::string Transaction::add(const CommandRow& row, Args args, Database database, bool is_sharded,
                              std::size_t bytes_max) {
-  bytes_max = std::min(bytes_max, limits::kTransactionBytesMax);
+  bytes_max = std::min(bytes_max, limits::transaction_bytes_max);
   const std::optional<Place> place = place_of(row, args, is_sharded);
   if (!place) return std::string(kNotAllowed);
   std::size_t size = bytes_.size();
   for (const std::string_view arg : args) size += arg.size();
   // What the session answers, it answers in one turn.
-  if (size > bytes_max || commands_.size() >= limits::kTransactionCommandsMax ||
+  if (size > bytes_max || commands_.size() >= limits::transaction_commands_max ||
       ends_.size() + args.size() > limits::transaction_words_max() ||
-      (*place == Place::kSession && session_commands_ >= limits::kInFlightCommandsMax))
+      (*place == Place::kSession && session_commands_ >= limits::in_flight_commands_max))
     return std::string(kTransactionTooLarge);
   if (*place == Place::kShard && (!may_watch(database) || used_.value_or(database) != database))
     return std::string(kOtherDatabase);

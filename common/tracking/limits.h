@@ -7,7 +7,7 @@ namespace ringhold::limits {
 
 // The size of each tracking table, which is enough for about 350,000 short keys. Beyond it, the oldest
 // entries are invalidated.
-inline constinit Knob kTrackingTableBytesMax = 64 * kMiB;
+inline constinit Knob tracking_table_bytes_max = 64 * kMiB;
 // Each BCAST prefix is a subscription that every leader holds and compares with every changed key.
 inline constexpr std::size_t kTrackingPrefixesMax = 1000;
 // A link with this much unsent output gets no more broadcasts or MONITOR lines. If the names of the keys that

@@ -41,7 +41,7 @@ void TrackingTable::set_keys_max(std::size_t keys) {
 }
 
 void TrackingTable::evict() {
-  while (bytes() > std::min(limits::kTrackingTableBytesMax, bytes_max_) ||
+  while (bytes() > std::min(limits::tracking_table_bytes_max, bytes_max_) ||
          (keys_max_ != 0 && keys() > keys_max_)) {
     on_evicted_(entries_.front());
     remove(entries_.front());

@@ -45,7 +45,7 @@ class TrackingTable {
 
   // Charges the table to `memory`. The share for tracking is divided equally among `tables` tables.
   void count_in(BufferMemory& memory, std::size_t tables);
-  // Limits the number of keys, in addition to limits::kTrackingTableBytesMax. 0 means no limit.
+  // Limits the number of keys, in addition to limits::tracking_table_bytes_max. 0 means no limit.
   void set_keys_max(std::size_t keys);
   std::size_t keys_max() const { return keys_max_; }
 

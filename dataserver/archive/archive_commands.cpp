@@ -122,7 +122,7 @@ void ArchiveCommands::read_log(const Call& call, const Done& done) {
       return reply_error(done, fmt::format("{} the log does not go on behind that entry", kArchiveGap));
     reply_bytes(done, encode_log_range({applied, std::move(*entries)}));
   };
-  replica()->archive_access().read_applied({{*index}, {*term}}, limits::kArchiveReadBytes, answer);
+  replica()->archive_access().read_applied({{*index}, {*term}}, limits::archive_read_bytes, answer);
 }
 
 void ArchiveCommands::begin_snapshot(const Call& call, const Done& done) {
@@ -203,7 +203,7 @@ void ArchiveCommands::read_flushed(const Call& call, const Done& done) {
                                          kArchiveNoSnapshot));
   replica()->on_kept_file_read();
   world_.disk.read_range(
-      replica()->kept().path_of(name), std::min(*offset, *total), limits::kArchiveReadBytes,
+      replica()->kept().path_of(name), std::min(*offset, *total), limits::archive_read_bytes,
       guard_.wrap([done, total = *total](const Result<std::string>& bytes) {
         bytes ? reply_range(done, *bytes, total)
               : reply_error(done, fmt::format("{} {}", kArchiveNoSnapshot, bytes.error().message));

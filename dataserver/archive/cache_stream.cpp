@@ -33,8 +33,8 @@ class CacheStream final : public ServedSnapshot {
     bytes_.consume(offset - offset_);
     offset_ = offset;
     make_room();
-    done(
-        Range{bytes_.view().substr(0, limits::kArchiveReadBytes), is_written_ ? offset_ + bytes_.size() : 0});
+    done(Range{bytes_.view().substr(0, limits::archive_read_bytes),
+               is_written_ ? offset_ + bytes_.size() : 0});
   }
   bool should_keep(std::chrono::microseconds idle) override {
     return idle < limits::kArchiveStreamIdleMax && !job_->writes_must_wait();

@@ -27,7 +27,7 @@ class PinnedSnapshot final : public ServedSnapshot {
     if (!snapshot_) return done(Range{});
     const std::uint64_t total = snapshot_->bytes;
     if (offset >= total) return done(Range{{}, total});
-    access_.read_snapshot(*snapshot_, offset, limits::kArchiveReadBytes,
+    access_.read_snapshot(*snapshot_, offset, limits::archive_read_bytes,
                           [total, done](const raft::Payload& bytes) {
                             if (bytes == nullptr || bytes->empty())
                               return done(Error{"its file cannot be read"});

@@ -125,7 +125,7 @@ Result<std::string> ChunkReader::read(std::uint64_t bytes) {
   result.reserve(bytes);
   while (result.size() < bytes) {
     if (ahead_at_ == ahead_.size()) {
-      Result<std::string> more = file_->read(limits::kBackupReadBytes);
+      Result<std::string> more = file_->read(limits::backup_read_bytes);
       if (!more) return more.error();
       if (more->empty()) return cut_off(offset_ + result.size());
       ahead_ = std::move(*more);

@@ -200,7 +200,7 @@ Walked BackupJob::write_entry(const Entry& entry, Database database) {
   if (is_left_out(entry, database)) return Walked::kGoOn;
   ++keys_;
   const BackupKey about = about_key(entry, database);
-  const bool is_large = expanded_bytes(entry) > limits::kBackupPartBytes;
+  const bool is_large = expanded_bytes(entry) > limits::backup_part_bytes;
   if (is_large && entry.payload() == Payload::kTable) {
     large_.emplace_back(next_value_++, about, entry, held_, due_at(entry, database));
     return Walked::kEnough;
@@ -213,7 +213,7 @@ Walked BackupJob::write_entry(const Entry& entry, Database database) {
   visit_items(
       entry, [this](std::string_view item) { encoder_.item(item); }, due_at(entry, database));
   encoder_.end_record();
-  if (encoder_.bytes() >= limits::kBackupChunkBytes) seal_entries();
+  if (encoder_.bytes() >= limits::backup_chunk_bytes) seal_entries();
   return encoder_.empty() ? Walked::kEnough : Walked::kGoOn;
 }
 
@@ -230,7 +230,7 @@ void BackupJob::pile_up() {
   piled_bytes_ += pending_.size();
   piled_.push_back(std::move(pending_));
   pending_ = std::string();
-  pending_.reserve(limits::kBackupAppendBytes + 2 * limits::kBackupChunkBytes);
+  pending_.reserve(limits::kBackupAppendBytes + 2 * limits::backup_chunk_bytes);
 }
 
 void BackupJob::drop_pending() {
@@ -264,7 +264,7 @@ void BackupJob::write_large() {
     large.parts.write(*writer_, pending_, /*is_last=*/false);
     return pile_up();
   }
-  const bool more = large.items.read(limits::kBackupChunkBytes,
+  const bool more = large.items.read(limits::backup_chunk_bytes,
                                      [&large](std::string_view item) { large.parts.item(item); });
   large.parts.write(*writer_, pending_, !more);
   if (!more) large_.pop_front();
@@ -303,7 +303,7 @@ void BackupJob::walk_some() {
     if (!large_.empty()) {
       write_large();
     } else if (!store_.backup_walk().slice(
-                   limits::kBackupSliceEntries,
+                   limits::backup_slice_entries,
                    [this](const Entry& entry, Database database) { return write_entry(entry, database); }) &&
                large_.empty()) {
       end_walk();  // not before the last large value is written: FLUSHALL is of interest until then
@@ -426,7 +426,7 @@ void BackupJob::read_back_some() {
   for (int steps = 0; steps < steps_max || has_time(began); ++steps) {
     if (read_back_->wants_bytes()) {
       is_reading_ = true;
-      std::size_t bytes = limits::kBackupReadBytes;
+      std::size_t bytes = limits::backup_read_bytes;
       if (options_.disk_share != nullptr) bytes = std::min(bytes, options_.disk_share->begin_slice());
       if (granted_.count() > 0) bytes = granted_bytes_max();
       spend_time(began);

@@ -160,7 +160,7 @@ EntriesEncoder::EntriesEncoder() = default;
 EntriesEncoder::~EntriesEncoder() = default;
 
 ArchiveWriter& EntriesEncoder::archive() {
-  if (!archive_) archive_ = std::make_unique<ArchiveWriter>(2 * limits::kBackupChunkBytes);
+  if (!archive_) archive_ = std::make_unique<ArchiveWriter>(2 * limits::backup_chunk_bytes);
   return *archive_;
 }
 

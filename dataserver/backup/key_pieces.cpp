@@ -23,7 +23,7 @@ void KeyPacker::add(const Entry& entry, Database database, UnixMs log_time) {
   INVARIANT(!is_full());
   const BackupKey about{entry.type(), std::min(entry.deadline(), deadline_max_), entry.idle_s(log_time),
                         database, entry.has_field_deadlines()};
-  if (expanded_bytes(entry) <= limits::kBackupPartBytes) {
+  if (expanded_bytes(entry) <= limits::backup_part_bytes) {
     encoder_.begin_record(about, entry.key());
     visit_items(entry, [this](std::string_view item) { encoder_.item(item); });
     encoder_.end_record();
@@ -39,7 +39,7 @@ void KeyPacker::add(const Entry& entry, Database database, UnixMs log_time) {
   const std::size_t together = type_row(entry.type()).has_pairs ? 2 : 1;
   std::size_t items = 0;
   visit_items(entry, [&](std::string_view item) {
-    if (items++ % together == 0 && part_.bytes() >= limits::kMovePieceBytes) {
+    if (items++ % together == 0 && part_.bytes() >= limits::move_piece_bytes) {
       parts_.push_back(part_.take_part(/*is_last=*/false));
       part_.begin_part(kOnlyValue);
     }
@@ -49,7 +49,7 @@ void KeyPacker::add(const Entry& entry, Database database, UnixMs log_time) {
 }
 
 bool KeyPacker::is_full() const {
-  return has_parts() || encoder_.bytes() >= limits::kMovePieceBytes;
+  return has_parts() || encoder_.bytes() >= limits::move_piece_bytes;
 }
 
 KeyPiece KeyPacker::take() {
@@ -61,7 +61,7 @@ KeyPiece KeyPacker::take() {
     parts_.pop_front();
   } else {
     const bool is_more =
-        large_->read(limits::kMovePieceBytes, [this](std::string_view item) { part_.item(item); });
+        large_->read(limits::move_piece_bytes, [this](std::string_view item) { part_.item(item); });
     piece.part = part_.take_part(!is_more);
     if (is_more) {
       part_.begin_part(kOnlyValue);

@@ -1,4 +1,5 @@
-// Keys packed for a transfer to another shard, or for a snapshot, in pieces of about limits::kMovePieceBytes.
+// Keys packed for a transfer to another shard, or for a snapshot, in pieces of about
+// limits::move_piece_bytes.
 // A piece has whole keys, or a part of one large value.
 #pragma once
 

@@ -18,7 +18,7 @@ class PartWriter {
   }
   void item(std::string_view bytes) { encoder_.item(bytes); }
   // Whether there is enough data for a part.
-  bool full() const { return encoder_.bytes() >= limits::kBackupChunkBytes; }
+  bool full() const { return encoder_.bytes() >= limits::backup_chunk_bytes; }
   void write(ChunkWriter& writer, std::string& out, bool is_last) {
     writer.append(out, ChunkKind::kPart, encoder_.take_part(is_last));
     if (!is_last) encoder_.begin_part(number_);

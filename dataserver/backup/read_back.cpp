@@ -39,7 +39,7 @@ void ReadBack::give(std::string_view bytes) {
 }
 
 Result<void> ReadBack::step() {
-  if (restorer_.free_dropped(limits::kFreeSliceEntries)) return {};
+  if (restorer_.free_dropped(limits::free_slice_entries)) return {};
   readable_ = next_bytes();
   if (!reading_) {
     Result<ChunkReader> reader = ChunkReader::open(std::make_unique<GivenBytes>(*this));

@@ -48,7 +48,7 @@ Result<void> Restorer::take(const BackupRecord& record, bool first, bool last) {
 
 void drop_checked_items(Store& store, const HashedKey& key) {
   const Place place = store.find(key, 0, Use::kWrite);
-  if (!place || place.entry->bytes() < limits::kCheckedValueBytesMax) return;
+  if (!place || place.entry->bytes() < limits::checked_value_bytes_max) return;
   if (place.entry->type() != ValueType::kStream) return store.erase(key, place);
   // Keep a stream's marks, its groups and its last entry, because later items are validated against them.
   streams::Stream stream(store, key.bytes, 0, Use::kWrite);

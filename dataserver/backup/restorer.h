@@ -13,7 +13,7 @@
 namespace ringhold {
 
 // Limits the memory of a check, because a single value may be most of the data. If the incomplete value has
-// reached limits::kCheckedValueBytesMax, drops its items, except for the data against which later items are
+// reached limits::checked_value_bytes_max, drops its items, except for the data against which later items are
 // validated.
 void drop_checked_items(Store& store, const HashedKey& key);
 
@@ -22,7 +22,7 @@ class Restorer {
   // Fills `store`, and skips the keys that have expired at `now`.
   Restorer(Store& store, UnixMs now);
   // Only checks the records. Each value is dropped when it is complete, or when it reaches
-  // limits::kCheckedValueBytesMax. `seed` is passed to SeenKeys.
+  // limits::checked_value_bytes_max. `seed` is passed to SeenKeys.
   explicit Restorer(std::uint64_t seed = 0);
   ~Restorer();
   Restorer(const Restorer&) = delete;

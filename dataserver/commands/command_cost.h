@@ -30,7 +30,7 @@ inline std::size_t reply_bytes_bound(const CommandContext& context) {
 // log entry, so all replicas agree on it.
 inline std::size_t write_reply_bytes_max(const CommandContext& context) {
   const std::size_t bytes =
-      std::max<std::size_t>(limits::kTransactionReplyBytesMax, 2 * context.store.options().value_bytes_max);
+      std::max<std::size_t>(limits::transaction_reply_bytes_max, 2 * context.store.options().value_bytes_max);
   return std::min(bytes, reply_bytes_bound(context));
 }
 
@@ -59,7 +59,7 @@ class CommandCost {
     if (context_.reply.is_beyond_end()) [[unlikely]]
       replace_large_reply(row_, context_.reply, start_);
     context_.reply.set_end_max(outer_end_max_);
-    if (context_.store.freeing_bytes() > limits::kFreeBacklogBytes) [[unlikely]]
+    if (context_.store.freeing_bytes() > limits::free_backlog_bytes) [[unlikely]]
       free_as_much_as_allocated();
   }
   CommandCost(const CommandCost&) = delete;

@@ -77,7 +77,7 @@ class MemberSource final : public ReaderSource<MemberReader> {
 };
 
 bool is_worth_it(const CommandContext& context, std::size_t bytes) {
-  return bytes >= limits::kSlowReplyBytesMin && bytes <= context.slow_reply_bytes_max;
+  return bytes >= limits::slow_reply_bytes_min && bytes <= context.slow_reply_bytes_max;
 }
 
 }  // namespace

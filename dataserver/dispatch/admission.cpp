@@ -44,7 +44,7 @@ std::string why_not_logged(const Call& call, const AdmissionFacts& facts) {
   if (has_too_many_words(call, facts.level)) return std::string(kTooManyWords);
   // The extra megabyte is for the key and the options of the largest value.
   const std::size_t bytes_max =
-      row.id == CommandId::kLoadStep ? durable_step_bytes_max() : limits::kReplicaCommandBytesMax;
+      row.id == CommandId::kLoadStep ? durable_step_bytes_max() : limits::replica_command_bytes_max;
   if (call.encoded.size() > bytes_max + limits::kMiB)
     return fmt::format("ERR a command to a shard with --data-dir is limited to {} MB",
                        bytes_max / limits::kMiB);

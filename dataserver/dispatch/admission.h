@@ -67,7 +67,7 @@ inline bool has_too_many_words(const Call& call, ReleaseLevel level) {
   // A wake-up puts this many words in front of a blocking command.
   constexpr std::size_t kWordsOfWakeup = 2;
   return level < kLevelOfBounds &&
-         call.args.size() + (call.row->has(kBlocking) ? kWordsOfWakeup : 0) > limits::kArgumentsMax;
+         call.args.size() + (call.row->has(kBlocking) ? kWordsOfWakeup : 0) > limits::arguments_max;
 }
 
 // Returns the error for a log entry that does not fit on the disks, or an empty string if the entry fits.

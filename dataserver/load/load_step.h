@@ -39,7 +39,7 @@ using Items = std::span<const std::string_view>;
 // Returns the largest step that a durable shard accepts. A script can combine a key, a field and a value that
 // are each as large as a command, and a backup of them must be restorable.
 inline std::size_t durable_step_bytes_max() {
-  return 4 * limits::kReplicaCommandBytesMax;
+  return 4 * limits::replica_command_bytes_max;
 }
 
 struct StepHead {

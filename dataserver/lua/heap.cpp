@@ -7,7 +7,7 @@
 namespace ringhold::lua {
 
 std::size_t Heap::bytes_max() const {
-  return bytes_max_ != 0 ? bytes_max_ : limits::kScriptMemoryBytesMax;
+  return bytes_max_ != 0 ? bytes_max_ : limits::script_memory_bytes_max;
 }
 
 void* Heap::reallocate(void* block, std::size_t old_bytes, std::size_t bytes) {

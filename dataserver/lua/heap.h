@@ -25,7 +25,7 @@ class Heap {
     bool was_limited_;
   };
 
-  // A value of 0 selects limits::kScriptMemoryBytesMax.
+  // A value of 0 selects limits::script_memory_bytes_max.
   void set_bytes_max(std::size_t bytes) { bytes_max_ = bytes; }
   // Behaves as Lua requires of a lua_Alloc function.
   void* reallocate(void* block, std::size_t old_bytes, std::size_t bytes);

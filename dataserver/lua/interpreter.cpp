@@ -116,7 +116,7 @@ Interpreter::Interpreter(std::function<void()> on_slice_end, std::function<bool(
   lua_atpanic(lua, on_panic);
   INVARIANT(has_expected_layout(lua));
   StepBudget& budget = *this;
-  refill(limits::kScriptSliceSteps);
+  refill(limits::script_slice_steps);
   open_libraries(lua, budget);
   replace_random(lua, random_);
   redis_.push(lua, budget);
@@ -207,7 +207,7 @@ std::string Interpreter::add_library(std::string_view prefix, std::string_view c
                                      std::vector<Function>& functions) {
   lua_State* lua = lua_.get();
   is_killed_ = false;
-  refill(limits::kScriptSliceSteps);
+  refill(limits::script_slice_steps);
   lua_sethook(lua, on_count, LUA_MASKCOUNT, kInstructionsPerCount);
   lua_pushcfunction(lua, add_place);
   const int errors = lua_gettop(lua);
@@ -248,7 +248,7 @@ std::string Interpreter::add_library(std::string_view prefix, std::string_view c
 // --- running ---
 
 void Interpreter::run_out() {
-  refill(limits::kScriptSliceSteps);
+  refill(limits::script_slice_steps);
   on_slice_end_();
   if (is_killed_) throw ScriptEnded();
 }
@@ -319,7 +319,7 @@ void Interpreter::run(const Script& script, const Arguments& arguments, ScriptHo
                       ReplyWriter& reply) {
   lua_State* lua = lua_.get();
   is_killed_ = false;
-  refill(limits::kScriptSliceSteps);
+  refill(limits::script_slice_steps);
   redis_.begin(host);
   // The scripts before it may have used up the time, each too short to look at the clock.
   lua_sethook(lua, on_count, LUA_MASKCOUNT, is_time_up() ? 1 : kInstructionsPerCount);

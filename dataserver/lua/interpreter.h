@@ -27,7 +27,7 @@ namespace ringhold::lua {
 
 class Interpreter final : private StepBudget {
  public:
-  // `on_slice_end` is called in the middle of a script after each limits::kScriptSliceSteps, and may take
+  // `on_slice_end` is called in the middle of a script after each limits::script_slice_steps, and may take
   // long to return. It is also called when `is_slice_over` says so, which is asked before each script, after
   // each of its commands, and every few instructions.
   explicit Interpreter(std::function<void()> on_slice_end, std::function<bool()> is_slice_over = {});

@@ -9,7 +9,7 @@ namespace ringhold {
 // Packed collections are not followed, because the store does not describe their changes as edits.
 void FollowedValues::follow(const Entry& entry, Database database) {
   if ((entry.is_packed() && !type_row(entry.type()).is_text) ||
-      expanded_bytes(entry) <= limits::kMoveEditedBytesMin)
+      expanded_bytes(entry) <= limits::move_edited_bytes_min)
     return;
   values_.try_emplace({database, std::string(entry.key())}, bytes_);
 }

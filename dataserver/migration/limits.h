@@ -8,9 +8,9 @@
 
 namespace ringhold::limits {
 
-// The size of the recorded replies that may be left until after the fence. It equals kMoveChangedBytesMax,
+// The size of the recorded replies that may be left until after the fence. It equals move_changed_bytes_max,
 // the limit for keys.
-inline constinit Knob kMoveRepliesBytesMax = kMiB;
+inline constinit Knob move_replies_bytes_max = kMiB;
 // A migration step carries one piece of keys for each such interval in its fastest round trip. So even over a
 // long distance, the copy reaches about 8 MB per second.
 inline constexpr auto kMovePieceTime = std::chrono::milliseconds(4);

@@ -55,8 +55,8 @@ Shipment::Step Shipment::next(bool is_fenced) {
     replies_.on_fence();
     // A single step must carry everything that was left for after the fence, even if its pieces are not full.
     const std::size_t little =
-        bytes_allowed_after_fence(std::max(limits::kMoveChangedBytesMax, limits::kMoveRepliesBytesMax));
-    pieces = std::max(pieces, little / limits::kMovePieceBytes + 2);
+        bytes_allowed_after_fence(std::max(limits::move_changed_bytes_max, limits::move_replies_bytes_max));
+    pieces = std::max(pieces, little / limits::move_piece_bytes + 2);
   }
   take_keys(step, target_ >= kLevelOfRepliesAhead ? pieces : 1);
   if (!keys_.is_walked()) {
@@ -64,7 +64,7 @@ Shipment::Step Shipment::next(bool is_fenced) {
     return step;
   }
   if (takes_replies_ahead()) {
-    step.replies = replies_.next(pieces * limits::kMovePieceBytes);
+    step.replies = replies_.next(pieces * limits::move_piece_bytes);
   } else if (is_fenced && keys_.is_done()) {
     step.replies = replies_.next(std::numeric_limits<std::size_t>::max());
   }
@@ -82,7 +82,7 @@ void Shipment::on_taken(std::chrono::microseconds took) {
 }
 
 void Shipment::take_keys(Step& step, std::size_t pieces) {
-  const std::size_t bytes_max = pieces * limits::kMovePieceBytes;
+  const std::size_t bytes_max = pieces * limits::move_piece_bytes;
   for (std::size_t taken = 0; taken < pieces && last_step_bytes_ < bytes_max && !keys_.is_done(); ++taken) {
     if (taken > 0) {
       Arrival before;
@@ -98,7 +98,7 @@ void Shipment::take_keys(Step& step, std::size_t pieces) {
 bool Shipment::has_large_functions() const {
   const FunctionLibraries& functions = shard_.state().functions();
   return target_ >= kLevelOfRepliesAhead &&
-         functions.bytes() > bytes_allowed_after_fence(limits::kMoveChangedBytesMax) &&
+         functions.bytes() > bytes_allowed_after_fence(limits::move_changed_bytes_max) &&
          functions_sent_ != functions.version();
 }
 
@@ -149,7 +149,7 @@ bool Shipment::is_nearly_done() const {
   return keys_.is_nearly_done() && keys_.changed_bytes() <= step_size_.fast_step_bytes() &&
          !has_large_functions() &&
          (!takes_replies_ahead() ||
-          replies_.bytes_left() <= bytes_allowed_after_fence(limits::kMoveRepliesBytesMax)) &&
+          replies_.bytes_left() <= bytes_allowed_after_fence(limits::move_replies_bytes_max)) &&
          !has_large_scripts();
 }
 

@@ -58,7 +58,8 @@ ValueEdits* SlotCopy::before_edit(const HashedKey& key) {
 }
 
 // If the flush leaves some of the moving keys, the flushed keys are deleted one by one at the receiver. There
-// are few of them, because an unsharded database moves together with others only up to limits::kMoveBytesMax.
+// are few of them, because an unsharded database moves together with others only up to
+// limits::move_bytes_max.
 void SlotCopy::before_flush(std::uint32_t first, std::uint32_t end) {
   bool loses_keys = false;
   bool keeps_keys = false;
@@ -96,7 +97,7 @@ SlotCopy::Piece SlotCopy::next(UnixMs log_time) {
   if (!packer_.is_full()) pack_changed(piece, log_time);
   if (!packer_.empty()) piece.keys = packer_.take();
   if (packer_.empty()) split_key_.reset();
-  const std::size_t edit_bytes_max = limits::kMovePieceBytes * limits::kMoveEditPieces;
+  const std::size_t edit_bytes_max = limits::move_piece_bytes * limits::kMoveEditPieces;
   piece.edits = followed_.take(edit_bytes_max, split_key_);
   is_behind_edits_ = piece.edits.size() >= edit_bytes_max;
   left_before_ = std::exchange(left_, changed_.size());
@@ -131,7 +132,7 @@ void SlotCopy::pack_skipped(UnixMs log_time) {
 void SlotCopy::pack_changed(Piece& piece, UnixMs log_time) {
   packs_changed_ = true;
   std::size_t bytes = 0;
-  while (!packer_.is_full() && !changed_.empty() && bytes < limits::kMovePieceBytes) {
+  while (!packer_.is_full() && !changed_.empty() && bytes < limits::move_piece_bytes) {
     const NamedKey key = std::move(changed_.extract(changed_.begin()).value());
     if (const Entry* entry = peek(key); entry != nullptr) {
       pack(*entry, key.database, log_time);
@@ -143,8 +144,8 @@ void SlotCopy::pack_changed(Piece& piece, UnixMs log_time) {
 }
 
 bool SlotCopy::is_nearly_done() const {
-  return is_walked() && packer_.empty() && changed_.size() <= limits::kMoveChangedMax &&
-         changed_bytes() <= limits::kMoveChangedBytesMax;
+  return is_walked() && packer_.empty() && changed_.size() <= limits::move_changed_max &&
+         changed_bytes() <= limits::move_changed_bytes_max;
 }
 
 std::size_t SlotCopy::changed_bytes() const {
@@ -156,9 +157,9 @@ std::size_t SlotCopy::changed_bytes() const {
 }
 
 std::optional<std::size_t> SlotCopy::pieces_to_catch_up() const {
-  if (left_ <= limits::kMoveChangedMax) return 0;
+  if (left_ <= limits::move_changed_max) return 0;
   if (left_ >= left_before_) return std::nullopt;
-  return (left_ - limits::kMoveChangedMax - 1) / (left_before_ - left_) + 1;
+  return (left_ - limits::move_changed_max - 1) / (left_before_ - left_) + 1;
 }
 
 }  // namespace ringhold

@@ -22,7 +22,7 @@ void StepSize::record(std::size_t bytes, std::chrono::microseconds took, bool is
 }
 
 std::size_t StepSize::fast_step_bytes() const {
-  return std::max(fast_step_bytes_, limits::kMovePieceBytes);
+  return std::max(fast_step_bytes_, limits::move_piece_bytes);
 }
 
 }  // namespace ringhold

@@ -24,7 +24,7 @@ class HeldMessages {
       : world_(world), release_(std::move(release)) {}
 
   bool empty() const { return held_.empty(); }
-  // If the held messages exceed limits::kHeldMessageBytesMax, the oldest are released before this function
+  // If the held messages exceed limits::held_message_bytes_max, the oldest are released before this function
   // returns.
   void add(const Held& message) {
     bytes_ += held_.emplace_back(message).bytes;
@@ -39,7 +39,8 @@ class HeldMessages {
  private:
   void release_due() {
     const MonoTime now = world_.clock.turn_time();
-    while (!empty() && (held_.front().until <= now || bytes_ > limits::kHeldMessageBytesMax || is_expired_)) {
+    while (!empty() &&
+           (held_.front().until <= now || bytes_ > limits::held_message_bytes_max || is_expired_)) {
       const Held first = held_.front();
       held_.pop_front();
       bytes_ -= first.bytes;

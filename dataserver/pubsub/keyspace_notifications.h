@@ -51,7 +51,8 @@ class KeyspaceNotifications final : private KeyEventQueue {
   ChannelRegistry& channels_;
   std::vector<Event> events_;
   std::size_t bytes_ = 0;  // The size of `events_`.
-  // The number of events that were dropped beyond MemoryLimits::key_events_bytes_max, and have not been logged yet.
+  // The number of events that were dropped beyond MemoryLimits::key_events_bytes_max, and have not been
+  // logged yet.
   std::uint64_t dropped_ = 0;
   std::uint64_t ahead_ = 0;    // The value of LocalShard::batch_ahead() at the last event.
   std::size_t committed_ = 0;  // The number of events that precede the batch in `ahead_`.

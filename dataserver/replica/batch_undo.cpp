@@ -104,7 +104,7 @@ void BatchUndo::restore(const NamedKey& name, const Before& before) {
   record.deadline = before.deadline;
   for (bool is_first = true, has_more = true; has_more; is_first = false) {
     record.items.clear();
-    has_more = before.reader->read(limits::kBackupPartBytes,
+    has_more = before.reader->read(limits::backup_part_bytes,
                                    [&record](std::string_view item) { record.items.emplace_back(item); });
     INVARIANT(restorer.take(record, is_first, !has_more).ok());
   }

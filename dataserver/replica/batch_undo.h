@@ -5,7 +5,7 @@
 // A small value is copied before its first change. A large value gets a slow reader, as in a backup. Keys
 // that expire during the batch are saved, too, because a rollback also sets the log's time back. A rollback
 // becomes impossible after a flush, a change of functions or a step of a load, and when the saved data
-// exceeds limits::kUndoBytesMax.
+// exceeds limits::undo_bytes_max.
 //
 // The ReplicatedStore owns the only instance.
 #pragma once
@@ -51,7 +51,7 @@ class BatchUndo final : private KeyObserver {
   void before_change(const HashedKey& key) override;
   void before_flush(std::uint32_t /*first*/, std::uint32_t /*end*/) override { is_complete_ = false; }
   bool has_room(std::size_t bytes) const {
-    return held_ + heap_.used_bytes() + bytes <= limits::kUndoBytesMax;
+    return held_ + heap_.used_bytes() + bytes <= limits::undo_bytes_max;
   }
   void restore(const NamedKey& name, const Before& before);
 

@@ -55,7 +55,7 @@ void CommandOutcomes::report() {
   reporting_.clear();
   if (reporting_.capacity() > kEndsKept) reporting_ = std::vector<End>();
   texts.clear();
-  if (texts_.empty() && texts.capacity() <= limits::kEntryPayloadBytes) texts_ = std::move(texts);
+  if (texts_.empty() && texts.capacity() <= limits::entry_payload_bytes) texts_ = std::move(texts);
   rounds_.after();
 }
 

@@ -93,8 +93,8 @@ void BatchWriter::set_time(UnixMs wall_ms) {
 // What grows large will fill an entry, as a rule: it gets the room at once, and is not copied again.
 void BatchWriter::append(std::string_view bytes) {
   const std::size_t size = payload_.size() + bytes.size();
-  if (size > payload_.capacity() && size > kLargeBytes && size <= limits::kEntryPayloadBytes)
-    payload_.reserve(limits::kEntryPayloadBytes);
+  if (size > payload_.capacity() && size > kLargeBytes && size <= limits::entry_payload_bytes)
+    payload_.reserve(limits::entry_payload_bytes);
   payload_.append(bytes);
 }
 

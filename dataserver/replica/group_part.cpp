@@ -40,7 +40,7 @@ std::string execute_group_part(std::string_view work, const SlotLock& lock, Stor
                                std::size_t logged_reply_bytes_max) {
   // An upper bound, which is reached with small elements.
   constexpr std::uint64_t kReplyBytesPerStoredByte = 8;
-  const std::size_t room = std::max(locks.reply_room(), limits::kReplyPageBytes);
+  const std::size_t room = std::max(locks.reply_room(), limits::reply_page_bytes);
   ByteBuffer replies;
   for (const std::string_view part : parts_in(work)) {
     const std::uint64_t before = store.live_bytes();
@@ -64,7 +64,7 @@ std::string_view page_of_replies(std::string_view replies, std::uint64_t first) 
   std::size_t size = 0;
   while (in.left() > 0) {
     in.bytes();
-    if (size > 0 && rest.size() - in.left() > limits::kReplyPageBytes) break;
+    if (size > 0 && rest.size() - in.left() > limits::reply_page_bytes) break;
     size = rest.size() - in.left();
   }
   return rest.substr(0, size);

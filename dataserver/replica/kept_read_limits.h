@@ -8,7 +8,7 @@
 namespace ringhold::limits {
 
 // Logging a larger reply would cost more than the commit that keeping the reply saves.
-inline constinit Knob kKeptReadBytesMax = 64 * kKiB;
+inline constinit Knob kept_read_bytes_max = 64 * kKiB;
 // Reads are kept only while the kept replies of proxies use less than this fraction of their room, because
 // writes need the rest.
 inline constexpr std::size_t kKeptReadsShare = 4;

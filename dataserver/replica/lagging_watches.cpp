@@ -30,7 +30,7 @@ void LaggingWatches::forget_unless_current(const ChangedKeys::Moment& now, raft:
     term_ = term;
     known_from_ = now.command;
   }
-  if (unused_.size() < limits::kChangedKeysMax) return;
+  if (unused_.size() < limits::changed_keys_max) return;
   unused_.clear();
   known_from_ = now.command;
 }

@@ -19,7 +19,7 @@ namespace {
 // A batch of this size is proposed without waiting for other batches. It usually still fits into one entry if
 // one more command is added.
 std::size_t full_batch_bytes() {
-  return limits::kEntryPayloadBytes / 8 * 7;
+  return limits::entry_payload_bytes / 8 * 7;
 }
 // The longest time for which a batch waits for more commands. See should_keep_gathering().
 constexpr std::chrono::milliseconds kGatherTimeMax{16};
@@ -230,10 +230,10 @@ void ProposalQueue::seal(Proposal& batch) {
 }
 
 void ProposalQueue::set_parts(Proposal& proposal, const raft::Payload& payload) {
-  if (payload->size() <= limits::kEntryPayloadBytes) {
+  if (payload->size() <= limits::entry_payload_bytes) {
     proposal.parts.push_back(payload);
   } else {
-    for (std::string& part : split_payload(*payload, limits::kEntryPayloadBytes))
+    for (std::string& part : split_payload(*payload, limits::entry_payload_bytes))
       proposal.parts.push_back(raft::make_payload(std::move(part)));
   }
   for (const raft::Payload& part : proposal.parts) bytes_ += cost_of_part(part);

@@ -223,9 +223,9 @@ void ReplicatedStore::begin_batch(const BatchHead& head) {
 // remove these as it goes, or it would need room for all of them together.
 void ReplicatedStore::reclaim_if_grown() {
   reclaimed_to_ = std::min(reclaimed_to_, store_.live_bytes());
-  if (store_.live_bytes() - reclaimed_to_ <= limits::kFreeBacklogBytes) return;
+  if (store_.live_bytes() - reclaimed_to_ <= limits::free_backlog_bytes) return;
   for (int slice = 0; slice < limits::kSlicesInOneStep && store_.live_bytes() > reclaimed_to_; ++slice) {
-    if (!store_.expire_slice(log_time_, limits::kExpirySliceKeys).more) break;
+    if (!store_.expire_slice(log_time_, limits::expiry_slice_keys).more) break;
   }
   reclaimed_to_ = store_.live_bytes();
 }
@@ -625,7 +625,7 @@ void ReplicatedStore::drop_keys() {
   lagging_watches_ = {};
   store_.flush();
   // Else there would be room for both, the old keys and the new ones: nothing is freed in between.
-  while (store_.free_slice(limits::kFreeSliceEntries)) {
+  while (store_.free_slice(limits::free_slice_entries)) {
   }
   store_.reseed(store_.options().seed);  // forgets the seeds of slots that were imported
 }

@@ -57,7 +57,7 @@ std::string ReplicatedStore::run_ahead(RunningBatch& batch, raft::Term term) {
     ahead.count_command();
     if (ahead.is_last_cancelled()) break;
     if (batch.after_command) batch.after_command(ahead.commands() - 1, ahead.reply());
-    if (log.bytes() + ahead.held_bytes() >= limits::kReplicaCommandBytesMax) break;
+    if (log.bytes() + ahead.held_bytes() >= limits::replica_command_bytes_max) break;
   }
   store_.set_value_bytes_max(own_value_bytes_max);
   std::string in_log = log.take();
@@ -232,7 +232,7 @@ void ReplicatedStore::keep_read_ahead(const BatchHead& head, BatchCommand comman
   const ShardLoader& loader = state_.loader();
   const bool takes_writes =
       !loader.restricts() || loader.refusal(command_row(CommandId::kScriptWrites), command.database).empty();
-  if (!takes_writes || reply.size() > limits::kKeptReadBytesMax ||
+  if (!takes_writes || reply.size() > limits::kept_read_bytes_max ||
       state_.records().room_bytes(SessionKind::kProxy) + reply.size() >
           store_.memory_limits().reply_records_bytes_max / limits::kKeptReadsShare)
     return log.add(command);

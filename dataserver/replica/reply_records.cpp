@@ -32,7 +32,7 @@ std::size_t large_bytes_of(const ReplyRecords::Record& record) {
 
 // A few larger ones would fill what all clients share. A replica's largest value still fits.
 std::size_t ReplyRecords::reply_kept_max() {
-  return limits::kReplicaCommandBytesMax + limits::kKiB;
+  return limits::replica_command_bytes_max + limits::kKiB;
 }
 
 // Nearly always the next one, or one of a row without gaps.

@@ -96,7 +96,7 @@ SlotSet SlotLocks::pinned(UnixMs until) const {
 // --- the replies of parts ---
 
 std::size_t SlotLocks::reply_room() const {
-  return limits::kPartRepliesBytesMax - std::min(limits::kPartRepliesBytesMax, held_.reply_bytes);
+  return limits::part_replies_bytes_max - std::min(limits::part_replies_bytes_max, held_.reply_bytes);
 }
 
 void SlotLocks::keep_reply(std::uint64_t token, std::string_view reply, UnixMs now) {

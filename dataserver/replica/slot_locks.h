@@ -69,7 +69,7 @@ class SlotLocks {
 
   // --- the replies of parts, by the token of their lock ---
   std::size_t reply_bytes() const { return held_.reply_bytes; }
-  // Returns what is left of limits::kPartRepliesBytesMax. keep_reply() does not check the limit, so its
+  // Returns what is left of limits::part_replies_bytes_max. keep_reply() does not check the limit, so its
   // caller must.
   std::size_t reply_room() const;
   void keep_reply(std::uint64_t token, std::string_view reply, UnixMs now);

@@ -271,7 +271,7 @@ bool SlotMoves::take_keys(const Arrival& arrival, Arriving& arriving) {
     if (!take_record(record, part->first, part->last, arriving)) return false;
   }
   if (!take_edits(arrival.edits, arriving)) return false;
-  while (keys.free_slice(limits::kFreeSliceEntries)) {
+  while (keys.free_slice(limits::free_slice_entries)) {
   }
   return true;
 }

@@ -18,7 +18,7 @@ TouchedSlots TouchedSlots::one(Slot slot) {
 }
 
 TouchedSlots TouchedSlots::several(std::vector<Slot> slots) {
-  if (slots.empty() || slots.size() > limits::kTouchedSlotsMax) return all();
+  if (slots.empty() || slots.size() > limits::touched_slots_max) return all();
   if (slots.size() == 1) return one(slots.front());
   if (broken("slot-forgotten")) slots.pop_back();
   TouchedSlots touched;
@@ -34,7 +34,7 @@ TouchedSlots TouchedSlots::of(std::string_view arguments, Database database) {
   std::vector<std::uint32_t> positions;
   // Patterns lead to keys that nobody knows beforehand.
   if (row->keys.patterns || !key_positions(*row, args, positions)) return all();
-  if (positions.size() > limits::kTouchedSlotsMax) return all();
+  if (positions.size() > limits::touched_slots_max) return all();
   std::vector<Slot> slots;
   slots.reserve(positions.size());
   for (const std::uint32_t at : positions) slots.push_back(slot_of(args[at], database));

@@ -17,7 +17,7 @@ class TouchedSlots {
  public:
   static TouchedSlots all() { return {}; }
   static TouchedSlots one(Slot slot);
-  // `slots` may be in any order, with duplicates. More than limits::kTouchedSlotsMax count as all slots.
+  // `slots` may be in any order, with duplicates. More than limits::touched_slots_max count as all slots.
   static TouchedSlots several(std::vector<Slot> slots);
   // The slots of a command's keys. `arguments`: encode_arguments.
   static TouchedSlots of(std::string_view arguments, Database database = {});

@@ -8,12 +8,12 @@ namespace ringhold::limits {
 
 // Copies up to this size are sent with the answer to a LOCK. The number of transactions that hold small or
 // large copies at a time is limited, so that all copies together stay below about 400 MB.
-inline constinit Knob kSmallCopyBytes = 256 * kKiB;
+inline constinit Knob small_copy_bytes = 256 * kKiB;
 inline constexpr std::size_t kSmallCopiersMax = 1024;
 inline constexpr std::size_t kLargeCopiersMax = 2;
 // Larger copies are fetched in pages, and each page costs a round trip. Packing and unpacking yield to other
 // work after each time slice.
-inline constinit Knob kCopyPageBytes = kMiB;
+inline constinit Knob copy_page_bytes = kMiB;
 inline constexpr auto kCopySliceTime = std::chrono::milliseconds(10);
 // Work that takes longer than kLongWorkAfter extends the deadlines of waiting commands, by at most
 // kLongWorkMax. That is many times what the largest copies need.
@@ -49,12 +49,12 @@ inline constexpr std::size_t kOutcomeBytesMax = 64 * kMiB;
 // A shard keeps the reply of a part until the home no longer needs it, within these limits of time and size.
 // After this time, the client has given up.
 inline constexpr std::chrono::milliseconds kPartReplyTime = std::chrono::seconds(30);
-inline constinit Knob kPartRepliesBytesMax = 64 * kMiB;
-// Replies with popped elements may exceed kPartRepliesBytesMax, up to this size, which a snapshot's header
+inline constinit Knob part_replies_bytes_max = 64 * kMiB;
+// Replies with popped elements may exceed part_replies_bytes_max, up to this size, which a snapshot's header
 // can still hold safely.
 inline constexpr std::size_t kPoppedRepliesBytesMax = 512 * kMiB;
 // The replies of a group part are fetched in pages of this size. Each additional page costs a commit.
-inline constinit Knob kReplyPageBytes = kMiB;
+inline constinit Knob reply_page_bytes = kMiB;
 // A group's replies always get this much room at a shard, so that large replies of other transactions do not
 // block the group.
 inline constexpr std::size_t kGroupRepliesBytesMin = 64 * kKiB;
@@ -63,14 +63,14 @@ inline constexpr std::size_t kGroupRepliesBytesMin = 64 * kKiB;
 inline constexpr std::size_t kSmallTransactionBytes = 64 * kKiB;
 // A group accepts no more members once it has this many members, keys, or bytes of commands or decisions.
 // Other commands wait for a whole group, which takes some tens of milliseconds at these sizes.
-inline constinit Knob kGroupMembersMax = 1024;
-inline constinit Knob kGroupKeysMax = 10'000;
-inline constinit Knob kGroupBytesMax = 4 * kMiB;
+inline constinit Knob group_members_max = 1024;
+inline constinit Knob group_keys_max = 10'000;
+inline constinit Knob group_bytes_max = 4 * kMiB;
 // After a group whose members conflicted, the next group is smaller, but has at least this many members.
 inline constexpr std::size_t kGroupMembersMin = 16;
 // A group may hold copies up to this size without counting towards kLargeCopiersMax, because a home runs only
 // one group at a time.
-inline constinit Knob kGroupCopyBytes = 8 * kMiB;
+inline constinit Knob group_copy_bytes = 8 * kMiB;
 // After this time, no further member runs on the copies, because the home serves no other clients meanwhile.
 inline constexpr auto kGroupRunTime = std::chrono::milliseconds(50);
 // A script that delays the other members for this long is aborted, and later runs again alone.

@@ -103,7 +103,7 @@ Result<std::string> ScriptEngine::add_text(std::string_view text, bool is_loaded
   if (is_loaded && !memory_->can_load(held_, script->name, script->text.size())) {
     return Error{fmt::format(
         "ERR loaded scripts are limited to {} and {} MB: use EVAL for generated scripts, or SCRIPT FLUSH",
-        limits::kLoadedScriptsMax, memory_->loaded_bytes_max() / limits::kMiB)};
+        limits::loaded_scripts_max, memory_->loaded_bytes_max() / limits::kMiB)};
   }
   if (std::string why = interpreter().compile(*script); !why.empty()) return Error{std::move(why)};
   return add(std::move(*script), is_loaded)->name;

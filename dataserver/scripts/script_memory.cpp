@@ -29,7 +29,7 @@ std::pair<std::size_t, HeldScripts*> sum_and_largest(const std::vector<HeldScrip
 }  // namespace
 
 std::size_t ScriptMemory::bytes_max() const {
-  return bytes_max_ != 0 ? bytes_max_ : limits::kScriptMemoryBytesMax;
+  return bytes_max_ != 0 ? bytes_max_ : limits::script_memory_bytes_max;
 }
 
 std::size_t ScriptMemory::used_bytes() const {

@@ -38,7 +38,8 @@ struct HeldScripts {
 
 class ScriptMemory {
  public:
-  // If `bytes_max` is 0, Lua is limited by limits::kScriptMemoryBytesMax, and texts only by each ScriptCache.
+  // If `bytes_max` is 0, Lua is limited by limits::script_memory_bytes_max, and texts only by each
+  // ScriptCache.
   explicit ScriptMemory(std::size_t bytes_max) : bytes_max_(bytes_max) {}
 
   // Registers an engine. The first engine serves the clients that belong to no tenant. Its Lua state is never

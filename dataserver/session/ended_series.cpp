@@ -24,7 +24,7 @@ std::optional<ReplyStatus> EndedSeries::check(const Command& command, bool ends_
 // A sender has at most `in_flight_max` commands in flight on one link. If the last command of a series is
 // older than that, the sender has received its reply, and will not continue the series.
 void EndedSeries::forget_old(std::uint64_t number) {
-  const std::uint64_t in_flight_max = limits::kUpstreamQueueRequestsMax + limits::kRunCommandsMax;
+  const std::uint64_t in_flight_max = limits::kUpstreamQueueRequestsMax + limits::run_commands_max;
   std::erase_if(ended_, [&](const auto& one) { return one.second.last + in_flight_max < number; });
   next_cleanup_at_ = number + in_flight_max;
 }

@@ -40,7 +40,7 @@ void RefusedWrites::add(const Stamp& stamp, std::string_view reply, const Call* 
       shard_.log_level() < kLevelOfBounds || broken("refusal-not-logged"))
     return;
   // A sender has at most this many commands in flight on one link, so it has received any older refusal.
-  const std::size_t in_flight_max = limits::kUpstreamQueueRequestsMax + limits::kRunCommandsMax;
+  const std::size_t in_flight_max = limits::kUpstreamQueueRequestsMax + limits::run_commands_max;
   while (!empty() && (is_acknowledged(refusals_.front(), stamp) || refusals_.size() > in_flight_max)) pop();
   const bool is_same = !empty() && *refusals_.back().reply == reply;
   Refusal refusal{stamp, is_same ? refusals_.back().reply : std::make_shared<const std::string>(reply), {}};

@@ -82,7 +82,7 @@ Result<void> CacheBackups::replay_journal(const BackupHeader* backup) {
   Result<void> replayed = journal_.replay(backup, [this, &store] {
     while (shard_.memory().needs_eviction() && shard_.evict()) {
     }
-    while (store.free_slice(limits::kFreeSliceEntries)) {
+    while (store.free_slice(limits::free_slice_entries)) {
     }
   });
   if (!replayed) return replayed;

@@ -29,8 +29,8 @@ raft_io::DriverOptions driver_options(const DataServerOptions& options) {
   // This bound is generous, because a new leader also counts the entries that it has inherited. The Replica
   // limits the leader's own proposals.
   driver.bounds.uncommitted_bytes = 8 * limits::kProposedBytesMax;
-  driver.bounds.memory_bytes = limits::kLogMemoryBytes;
-  driver.bounds.chunk_bytes = limits::kSnapshotChunkBytes;
+  driver.bounds.memory_bytes = limits::log_memory_bytes;
+  driver.bounds.chunk_bytes = limits::snapshot_chunk_bytes;
   driver.bounds.window_chunks = limits::kSnapshotWindowChunks;
   driver.held_entries_bytes_max = options.memory_limits.held_entries_bytes_max;
   driver.snapshot_log_bytes = options.snapshot_log_bytes;
@@ -54,7 +54,7 @@ bool is_local_to_server(const CommandRow& row) {
 // have not been erased yet. Erase them first, so that the store can give an exact answer.
 bool may_see_due_keys(Store& store, UnixMs logged, UnixMs now) {
   if (!store.may_have_due(now)) return false;
-  if (!store.active_expiry() || store.expire_slice(logged, limits::kExpirySliceKeys).more) return true;
+  if (!store.active_expiry() || store.expire_slice(logged, limits::expiry_slice_keys).more) return true;
   return store.has_due_since(logged, now);
 }
 
@@ -120,7 +120,7 @@ class DurableShard::Owner final : public ReplicaOwner, public ShardBackups {
 DurableShard::DurableShard(const World& world, const DataServerOptions& options)
     : LocalShard(world, options), owner_(std::make_unique<Owner>(*this)) {
   store_.set_value_bytes_max(
-      std::min<std::uint64_t>(options.value_bytes_max, limits::kReplicaCommandBytesMax));
+      std::min<std::uint64_t>(options.value_bytes_max, limits::replica_command_bytes_max));
   work_.on_idle = [this, notify = std::move(work_.on_idle)] {
     if (replica_ != nullptr) replica_->on_idle();
     notify();

@@ -7,7 +7,7 @@ namespace ringhold::limits {
 
 // Applied entries that stay in memory, so that a follower or an archiver that is a little behind costs no
 // read from the disk. The log on the disk is never shorter than that.
-inline constinit Knob kLogMemoryBytes = 32 * kMiB;
+inline constinit Knob log_memory_bytes = 32 * kMiB;
 
 // How long slots wait for all listed replicas of a new shard, which need about a second to become voters.
 // After that, a majority is enough.

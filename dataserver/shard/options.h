@@ -64,7 +64,7 @@ struct DataServerOptions {
   std::uint64_t process_memory = 0;
   // Enables the MemoryReclaimer. It is off in the simulator, where all servers share one allocator.
   bool reclaims_memory = false;
-  // The memory limit of Lua in bytes. If it is 0, limits::kScriptMemoryBytesMax applies.
+  // The memory limit of Lua in bytes. If it is 0, limits::script_memory_bytes_max applies.
   std::uint64_t script_memory = 0;
   MemoryLimits memory_limits;
   EvictionPolicy eviction = EvictionPolicy::kAllKeysLru;

@@ -227,7 +227,7 @@ void Store::erase(const HashedKey& key, Place place, KeyEvent event) {
   Entry* entry = take_out(key, place, event);
   if (entry->is_being_read()) {
     free_queue_.add(heap_, entry);
-  } else if (entry->heap_bytes() >= limits::kFreeLaterBytesMin) {
+  } else if (entry->heap_bytes() >= limits::free_later_bytes_min) {
     add_bytes(key.slot, -entry->bytes());
     free_queue_.add(heap_, entry);
   } else {
@@ -237,7 +237,7 @@ void Store::erase(const HashedKey& key, Place place, KeyEvent event) {
 
 void Store::discard(const HashedKey& key, Collection* part) {
   const SlotGrowth bytes(*this, key.slot);
-  if (part->bytes() >= limits::kFreeLaterBytesMin) {
+  if (part->bytes() >= limits::free_later_bytes_min) {
     add_bytes(key.slot, -part->bytes());
     free_queue_.add(part);
     return;

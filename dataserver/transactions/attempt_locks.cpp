@@ -50,7 +50,7 @@ LockRequest AttemptLocks::request_for(const GroupPlan::Share& share) const {
                       .measured = share.measured.all()};
   // A shard of an older release does not support COPY, so it has to send all copies with its answer.
   if (home_.watch.supports_groups(share.shard).value_or(false))
-    request.copy_bytes_max = std::min<std::uint64_t>(request.copy_bytes_max, limits::kSmallCopyBytes);
+    request.copy_bytes_max = std::min<std::uint64_t>(request.copy_bytes_max, limits::small_copy_bytes);
   if (waits()) {
     const auto left =
         std::chrono::ceil<std::chrono::milliseconds>(*options_.waits_until - home_.world.clock.turn_time());

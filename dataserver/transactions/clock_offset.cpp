@@ -59,7 +59,7 @@ Result<void> shift_times_of(Store& store, std::string_view key, std::int64_t lat
     visit_items(*place.entry, [&items](std::string_view item) { items.emplace_back(item); });
     form.has_field_deadlines ? shift_field_deadlines(items, later_ms) : shift_stream_times(items, later_ms);
     store.erase(hashed, place);
-    while (store.free_slice(limits::kFreeSliceEntries)) {
+    while (store.free_slice(limits::free_slice_entries)) {
     }
     const std::uint64_t value_bytes_max = store.options().value_bytes_max;
     store.set_value_bytes_max(limits::kStringBytesMax);

@@ -59,7 +59,8 @@ StepAnswer CopySource::answer_to(const CopyStep& step) {
 std::string CopySource::pack_page(OpenCopy& open, UnixMs lock_time) {
   const MonoTime until = clock_.tick() + limits::kCopySliceTime;
   ByteBuffer page;
-  while (open.has_more() && page.size() < limits::kCopyPageBytes && (page.empty() || clock_.tick() < until)) {
+  while (open.has_more() && page.size() < limits::copy_page_bytes &&
+         (page.empty() || clock_.tick() < until)) {
     if (!open.request.replaced.empty()) {
       if (const Entry* entry = take_key(open.request.replaced, lock_time))
         append_piece(page, stand_in_for(*entry));

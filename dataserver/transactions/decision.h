@@ -21,7 +21,7 @@ struct TransactionDecision {
 
 // Returns the limit on the combined size of a transaction's parts and of the replies known at its COMMIT.
 inline std::size_t outcome_bytes_max() {
-  return limits::kReplicaCommandBytesMax + limits::kMiB;
+  return limits::replica_command_bytes_max + limits::kMiB;
 }
 std::string too_many_writes_error();
 std::string unreadable_copies_error(const Error& why);

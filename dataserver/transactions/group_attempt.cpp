@@ -100,7 +100,7 @@ void GroupAttempt::lock(bool waits) {
 
 std::uint64_t GroupAttempt::copy_bytes_max() const {
   if (members_.has_large_copies()) return home_.max.copy_bytes;
-  return kind_ == AttemptKind::kGroup ? home_.max.group_copy_bytes : limits::kSmallCopyBytes;
+  return kind_ == AttemptKind::kGroup ? home_.max.group_copy_bytes : limits::small_copy_bytes;
 }
 
 void GroupAttempt::on_lock_answer(std::size_t share, const StepAnswer& answer) {

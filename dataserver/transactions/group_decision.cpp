@@ -92,7 +92,7 @@ void GroupDecision::drop_copies(Store& scratch) {
   for (const GroupPlan::Share& share : plan_->shares) {
     for (const std::string& key : share.copied.all()) scratch.drop_slot(slot_of(key));
   }
-  while (scratch.free_slice(limits::kFreeSliceEntries)) {
+  while (scratch.free_slice(limits::free_slice_entries)) {
   }
 }
 

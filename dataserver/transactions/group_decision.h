@@ -27,7 +27,7 @@ class GroupDecision {
   // `grants` has one element for each share. Call leave_out() for every member that uses a shard which has
   // not granted its lock.
   GroupDecision(std::shared_ptr<const GroupPlan> plan, std::vector<LockGrant> grants,
-                std::size_t bytes_max = limits::kGroupBytesMax);
+                std::size_t bytes_max = limits::group_bytes_max);
 
   void leave_out(std::size_t member) { members_[member].fate = Fate::kAbsent; }
   // Before the call, the scratch store must contain nothing but the fetched copies. If the store is used, it

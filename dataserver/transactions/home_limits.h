@@ -24,9 +24,9 @@ inline HomeLimits home_limits_for(std::size_t buffer_bytes) {
   const std::size_t copy_bytes = std::min(half_or_value, limits::kCopyBytesMax);
   return {.copy_bytes = copy_bytes,
           .large_copiers = std::min(half_or_value / copy_bytes, limits::kLargeCopiersMax),
-          .small_copiers = std::min(whole / 4 / limits::kSmallCopyBytes, limits::kSmallCopiersMax),
-          .group_copy_bytes = std::min(whole / 8, limits::kGroupCopyBytes),
-          .group_bytes = std::min(whole / 16, limits::kGroupBytesMax),
+          .small_copiers = std::min(whole / 4 / limits::small_copy_bytes, limits::kSmallCopiersMax),
+          .group_copy_bytes = std::min(whole / 8, limits::group_copy_bytes),
+          .group_bytes = std::min(whole / 16, limits::group_bytes_max),
           .decided_bytes = std::min(whole / 4, limits::kDecidedBytesMax),
           .outcome_bytes = std::min(half_or_value, limits::kOutcomeBytesMax)};
 }

@@ -21,7 +21,7 @@ class TransactionQueue::NextGroup {
 
   bool empty() const { return members_.empty(); }
   bool is_full() const {
-    return members_.size() >= size_max_ || keys_ >= limits::kGroupKeysMax || bytes_ >= bytes_max_;
+    return members_.size() >= size_max_ || keys_ >= limits::group_keys_max || bytes_ >= bytes_max_;
   }
   // A transaction that does not suit this group will be the first member of a later group.
   bool accepts(OpenTransaction& transaction) const {
@@ -151,7 +151,7 @@ void TransactionQueue::start_group_soon() {
 }
 
 void TransactionQueue::start_group() {
-  NextGroup group(home_.shard.store(), home_.max, limits::kGroupMembersMax);
+  NextGroup group(home_.shard.store(), home_.max, limits::group_members_max);
   std::size_t contenders = 0;
   for (auto next = waiting_.begin(); next != waiting_.end() && !group.is_full();) {
     const auto place = next++;
@@ -200,8 +200,8 @@ void TransactionQueue::on_attempt_ended(std::uint64_t number, Holds holds) {
 void TransactionQueue::limit_contenders(const GroupMembers& members) {
   const std::size_t settled = members.all().size() - members.deferred();
   const std::size_t wanted = members.deferred() > 0 ? 2 * settled : 4 * contenders_max_;
-  contenders_max_ = std::min(std::max(wanted, limits::kGroupMembersMin), limits::kGroupMembersMax);
-  if (contenders_max_ == limits::kGroupMembersMax) contended_.reset();
+  contenders_max_ = std::min(std::max(wanted, limits::kGroupMembersMin), limits::group_members_max);
+  if (contenders_max_ == limits::group_members_max) contended_.reset();
   for (const TransactionPtr& member : members.all()) {
     if (!member->is_open() || !member->history().was_deferred) continue;
     for (const Slot slot : member->slots()) contended_.set(slot.value);

@@ -60,7 +60,7 @@ class TransactionQueue {
   SlotSet tried_alone_;
   SlotSet contended_;  // The slots of members that were recently deferred.
   // How many members of the next group may use contended slots.
-  std::size_t contenders_max_ = limits::kGroupMembersMax;
+  std::size_t contenders_max_ = limits::group_members_max;
   std::optional<MonoTime> group_since_;  // When the running group started. Nullopt if no group is running.
   bool starts_soon_ = false;
   Guard guard_;

@@ -74,7 +74,7 @@ struct Digest final : RecordSink {
 
 // The seeds are of version 4, which has no checksum: hardly any input would have the right one.
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  limits::kRecordBytes = 8;
+  limits::record_bytes = 8;
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);
   Digest whole;
   Digest split;

@@ -1,5 +1,5 @@
-// The bugs that `ringhold-sim-broken --break NAME` can switch on. The code of each is guarded by broken("NAME")
-// (common/base/bug.h), and canaries.txt has a seed with which the simulator finds it.
+// The bugs that `ringhold-sim-broken --break NAME` can switch on. The code of each is guarded by
+// broken("NAME") (common/base/bug.h), and canaries.txt has a seed with which the simulator finds it.
 #pragma once
 
 #include <string_view>

@@ -98,7 +98,7 @@ Result<void> ArchiveWriter::publish(OwnVolume& own) {
   std::map<std::uint64_t, std::uint64_t> lasts = published_;
   for (const LogRecord& log : volume.logs)
     lasts[log.history] = std::max(lasts[log.history], log.last.index.value);
-  if (&volume == current_ && index.size() > limits::kIndexBytes) begin_volume();
+  if (&volume == current_ && index.size() > limits::index_bytes) begin_volume();
   const PutOptions options{.compresses = true, .reads_back = options_.reads_back && !options_.follows};
   if (const Result<std::size_t> stored = put_object(store_, volume.index_name(++own.indexes), index, options);
       !stored)

@@ -156,7 +156,7 @@ class Archiver {
           found->second.starter =
               tasks_.spawn([this, &member = found->second, shard] { start(member, shard); });
       }
-      run_.buffer_bytes = std::min(limits::kObjectBytes, limits::kLogBuffersBytes / layout_.shards.size());
+      run_.buffer_bytes = std::min(limits::object_bytes, limits::kLogBuffersBytes / layout_.shards.size());
       tasks_.sleep(limits::kArchivePullInterval);
       Result<Layout> layout = run_.cluster.layout();
       if (!layout) continue;

@@ -279,7 +279,7 @@ Result<void> ShardArchiver::upload() {
           : LogRecord{.history = history_, .first = scanned_.first, .objects = writer.new_objects()};
   for (WireReader in(entries_.view()); in.left() > 0;) {
     const std::string_view rest = in.rest();
-    while (in.left() > 0 && rest.size() - in.left() < limits::kObjectBytes)
+    while (in.left() > 0 && rest.size() - in.left() < limits::object_bytes)
       static_cast<void>(read_log_entry(in));
     const Result<void> stored =
         writer.put(volume, next.objects, rest.substr(0, rest.size() - in.left()), /*is_log=*/true);

@@ -52,7 +52,7 @@ Result<void> ShardReplay::apply(const raft::Entry& entry) {
     return Error{fmt::format("entry {} of a log was written by a newer release: upgrade this program",
                              entry.position.index.value)};
   position_ = entry.position;
-  store_.free_slice(limits::kFreeSliceEntries);
+  store_.free_slice(limits::free_slice_entries);
   return {};
 }
 

@@ -51,7 +51,7 @@ class SnapshotCopy {
     if (bytes) {
       offset_ += bytes->size();
       unstored_ += *bytes;
-      if (const Result<void> stored = store(limits::kObjectBytes); !stored) bytes = stored.error();
+      if (const Result<void> stored = store(limits::object_bytes); !stored) bytes = stored.error();
     }
     if (!bytes) failure_ = bytes.error();
     return bytes;
@@ -96,7 +96,7 @@ class SnapshotCopy {
   // Uploads objects until at most `bytes_left` bytes remain buffered.
   Result<void> store(std::size_t bytes_left) {
     while (unstored_.size() > bytes_left) {
-      const std::string_view body = std::string_view(unstored_).substr(0, limits::kObjectBytes);
+      const std::string_view body = std::string_view(unstored_).substr(0, limits::object_bytes);
       if (Result<void> stored = writer_.put(volume_, objects_, body, /*is_log=*/false); !stored) {
         is_store_error_ = true;
         return stored;

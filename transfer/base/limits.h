@@ -18,7 +18,7 @@ inline constexpr auto kTaskSliceTime = std::chrono::milliseconds(5);
 
 // --- Records ---
 // A value larger than about this size is split into parts, so that no step of a load blocks a shard for long.
-inline constinit Knob kRecordBytes = 128 * kKiB;
+inline constinit Knob record_bytes = 128 * kKiB;
 
 // --- Connections ---
 // A connection that is silent for this long is reopened. A proxy either answers within its deadline or
@@ -34,14 +34,14 @@ inline constexpr std::size_t kShardsAtOnce = 16;
 
 // --- Loads ---
 // The target size of a step. A step of this size blocks its shard for about a millisecond.
-inline constinit Knob kStepBytes = 256 * kKiB;
+inline constinit Knob step_bytes = 256 * kKiB;
 // The steps of a merge are smaller by this factor, because the shard serves clients during a merge.
 inline constexpr std::size_t kMergeStepDivisor = 8;
 // A step larger than this is split into several arguments, because servers and proxies limit the size of an
 // argument.
 inline constexpr std::size_t kStepPieceBytes = kMiB;
 // The maximum size of the unacknowledged steps for one shard.
-inline constinit Knob kStepWindowBytes = 4 * kMiB;
+inline constinit Knob step_window_bytes = 4 * kMiB;
 // The maximum size of the unacknowledged steps for all shards together.
 inline constexpr std::size_t kStepWindowTotalBytes = 48 * kMiB;
 // How long a load retries after an OOM error. The shard may still be freeing the keys that the load has
@@ -75,7 +75,7 @@ inline constexpr std::size_t kSnapshotsAtOnce = 8;
 // The maximum size of the log entries that wait in memory for their upload, summed over all shards.
 inline constexpr std::size_t kLogBuffersBytes = 64 * kMiB;
 // A new volume begins when the index exceeds this size, because every upload rewrites the whole index.
-inline constinit Knob kIndexBytes = 256 * kKiB;
+inline constinit Knob index_bytes = 256 * kKiB;
 // Flushes within this period count as one flush. They are the same command on several shards, or its retries.
 inline constexpr auto kSameFlushTime = std::chrono::seconds(10);
 // Retention does not delete objects younger than this. A restore may be reading them, or an archiver may be
@@ -83,7 +83,7 @@ inline constexpr auto kSameFlushTime = std::chrono::seconds(10);
 inline constexpr auto kRetentionGrace = std::chrono::hours(24);
 // The target size of an archive object. An object is held in memory as a whole, and is stored with one
 // request.
-inline constinit Knob kObjectBytes = 8 * kMiB;
+inline constinit Knob object_bytes = 8 * kMiB;
 // The maximum size of an archive object, including its last entry and its frame.
 inline constexpr std::size_t kObjectBytesMax = 16 * kMiB;
 // Objects up to this size count as small, and are prefetched.

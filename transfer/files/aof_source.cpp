@@ -80,7 +80,7 @@ class AofSource final : public Source {
     for (auto piece = pieces_.begin(); piece != pieces_.end();) {
       const ProgressRange range = all.within(before, before + piece->share);
       const std::optional<std::uint64_t> bound =
-          piece->is_bounded ? std::optional(limits::kReplayBytes) : std::nullopt;
+          piece->is_bounded ? std::optional(limits::replay_bytes) : std::nullopt;
       auto replay = std::make_unique<AofReplay>(options_.now, bound, files_->flavour());
       double part_read = 0;
       const OnProgress report = progress_in(range.within(0, 0.5));
@@ -129,7 +129,7 @@ class AofSource final : public Source {
       warnings_.add(
           fmt::format("the append-only file needs more than {} MB of memory for its replay: {}. An RDB "
                       "would not",
-                      limits::kReplayBytes / limits::kMiB, made->obstacle));
+                      limits::replay_bytes / limits::kMiB, made->obstacle));
       return {};
     }
     const double share = piece->share / static_cast<double>(made->partitions.size());

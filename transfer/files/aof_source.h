@@ -1,6 +1,6 @@
 // A Source that replays an append-only file with bounded memory, and yields the resulting keys.
 //
-// The file is replayed as a whole unless its keys exceed kReplayBytes. In that case it is split into
+// The file is replayed as a whole unless its keys exceed replay_bytes. In that case it is split into
 // partitions (see aof_split.h), which are replayed and yielded one at a time. A partition that still exceeds
 // the limit is split again. A second reading reuses the keys that are still in memory, or the partitions.
 //
@@ -21,7 +21,7 @@ namespace ringhold::limits {
 
 // The memory for the keys of one replay, excluding the largest key. Together with the 64 MB for grouping
 // connected keys and the queues of a load, an import stays within 256 MB.
-inline constinit Knob kReplayBytes = 96 * kMiB;
+inline constinit Knob replay_bytes = 96 * kMiB;
 // The maximum number of partitions in one split. Each needs a file descriptor and about 2 MB of buffers while
 // it is written.
 inline constexpr std::size_t kAofPartitionsMax = 32;

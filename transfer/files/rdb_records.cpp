@@ -193,7 +193,7 @@ class RdbRecordMaker final : public rdb::FileVisitor {
   // Sends a full part before the next item is added, so that the last part is never empty. Each item counts 4
   // extra bytes, so that empty items also fill a part.
   bool make_room() {
-    return ends_.empty() || bytes_.size() + ends_.size() * sizeof(std::uint32_t) < limits::kRecordBytes ||
+    return ends_.empty() || bytes_.size() + ends_.size() * sizeof(std::uint32_t) < limits::record_bytes ||
            give_collected(false);
   }
 
@@ -259,7 +259,7 @@ class RdbRecordMaker final : public rdb::FileVisitor {
 
 Result<RdbSummary> read_rdb(const ReadBytes& read, RecordSink& sink, const std::string& prefix) {
   // `read` is not copied, because it may have state that the caller continues to use.
-  rdb::Input in([&read] { return read(); }, {.piece_bytes = limits::kRecordBytes});
+  rdb::Input in([&read] { return read(); }, {.piece_bytes = limits::record_bytes});
   RdbRecordMaker maker(sink);
   const Result<std::uint64_t> checksum = rdb::read_file(in, maker);
   if (!checksum) {
@@ -277,7 +277,7 @@ Result<RdbSummary> read_rdb(const ReadBytes& read, RecordSink& sink, const std::
 }
 
 Result<void> read_dump(std::string_view payload, const Record& key, RecordSink& sink) {
-  const dumps::Reader reader(payload, {.piece_bytes = limits::kRecordBytes});
+  const dumps::Reader reader(payload, {.piece_bytes = limits::record_bytes});
   if (!reader.is_intact()) return Error{"the DUMP payload has a wrong checksum"};
   RdbRecordMaker maker(sink);
   maker.begin_record(key, reader.type().value_or(rdb::Type::kOther));

@@ -31,7 +31,7 @@ class KeyYielder {
     if (entry.is_large_string()) {
       std::size_t held = 0;
       ItemReader reader(entry, held);
-      while (outcome_.ok() && reader.read(limits::kRecordBytes, visit)) {
+      while (outcome_.ok() && reader.read(limits::record_bytes, visit)) {
       }
     } else {
       visit_items(entry, visit, expiry_time);
@@ -50,12 +50,12 @@ class KeyYielder {
 
   void add(std::string_view item) {
     // A string may be split at any byte.
-    while (record_.type == ValueType::kString && item.size() > limits::kRecordBytes) {
-      add(item.substr(0, limits::kRecordBytes));
-      item.remove_prefix(limits::kRecordBytes);
+    while (record_.type == ValueType::kString && item.size() > limits::record_bytes) {
+      add(item.substr(0, limits::record_bytes));
+      item.remove_prefix(limits::record_bytes);
     }
     const bool is_within_pair = type_row(record_.type).has_pairs && ends_.size() % 2 != 0;
-    if (bytes_.size() + kItemBytes * ends_.size() >= limits::kRecordBytes && !is_within_pair)
+    if (bytes_.size() + kItemBytes * ends_.size() >= limits::record_bytes && !is_within_pair)
       send(/*is_last=*/false);
     bytes_ += item;
     ends_.push_back(bytes_.size());

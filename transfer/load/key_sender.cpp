@@ -100,7 +100,7 @@ Result<void> KeySender::take(const Record& record) {
   const BackupKey about{record.type, later_by(record.deadline, options_.deadlines_later_by), record.idle_s,
                         *database, record.has_field_deadlines};
   if (record.has_field_deadlines) return take_timed_hash(record, about);
-  const bool is_small = record.items.size() == 1 && record.items.front().size() <= limits::kRecordBytes;
+  const bool is_small = record.items.size() == 1 && record.items.front().size() <= limits::record_bytes;
   return record.type == ValueType::kString && !is_small ? take_string(record, about)
                                                         : take_piece(record, about);
 }
@@ -122,8 +122,8 @@ Result<void> KeySender::take_timed_hash(const Record& record, const BackupKey& a
 Result<void> KeySender::take_string(const Record& record, const BackupKey& about) {
   std::vector<std::string_view> cuts;
   for (std::string_view rest : record.items) {
-    for (; rest.size() > limits::kRecordBytes; rest.remove_prefix(limits::kRecordBytes))
-      cuts.push_back(rest.substr(0, limits::kRecordBytes));
+    for (; rest.size() > limits::record_bytes; rest.remove_prefix(limits::record_bytes))
+      cuts.push_back(rest.substr(0, limits::record_bytes));
     cuts.push_back(rest);
   }
   if (cuts.empty()) cuts.emplace_back();

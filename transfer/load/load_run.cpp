@@ -284,8 +284,8 @@ LoadRun::LoadRun(Cluster& cluster, Target target, LoadSpec spec, const Options& 
     : cluster_(cluster), target_(std::move(target)), spec_(std::move(spec)), marks_(options.marks) {
   const std::size_t share = limits::kStepWindowTotalBytes / target_.shards.size();
   const bool merges = spec_.mode != LoadMode::kClose;
-  step_bytes_ = std::min(limits::kStepBytes / (merges ? limits::kMergeStepDivisor : 1), share / 2);
-  window_bytes_ = merges ? 2 * step_bytes_ : std::min(limits::kStepWindowBytes, share);
+  step_bytes_ = std::min(limits::step_bytes / (merges ? limits::kMergeStepDivisor : 1), share / 2);
+  window_bytes_ = merges ? 2 * step_bytes_ : std::min(limits::step_window_bytes, share);
   for (std::size_t index = 0; index < target_.shards.size(); ++index) {
     const TargetShard& shard = target_.shards[index];
     ShardFeed::Options feed{.token = token, .life = shard.info.life, .timeout = options.timeout};

@@ -11,15 +11,15 @@ namespace ringhold::limits {
 
 // --- Spools ---
 // The size of a spool's files on disk.
-inline constinit Knob kSpoolFileBytes = 2 * kMiB;
+inline constinit Knob spool_file_bytes = 2 * kMiB;
 // The maximum size of one read from a spool.
 inline constexpr std::size_t kSpoolReadBytes = 256 * kKiB;
 // The memory for all spools together. While the target keeps up, the data stays in memory and never waits for
 // the disk.
-inline constinit Knob kSpoolMemoryBytes = 32 * kMiB;
+inline constinit Knob spool_memory_bytes = 32 * kMiB;
 // The maximum size of one master's writes that wait for the target. This is hours of a busy master's writes.
 // Beyond it, a new full copy is faster.
-inline constinit Knob kSpooledWritesBytesMax = 64 * kGiB;
+inline constexpr std::size_t kSpooledWritesBytesMax = 64 * kGiB;
 // The maximum size of one master's full copy. It exceeds the memory of any server.
 inline constexpr std::uint64_t kSpooledCopyBytesMax = 4096 * std::uint64_t{kGiB};
 // The input that a replication connection buffers while its spool waits for the disk.
@@ -89,10 +89,10 @@ inline constexpr std::size_t kStaleKeysRefusedMax = 10;
 inline constexpr std::size_t kScanKeys = 256;
 // A key that takes more than this much memory at the source is read in ranges, because DUMP would block the
 // source's clients.
-inline constinit Knob kDumpedKeyBytesMax = 4 * kMiB;
+inline constexpr std::size_t kDumpedKeyBytesMax = 4 * kMiB;
 // The maximum total size of the keys in one pipeline of DUMPs.
 inline constexpr std::size_t kDumpPipelineBytes = 16 * kMiB;
-inline constinit Knob kRangeItems = 1000;
+inline constexpr std::size_t kRangeItems = 1000;
 // A mismatching key counts as a difference once neither side has changed it for this long.
 inline constexpr auto kVerifySettleTime = std::chrono::seconds(2);
 // A mismatching key that keeps changing counts as undecided after this long.

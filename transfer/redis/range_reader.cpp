@@ -28,9 +28,9 @@ class RangeReader {
 
  private:
   Result<void> read_string() {
-    for (std::uint64_t at = 0;; at += limits::kRecordBytes) {
+    for (std::uint64_t at = 0;; at += limits::record_bytes) {
       Result<ReplyValue> reply = node_.call(
-          {"GETRANGE", record_.key, std::to_string(at), std::to_string(at + limits::kRecordBytes - 1)});
+          {"GETRANGE", record_.key, std::to_string(at), std::to_string(at + limits::record_bytes - 1)});
       if (!reply || reply->text.empty()) return reply ? Result<void>() : reply.error();
       if (Result<void> room = make_room(); !room) return room;
       add(std::move(reply->text));
@@ -90,7 +90,7 @@ class RangeReader {
 
   // Sends a full part. This is called only before adding another item, so that the last part is never empty.
   Result<void> make_room() {
-    return bytes_ < limits::kRecordBytes ? Result<void>() : send(/*is_last=*/false);
+    return bytes_ < limits::record_bytes ? Result<void>() : send(/*is_last=*/false);
   }
 
   void add(std::string item) {

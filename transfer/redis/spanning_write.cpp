@@ -93,7 +93,7 @@ Result<void> SpanningReader::compute(const SpanningWrite& write, WriteBatch& bat
   Result<void> computed = run_on_copies(write, batch);
   scratch_->drop_slot(slot_of(write.destination));
   for (const std::string_view key : write.inputs) scratch_->drop_slot(slot_of(key));
-  while (scratch_->free_slice(limits::kFreeSliceEntries)) {
+  while (scratch_->free_slice(limits::free_slice_entries)) {
   }
   return computed;
 }

@@ -38,14 +38,16 @@ Result<void> Spool::append(std::string_view bytes) {
     return Error{fmt::format("more than {} of the source wait for the cluster, which is too slow or down",
                              format_bytes(bytes_max_))};
   if (bytes.empty()) return {};
-  if (chunks_.empty() || chunks_.back().size >= limits::kSpoolFileBytes) chunks_.push_back({.offset = size_});
+  if (chunks_.empty() || chunks_.back().size >= limits::spool_file_bytes)
+    chunks_.push_back({.offset = size_});
   Chunk& last = chunks_.back();
   last.bytes += bytes;
   last.size += bytes.size();
   size_ += bytes.size();
   space_.memory_bytes += bytes.size();
-  const bool is_due = last.size >= limits::kSpoolFileBytes && space_.memory_bytes > limits::kSpoolMemoryBytes;
-  if (last.size >= limits::kSpoolFileBytes && !is_due) last.bytes.shrink_to_fit();
+  const bool is_due =
+      last.size >= limits::spool_file_bytes && space_.memory_bytes > limits::spool_memory_bytes;
+  if (last.size >= limits::spool_file_bytes && !is_due) last.bytes.shrink_to_fit();
   return is_due ? write_out(last.offset) : Result<void>();
 }
 

@@ -32,7 +32,7 @@ void ChangedKeys::next_command(UnixMs now) {
 }
 
 bool ChangedKeys::is_full() const {
-  return changed_.size() >= limits::kChangedKeysMax;
+  return changed_.size() >= limits::changed_keys_max;
 }
 
 void ChangedKeys::on_write(const HashedKey& key) {
@@ -149,7 +149,7 @@ bool ChangedKeys::read(WireReader& in) {
   known_since_ = in.varint();
   const std::uint64_t keys = in.varint();
   if (!in.ok() || era == 0) return false;
-  if (broken("changed-keys-unbounded") && keys > limits::kChangedKeysMax) return false;
+  if (broken("changed-keys-unbounded") && keys > limits::changed_keys_max) return false;
   for (std::uint64_t i = 0; i < keys && in.ok(); ++i) {
     const std::uint64_t id = in.u64();
     const std::uint64_t command = in.varint();

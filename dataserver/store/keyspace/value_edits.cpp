@@ -52,7 +52,7 @@ void ValueEdits::add(const ValueEdit& edit) {
 void ValueEdits::add_write(std::size_t first, std::size_t count) {
   const std::size_t end = first + count;
   do {
-    const std::size_t part = std::min(end - first, limits::kMovePieceBytes * limits::kMoveEditPieces);
+    const std::size_t part = std::min(end - first, limits::move_piece_bytes * limits::kMoveEditPieces);
     const bool is_waiting = !edits_.empty() && edits_.back().encoded.empty() &&
                             edits_.back().first == first && edits_.back().count == part;
     if (!is_waiting) push({{}, first, part});

@@ -14,7 +14,7 @@ namespace {
 
 // Buddies that have so few elements together become one leaf.
 std::size_t merged_elements_max() {
-  return limits::kMemberLeafBucketsMax / 4;
+  return limits::member_leaf_buckets_max / 4;
 }
 
 // The directory does not grow beyond one slot for so many elements: names whose hashes agree, made on
@@ -128,7 +128,7 @@ MemberTable::Place MemberTable::insert(CountedHeap& heap, std::string_view name,
   const GrowthCount count(heap, bytes_);
   if (directory_ == nullptr) make_first_leaf(heap);
   Leaf* leaf = directory_[slot_of(hash)];
-  while (leaf->table.full() && leaf->table.buckets() >= limits::kMemberLeafBucketsMax && may_split(*leaf)) {
+  while (leaf->table.full() && leaf->table.buckets() >= limits::member_leaf_buckets_max && may_split(*leaf)) {
     split(heap, leaf);
     leaf = directory_[slot_of(hash)];
   }

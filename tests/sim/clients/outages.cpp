@@ -345,14 +345,14 @@ class OutageDrill {
     lose_replies_around([&] { set_room(site_.rng().one_in(2) ? 0 : 50 * limits::kMiB); });
     if (site_.rng().one_in(2)) site_.strike();
     expect_reads(key, /*has_reserve=*/true);
-    const auto usual = limits::kLastReserveBytes;
+    const auto usual = limits::last_reserve_bytes;
     if (site_.rng().one_in(2)) {
       site_.note("the reserve is used up");
-      lose_replies_around([] { limits::kLastReserveBytes = 1000 * limits::kMiB; });
+      lose_replies_around([] { limits::last_reserve_bytes = 1000 * limits::kMiB; });
       expect_reads(key, /*has_reserve=*/false);
     }
     lose_replies_around([&] { set_room(std::nullopt); });
-    limits::kLastReserveBytes = usual;
+    limits::last_reserve_bytes = usual;
   }
 
   // Also between writes of their key, where reads usually enter the log.

@@ -13,7 +13,7 @@ namespace ringhold::sim {
 
 namespace {
 
-const KnobRow kTrackingKnobs[] = {{"kTrackingTableBytesMax", limits::kTrackingTableBytesMax, 4000}};
+const KnobRow kTrackingKnobs[] = {{"tracking_table_bytes_max", limits::tracking_table_bytes_max, 4000}};
 
 struct Shelf {
   std::string key(SimRng& rng) const { return fmt::format("k{}", rng.below(keys)); }

@@ -36,15 +36,15 @@ constexpr std::array kCrowdDrills = {CrowdDrill::kFailovers,  CrowdDrill::kCalm,
 
 // Each request fits, but for RequestShape::kOversized; some dozen large ones together do not.
 const KnobRow kCrowdKnobs[] = {
-    {"kReplicaCommandBytesMax", limits::kReplicaCommandBytesMax, 200 * limits::kKiB},
-    {"kTransactionReplyBytesMax", limits::kTransactionReplyBytesMax, 200 * limits::kKiB},
+    {"replica_command_bytes_max", limits::replica_command_bytes_max, 200 * limits::kKiB},
+    {"transaction_reply_bytes_max", limits::transaction_reply_bytes_max, 200 * limits::kKiB},
 };
 
 // Queues get long, and replies take several pages.
 const KnobRow kSmallGroupKnobs[] = {
-    {"kGroupMembersMax", limits::kGroupMembersMax, 4},
-    {"kGroupKeysMax", limits::kGroupKeysMax, 50},
-    {"kReplyPageBytes", limits::kReplyPageBytes, 200},
+    {"group_members_max", limits::group_members_max, 4},
+    {"group_keys_max", limits::group_keys_max, 50},
+    {"reply_page_bytes", limits::reply_page_bytes, 200},
 };
 
 void add_crowd_trouble(Plan& plan, CrowdDrill drill, SimRng& rng) {

@@ -22,7 +22,7 @@ constexpr std::int64_t kRepetitionsMax = 200;
 constexpr std::size_t kWordsWithinReach = 4000;
 
 std::size_t words_of_a_command() {
-  return std::min(limits::kArgumentsMax, kWordsWithinReach);
+  return std::min(limits::arguments_max, kWordsWithinReach);
 }
 
 std::vector<const CommandRow*> rows_of(Entrance entrance) {
@@ -118,7 +118,7 @@ void CallDraw::add_step(std::vector<Call>& calls) {
   } else {
     calls.push_back(command(row_for(Inside::kPipeline)));
     if (calls.back().may_wait()) return;
-    for (Call& call : repetitions(calls.back(), limits::kArgumentsMax * 4)) calls.push_back(std::move(call));
+    for (Call& call : repetitions(calls.back(), limits::arguments_max * 4)) calls.push_back(std::move(call));
   }
 }
 

@@ -179,7 +179,7 @@ void MixedClient::send_pipeline() {
   const KeyGroup& group = rng_.pick(loan_->groups);
   if (Words words = load_.oracle.forgettable_keys(group); !words.empty()) {
     words.insert(words.begin(), "del");
-    words.resize(std::min(words.size(), limits::kArgumentsMax / 2));
+    words.resize(std::min(words.size(), limits::arguments_max / 2));
     calls.insert(calls.begin(),
                  {.row = &command_row(CommandId::kDel), .words = std::move(words), .group = group});
   }

@@ -91,7 +91,7 @@ ReplyValue PlainStore::execute(const Words& words, Database database, const Sett
                          .clustered = !database.is_whole(),
                          .in_script = setting.in_script};
   run_handler(*row, context);
-  while (store_.free_slice(limits::kFreeSliceEntries)) {
+  while (store_.free_slice(limits::free_slice_entries)) {
   }
   return *decode_reply(bytes.view());
 }

@@ -139,7 +139,8 @@ std::string Vocabulary::json_word(const Spot& spot) {
 
 // Some are so large that their changes follow them when they move.
 std::string Vocabulary::document() {
-  return draw_document(rng_, rng_.percent(20 + options_.long_percent) ? 2 * limits::kMoveEditedBytesMin : 0);
+  return draw_document(rng_,
+                       rng_.percent(20 + options_.long_percent) ? 2 * limits::move_edited_bytes_min : 0);
 }
 
 std::string Vocabulary::channel() {

@@ -34,7 +34,7 @@ constexpr const char* kVisitScript =
     "return redis.call('hincrby', KEYS[1], ARGV[1], 1)";
 // So many keys that a snapshot pauses among them, and those behind them change meanwhile.
 constexpr int kFurnishedDatabase = 2;
-const std::size_t kFurniture = 2 * limits::kBackupSliceEntries * limits::kBackupSlicesUnwatched;
+const std::size_t kFurniture = 2 * limits::backup_slice_entries * limits::kBackupSlicesUnwatched;
 
 // A hash with one field: the number of its database, which counts visits.
 std::string room_name(std::size_t room) {

@@ -42,7 +42,7 @@ class RetryDrill {
   // second read is too large to keep, so the deletion must wait until the proxy has it.
   void retry_chain() {
     const std::string key = stage_.draw_key();
-    const std::size_t length = limits::kKeptReadBytesMax + 1;
+    const std::size_t length = limits::kept_read_bytes_max + 1;
     RespClient& client = stage_.connect(stage_.proxy().address);
     stage_.ask(client, {"EXISTS", key});
     stall_replies();

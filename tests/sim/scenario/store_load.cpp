@@ -30,7 +30,7 @@ std::string StoreLoad::value() {
   }
 }
 
-// Values that a backup writes in parts: above limits::kBackupPartBytes.
+// Values that a backup writes in parts: above limits::backup_part_bytes.
 std::vector<std::string> StoreLoad::large_value() {
   const std::string k = "large:" + std::to_string(rng_.below(3));
   constexpr std::size_t kItemBytes = 3000;

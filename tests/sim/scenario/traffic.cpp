@@ -30,7 +30,7 @@ Weather weather_of_traffic(const Plan& plan) {
 
 // Writes wait for reads at servers of an older release, and where even small replies are not kept.
 bool is_paced(const Plan& plan) {
-  return plan.checks_pace && plan.first_level == kOwnLevel && limits::kKeptReadBytesMax >= 4 * limits::kKiB;
+  return plan.checks_pace && plan.first_level == kOwnLevel && limits::kept_read_bytes_max >= 4 * limits::kKiB;
 }
 
 // A round trip, and the mean time of an operation on a disk: a command may also wait for one that is no
@@ -46,16 +46,16 @@ microseconds tick_time_of(const Plan& plan) {
 std::vector<KnobRow> knobs_of_traffic(const Plan& plan) {
   using limits::kKiB;
   SimRng rng(plan.seed, "knobs of traffic");
-  std::vector<KnobRow> rows = {{"kBusyClientsPerLink", limits::kBusyClientsPerLink, 1}};
+  std::vector<KnobRow> rows = {{"busy_clients_per_link", limits::busy_clients_per_link, 1}};
   if (plan.large_bytes == 0) {
-    rows.push_back({"kMovePieceBytes", limits::kMovePieceBytes, 500});
+    rows.push_back({"move_piece_bytes", limits::move_piece_bytes, 500});
     return rows;
   }
-  if (rng.one_in(2)) rows.push_back({"kKeptReadBytesMax", limits::kKeptReadBytesMax, 4 * kKiB});
+  if (rng.one_in(2)) rows.push_back({"kept_read_bytes_max", limits::kept_read_bytes_max, 4 * kKiB});
   if (rng.one_in(3)) return rows;
-  rows.push_back({"kReplicaCommandBytesMax", limits::kReplicaCommandBytesMax, 128 * kKiB});
+  rows.push_back({"replica_command_bytes_max", limits::replica_command_bytes_max, 128 * kKiB});
   rows.push_back({"reply_records_bytes_max", memory_caps.reply_records_bytes_max, limits::kMiB});
-  rows.push_back({"kUnacknowledgedBytesMax", limits::kUnacknowledgedBytesMax, 16 * kKiB});
+  rows.push_back({"unacknowledged_bytes_max", limits::unacknowledged_bytes_max, 16 * kKiB});
   return rows;
 }
 
@@ -89,7 +89,7 @@ Traffic::~Traffic() = default;
 
 void Traffic::load_ballast() {
   constexpr std::uint32_t kKeysAtOnce = 50;
-  const std::string value(limits::kMovePieceBytes, 'b');
+  const std::string value(limits::move_piece_bytes, 'b');
   RespClient client;
   std::size_t sent = 0;
   world_.run_on(stage_.loop, [&] {

@@ -60,7 +60,7 @@ std::size_t Pipeliner::barriers_of_session(std::size_t commands) const {
   const std::size_t reply_bytes =
       is_new_ ? limits::kReplyBytesExpected : std::max<std::size_t>(options_.style.large_bytes, 1);
   return 2 *
-         ((commands - 1) / std::min(limits::kInFlightCommandsMax, limits::kInFlightBytesMax / reply_bytes));
+         ((commands - 1) / std::min(limits::in_flight_commands_max, limits::kInFlightBytesMax / reply_bytes));
 }
 
 void Pipeliner::think() {

@@ -18,10 +18,10 @@ constexpr std::int64_t kDrillSkewMs = 200;
 
 #define KNOB(name) #name, limits::name
 const KnobRow kTransferKnobs[] = {
-    {KNOB(kArchiveReadBytes), 1000}, {KNOB(kBackupPartBytes), 100}, {KNOB(kIndexBytes), 300},
-    {KNOB(kLogMemoryBytes), 500},    {KNOB(kMoveSlotsMax), 1000},   {KNOB(kObjectBytes), 2000},
-    {KNOB(kRecordBytes), 100},       {KNOB(kSpoolFileBytes), 1000}, {KNOB(kSpoolMemoryBytes), 4000},
-    {KNOB(kStepBytes), 300},         {KNOB(kStepWindowBytes), 600},
+    {KNOB(archive_read_bytes), 1000}, {KNOB(backup_part_bytes), 100}, {KNOB(index_bytes), 300},
+    {KNOB(log_memory_bytes), 500},    {KNOB(move_slots_max), 1000},   {KNOB(object_bytes), 2000},
+    {KNOB(record_bytes), 100},        {KNOB(spool_file_bytes), 1000}, {KNOB(spool_memory_bytes), 4000},
+    {KNOB(step_bytes), 300},          {KNOB(step_window_bytes), 600},
 };
 #undef KNOB
 

@@ -19,9 +19,9 @@ namespace {
 // second.
 #define KNOB(name) #name, limits::name
 const KnobRow kThrottledKnobs[] = {
-    {KNOB(kLogMemoryBytes), 2000},  {KNOB(kSnapshotChunkBytes), 250}, {KNOB(kBackupReadBytes), 250},
-    {KNOB(kBackupChunkBytes), 250}, {KNOB(kArchiveReadBytes), 250},   {KNOB(kStepBytes), 250},
-    {KNOB(kStepWindowBytes), 1000},
+    {KNOB(log_memory_bytes), 2000},  {KNOB(snapshot_chunk_bytes), 250}, {KNOB(backup_read_bytes), 250},
+    {KNOB(backup_chunk_bytes), 250}, {KNOB(archive_read_bytes), 250},   {KNOB(step_bytes), 250},
+    {KNOB(step_window_bytes), 1000},
 };
 #undef KNOB
 

@@ -86,7 +86,7 @@ TEST_CASE("read back: short keys in several databases are not taken for each oth
 }
 
 TEST_CASE("read back: a huge value is checked a piece at a time") {
-  const testing::ShrunkLimit bound(limits::kCheckedValueBytesMax, 1);
+  const testing::ShrunkLimit bound(limits::checked_value_bytes_max, 1);
   Restorer check;
   SUBCASE("a hash") {
     const BackupKey hash{.type = ValueType::kHash};

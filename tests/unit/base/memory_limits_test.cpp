@@ -21,9 +21,9 @@ TEST_CASE("memory limits: they are shares of --buffer-memory") {
 
 TEST_CASE("memory limits: the largest value of a durable shard always fits") {
   const MemoryLimits least = memory_limits_for(limits::kBufferBytesMin);
-  CHECK(least.reply_bytes_max > limits::kReplicaCommandBytesMax);
-  CHECK(least.script_reply_bytes_max > limits::kReplicaCommandBytesMax);
-  CHECK(least.script_writes_bytes_max > limits::kReplicaCommandBytesMax);
+  CHECK(least.reply_bytes_max > limits::replica_command_bytes_max);
+  CHECK(least.script_reply_bytes_max > limits::replica_command_bytes_max);
+  CHECK(least.script_writes_bytes_max > limits::replica_command_bytes_max);
 }
 
 }  // namespace

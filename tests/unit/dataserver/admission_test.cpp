@@ -89,7 +89,7 @@ TEST_CASE("admit: the log takes only what every replica knows") {
 TEST_CASE("admit: older logs limit the words of a command, counting those of a wake-up") {
   AdmissionFacts old = kByLog;
   old.level = kLevelOfBounds - 1;
-  Words words(limits::kArgumentsMax, "0");
+  Words words(limits::arguments_max, "0");
   words.front() = "del";
   CHECK(verdict_on(words, old).action == Action::kLog);
   words.front() = "blpop";
@@ -98,7 +98,7 @@ TEST_CASE("admit: older logs limit the words of a command, counting those of a w
 }
 
 TEST_CASE("admit: the log limits the bytes of a command") {
-  const std::string bytes(limits::kReplicaCommandBytesMax + limits::kMiB + 1, 'x');
+  const std::string bytes(limits::replica_command_bytes_max + limits::kMiB + 1, 'x');
   const Words set = {"set", "k", "v"};
   CHECK(verdict_on(set, kByLog, {.encoded = std::string_view(bytes).substr(1)}).action == Action::kLog);
   CHECK(verdict_on(set, kByLog, {.encoded = bytes}).error ==

@@ -94,9 +94,9 @@ void reload_arrivals(Hand& hand) {
 TEST_CASE("followed values: what arrives is what there is, whatever is done to it meanwhile") {
   for (unsigned seed = 0; seed < 12; ++seed) {
     CAPTURE(seed);
-    const ShrunkLimit piece(limits::kMovePieceBytes, seed % 2 == 0 ? 100 : 1000);
-    const ShrunkLimit part(limits::kBackupPartBytes, 500);
-    const ShrunkLimit edited(limits::kMoveEditedBytesMin, seed % 3 == 0 ? 0 : 1000);
+    const ShrunkLimit piece(limits::move_piece_bytes, seed % 2 == 0 ? 100 : 1000);
+    const ShrunkLimit part(limits::backup_part_bytes, 500);
+    const ShrunkLimit edited(limits::move_edited_bytes_min, seed % 3 == 0 ? 0 : 1000);
     Hand hand;
     hand.memory_limits.move_edits_bytes_max = seed % 4 == 0 ? 0 : limits::kMiB;
     hand.random.seed(seed);
@@ -165,7 +165,7 @@ TEST_CASE("followed values: edits that do not fit the value are refused") {
 }
 
 TEST_CASE("slot copy: a database that is flushed again and again does not keep another from moving") {
-  const ShrunkLimit piece(limits::kMovePieceBytes, 1000);
+  const ShrunkLimit piece(limits::move_piece_bytes, 1000);
   Hand hand;
   SUBCASE("it stays") {
     hand.choose({2});

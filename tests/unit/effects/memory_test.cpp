@@ -26,7 +26,7 @@ constexpr Database kOriginals{1};
 const sim::KnobRow kSmallBudget[] = {
     {"reply_bytes_max", sim::memory_caps.reply_bytes_max, 8 * kKiB},
     {"script_reply_bytes_max", sim::memory_caps.script_reply_bytes_max, 8 * kKiB},
-    {"kScanKeysMax", limits::kScanKeysMax, 500},
+    {"scan_keys_max", limits::scan_keys_max, 500},
     {"scratch_bytes_max", sim::memory_caps.scratch_bytes_max, 8 * kKiB},
 };
 

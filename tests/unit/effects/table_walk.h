@@ -132,7 +132,7 @@ class Shard {
     run_handler(*find_command_row(args), context);
   }
   void free_deleted() {
-    while (store.free_slice(limits::kFreeSliceEntries)) {
+    while (store.free_slice(limits::free_slice_entries)) {
     }
   }
 

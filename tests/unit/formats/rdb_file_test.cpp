@@ -294,7 +294,7 @@ TEST_CASE("rdb file: a stream that contradicts itself is an error") {
 
 TEST_CASE("rdb file: what has to be held is held up to a limit, and the next key is read") {
   const std::string next = rdb_key(0, "next", rdb_string("v"));
-  const ShrunkLimit stream_bytes(rdb::kStreamBytesMax, 50);
+  const ShrunkLimit stream_bytes(rdb::stream_bytes_max, 50);
   CHECK(listing_of(rdb_file(rdb_key(15, "s", stream_nodes() + hex("02 07 00 00")) + next)).text ==
         "0 s: (the stream has more than 50 bytes)\n0 next:v.\n");
 }

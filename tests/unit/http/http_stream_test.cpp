@@ -246,7 +246,7 @@ TEST_CASE_FIXTURE(Fixture, "http stream: a large value passes through as its cli
   http->flush();
   std::size_t received = 0;
   for (int i = 0; i < 1000 && received < kSize; ++i) {
-    CHECK(outer->output().size() <= limits::kOutputHighBytes + 2 * limits::kSlowReplyPieceBytes);
+    CHECK(outer->output().size() <= limits::kOutputHighBytes + 2 * limits::slow_reply_piece_bytes);
     CHECK(outer->held() + outer->output().size() + received >= kSize);
     received += outer->output().size();
     outer->output().clear();
@@ -292,7 +292,7 @@ TEST_CASE_FIXTURE(Fixture, "http stream: a long item of a list is base64, and pa
   std::string body;
   for (bool goes_on = true; goes_on && !body.ends_with("0\r\n\r\n");) {
     goes_on = outer->output().size() > limits::kOutputHighBytes;  // only then is the stream told
-    CHECK(outer->output().size() <= limits::kOutputHighBytes + 4 * limits::kSlowReplyPieceBytes);
+    CHECK(outer->output().size() <= limits::kOutputHighBytes + 4 * limits::slow_reply_piece_bytes);
     body += outer->output().view();
     outer->output().clear();
     if (goes_on) outer->handler().on_drained();

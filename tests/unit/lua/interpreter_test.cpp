@@ -112,7 +112,7 @@ TEST_CASE("interpreter: one large command or hash counts as much as many small o
 }
 
 TEST_CASE("interpreter: a script that uses up Lua's memory harms no other") {
-  const testing::ShrunkLimit memory(limits::kScriptMemoryBytesMax, limits::kMiB);
+  const testing::ShrunkLimit memory(limits::script_memory_bytes_max, limits::kMiB);
   Scripts scripts;
   const std::string argument(300'000, 'y');
   for (const char* greedy :
@@ -127,7 +127,7 @@ TEST_CASE("interpreter: a script that uses up Lua's memory harms no other") {
 }
 
 TEST_CASE("interpreter: garbage is collected before it reaches the limit") {
-  const testing::ShrunkLimit memory(limits::kScriptMemoryBytesMax, 4 * limits::kMiB);
+  const testing::ShrunkLimit memory(limits::script_memory_bytes_max, 4 * limits::kMiB);
   Scripts scripts;
   CHECK(scripts.run("local kept = {} for i = 1, 2500 do kept[i] = string.rep('x', 1000) .. i end "
                     "for i = 1, 20000 do local garbage = kept[1] .. i end return #kept") == ":2500\r\n");
@@ -148,7 +148,7 @@ TEST_CASE("interpreter: memory may run out at any allocation") {
     };
     std::vector<std::string> tight;
     {
-      const testing::ShrunkLimit memory(limits::kScriptMemoryBytesMax,
+      const testing::ShrunkLimit memory(limits::script_memory_bytes_max,
                                         scripts.interpreter().memory_bytes() + room);
       tight = outcomes();
       scripts.interpreter().forget("no such script");

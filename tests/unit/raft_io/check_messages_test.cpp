@@ -32,7 +32,7 @@ TEST_CASE("check messages: each is read as it was written, and refused if it is 
 }
 
 TEST_CASE("digest history: knows the ranges that it has whole, wherever it began") {
-  const testing::ShrunkLimit kept(limits::kDigestsKept, 4);
+  const testing::ShrunkLimit kept(limits::digests_kept, 4);
   DigestHistory old;
   DigestHistory young;
   young.restart({7});

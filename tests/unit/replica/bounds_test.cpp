@@ -43,9 +43,9 @@ struct BoundedShard : TwoReplicas {
   }
 
   const std::string large = std::string(kLarge, 'x');
-  const ShrunkLimit replies{limits::kTransactionReplyBytesMax, 1};
+  const ShrunkLimit replies{limits::transaction_reply_bytes_max, 1};
   const ShrunkLimit overdraft{memory_limits.memory_overdraft_bytes, 2 * kLarge};
-  const ShrunkLimit backlog{limits::kFreeBacklogBytes, kLarge};
+  const ShrunkLimit backlog{limits::free_backlog_bytes, kLarge};
 };
 
 TEST_CASE_FIXTURE(BoundedShard, "bounds: a batch ends at --max-memory, at the same command on all replicas") {
@@ -205,7 +205,7 @@ TEST_CASE_FIXTURE(BoundedShard,
 TEST_CASE_FIXTURE(BoundedShard, "bounds: the replies of a batch do not pile up") {
   SUBCASE("for retries") {
     memory_limits.reply_records_bytes_max = kLarge;
-    const ShrunkLimit command(limits::kReplicaCommandBytesMax, kValueBytesMax);
+    const ShrunkLimit command(limits::replica_command_bytes_max, kValueBytesMax);
     stamps = true;
     apply(repeated({"GETEX", "k"}));
     CHECK(follower->shard.records().size() == 40);
@@ -235,7 +235,7 @@ TEST_CASE_FIXTURE(BoundedShard, "bounds: the replies of a batch do not pile up")
 
 TEST_CASE_FIXTURE(BoundedShard,
                   "bounds: a batch ends behind scripts that have written, returned or published much") {
-  const ShrunkLimit command(limits::kReplicaCommandBytesMax, kValueBytesMax);
+  const ShrunkLimit command(limits::replica_command_bytes_max, kValueBytesMax);
   for (const char* text : {"redis.call('SET', 'a', redis.call('GET', 'k'))", "return redis.call('GET', 'k')",
                            "redis.call('PUBLISH', 'c', redis.call('GET', 'k'))"}) {
     CAPTURE(text);
@@ -256,7 +256,7 @@ TEST_CASE_FIXTURE(BoundedShard, "bounds: a script cannot publish or write withou
 }
 
 TEST_CASE_FIXTURE(TwoReplicas, "bounds: a command in the log is applied, however many words it has") {
-  const ShrunkLimit words(limits::kArgumentsMax, 8);
+  const ShrunkLimit words(limits::arguments_max, 8);
   CHECK(apply_one(transaction(std::vector<Words>(20, {"INCR", "k"}))).starts_with("*20"));
   CHECK(follower->get("k") == "20");
 }

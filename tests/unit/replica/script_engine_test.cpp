@@ -12,8 +12,8 @@ namespace ringhold {
 namespace {
 
 TEST_CASE("script engine: loaded scripts stay, up to a bound of their own") {
-  const testing::ShrunkLimit recent(limits::kScriptsMax, 3);
-  const testing::ShrunkLimit loaded(limits::kLoadedScriptsMax, 2);
+  const testing::ShrunkLimit recent(limits::scripts_max, 3);
+  const testing::ShrunkLimit loaded(limits::loaded_scripts_max, 2);
   ScriptEngine engine({.is_full = [] { return false; }, .on_slice_end = [] {}});
   engine.learn("return 'loaded'");
   REQUIRE(engine.load("return 'loaded'").ok());

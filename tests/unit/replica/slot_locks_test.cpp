@@ -182,8 +182,8 @@ TEST_CASE("locks: each member of a group keeps its stamp, its home slot and its 
 }
 
 TEST_CASE("locks: a group's parts run once and in order, and one large reply costs no other") {
-  const testing::ShrunkLimit page(limits::kReplyPageBytes, 100);
-  const testing::ShrunkLimit room(limits::kPartRepliesBytesMax, 1000);
+  const testing::ShrunkLimit page(limits::reply_page_bytes, 100);
+  const testing::ShrunkLimit room(limits::part_replies_bytes_max, 1000);
   LockedShard shard;
   const std::string large(2000, 'v');
   shard.run({"set", "{key}large", large}, 1);

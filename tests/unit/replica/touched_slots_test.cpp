@@ -50,7 +50,7 @@ TEST_CASE("touched slots: all, where no key is named or nobody can tell") {
 
 TEST_CASE("touched slots: very many count as all") {
   std::vector<std::string_view> args = {"DEL"};
-  args.resize(1 + limits::kTouchedSlotsMax, "a");
+  args.resize(1 + limits::touched_slots_max, "a");
   CHECK_FALSE(touched_by(args).is_all());
   args.emplace_back("a");
   CHECK(touched_by(args).is_all());

@@ -59,7 +59,7 @@ TEST_CASE("watches: a WATCH needs no entry while its era lasts long enough") {
   CHECK(increments(shard, watched));
 
   SUBCASE("a full table has to be emptied by the log") {
-    const ShrunkLimit few(limits::kChangedKeysMax, 3);
+    const ShrunkLimit few(limits::changed_keys_max, 3);
     watch(shard, "k");
     shard.apply_one({"MSET", "a", "1", "b", "1", "c", "1"});
     CHECK(needs_entry(shard, 0));
@@ -81,7 +81,7 @@ TEST_CASE("watches: a read with a stamp leaves nothing at the leader that follow
 }
 
 TEST_CASE("watches: a snapshot is read again, however many keys its last command has changed") {
-  const ShrunkLimit few(limits::kChangedKeysMax, 3);
+  const ShrunkLimit few(limits::changed_keys_max, 3);
   TwoReplicas shard;
   const Words watched = watch(shard, "k");
   shard.apply_one({"MSET", "a", "1", "b", "1", "c", "1", "d", "1", "k", "1"});

@@ -344,7 +344,7 @@ TEST_CASE_FIXTURE(Fixture, "regression: a client with small replies gets its who
   }
   before = executed();
   reply_to_all("+OK\r\n");
-  CHECK(executed() - before == limits::kInFlightCommandsMax);
+  CHECK(executed() - before == limits::in_flight_commands_max);
 }
 
 TEST_CASE_FIXTURE(Fixture, "regression: one large reply narrows a client's window at once") {
@@ -402,7 +402,7 @@ TEST_CASE_FIXTURE(SessionFixture<SlowSession>,
   }
   CHECK((taken == numbers + "+OK\r\n" + numbers + "+OK\r\n"));
   CHECK(most > limits::kOutputHighBytes);
-  CHECK(most < limits::kOutputHighBytes + 2 * limits::kSlowReplyPieceBytes);
+  CHECK(most < limits::kOutputHighBytes + 2 * limits::slow_reply_piece_bytes);
   CHECK(stream->held() == 0);
 }
 
@@ -635,7 +635,7 @@ TEST_CASE_FIXTURE(MixedTransactionFixture, "EXEC executes nothing after a WATCH 
 
 TEST_CASE_FIXTURE(MixedTransactionFixture,
                   "WATCH merges repeats, and refuses more keys than EXEC can carry") {
-  const testing::ShrunkLimit two_keys(limits::kArgumentsMax, 4);
+  const testing::ShrunkLimit two_keys(limits::arguments_max, 4);
   answer("WATCH a a\r\n");
   CHECK(answer_with(0, "$3\r\ns s\r\n") == "+OK\r\n");
   answer("WATCH a b\r\n");
@@ -648,7 +648,7 @@ TEST_CASE_FIXTURE(MixedTransactionFixture,
 
 TEST_CASE_FIXTURE(TransactionFixture,
                   "a transaction's keys count twice, as they do on the way to its shard") {
-  const testing::ShrunkLimit bytes(limits::kTransactionBytesMax, 100);
+  const testing::ShrunkLimit bytes(limits::transaction_bytes_max, 100);
   const std::string word(60, 'x');
   CHECK(answer("MULTI\r\nSET k " + word + "\r\nDISCARD\r\n") == "+OK\r\n+QUEUED\r\n+OK\r\n");
   CHECK(answer("MULTI\r\nGET " + word + "\r\n") == "+OK\r\n-ERR the transaction is too large: split it\r\n");

@@ -25,7 +25,7 @@ TEST_CASE("tracking table: a reader is there once, with its last read, and datab
 }
 
 TEST_CASE("tracking table: when it is full, the oldest keys leave, and each is reported") {
-  const testing::ShrunkLimit limit(limits::kTrackingTableBytesMax, 4096);
+  const testing::ShrunkLimit limit(limits::tracking_table_bytes_max, 4096);
   std::size_t evicted = 0;
   TrackingTable table([&evicted](const auto& entry) { CHECK(entry.key == std::to_string(evicted++)); });
   for (int i = 0; i < 1000; ++i) table.add({}, std::to_string(i), {1, 0});

@@ -111,7 +111,7 @@ TEST_CASE_FIXTURE(FarShards,
 }
 
 TEST_CASE_FIXTURE(FarShards, "busy moves: large functions and scripts reach a shard that had no slots") {
-  const testing::ShrunkLimit little(limits::kMoveChangedBytesMax, 100);
+  const testing::ShrunkLimit little(limits::move_changed_bytes_max, 100);
   move_under_load();
   RespClient& client = connect();
   const std::string padding = "\n--" + std::string(2 * limits::kMiB, 'x');

@@ -65,7 +65,7 @@ TEST_CASE("groups: a crowd shares its commits") {
 }
 
 TEST_CASE("groups: a queue that outlasts the deadline fails nobody") {
-  const testing::ShrunkLimit size(limits::kGroupMembersMax, 1);
+  const testing::ShrunkLimit size(limits::group_members_max, 1);
   GroupWorld w(milliseconds(60));
   w.send_from_all(GroupWorld::count_both(w.a, w.b));
   w.sim.run_for(seconds(3));
@@ -75,7 +75,7 @@ TEST_CASE("groups: a queue that outlasts the deadline fails nobody") {
 }
 
 TEST_CASE("groups: a link that breaks while members are sent back fails nobody") {
-  const testing::ShrunkLimit size(limits::kGroupMembersMax, 1);
+  const testing::ShrunkLimit size(limits::group_members_max, 1);
   GroupWorld w(milliseconds(60));
   w.send_from_all(GroupWorld::count_both(w.a, w.b));
   w.sim.run_for(milliseconds(500));
@@ -136,7 +136,7 @@ TEST_CASE("groups: one of those that watch a key wins") {
 }
 
 TEST_CASE("groups: large replies reach all members") {
-  const testing::ShrunkLimit page(limits::kReplyPageBytes, 25'000);
+  const testing::ShrunkLimit page(limits::reply_page_bytes, 25'000);
   GroupWorld w(milliseconds(2));
   const std::string large(10'000, 'v');
   w.ask(w.other, {"SET", w.b, large});

@@ -38,7 +38,7 @@ struct LongWorkWorld : ClusterWorld {
     return sim.run_until([&] { return !one.replies.empty(); }, within) ? one.replies.back() : "";
   }
 
-  testing::ShrunkLimit piece{limits::kMovePieceBytes, 2000};
+  testing::ShrunkLimit piece{limits::move_piece_bytes, 2000};
   RespClient& client = connect();
   RespClient& other = connect();
   std::string source = key_of(*this, server(0).shard);
@@ -103,7 +103,7 @@ TEST_CASE("long work: nobody waits for a home that has stopped") {
 
 TEST_CASE("long work: a value that is too large to be written is refused before it is unpacked") {
   LongWorkWorld w(50'000);
-  const testing::ShrunkLimit writes(limits::kReplicaCommandBytesMax, 20'000);
+  const testing::ShrunkLimit writes(limits::replica_command_bytes_max, 20'000);
   const auto before = w.work();
   CHECK(w.ask(w.client, {"RENAME", w.source, w.target}).find("writes at most") != std::string::npos);
   CHECK((w.work() - before).count() < w.building.count() / 2);
@@ -114,7 +114,7 @@ TEST_CASE("long work: a value that is too large to be written is refused before 
 TEST_CASE("long work: a home's copies stay within its --buffer-memory") {
   for (std::size_t bytes = 32 * limits::kMiB; bytes <= limits::kBufferBytesTotal; bytes += bytes / 2) {
     const HomeLimits max = home_limits_for(bytes);
-    CHECK(max.large_copiers * max.copy_bytes + max.small_copiers * limits::kSmallCopyBytes +
+    CHECK(max.large_copiers * max.copy_bytes + max.small_copiers * limits::small_copy_bytes +
               max.group_copy_bytes <=
           bytes);
     CHECK(max.decided_bytes + max.outcome_bytes <= bytes);

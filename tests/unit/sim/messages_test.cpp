@@ -33,7 +33,7 @@ TEST_CASE("messages: those that wait for subscribers at a new owner are not over
   std::optional<testing::ShrunkLimit> limit;
   SUBCASE("with room") {}
   SUBCASE("without") {
-    limit.emplace(limits::kHeldMessageBytesMax, 1);
+    limit.emplace(limits::held_message_bytes_max, 1);
   }
   MovingWorld w(0);
   RespClient& listener = w.connect(w.second_proxy());

@@ -20,9 +20,9 @@ TEST_CASE("runs: the commands of a turn share a frame, unless the shard is of an
 
 TEST_CASE("runs: a run ends at its limits") {
   RunWorld w(/*is_durable=*/false);
-  w.send(std::vector<std::vector<std::string_view>>(limits::kRunCommandsMax + 1, {"GET", "k"}));
+  w.send(std::vector<std::vector<std::string_view>>(limits::run_commands_max + 1, {"GET", "k"}));
   CHECK(w.shard().command_frames == 2);
-  const std::string third(limits::kRunBytesMax / 3, 'x');
+  const std::string third(limits::run_bytes_max / 3, 'x');
   w.send({{"SET", "k", third}, {"SET", "k", third}, {"SET", "k", third}});
   CHECK(w.shard().command_frames == 4);
 }

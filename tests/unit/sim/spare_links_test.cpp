@@ -58,9 +58,9 @@ TEST_CASE("spare links: a request does not wait for the turn of its lane, nor fa
   AfterFailover w;
   w.pass(milliseconds(300));
   REQUIRE(w.links_to_new_leader() == 1);
-  std::vector<std::unique_ptr<ClientPipeline>> more(limits::kBusyClientsPerLink + 1);
+  std::vector<std::unique_ptr<ClientPipeline>> more(limits::busy_clients_per_link + 1);
   for (auto& client : more) client = w.new_client();
-  for (std::size_t i = 0; i < limits::kBusyClientsPerLink; ++i) w.submit(*more[i], {"GET", "k"}, 100 + i);
+  for (std::size_t i = 0; i < limits::busy_clients_per_link; ++i) w.submit(*more[i], {"GET", "k"}, 100 + i);
   w.submit(*more.back(), {"GET", "on the second lane"}, 2);
   w.pass(kMoment);
   REQUIRE(w.links_to_new_leader() == 2);

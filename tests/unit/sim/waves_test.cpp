@@ -147,7 +147,7 @@ TEST_CASE("waves: a script passes a message only if it cannot publish") {
 
 TEST_CASE("lanes: only clients with commands in flight fill a lane") {
   RouterWorld w({.conns = 2, .deadline = seconds(2)});
-  std::vector<std::unique_ptr<ClientPipeline>> clients(3 * limits::kBusyClientsPerLink);
+  std::vector<std::unique_ptr<ClientPipeline>> clients(3 * limits::busy_clients_per_link);
   std::uint64_t tag = 0;
   for (auto& client : clients) {
     client = w.new_client();
@@ -163,7 +163,7 @@ TEST_CASE("lanes: only clients with commands in flight fill a lane") {
   CHECK(w.peers[0]->commands.size() * w.peers[1]->commands.size() == 0);
   for (auto& client : clients) w.submit(*client, {"GET", "k"}, ++tag);
   w.pass(milliseconds(10));
-  CHECK(std::min(w.peers[0]->commands.size(), w.peers[1]->commands.size()) >= limits::kBusyClientsPerLink);
+  CHECK(std::min(w.peers[0]->commands.size(), w.peers[1]->commands.size()) >= limits::busy_clients_per_link);
 }
 
 TEST_CASE("lanes: a client whose write is unanswered, or uncertain, stays on its lane") {
@@ -175,7 +175,7 @@ TEST_CASE("lanes: a client whose write is unanswered, or uncertain, stays on its
     w.pass(milliseconds(300));
     REQUIRE(w.replies.text[0].starts_with("-UNCERTAIN"));
   }
-  std::vector<std::unique_ptr<ClientPipeline>> others(limits::kBusyClientsPerLink);
+  std::vector<std::unique_ptr<ClientPipeline>> others(limits::busy_clients_per_link);
   std::uint64_t tag = 1;
   for (auto& other : others) w.submit(*(other = w.new_client()), {"GET", "other"}, ++tag);
   w.submit(*client, {"SET", "k", "second"}, 1);

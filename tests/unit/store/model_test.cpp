@@ -48,7 +48,7 @@ class ModelTest {
   std::string value() {
     constexpr std::size_t kSizes[] = {0, 1, 7, 16, 40, 64, 100, 500, 1023, 1024, 1025, 2000, 5000};
     if (random_.one_in(3)) return std::to_string(static_cast<std::int64_t>(random_.next()));
-    if (random_.one_in(200)) return random_.text(limits::kFreeLaterBytesMin + random_.below(50000));
+    if (random_.one_in(200)) return random_.text(limits::free_later_bytes_min + random_.below(50000));
     return random_.text(kSizes[random_.below(std::size(kSizes))]);
   }
   UnixMs maybe_deadline() {

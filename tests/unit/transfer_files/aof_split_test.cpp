@@ -41,7 +41,7 @@ struct SplitFixture : FilesFixture {
     const std::string path = write("appendonly.aof", bytes);
     const std::string whole = read(path, [this] { CHECK(partitions() == 0); });
     REQUIRE_FALSE(seen.keys.empty());
-    const testing::ShrunkLimit small(limits::kReplayBytes, kSmallReplayBytes);
+    const testing::ShrunkLimit small(limits::replay_bytes, kSmallReplayBytes);
     std::size_t count = 0;
     const auto count_partitions = [&] {
       if (is_given_up) await_removals();
@@ -71,7 +71,7 @@ TEST_CASE_FIXTURE(SplitFixture, "split: an unfinished transaction is dropped fro
 }
 
 TEST_CASE_FIXTURE(SplitFixture, "split: one large value is no reason, and comes in parts") {
-  const testing::ShrunkLimit small(limits::kRecordBytes, 1000);
+  const testing::ShrunkLimit small(limits::record_bytes, 1000);
   std::string commands = "SET a 1";
   for (int i = 0; i < 1000; ++i) commands += fmt::format(";HSET h {} {}", i, std::string(600, 'v'));
   CHECK(check_split(aof_of(commands)) == 0);

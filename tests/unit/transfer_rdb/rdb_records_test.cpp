@@ -141,7 +141,7 @@ TEST_CASE(
     "rdb records: small parts add up to the same values, and an error of the sink comes back unchanged") {
   Collected whole;
   REQUIRE(read_at_once(file_with_all_forms(), whole).ok());
-  const ShrunkLimit tiny(limits::kRecordBytes, 1);
+  const ShrunkLimit tiny(limits::record_bytes, 1);
   Collected split;
   REQUIRE(read_at_once(file_with_all_forms(), split).ok());
   CHECK(split.values == whole.values);

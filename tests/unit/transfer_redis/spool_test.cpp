@@ -21,8 +21,8 @@ struct SpoolFixture {
   }
   bool has_files() const { return !std::filesystem::is_empty(space.directory); }
 
-  testing::ShrunkLimit file_bytes{limits::kSpoolFileBytes, 100};
-  testing::ShrunkLimit memory_bytes{limits::kSpoolMemoryBytes, 250};
+  testing::ShrunkLimit file_bytes{limits::spool_file_bytes, 100};
+  testing::ShrunkLimit memory_bytes{limits::spool_memory_bytes, 250};
   test::TempDir dir;
   test::TestWorld world;
   Tasks tasks{world.world};

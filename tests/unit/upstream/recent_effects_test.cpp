@@ -19,7 +19,7 @@ TEST_CASE("recent effects: a command without a slot concerns its whole shard") {
 
 TEST_CASE("recent effects: a whole pipeline is remembered, and a forgotten command counts for all slots") {
   RecentEffects effects;
-  const std::uint64_t depth = limits::kInFlightCommandsMax;
+  const std::uint64_t depth = limits::in_flight_commands_max;
   for (std::uint64_t order = depth; order < 5 * depth; ++order) {
     effects.add({order, 0, Slot{7}});
     REQUIRE_FALSE(effects.may_have_overtaken({order - depth, 0, Slot{8}}));
@@ -32,7 +32,7 @@ TEST_CASE("recent effects: a whole pipeline is remembered, and a forgotten comma
 
 TEST_CASE("recent effects: the memory of a pipeline is counted, and is given back when it ends") {
   RecentEffects effects;
-  const std::uint64_t depth = limits::kInFlightCommandsMax;
+  const std::uint64_t depth = limits::in_flight_commands_max;
   for (std::uint64_t order = 0; order < 5 * depth; ++order) effects.add({order, 0, Slot{7}});
   CHECK(effects.held_bytes() >= depth * sizeof(RecentEffects::Command));
   CHECK(effects.held_bytes() <= 4 * depth * sizeof(RecentEffects::Command));

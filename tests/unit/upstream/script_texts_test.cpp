@@ -26,7 +26,7 @@ TEST_CASE("script texts: found by name until they are forgotten") {
 }
 
 TEST_CASE("script texts: other texts displace neither a loaded script nor one that is sent often") {
-  const testing::ShrunkLimit recent(limits::kScriptsMax, 3);
+  const testing::ShrunkLimit recent(limits::scripts_max, 3);
   ScriptTexts texts;
   texts.remember(kNoTenant, "loaded");
   texts.keep_loaded(kNoTenant, "loaded");

@@ -273,7 +273,7 @@ TEST_CASE("eviction: the figures of a database are the sums of its slots") {
   fill_database(store, {4}, 100);
   fill_database(store, database, 3000);
   fill_database(other, database, 1000);
-  strings::append(store, key_of(1), std::string(limits::kFreeLaterBytesMin, 'x'), 1000);
+  strings::append(store, key_of(1), std::string(limits::free_later_bytes_min, 'x'), 1000);
   store.rename(store.hash(key_of(1)), store.hash("renamed"), 1000);
   store.rename(store.hash(key_of(2)), store.hash("renamed"), 1000);
   store.expire_slice(898000, SIZE_MAX);

@@ -189,14 +189,14 @@ TEST_CASE("memory: a flush is done at once, and its memory comes back in slices"
 
 TEST_CASE("memory: a long value is freed later, not by the command that deletes it") {
   Store store({});
-  strings::set(store, "long", std::string(limits::kFreeLaterBytesMin, 'x'), {}, kNow);
+  strings::set(store, "long", std::string(limits::free_later_bytes_min, 'x'), {}, kNow);
   strings::set(store, "short", "x", {}, kNow);
   for (const char* text : {"long", "short"}) {
     const HashedKey key = store.hash(text);
     store.erase(key, store.find(key, kNow, Use::kWrite));
   }
   CHECK(store.size() == 0);
-  CHECK(store.freeing_bytes() >= limits::kFreeLaterBytesMin);
+  CHECK(store.freeing_bytes() >= limits::free_later_bytes_min);
   CHECK_FALSE(store.free_slice(1));
   CHECK(store.used_bytes() == 0);
 }
