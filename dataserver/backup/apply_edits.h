@@ -1,5 +1,6 @@
-// While a large value migrates to another shard, its changes follow it as edits (store/keyspace/value_edits.h). These
-// functions apply the edits to the copy at the target. The edits of several keys are encoded as:
+// While a large value migrates to another shard, its changes follow it as edits
+// (store/keyspace/value_edits.h). These functions apply the edits to the copy at the target. The edits of
+// several keys are encoded as:
 //
 //   edits of keys   (u8 database | bytes key | bytes: its edits)...
 #pragma once

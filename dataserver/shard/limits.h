@@ -5,41 +5,44 @@
 
 namespace ringhold::limits {
 
-// Applied entries that stay in memory, so that a follower or an archiver that is a little behind costs no
-// read from the disk. The log on the disk is never shorter than that.
+// The size of the applied entries that stay in memory, so that a follower or a backup that is slightly behind
+// causes no disk read. The log on disk is never shorter than this.
 inline constinit Knob log_memory_bytes = 32 * kMiB;
 
-// How long slots wait for all listed replicas of a new shard, which need about a second to become voters.
-// After that, a majority is enough.
+// How long migrating slots wait for all listed replicas of a new shard to become voters, which takes about a
+// second. After this time, a majority is enough.
 inline constexpr auto kVotersPatience = std::chrono::seconds(3);
 
-// How long a cache waits before it follows a clock that has gone back, unless that undoes a jump. Following
-// visits all keys, which a clock that is behind for a moment is not worth.
+// How long a cache waits before it follows a clock that has gone back, unless the step undoes a jump ahead.
+// Following the clock visits all keys, which is too expensive for a clock that is only briefly behind.
 inline constexpr auto kClockBehindPatience = std::chrono::seconds(10);
 
-// After its clock has jumped ahead, a cache keeps EarlierDeadlines for so long, and in at most 8 MB. Most
-// jumps are never undone.
+// After its clock has jumped ahead, a cache keeps an EarlierDeadlines for this long, with at most this many
+// records (about 8 MB). Both are limited, because most jumps are never undone.
 inline constexpr auto kEarlierDeadlinesTime = std::chrono::hours(24);
 inline constexpr std::size_t kEarlierDeadlinesMax = 200'000;
 
-// After a move or a restore, a cache writes a backup ahead of its interval. It then rests for so
-// many times the duration of that backup, and at least for the pause.
+// After a slot migration or a restore, a cache writes a backup before its interval has passed. The next early
+// backup waits for kEarlyBackupRestFactor times the duration of that backup. It waits at least for
+// kEarlyBackupPause, or for kFailedBackupPause if the backup has failed.
 inline constexpr int kEarlyBackupRestFactor = 9;
 inline constexpr auto kEarlyBackupPause = std::chrono::seconds(1);
 inline constexpr auto kFailedBackupPause = std::chrono::seconds(5);
-// A backup replaces a journal that exceeds twice the memory of the keys by this much.
+// A backup replaces the journal when the journal is this much larger than twice the memory of the keys.
 inline constexpr std::uint64_t kJournalSlackBytes = 64 * kMiB;
-// A backup copies the keys that are arriving from other shards within one turn. Above the first size, a
-// backup that nobody has asked for waits until they have arrived. Above the second, their move begins again.
+// A backup copies all keys that are arriving from other shards within one loop turn, so their size must be
+// limited. Above kArrivingBytesToWaitFor, an automatic backup waits until the keys have arrived. Above
+// kArrivingBytesInBackupMax, a backup drops them, and their migration starts again.
 inline constexpr std::uint64_t kArrivingBytesToWaitFor = 64 * kMiB;
 inline constexpr std::uint64_t kArrivingBytesInBackupMax = kGiB;
 
-// Compaction works for so long, and then pauses so many times as long. Together with jemalloc's thread, which
-// returns the pages, that is less than a tenth of a core.
+// Compaction works for kCompactionTimePerTurn, and then pauses for kCompactionPauseFactor times as long.
+// Together with jemalloc's thread, which returns the pages, it uses less than a tenth of a core.
 inline constexpr auto kCompactionTimePerTurn = std::chrono::milliseconds(1);
 inline constexpr int kCompactionPauseFactor = 16;
 
-// Of each Store::age_slice: a round over a billion keys takes two of the four days that it has.
+// The number of keys that each Store::age_slice visits. At this rate, a sweep over a billion keys takes two
+// days, and four days are available.
 inline constexpr std::size_t kAgeSliceKeys = 512;
 
 }  // namespace ringhold::limits
