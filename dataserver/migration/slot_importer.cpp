@@ -26,7 +26,7 @@ bool SlotImporter::has_voters_for(const Arrival& arrival, const raft::Membership
   if (!has_listed_quorum(members, listed)) return false;
   if (arrival.step != Arrival::Step::kOpen) return true;
   if (!waits_since_) waits_since_ = clock_.turn_time();
-  return clock_.turn_time() - *waits_since_ >= limits::kVotersPatience;
+  return clock_.turn_time() - *waits_since_ >= limits::kVotersTimeout;
 }
 
 std::string SlotImporter::why_not_ready(const Arrival& arrival) {

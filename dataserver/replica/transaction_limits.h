@@ -37,7 +37,7 @@ inline constexpr auto kCopyWarningPause = std::chrono::seconds(10);
 // Each lock includes a reservation of this much memory, so that small transactions need no RESERVE.
 inline constexpr std::uint64_t kRoomOfLockBytes = 16 * kKiB;
 // The longest time that a RESERVE waits for eviction, or for another reservation to end.
-inline constexpr auto kRoomPatience = std::chrono::seconds(1);
+inline constexpr auto kReserveTimeout = std::chrono::seconds(1);
 // The estimated overhead in the store of one argument that becomes a member of a hash table.
 inline constexpr std::uint64_t kGrowthPerWordBytes = 64;
 
@@ -77,9 +77,9 @@ inline constexpr auto kGroupRunTime = std::chrono::milliseconds(50);
 inline constexpr auto kMemberRunTime = std::chrono::milliseconds(10);
 
 // A shard is polled if its answer is overdue by kPollAfter. It counts as silent if it then does not respond
-// within kPollPatience plus two round trips. The sum is far below a deadline, but above a long loop turn.
+// within kPollTimeout plus two round trips. The sum is far below a deadline, but above a long loop turn.
 inline constexpr auto kPollAfter = std::chrono::milliseconds(100);
-inline constexpr auto kPollPatience = std::chrono::milliseconds(150);
+inline constexpr auto kPollTimeout = std::chrono::milliseconds(150);
 inline constexpr auto kPollRoundTripMax = std::chrono::milliseconds(400);
 inline constexpr auto kPollTick = std::chrono::milliseconds(25);
 // An obstacle counts as gone if the transaction has not met it again for this long.

@@ -81,7 +81,7 @@ ReplicationFigures ServerInfo::replication_info() const {
   return info;
 }
 
-StoreFigures ServerInfo::store_figures() const {
+StoreFigures ServerInfo::store_info() const {
   StoreFigures figures;
   const Store& store = shard_.store();
   figures.keys = store.size();
@@ -111,7 +111,7 @@ StoreFigures ServerInfo::store_figures() const {
 
 ServerInfo::Snapshot ServerInfo::snapshot(ServerNeeds needs) const {
   Snapshot info;
-  if (needs.store || needs.shard) info.store = store_figures();
+  if (needs.store || needs.shard) info.store = store_info();
   if (needs.replication || needs.shard) info.replication = replication_info();
   if (!needs.shard) return info;
   if (const TopologyPtr& topology = shard_.placement().topology().current(); topology != nullptr) {

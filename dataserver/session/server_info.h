@@ -51,7 +51,7 @@ class ServerInfo {
  private:
   const Replica* replica() const { return durable_ != nullptr ? durable_->replica() : nullptr; }
   bool is_alive(const raft::Progress& follower) const;
-  StoreFigures store_figures() const;
+  StoreFigures store_info() const;
   BackupState backup_state() const;
   ArchiveStatus archive() const;
   ReplicationFigures replication_info() const;

@@ -21,7 +21,7 @@ std::optional<TimeStep> ClockSteps::on_reading(const Reading& now) {
   if (jump_ && std::abs(now.wall - continued(jump_->before)) <= kSkewMs)
     return TimeStep{now.time, now.wall, jump_->landed_at};
   if (!behind_since_) behind_since_ = now.at;
-  if (now.at - *behind_since_ < limits::kClockBehindPatience) return std::nullopt;
+  if (now.at - *behind_since_ < limits::kClockBehindTimeout) return std::nullopt;
   return TimeStep{now.time, now.wall};
 }
 

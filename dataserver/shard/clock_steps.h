@@ -1,7 +1,7 @@
 // ClockSteps decides when a cache's time should follow a wall clock that was set back. It does no I/O.
 //
 // The time follows immediately if the clock has merely undone an earlier jump ahead. Otherwise the new time
-// may be the wrong one, so the clock must stay behind for limits::kClockBehindPatience first.
+// may be the wrong one, so the clock must stay behind for limits::kClockBehindTimeout first.
 #pragma once
 
 #include <optional>

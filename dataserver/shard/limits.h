@@ -11,11 +11,11 @@ inline constinit Knob log_memory_bytes = 32 * kMiB;
 
 // How long migrating slots wait for all listed replicas of a new shard to become voters, which takes about a
 // second. After this time, a majority is enough.
-inline constexpr auto kVotersPatience = std::chrono::seconds(3);
+inline constexpr auto kVotersTimeout = std::chrono::seconds(3);
 
 // How long a cache waits before it follows a clock that has gone back, unless the step undoes a jump ahead.
 // Following the clock visits all keys, which is too expensive for a clock that is only briefly behind.
-inline constexpr auto kClockBehindPatience = std::chrono::seconds(10);
+inline constexpr auto kClockBehindTimeout = std::chrono::seconds(10);
 
 // After its clock has jumped ahead, a cache keeps an EarlierDeadlines for this long, with at most this many
 // records (about 8 MB). Both are limited, because most jumps are never undone.

@@ -25,7 +25,7 @@ UnixMs ShardClock::wall_minus_withheld() {
   using std::chrono::milliseconds;
   // The cache stepped back by less than the clock did, because its time ran slower while it waited.
   constexpr auto kMargin =
-      milliseconds(limits::kClockBehindPatience) / kLogClockLosesPart + limits::kClockSkewMax;
+      milliseconds(limits::kClockBehindTimeout) / kLogClockLosesPart + limits::kClockSkewMax;
   const MonoTime now = clock_.turn_time();
   const UnixMs jumped = clock_.wall_ms() - latest_ - (now - std::exchange(read_at_, now)) / milliseconds(1);
   if (withheld_ms_ == 0 && jumped > std::max<UnixMs>(set_back_ms_ / 2, limits::kClockSkewMax.count()))

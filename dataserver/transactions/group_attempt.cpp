@@ -80,7 +80,7 @@ bool GroupAttempt::should_release_locks(const std::vector<OpenTransaction*>& par
     return false;
   int silences = 0;
   for (OpenTransaction* member : participants) silences = std::max(silences, member->history().silences);
-  if (silent_since > now - silences * (limits::kPollAfter + limits::kPollPatience)) return false;
+  if (silent_since > now - silences * (limits::kPollAfter + limits::kPollTimeout)) return false;
   for (OpenTransaction* member : participants) ++member->history().silences;
   return true;
 }

@@ -68,7 +68,7 @@ void ReservedRoom::serve() {
 std::optional<StepVerdict> ReservedRoom::verdict_on(const Request& request) const {
   if (!shard_.leads() || !is_locked(request.step.attempt)) return StepVerdict::kLost;
   const std::uint64_t bytes = request.step.bytes;
-  const MonoTime stuck_since = clock_.turn_time() - limits::kRoomPatience;
+  const MonoTime stuck_since = clock_.turn_time() - limits::kReserveTimeout;
   std::uint64_t ending_soon = 0;
   for (const auto& [attempt, other] : reserved_) ending_soon += other.since > stuck_since ? other.bytes : 0;
   // Ordinary writes ignore reservations, and may meanwhile use up everything except the margin.

@@ -66,7 +66,7 @@ void ShardWatch::check(const Id128& shard, Watched& watched) {
   const MonoTime now = world_.clock.listening_time();
   if (now - *watched.quiet_since < limits::kPollAfter) return;
   if (!watched.first_polled_at) watched.first_polled_at = now;
-  if (now - *watched.first_polled_at >= limits::kPollPatience + 2 * watched.round_trip &&
+  if (now - *watched.first_polled_at >= limits::kPollTimeout + 2 * watched.round_trip &&
       silent_.try_emplace(shard, world_.clock.turn_time()).second)
     hooks_.changed();
   if (watched.has_open_poll || now - watched.polled_at < limits::kPollAfter) return;
