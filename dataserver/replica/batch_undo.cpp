@@ -28,7 +28,7 @@ bool is_cheap_to_read_slowly(const Entry& entry) {
 
 void BatchUndo::begin(UnixMs log_time) {
   end();
-  // Earlier levels have more state: LaggingWatches.
+  // Below this level, LaggingWatches has state that a rollback could not restore.
   is_complete_ = state_.level() >= kLevelOfBounds;
   if (!is_complete_) return;
   log_time_ = log_time;

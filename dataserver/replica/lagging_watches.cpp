@@ -60,7 +60,8 @@ void LaggingWatches::after_watch(std::span<const std::string_view> keys, Databas
 
 void LaggingWatches::correct(std::span<std::string_view> watched, Database database) {
   states_.clear();
-  std::map<std::uint64_t, std::uint64_t> found;  // by what the leader told: one WATCH may name many keys
+  // Maps each number that the leader returned to its correction, because one WATCH may name many keys.
+  std::map<std::uint64_t, std::uint64_t> found;
   for (std::size_t i = 0; i < watched.size(); i += 2) {
     std::string_view& state = watched[i + 1];
     const auto told = ChangedKeys::moment_of(state);
@@ -74,9 +75,9 @@ void LaggingWatches::correct(std::span<std::string_view> watched, Database datab
   }
 }
 
-// The lag grows by at most one with each script. Where there is a lag, clients use read-only scripts, so it
-// is most likely that all of those in question were; else the latest WATCH within the bound is taken. If
-// there is none, the leader lagged before the first known command.
+// The lag grows by at most one with each script. If there is a lag, clients use read-only scripts, so prefer
+// the WATCH for which all candidate scripts were read-only. Otherwise take the latest WATCH within the
+// possible lag. If there is none, the leader already lagged before the first known command.
 std::uint64_t LaggingWatches::find(std::uint64_t key, std::uint64_t told) {
   const auto is_of_key = [&](auto watch) { return watch != unused_.end() && watch->first.first == key; };
   const auto lag_of = [told](auto watch) { return watch->first.second - told; };

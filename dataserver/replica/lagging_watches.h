@@ -1,16 +1,18 @@
-// LaggingWatches: lets a log below kLevelOfBounds replay its transactions as their leader executed them.
+// LaggingWatches lets a log below kLevelOfBounds replay its transactions as their leader executed them.
 //
-// WATCH answers with the number of commands so far, and EXEC brings that number into the log. A leader of
-// such a release does not count a read-only script, but its log does. So the number in an EXEC may lag behind
-// the count at which its WATCH stands in the log, and earlier writes would seem to have come after the WATCH.
+// WATCH returns the number of commands so far, and EXEC carries that number into the log. A leader of such an
+// old release does not count a read-only script, but a replay of its log does. So the number in an EXEC may
+// lag behind the count at which its WATCH appears in the log. Writes from before the WATCH would then seem to
+// have come after it.
 //
-// This finds the WATCH that an EXEC means, and corrects the number. The log does not say which scripts were
-// read-only, only which may have been: those without a stamp and without writes. If all other writes have
-// stamps, clients use proxies, and those scripts were. Otherwise nothing is corrected as long as each number
-// of a term is that of an unused WATCH of the same key, so that a log without the fault replays unchanged.
-// Nor is anything corrected for a WATCH from before the snapshot, or from another term.
+// This class finds the WATCH to which an EXEC refers, and corrects the number. The log does not say which
+// scripts were read-only. The candidates are the scripts without a stamp and without writes. If all other
+// writes have stamps, the clients use proxies, and so the candidates really were read-only. Otherwise nothing
+// is corrected as long as every number in a term matches an unused WATCH of the same key, so that a log
+// without the fault replays unchanged. A WATCH from before the snapshot or from another term is never
+// corrected.
 //
-// A leader of this release counts every script, also in such a log, and says so by mark_as_counted().
+// A leader of this release counts every script, even in an old log, and records that with mark_as_counted().
 #pragma once
 
 #include <cstdint>
@@ -32,34 +34,43 @@ namespace ringhold {
 
 class LaggingWatches {
  public:
-  // Keeps replicas from taking a command without a stamp for a script that its leader has not counted.
+  // Marks a script without a stamp as counted, so that replicas do not mistake it for an uncounted read-only
+  // script.
   static void mark_as_counted(CommandWrites& writes);
 
-  // Call it before a write is executed, at the moment `now`. If that is an EXEC with lagging numbers, they
-  // are replaced in `args` by views that are valid until the next call.
+  // Must be called before a write is executed at the moment `now`. If the write is an EXEC with lagging
+  // numbers, they are replaced in `args` by views that are valid until the next call.
   void before(const CommandRow& row, const BatchCommand& command, std::vector<std::string_view>& args,
               const ChangedKeys::Moment& now, raft::Term term);
-  // Call it after a WATCH, which may have begun an era.
+  // Must be called after a WATCH, which may have begun a new era (see ChangedKeys).
   void after_watch(std::span<const std::string_view> keys, Database database, const ChangedKeys::Moment& now,
                    raft::Term term);
 
  private:
-  using Watch = std::pair<std::uint64_t, std::uint64_t>;  // the hash of a key, and the count at its WATCH
+  // The hash of a key, and the command count at its WATCH.
+  using Watch = std::pair<std::uint64_t, std::uint64_t>;
 
   void forget_unless_current(const ChangedKeys::Moment& now, raft::Term term);
   void correct(std::span<std::string_view> watched, Database database);
-  // The count at the WATCH of the key to which the leader answered with `told`.
+  // Returns the true command count at the WATCH of `key` that the leader answered with `told`.
   std::uint64_t find(std::uint64_t key, std::uint64_t told);
 
   std::uint64_t era_ = 0;
   raft::Term term_;
-  std::uint64_t known_from_ = 0;           // earlier WATCHes are not in unused_
-  std::uint64_t scripts_ = 0;              // since then, that may have been read-only
-  bool has_unstamped_writes_ = false;      // since then, other than those
-  std::map<Watch, std::uint64_t> unused_;  // by no EXEC so far; with scripts_ at that time
-  std::uint64_t lag_ = 0;                  // at the WATCH that was found last
-  std::uint64_t scripts_at_lag_ = 0;       // likewise
-  std::deque<std::string> states_;         // the corrected ones of the last EXEC
+  // WATCHes before this command count are not in `unused_`.
+  std::uint64_t known_from_ = 0;
+  // The number of scripts since `known_from_` that may have been read-only.
+  std::uint64_t scripts_ = 0;
+  // True if a write without a stamp, other than such a script, has occurred since `known_from_`.
+  bool has_unstamped_writes_ = false;
+  // The WATCHes that no EXEC has used yet, each with the value of `scripts_` at that WATCH.
+  std::map<Watch, std::uint64_t> unused_;
+  // The lag at the WATCH that find() returned last.
+  std::uint64_t lag_ = 0;
+  // The value of `scripts_` at the WATCH that find() returned last.
+  std::uint64_t scripts_at_lag_ = 0;
+  // The corrected watch states of the last EXEC.
+  std::deque<std::string> states_;
 };
 
 }  // namespace ringhold
