@@ -12,7 +12,7 @@
 #include "common/base/result.h"
 
 namespace ringhold {
-class DiskShare;
+class SnapshotThrottle;
 }  // namespace ringhold
 
 namespace ringhold::raft_io {
@@ -45,7 +45,7 @@ class StateMachine {
   // About how many millionths of the current save are done.
   virtual std::uint64_t saved_millionths() const { return 0; }
   // Saves should use the disk as this allows. It lives as long as the driver.
-  virtual void share_disk(DiskShare& /*share*/) {}
+  virtual void share_disk(SnapshotThrottle& /*share*/) {}
   // Reads the description that was stored with the state. With `all`, the whole file is verified. Blocks.
   virtual Result<std::string> inspect(const std::string& path, bool all) = 0;
   // Replaces the state by the one in the file; a current save ends with an error. Blocks. After an error, the

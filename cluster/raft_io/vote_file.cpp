@@ -111,7 +111,7 @@ void VoteFile::write_anew(const std::string& copy) {
           replacement.commit(guard_.wrap([this](Result<void> renamed) { end(std::move(renamed)); }));
         }));
   };
-  disk_.create_file(replacement.aside(), guard_.wrap(opened));
+  disk_.create_file(replacement.temporary_path(), guard_.wrap(opened));
 }
 
 void VoteFile::write_copy(std::uint64_t offset, const std::string& copy, std::function<void()> next) {

@@ -11,38 +11,42 @@
 
 namespace ringhold {
 
-// The initial values are the largest ones. They apply with the default --buffer-memory.
+// All limits are in bytes. The initial values are the largest ones, and apply with the default
+// --buffer-memory.
 struct MemoryLimits {
-  // The reply to one command, unless it is sent in pieces.
+  // The maximum size of the reply to one command, unless the reply is sent in pieces.
   std::size_t reply_bytes_max = limits::kRequestBytesMax;
-  // The replies that a leader has made while applying entries, and has not handed to their sessions yet.
-  // Beyond this limit, large replies become errors, because a pipeline can ask for one large value a thousand
-  // times.
+  // The maximum total size of the replies that a leader has made while applying log entries, and has not
+  // handed to their sessions yet. Beyond this limit, large replies become errors, because a pipeline can ask
+  // for one large value a thousand times.
   std::size_t held_replies_bytes_max = 256 * limits::kMiB;
-  // The replies that are kept for each kind of session because a write may be sent again. No command waits at
-  // this limit: see dataserver/replica/README.md#kept-replies.
+  // The maximum total size of the replies that are kept, for each kind of session, in case a write is sent
+  // again. No command waits at this limit: see dataserver/replica/README.md#kept-replies.
   std::size_t reply_records_bytes_max = 64 * limits::kMiB;
-  // What one command may hold temporarily, in addition to the memory that is free under --max-memory.
+  // The temporary memory that one command may use, in addition to the memory that is free under --max-memory.
   std::size_t scratch_bytes_max = limits::kGiB;
   // A transaction or script that has begun may exceed --max-memory by this much more than other commands. The
   // largest transaction of plain writes that a durable shard accepts needs less.
   std::size_t memory_overdraft_bytes = 64 * limits::kMiB;
 
-  // The reply of a script. It could be infinite, because tables may contain themselves.
+  // The maximum size of a script's reply. Without a limit the reply could be infinite, because Lua tables may
+  // contain themselves.
   std::size_t script_reply_bytes_max = limits::kBulkBytesMax;
-  // The writes of one script on a durable shard, where they are one unit in the log. A small --max-memory
-  // lowers the limit further: see MemoryBound.
+  // The maximum total size of one script's writes on a durable shard, which logs them together. A small
+  // --max-memory lowers the limit further: see MemoryBound.
   std::size_t script_writes_bytes_max = 256 * limits::kMiB;
-  // The messages of one script, which are kept until it ends. A subscriber cannot take more at once.
+  // The maximum total size of the Pub/Sub messages of one script, which are kept until the script ends. A
+  // subscriber cannot accept more at once.
   std::size_t script_messages_bytes_max = limits::kMessagesWaitingMax;
-  // The log entries that wait for a read-only script. Beyond this limit, the script is ended.
+  // The maximum total size of the log entries that wait for a read-only script to finish. Beyond this limit,
+  // the script is aborted.
   std::size_t held_entries_bytes_max = 64 * limits::kMiB;
 
-  // The keyspace notifications that wait for the end of their transaction, script or batch. Further ones are
-  // dropped, since no subscriber could take them all at once.
+  // The maximum total size of the keyspace notifications that wait for the end of their transaction, script
+  // or batch. Further notifications are dropped, since no subscriber could accept them all at once.
   std::size_t key_events_bytes_max = 2 * limits::kMessagesWaitingMax;
-  // During a slot migration, the edits that wait to be sent may take this much, plus a quarter of the keys'
-  // memory. Beyond that, the whole value is sent again instead.
+  // During a slot migration, the changes to large values that wait to be sent may take this much memory, plus
+  // a quarter of the keys' memory. Beyond that, the whole value is sent again instead.
   std::size_t move_edits_bytes_max = 64 * limits::kMiB;
   // If a key changes before a backup has written it, its old value stays in memory until it is on disk. Old
   // values may take a tenth of the data, or this much if it is more. Beyond that, writes wait for the disk.
@@ -58,7 +62,7 @@ struct BufferShares {
 
   std::size_t whole;
   std::size_t half = whole / 2;
-  // This is half, unless the largest value of a durable shard needs more.
+  // Half of --buffer-memory, or the size of the largest value of a durable shard if that is more.
   std::size_t half_or_value = std::max(half, limits::replica_command_bytes_max + limits::kMiB);
 };
 
@@ -66,8 +70,8 @@ struct BufferShares {
 inline MemoryLimits memory_limits_for(std::uint64_t buffer_bytes,
                                       const MemoryLimits& most = kDefaultMemoryLimits) {
   const auto [whole, half, half_or_value] = BufferShares(buffer_bytes);
-  // A reply gets half, because a leader holds it twice while handing it on, and a client whose buffer exceeds
-  // the whole is closed.
+  // A reply may use only half of --buffer-memory, because a leader holds two copies while it passes the reply
+  // on, and a client whose buffer exceeds --buffer-memory is closed.
   return {.reply_bytes_max = std::min(most.reply_bytes_max, half_or_value),
           .held_replies_bytes_max = std::min(most.held_replies_bytes_max, whole),
           .reply_records_bytes_max = std::min(most.reply_records_bytes_max, half),

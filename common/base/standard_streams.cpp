@@ -25,12 +25,13 @@ namespace ringhold {
 
 namespace {
 
-// This holds a few thousand lines, enough for the restart of a log collector. The thread may hold the same
-// amount again while it writes.
+// The size of an output queue. It holds a few thousand lines, which is enough to cover the restart of a log
+// collector. The writer thread may hold the same amount again while it writes.
 constexpr std::size_t kQueuedOutputBytesMax = limits::kMiB;
-// A working reader needs far less time, and a stuck reader must not keep the process from exiting.
+// How long the process waits at exit for its queued output to be read. A working reader needs far less time,
+// and a stuck reader must not keep the process from exiting.
 constexpr std::chrono::seconds kOutputFlushTimeout{1};
-// The stack is kept small, because its full size counts towards `ulimit -d`.
+// The stack size of the writer thread. It is small, because the full size counts towards `ulimit -d`.
 constexpr std::size_t kOutputStackBytes = 256 * limits::kKiB;
 
 bool write_and_wait(int descriptor, std::string_view text) {
@@ -51,8 +52,8 @@ bool write_and_wait(int descriptor, std::string_view text) {
 class OutputQueue {
  public:
   explicit OutputQueue(int descriptor) : descriptor_(descriptor) {
-    waiting_.reserve(kQueuedOutputBytesMax);
-    writing_.reserve(kQueuedOutputBytesMax);
+    queued_text_.reserve(kQueuedOutputBytesMax);
+    text_being_written_.reserve(kQueuedOutputBytesMax);
   }
 
   // Returns null if the thread cannot be started. The queue is never destroyed, because its thread may be
@@ -71,18 +72,19 @@ class OutputQueue {
 
   bool add(std::string_view text) {
     const std::scoped_lock lock(mutex_);
-    if (waiting_.size() + text.size() > kQueuedOutputBytesMax) {
-      ++dropped_;
+    if (queued_text_.size() + text.size() > kQueuedOutputBytesMax) {
+      ++dropped_lines_;
       return false;
     }
-    waiting_ += text;
+    queued_text_ += text;
     changed_.notify_all();
     return true;
   }
 
   void flush() {
     std::unique_lock lock(mutex_);
-    changed_.wait_for(lock, kOutputFlushTimeout, [this] { return waiting_.empty() && writing_.empty(); });
+    changed_.wait_for(lock, kOutputFlushTimeout,
+                      [this] { return queued_text_.empty() && text_being_written_.empty(); });
   }
 
  private:
@@ -95,16 +97,16 @@ class OutputQueue {
 
   void write_next() {
     std::unique_lock lock(mutex_);
-    writing_.clear();
+    text_being_written_.clear();
     changed_.notify_all();
     // wait() would need the libstdc++ of GCC 12, which RHEL 9 does not have.
-    while (waiting_.empty()) changed_.wait_for(lock, std::chrono::hours(1));
-    waiting_.swap(writing_);
-    const std::uint64_t dropped = std::exchange(dropped_, 0);
+    while (queued_text_.empty()) changed_.wait_for(lock, std::chrono::hours(1));
+    queued_text_.swap(text_being_written_);
+    const std::uint64_t dropped = std::exchange(dropped_lines_, 0);
     lock.unlock();
     if (dropped > 0) log::error("{} lines of this log were dropped, because it was not being read", dropped);
     // One write for each line, so that processes which share a pipe do not tear each other's lines.
-    for (std::string_view rest = writing_; !rest.empty();) {
+    for (std::string_view rest = text_being_written_; !rest.empty();) {
       const std::size_t bytes = std::min(rest.find('\n'), rest.size() - 1) + 1;
       write_and_wait(descriptor_, rest.substr(0, bytes));
       rest.remove_prefix(bytes);
@@ -114,9 +116,9 @@ class OutputQueue {
   const int descriptor_;
   std::mutex mutex_;
   std::condition_variable changed_;
-  std::string waiting_;
-  std::string writing_;  // Only the writer thread modifies this buffer.
-  std::uint64_t dropped_ = 0;
+  std::string queued_text_;
+  std::string text_being_written_;  // Only the writer thread modifies this buffer.
+  std::uint64_t dropped_lines_ = 0;
 };
 
 OutputQueue* stdout_queue = nullptr;
@@ -127,7 +129,8 @@ OutputQueue* stderr_queue = nullptr;
 void open_standard_streams() {
   for (const int descriptor : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
     if (::fcntl(descriptor, F_GETFD) >= 0) continue;
-    // open() returns the lowest free number. A chroot may have no null device.
+    // open() returns the lowest free descriptor, which is that of the closed stream. Fall back to "/",
+    // because a chroot may have no /dev/null.
     if (::open("/dev/null", O_RDWR) < 0 && ::open("/", O_PATH) < 0) std::_Exit(EXIT_FAILURE);
   }
 }

@@ -12,7 +12,8 @@ namespace ringhold {
 // What happens if an option is given although it has no effect.
 enum class IfUnused : std::uint8_t {
   kWarn,
-  kRefuse,  // Continuing could lose data, or do something other than what the user asked for.
+  // Refuse to start, because continuing could lose data, or do something other than what the user asked for.
+  kRefuse,
 };
 
 // An option may appear in several rows. The option has an effect only if all its rows say so.

@@ -43,7 +43,7 @@ Result<std::shared_ptr<const Authenticator>> load_password_file(const std::strin
 }
 
 PasswordFile::PasswordFile(World world, std::string path)
-    : path_(std::move(path)), file_(world, [this] { check(); }) {}
+    : path_(std::move(path)), file_(world, [this] { reload_if_changed(); }) {}
 
 Result<void> PasswordFile::start() {
   if (path_.empty()) return {};
@@ -55,16 +55,16 @@ Result<void> PasswordFile::start() {
 
 void PasswordFile::reload() {
   if (path_.empty()) return;
-  refusal_.clear();  // The operator asked for a reload, so a repeated error is logged again.
-  check();
+  refusal_reason_.clear();  // The operator asked for a reload, so a repeated error is logged again.
+  reload_if_changed();
 }
 
-void PasswordFile::check() {
+void PasswordFile::reload_if_changed() {
   const Result<bool> is_new = read();
-  const std::string before =
-      std::exchange(refusal_, is_new ? "" : is_new.error().message + "; the previous passwords stay in use");
+  const std::string before = std::exchange(
+      refusal_reason_, is_new ? "" : is_new.error().message + "; the previous passwords stay in use");
   if (!is_new) {
-    if (refusal_ != before) log::warn("{}", refusal_);
+    if (refusal_reason_ != before) log::warn("{}", refusal_reason_);
   } else if (*is_new || !before.empty()) {
     log::info("passwords reloaded from {}", path_);
   }
@@ -78,11 +78,11 @@ Result<bool> PasswordFile::read() {
     return text.error();
   }
   std::string digest = sha256_hex(*text);
-  if (digest == digest_) return false;
+  if (digest == content_digest_) return false;
   const auto parsed = parse_passwords(path_, *text);
   if (!parsed) return parsed.error();
   authenticator_->replace_users(**parsed);
-  digest_ = std::move(digest);
+  content_digest_ = std::move(digest);
   return true;
 }
 

@@ -25,19 +25,19 @@ class PasswordFile {
   Result<void> start();
   // Reloads the file now. Called on SIGHUP.
   void reload();
-  void report_waits(WaitReport& waits) const { report_refused_file(waits, refusal_); }
+  void report_waits(WaitReport& waits) const { report_refused_file(waits, refusal_reason_); }
   std::shared_ptr<const Authenticator> authenticator() const { return authenticator_; }
 
  private:
   // Reads the file. Returns true if its content differs from the content that was in use.
   Result<bool> read();
-  void check();
+  void reload_if_changed();
 
   std::string path_;
   // All event loops share this object.
   std::shared_ptr<Authenticator> authenticator_ = std::make_shared<Authenticator>();
-  std::string digest_;   // The SHA-256 of the content that is in use.
-  std::string refusal_;  // The reason why the file on disk is not in use, or empty if it is in use.
+  std::string content_digest_;  // The SHA-256 of the content that is in use.
+  std::string refusal_reason_;  // The reason why the file on disk is not in use, or empty if it is in use.
   WatchedFiles file_;
 };
 

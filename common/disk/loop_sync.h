@@ -34,8 +34,9 @@ class LoopSync {
   // thread.
   std::function<bool()> is_allowed;
 
-  // Returns true if this write should run on the loop. At most one write in each loop turn does, because the
-  // completion of a write may start the next write.
+  // Returns true if this write should run on the event loop. At most one write in each event-loop turn does
+  // so, because the completion of a write may start the next write. `turn` is the time at which the current
+  // turn began.
   bool begin(std::size_t bytes, MonoTime turn) {
     if (fast_syncs_ < kFastSyncsMin || bytes > kBytesMax || turn < paused_until_ || turn == last_turn_ ||
         !is_allowed || !is_allowed())

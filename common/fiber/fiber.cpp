@@ -36,31 +36,35 @@ Fiber::Fiber(std::size_t stack_bytes) : mapped_bytes_(pages::kPageBytes + pages:
                             MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
   if (memory == MAP_FAILED) allocation_failed();
   memory_ = static_cast<char*>(memory);
-  // A stack overflow ends the process instead of overwriting other memory.
+  // Make the lowest page inaccessible, so that a stack overflow ends the process instead of overwriting other
+  // memory.
   INVARIANT(mprotect(memory_, pages::kPageBytes, PROT_NONE) == 0);
-  inside_.stack_bottom = memory_ + pages::kPageBytes;
-  inside_.stack_bytes = mapped_bytes_ - pages::kPageBytes;
+  fiber_context_.stack_bottom = memory_ + pages::kPageBytes;
+  fiber_context_.stack_bytes = mapped_bytes_ - pages::kPageBytes;
   const auto enter = [](fcontext::transfer_t from) {
     static_cast<Fiber*>(from.data)->run_functions(from.fctx);
   };
-  inside_.registers = fcontext::make_fcontext(memory_ + mapped_bytes_, inside_.stack_bytes, enter);
+  fiber_context_.registers =
+      fcontext::make_fcontext(memory_ + mapped_bytes_, fiber_context_.stack_bytes, enter);
 #ifdef RINGHOLD_TSAN
-  inside_.sanitizer_state = __tsan_create_fiber(0);
+  fiber_context_.sanitizer_state = __tsan_create_fiber(0);
 #endif
 }
 
 Fiber::~Fiber() {
 #ifdef RINGHOLD_TSAN
-  __tsan_destroy_fiber(inside_.sanitizer_state);
+  __tsan_destroy_fiber(fiber_context_.sanitizer_state);
 #endif
 #ifdef RINGHOLD_ASAN
-  // A paused function is abandoned only when its server ends. What its stack holds then is not a leak.
+  // A paused function is abandoned only when its server ends, so tell LeakSanitizer that the objects to which
+  // its stack points have not leaked.
   if (has_paused()) {
-    __lsan_register_root_region(inside_.stack_bottom, inside_.stack_bytes);
+    __lsan_register_root_region(fiber_context_.stack_bottom, fiber_context_.stack_bytes);
     return;
   }
-  // The outermost frames never return, so their red zones would outlive the mapping.
-  __asan_unpoison_memory_region(inside_.stack_bottom, inside_.stack_bytes);
+  // Clear AddressSanitizer's marks on the stack. The outermost frames never return, so their marks would
+  // otherwise remain after the memory is unmapped.
+  __asan_unpoison_memory_region(fiber_context_.stack_bottom, fiber_context_.stack_bytes);
 #endif
   pages::unmap(memory_, mapped_bytes_);
 }
@@ -74,20 +78,20 @@ bool Fiber::run(std::function<void()> function) {
 bool Fiber::resume() {
   INVARIANT(has_paused());
   is_inside_ = true;
-  switch_context(outside_, inside_);
+  switch_context(caller_context_, fiber_context_);
   is_inside_ = false;
   return function_ == nullptr;
 }
 
 void Fiber::pause() {
   INVARIANT(is_inside_);
-  switch_context(inside_, outside_);
+  switch_context(fiber_context_, caller_context_);
 }
 
 void Fiber::run_functions(void* outside_registers) {
-  outside_.registers = outside_registers;
+  caller_context_.registers = outside_registers;
 #ifdef RINGHOLD_ASAN
-  __sanitizer_finish_switch_fiber(nullptr, &outside_.stack_bottom, &outside_.stack_bytes);
+  __sanitizer_finish_switch_fiber(nullptr, &caller_context_.stack_bottom, &caller_context_.stack_bytes);
 #endif
   for (;;) {
     function_();

@@ -49,8 +49,8 @@ class Fiber {
   char* memory_ = nullptr;  // A guard page, followed by the stack.
   std::function<void()> function_;
   bool is_inside_ = false;
-  Context outside_;  // The latest caller of run() or resume(), which may be another fiber.
-  Context inside_;
+  Context caller_context_;  // The latest caller of run() or resume(), which may be another fiber.
+  Context fiber_context_;
 };
 
 }  // namespace ringhold

@@ -38,7 +38,7 @@ std::vector<std::string> cgroup_folders(const std::string& root, const std::stri
   }
   std::ifstream mounts(root + "/proc/self/mountinfo");
   for (std::string line; !group.empty() && getline(mounts, line);) {
-    // ID PARENT DEVICE ROOT MOUNT-POINT ... - TYPE SOURCE OPTIONS
+    // A line of mountinfo has the form: ID PARENT DEVICE ROOT MOUNT-POINT ... - TYPE SOURCE OPTIONS
     const std::vector<std::string> fields = fields_in(std::istringstream(line));
     if (fields.size() < 10) continue;
     const std::string& type = fields[fields.size() - 3];

@@ -15,9 +15,9 @@ BusySignals::~BusySignals() {
   if (!thread_) return;
   {
     const std::scoped_lock lock(mutex_);
-    is_ending_ = true;
+    is_stopping_ = true;
   }
-  ended_.notify_one();
+  stop_requested_.notify_one();
   INVARIANT(uv_thread_join(&*thread_) == 0);
 }
 
@@ -46,7 +46,7 @@ void BusySignals::start() {
 
 void BusySignals::run() {
   std::unique_lock lock(mutex_);
-  while (!is_ending_) ended_.wait_for(lock, send_if_due());
+  while (!is_stopping_) stop_requested_.wait_for(lock, send_if_due());
 }
 
 std::chrono::microseconds BusySignals::send_if_due() {

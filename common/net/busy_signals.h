@@ -30,8 +30,8 @@ class BusySignals {
     TlsSession* session = nullptr;
     int socket = -1;
     std::string message;
-    // True if a signal may be sent now: the TLS session works, the kernel has accepted all encrypted output,
-    // and that output ended with a complete message.
+    // True if a busy signal may be sent now. This requires that the TLS session works, that the kernel has
+    // accepted all encrypted output, and that this output ended with a complete message.
     bool is_clear = false;
     // The part of an encrypted signal that the kernel did not accept. The next writer must send it first.
     ByteBuffer rest;
@@ -62,8 +62,8 @@ class BusySignals {
   clockid_t cpu_clock_{};  // The CPU-time clock of the loop's thread.
 
   std::mutex mutex_;
-  std::condition_variable ended_;
-  bool is_ending_ = false;
+  std::condition_variable stop_requested_;
+  bool is_stopping_ = false;
   std::unordered_set<Line*> lines_;
 
   // Only the signalling thread uses the following fields.

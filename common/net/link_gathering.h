@@ -17,8 +17,8 @@ namespace ringhold {
 class LinkGathering {
  public:
   void record_read() {
-    ++reads_;
-    quiet_flushes_ = 0;
+    ++reads_since_send_;
+    flushes_since_read_ = 0;
   }
   // Call this at each flush while commands are waiting. Returns true to keep waiting, or false to send them
   // now.
@@ -27,17 +27,17 @@ class LinkGathering {
     constexpr std::uint64_t kReadsOfOneClient = 2;
     constexpr int kFlushesPerPoll = 2;  // A loop flushes before and after it polls.
     if (!waiting_since_) waiting_since_ = turn_began;
-    if (reads_ > kReadsOfOneClient && quiet_flushes_++ < kFlushesPerPoll &&
+    if (reads_since_send_ > kReadsOfOneClient && flushes_since_read_++ < kFlushesPerPoll &&
         now - *waiting_since_ < limits::kLinkGatherTimeMax)
       return true;
-    reads_ = 0;
+    reads_since_send_ = 0;
     waiting_since_.reset();
     return false;
   }
 
  private:
-  std::uint64_t reads_ = 0;  // The number of reads since commands were last sent.
-  int quiet_flushes_ = 0;    // The number of flushes since the last read.
+  std::uint64_t reads_since_send_ = 0;  // The number of reads since commands were last sent.
+  int flushes_since_read_ = 0;          // The number of flushes since the last read.
   std::optional<MonoTime> waiting_since_;
 };
 

@@ -16,7 +16,8 @@ BufferMemory::Use StreamCore::memory_use() const {
                                                            : BufferMemory::Use::kReplication;
 }
 
-// A closed stream keeps its last count until its owner has released the memory.
+// Records the memory of the stream's buffers. For a closed stream, the last recorded amount stays until the
+// owner has released the memory.
 void StreamCore::count_memory() {
   if (state_ == State::kClosed) return;
   std::size_t own = queued_.capacity() + chain_.own_bytes();
@@ -35,8 +36,8 @@ bool StreamCore::reserve(std::size_t bytes) {
   return account_.reserve(bytes);
 }
 
-// Sends output before the end of the loop turn. One read from a link can bring messages for thousands of
-// clients, whose buffers would otherwise all fill up until the turn ends.
+// Sends output before the end of the event-loop turn. One read from another server can bring messages for
+// thousands of clients, whose buffers would otherwise all fill up until the turn ends.
 void StreamCore::send_early() {
   ByteBuffer& output = stream_->output();
   if (output.size() < limits::kCountedStepBytes / 4 || !hub_.memory().is_tight()) return;

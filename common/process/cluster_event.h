@@ -43,10 +43,10 @@ struct ClusterEvent {
   // All processes that observe the same occurrence derive the same id. Leave it 0 if only this process
   // observes the event; a random id is then assigned.
   std::uint64_t id = 0;
-  // Events that repeat each other have the same series. If it is 0, it is derived from the text, the tenant
-  // and the caller's names.
+  // An id that is shared by events that repeat each other, so that they can be merged. If it is 0, it is
+  // derived from the text, the tenant and the caller's names.
   std::uint64_t series = 0;
-  UnixMs time = 0;  // 0 means the current time.
+  UnixMs time = 0;  // When the event happened. 0 means the current time.
   UnixMs last = 0;  // The time of the last repetition.
   std::uint64_t count = 1;
   // True if it is unknown whether the command took effect, or if it may have done so only in part.
@@ -60,7 +60,8 @@ struct ClusterEvent {
   // The client's id if only another process knows who the client is (see EventCallers). Otherwise 0.
   std::uint64_t client = 0;
   std::string via = {};  // The process that recorded the event.
-  // For a slot migration, the number of slots. For a backup, ArchiveNote::covers_from.
+  // For a slot migration, the number of slots. For a backup, the time from which the archive covers the data
+  // (ArchiveNote::covers_from).
   std::uint64_t amount = 0;
   bool operator==(const ClusterEvent&) const = default;
 };
@@ -74,8 +75,8 @@ class EventCallers {
   std::optional<EventCaller> find(std::uint64_t client) const;
 
  private:
-  // The size of each of the two maps. This is enough because a shard's event arrives within a second, and a
-  // client is added at most once a second.
+  // The maximum number of entries in each of the two maps. This is enough because a shard's event arrives
+  // within a second, and a client is added at most once a second.
   static constexpr std::size_t kGenerationMax = 2048;
 
   mutable std::mutex mutex_;

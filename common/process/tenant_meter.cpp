@@ -25,10 +25,10 @@ MonoTime TenantMeter::book(std::uint64_t count, std::uint64_t rate, MonoTime now
   sample(now);
   stats_.commands += count;
   const nanoseconds present = now - MonoTime();
-  if (std::exchange(rate_, rate) != rate || booked_until_ < present) booked_until_ = present;
+  if (std::exchange(rate_, rate) != rate || reserved_until_ < present) reserved_until_ = present;
   if (rate == 0) return now;
-  const nanoseconds wait = booked_until_ - present - limits::kTenantBurst;
-  booked_until_ += nanoseconds(count * std::nano::den / rate);
+  const nanoseconds wait = reserved_until_ - present - limits::kTenantBurst;
+  reserved_until_ += nanoseconds(count * std::nano::den / rate);
   if (wait.count() <= 0) return now;
   stats_.delayed += count;
   return now + std::chrono::ceil<std::chrono::microseconds>(wait);
@@ -55,7 +55,8 @@ std::shared_ptr<TenantMeter> TenantMeters::of(TenantId tenant) {
   return meter;
 }
 
-// A meter that is in use is kept, because another loop may already know a newer tenant.
+// Drops the meters of tenants that are not in `tenants`. A meter that is in use is kept, because another
+// event loop may already have a newer table that lists its tenant.
 void TenantMeters::keep_only(const TenantTable& tenants) {
   const std::lock_guard lock(mutex_);
   std::erase_if(meters_, [&](const auto& one) {

@@ -38,8 +38,8 @@ class TenantMeter {
   std::mutex mutex_;
   Stats stats_;
   std::uint64_t rate_ = 0;
-  // The time up to which the rate is reserved, measured from the clock's epoch.
-  std::chrono::nanoseconds booked_until_{};
+  // The time at which the reservations made so far end, measured from the clock's epoch.
+  std::chrono::nanoseconds reserved_until_{};
   MonoTime sampled_at_{};
   std::uint64_t sampled_commands_ = 0;
 };

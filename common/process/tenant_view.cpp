@@ -23,8 +23,8 @@ TenantView::TenantView(const ServerCommandContext& context)
   const Tenant& tenant = *client_.tenant;
   for (KeySample::Use& use : workers_.key_uses)
     use.database = {static_cast<std::uint8_t>(client_.number_of(use.database))};
-  use_ = context.users.meters().of(tenant.id)->stats(unfiltered_.now);
-  workers_.stats = ServerStats::of_commands(use_.commands, use_.commands_per_second);
+  tenant_stats_ = context.users.meters().of(tenant.id)->stats(unfiltered_.now);
+  workers_.stats = ServerStats::of_commands(tenant_stats_.commands, tenant_stats_.commands_per_second);
   facts_.shard.clear();
   if (tenant.settings.clients != 0) facts_.clients_max = static_cast<std::uint32_t>(tenant.settings.clients);
   add_keys(tenant);
@@ -59,7 +59,7 @@ ProcessSnapshot TenantView::process() const {
             .now = all.now,
             .is_of_tenant = true,
             .tenant = client_.tenant.get(),
-            .tenant_use = use_};
+            .tenant_use = tenant_stats_};
   return {facts_,  workers_,  all.store,  all.cluster,     all.probe,         all.wall_ms,
           all.now, all.extra, all.backup, all.replication, all.first_database};
 }

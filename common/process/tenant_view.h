@@ -24,7 +24,7 @@ class TenantView {
   WorkerSnapshot workers_;
   StoreFigures store_;
   ClusterFigures cluster_;
-  TenantMeter::Stats use_;
+  TenantMeter::Stats tenant_stats_;
 };
 
 // Returns the value that CONFIG GET shows to a tenant.

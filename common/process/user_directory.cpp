@@ -30,7 +30,7 @@ void set_unrestricted(ClientState& client, Login login, std::string_view name, R
 
 }  // namespace
 
-void UserDirectory::take(acl::UserSetPtr users, const Clock& clock) {
+void UserDirectory::install_users(acl::UserSetPtr users, const Clock& clock) {
   // Allow for wall-clock times being rounded to milliseconds.
   constexpr UnixMs kRounding = 2;
   const std::optional<UnixMs> changed_at = users->time_of_change_after(users_->change);
@@ -43,7 +43,7 @@ void UserDirectory::take(acl::UserSetPtr users, const Clock& clock) {
 ClientState UserDirectory::client_with_users(acl::UserSetPtr users, ClientState client,
                                              const Clock& clock) const {
   UserDirectory later = *this;
-  later.take(std::move(users), clock);
+  later.install_users(std::move(users), clock);
   later.renew(client, /*are_first=*/false);
   return client;
 }
@@ -124,7 +124,8 @@ bool UserDirectory::log_in(ClientState& client, std::string_view name, std::stri
   return role.has_value();
 }
 
-// A client is disconnected if the change would switch it to different keys.
+// Returns false, so that the client is disconnected, if the new users would move the client to another
+// tenant's keys.
 bool UserDirectory::renew(ClientState& client, bool are_first) const {
   const std::shared_ptr<const Tenant> tenant = client.tenant;
   const TenantId tenant_id = client.tenant_id;

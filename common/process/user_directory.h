@@ -38,7 +38,7 @@ class UserDirectory {
   const std::optional<std::chrono::milliseconds>& users_timeout() const { return users_timeout_; }
   // Installs a new set of users. The owner must then call RespSession::on_users_changed() on its sessions.
   void replace(acl::UserSetPtr users, bool are_first, const Clock& clock) {
-    take(std::move(users), clock);
+    install_users(std::move(users), clock);
     meters_.keep_only(users_->tenants);
     if (are_first) users_timeout_.reset();
   }
@@ -58,7 +58,7 @@ class UserDirectory {
   }
 
  private:
-  void take(acl::UserSetPtr users, const Clock& clock);
+  void install_users(acl::UserSetPtr users, const Clock& clock);
   bool was_login_outdated(const ClientState& client, const acl::User& user) const;
   void set_user(ClientState& client, Login login, const acl::UserSet::Entry& entry) const;
   bool renew_user(ClientState& client, bool are_first) const;

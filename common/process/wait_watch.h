@@ -31,23 +31,24 @@ class WaitWatch {
   void write_metrics(MetricsWriter& out) const;
 
  private:
-  // The history of one wait name, kept from its first long wait on.
+  // The state of all waits with one name. It is created when the first of these waits becomes long.
   struct History {
     // The duration so far, or nullopt if no wait with this name is currently long.
     std::optional<std::chrono::milliseconds> waited;
     bool is_logged = false;  // True if the current wait has been logged.
     std::optional<MonoTime> logged_at;
-    std::uint64_t unlogged = 0;  // The number of waits since `logged_at` that ended without being logged.
+    std::uint64_t unlogged_waits =
+        0;  // The number of waits since `logged_at` that ended without being logged.
   };
 
   void record(const LongWait& wait, MonoTime now);
   void record_ends();
 
   mutable std::mutex mutex_;
-  std::vector<std::vector<LongWait>> by_loop_;
+  std::vector<std::vector<LongWait>> waits_by_loop_;
   std::vector<LongWait> waits_;  // The merged waits of all loops.
   std::map<std::string, History> histories_;
-  std::uint64_t total_ = 0;
+  std::uint64_t long_wait_count_ = 0;
 };
 
 }  // namespace ringhold

@@ -31,9 +31,12 @@ class BufferMemory : public std::enable_shared_from_this<BufferMemory> {
  public:
   enum class Use {
     kClient,  // Memory that is freed by closing a client.
-    // Links that carry commands, and tables. Each has its own share, and reduces the memory for clients.
+    // The memory of the links between servers that carry commands, and of shared tables. Each of these has
+    // its own limit, and reduces the memory that is left for clients.
     kCommon,
-    kReplication,  // Other links. They have separate limits, so this memory only appears in statistics.
+    // The memory of all other links between servers. They have separate limits, so this memory only appears
+    // in statistics.
+    kReplication,
   };
   class Account;
   class Reservation;
@@ -42,16 +45,16 @@ class BufferMemory : public std::enable_shared_from_this<BufferMemory> {
 
   std::size_t limit() const { return limit_; }
   std::size_t message_bytes_max() const { return limits::message_bytes_max(limit_); }
-  std::size_t used() const { return total_ + replication_bytes_; }
+  std::size_t used() const { return total_bytes_ + replication_bytes_; }
   std::size_t common_bytes() const { return common_bytes_; }
-  bool is_tight() const { return total_ > limit_ / 2; }
+  bool is_tight() const { return total_bytes_ > limit_ / 2; }
 
   // If clients hold too much memory, chooses some of them to be closed. Does nothing while previously chosen
   // clients are still open.
   void make_room(MonoTime now) {
-    if (client_bytes_ > limit_ / 4 && !is_making_room()) choose_clients(now);
+    if (client_bytes_ > limit_ / 4 && !is_making_room()) choose_clients_to_close(now);
   }
-  bool is_making_room() const { return chosen_ > 0; }
+  bool is_making_room() const { return chosen_count_ > 0; }
 
   // Returns an existing shared copy of `bytes`, or creates one. Returns null if there is not enough memory.
   SharedText share(std::string_view bytes, Use use);
@@ -65,28 +68,29 @@ class BufferMemory : public std::enable_shared_from_this<BufferMemory> {
  private:
   // Reserves `bytes` if they fit under the ceiling. `holding` is the caller's total afterwards. The more a
   // caller holds, the more it must leave free for others.
-  bool try_take(std::size_t bytes, std::size_t holding);
+  bool try_reserve(std::size_t bytes, std::size_t holding);
   // `change` is unsigned, so a decrease is passed as a wrapped-around value.
   void add(Use use, std::size_t change);
-  std::size_t clients_max() const;
-  void choose_clients(MonoTime now);
+  std::size_t client_bytes_max() const;
+  void choose_clients_to_close(MonoTime now);
   // Called after a connection that holds `holding` bytes has failed to reserve `bytes` more. May choose a
   // larger, long-standing holder to be closed.
-  void choose_long_holder(std::size_t bytes, std::size_t holding, MonoTime now);
+  void choose_long_holder_to_close(std::size_t bytes, std::size_t holding, MonoTime now);
   void choose(Account& account);
   SharedText find_text(std::size_t key);
 
   const std::size_t limit_;
-  std::atomic<std::size_t> total_{0};  // The memory of clients, common memory and reservations.
+  std::atomic<std::size_t> total_bytes_{0};  // The memory of clients, common memory and reservations.
   std::atomic<std::size_t> client_bytes_{0};
   std::atomic<std::size_t> common_bytes_{0};
   std::atomic<std::size_t> replication_bytes_{0};
   std::atomic<std::size_t> frame_bytes_{0};
-  std::atomic<std::size_t> chosen_{0};  // The number of accounts that are chosen to be closed.
+  // The number of connections that have been chosen to be closed, and are still open.
+  std::atomic<std::size_t> chosen_count_{0};
   std::mutex accounts_mutex_;
   std::unordered_set<Account*> accounts_;
   std::recursive_mutex texts_mutex_;  // This mutex is recursive, because freeing a text locks it too.
-  std::unordered_map<std::size_t, std::weak_ptr<const std::string>> texts_;
+  std::unordered_map<std::size_t, std::weak_ptr<const std::string>> shared_texts_;
 };
 
 // The memory of one connection. The object lives on the connection's loop.
@@ -98,10 +102,10 @@ class BufferMemory::Account {
   Account(const Account&) = delete;
   Account& operator=(const Account&) = delete;
 
-  // Records how much the connection holds now, and ends its reservations. `shared` is the size of the shared
-  // texts that are queued for it.
+  // Records how much memory the connection holds now, and ends its reservations. `own` is the size of its own
+  // buffers, and `shared` is the size of the shared texts that are queued for it.
   void count(Use use, std::size_t own, std::size_t shared) {
-    expected_ = own;
+    expected_bytes_ = own;
     if ((own | shared) >= limits::kCountedStepBytes || !is_empty_) update(use, own, shared);
   }
   // Returns true if the connection may allocate `bytes` more, and reserves them.
@@ -120,12 +124,13 @@ class BufferMemory::Account {
   const std::function<void()> on_chosen_;
   Use use_ = Use::kClient;
   bool is_empty_ = true;
-  std::size_t counted_ = 0;
-  std::size_t reserved_ = 0;
-  std::size_t expected_ = 0;  // The last count plus all later reservations, without rounding.
+  std::size_t counted_bytes_ = 0;
+  std::size_t reserved_bytes_ = 0;
+  std::size_t expected_bytes_ =
+      0;  // The exact size that was last passed to count(), plus all later reservations.
   // For a client, its own memory plus the shared texts queued for it. Otherwise 0.
   std::atomic<std::size_t> weight_{0};
-  std::atomic<MonoTime> since_{};  // The time since which weight_ has been above 0.
+  std::atomic<MonoTime> holding_since_{};  // The time since which weight_ has been above 0.
   std::atomic<bool> is_mostly_shared_{false};
   std::atomic<bool> is_chosen_{false};
 };

@@ -7,29 +7,31 @@ namespace ringhold {
 
 namespace {
 
-// Smaller slices would use up a disk's quota of operations.
+// The minimum size of one disk operation on a snapshot. Smaller operations would use up a disk's IOPS quota.
 constexpr std::size_t kDiskSliceBytesMin = 32 * limits::kKiB;
-// A shard lacks a replica while a snapshot is being sent, so sending gets a larger share of the disk.
+// The minimum size of one read of a snapshot that is being sent to a replica. The shard lacks that replica
+// meanwhile, so sending gets a larger share of the disk than saving.
 constexpr std::size_t kSentSliceBytesMin = 256 * limits::kKiB;
-// Clients do not notice a shorter delay, and timers cannot make a shorter pause.
+// The lower bound on the target duration of one disk operation on a snapshot. Clients do not notice a shorter
+// delay, and timers cannot make a shorter pause.
 constexpr std::chrono::microseconds kDiskSliceTimeMin{1000};
-// A slice has stalled if it takes this many times as long as it should.
+// A disk operation on a snapshot counts as stalled if it takes this many times its target duration.
 constexpr int kDiskStallFactor = 16;
-// A save pauses for a multiple of each slice's duration. A stall doubles the factor, and each second of
-// slices without a stall reduces it by 1.
+// While a snapshot is saved, each disk operation is followed by a pause that is a multiple of the operation's
+// duration. A stall doubles the factor, and each second of operations without a stall reduces it by 1.
 constexpr double kDiskPauseFactorMin = 0.5;
 constexpr double kDiskPauseFactorMax = 8;
 constexpr std::chrono::microseconds kDiskPauseMax{100'000};
 // After this time without a log write, snapshots may use the whole disk.
 constexpr auto kLogIdleTime = std::chrono::seconds(1);
-// A save also gets the whole disk if it handles fewer bytes than this for each byte that is written to the
-// log. A save writes its file and reads it back, so the log grows by at most half of the file's size during
-// the save.
+// A snapshot is saved at full speed if it has written and read fewer bytes than this for each byte that was
+// written to the log. A snapshot is written and then read back, so the log grows by at most half of the
+// snapshot's size meanwhile.
 constexpr std::uint64_t kSavedBytesPerLogByte = 4;
 
 }  // namespace
 
-struct DiskShare::Reading {
+struct SnapshotThrottle::RangeRead {
   std::string path;
   std::uint64_t offset = 0;
   std::size_t bytes_max = 0;
@@ -37,12 +39,12 @@ struct DiskShare::Reading {
   std::string bytes;
 };
 
-DiskShare::DiskShare(const World& world)
+SnapshotThrottle::SnapshotThrottle(const World& world)
     : world_(world), slice_bytes_(kDiskSliceBytesMin), pause_factor_(kDiskPauseFactorMin) {}
 
-// A log write that waited for a slice is left out of the average. Otherwise slices would lengthen the
-// average, which would lengthen the slices.
-void DiskShare::record_log_write(MonoTime began) {
+// Updates the average duration of log writes. A log write that had to wait for snapshot I/O is left out.
+// Otherwise that I/O would raise the average, which would in turn allow longer snapshot I/O.
+void SnapshotThrottle::record_log_write(MonoTime began) {
   constexpr int kAveragedWrites = 16;
   log_idle_at_ = now() + kLogIdleTime;
   if (slice_ended_ > began) return;
@@ -51,11 +53,11 @@ void DiskShare::record_log_write(MonoTime began) {
   log_write_time_ += (took - log_write_time_) / kAveragedWrites;
 }
 
-std::chrono::microseconds DiskShare::slice_time() const {
+std::chrono::microseconds SnapshotThrottle::slice_time() const {
   return std::max(kDiskSliceTimeMin, log_write_time_ * 3 / 2);
 }
 
-void DiskShare::record_slice(std::size_t bytes, MonoTime began) {
+void SnapshotThrottle::record_slice(std::size_t bytes, MonoTime began) {
   slice_ended_ = now();
   if (now() - began > slice_time()) {
     slice_bytes_ -= slice_bytes_ / 4;
@@ -65,23 +67,23 @@ void DiskShare::record_slice(std::size_t bytes, MonoTime began) {
   slice_bytes_ = std::clamp(slice_bytes_, kDiskSliceBytesMin, limits::kDiskSliceBytesMax);
 }
 
-void DiskShare::begin_save() {
+void SnapshotThrottle::begin_save() {
   log_bytes_ = saved_bytes_ = 0;
   slice_bytes_ = kDiskSliceBytesMin;
   pause_factor_ = kDiskPauseFactorMin;
 }
 
-bool DiskShare::should_throttle_save() const {
+bool SnapshotThrottle::should_throttle_save() const {
   return is_log_in_use() &&
          log_bytes_ * kSavedBytesPerLogByte <= saved_bytes_ + limits::kSlicedSnapshotBytesMin;
 }
 
-std::size_t DiskShare::begin_slice() {
+std::size_t SnapshotThrottle::begin_slice() {
   slice_began_ = now();
   return should_throttle_save() ? slice_bytes_ : limits::kDiskSliceBytesMax;
 }
 
-void DiskShare::end_slice(std::size_t bytes, std::function<void()> proceed) {
+void SnapshotThrottle::end_slice(std::size_t bytes, std::function<void()> proceed) {
   const bool was_limited = bytes <= slice_bytes_ && should_throttle_save();
   saved_bytes_ += bytes;
   record_slice(bytes, slice_began_);
@@ -92,15 +94,16 @@ void DiskShare::end_slice(std::size_t bytes, std::function<void()> proceed) {
                              kDiskPauseFactorMin, kDiskPauseFactorMax);
   pause_owed_ += std::chrono::duration_cast<std::chrono::microseconds>(took * pause_factor_);
   if (pause_owed_ < kDiskSliceTimeMin) return proceed();
-  pause_ = world_.scheduler.make_timer(std::move(proceed));
-  pause_->start(std::min(std::exchange(pause_owed_, {}), kDiskPauseMax));
+  pause_timer_ = world_.scheduler.make_timer(std::move(proceed));
+  pause_timer_->start(std::min(std::exchange(pause_owed_, {}), kDiskPauseMax));
 }
 
-void DiskShare::read(const std::string& path, std::uint64_t offset, std::size_t bytes_max, ReadDone done) {
-  read_slice(std::make_shared<Reading>(Reading{path, offset, bytes_max, std::move(done), {}}));
+void SnapshotThrottle::read(const std::string& path, std::uint64_t offset, std::size_t bytes_max,
+                            ReadDone done) {
+  read_slice(std::make_shared<RangeRead>(RangeRead{path, offset, bytes_max, std::move(done), {}}));
 }
 
-void DiskShare::read_slice(const std::shared_ptr<Reading>& reading) {
+void SnapshotThrottle::read_slice(const std::shared_ptr<RangeRead>& reading) {
   std::size_t wanted = reading->bytes_max - reading->bytes.size();
   if (is_log_in_use()) wanted = std::min(wanted, std::max(slice_bytes_, kSentSliceBytesMin));
   const auto on_read = [this, reading, wanted, began = now()](const Result<std::string>& slice) {

@@ -1,4 +1,4 @@
-// DiskShare: keeps snapshots from delaying writes to a log on the same disk.
+// SnapshotThrottle: keeps snapshots from delaying writes to a log on the same disk.
 //
 // A log write has to wait for whatever the disk is doing. So while the log is in use, a snapshot is written
 // and read in slices that take only slightly longer than a log write. A save also pauses between slices. It
@@ -20,18 +20,18 @@
 
 namespace ringhold::limits {
 
-// A smaller snapshot finishes before slicing would help.
+// Smaller snapshots are not throttled, because they finish before throttling would help.
 inline constexpr std::uint64_t kSlicedSnapshotBytesMin = 8 * kMiB;
-// The size of a slice is limited because the slice is held in memory.
+// The maximum size of one disk operation on a snapshot. It is limited because the data is held in memory.
 inline constexpr std::size_t kDiskSliceBytesMax = 32 * kMiB;
 
 }  // namespace ringhold::limits
 
 namespace ringhold {
 
-class DiskShare {
+class SnapshotThrottle {
  public:
-  explicit DiskShare(const World& world);
+  explicit SnapshotThrottle(const World& world);
 
   void record_log_bytes(std::uint64_t bytes) { log_bytes_ += bytes; }
   // Called when a log write has finished. `began` is a value of Clock::listening_time().
@@ -49,7 +49,7 @@ class DiskShare {
   void read(const std::string& path, std::uint64_t offset, std::size_t bytes_max, ReadDone done);
 
  private:
-  struct Reading;
+  struct RangeRead;
 
   MonoTime now() const { return world_.clock.listening_time(); }
   bool is_log_in_use() const { return now() < log_idle_at_; }
@@ -57,20 +57,21 @@ class DiskShare {
   std::chrono::microseconds slice_time() const;
   void record_slice(std::size_t bytes, MonoTime began);
   // `reading` is a shared_ptr because the disk's callback must be copyable.
-  void read_slice(const std::shared_ptr<Reading>& reading);
+  void read_slice(const std::shared_ptr<RangeRead>& reading);
 
   World world_;
-  // The moving average of the log writes that did not overlap a slice.
+  // The moving average of the duration of log writes, without the writes that overlapped snapshot I/O.
   std::chrono::microseconds log_write_time_{0};
   MonoTime log_idle_at_;
   std::size_t slice_bytes_;
-  MonoTime slice_began_;           // The start of the save's last slice.
-  MonoTime slice_ended_;           // The end of the last slice, of a save or of a read.
-  std::uint64_t log_bytes_ = 0;    // The bytes written to the log since the save began.
-  std::uint64_t saved_bytes_ = 0;  // The bytes that the save has written and read back.
+  MonoTime slice_began_;         // When the last disk operation for saving a snapshot began.
+  MonoTime slice_ended_;         // When the last disk operation for saving or sending a snapshot ended.
+  std::uint64_t log_bytes_ = 0;  // The number of bytes written to the log since saving the snapshot began.
+  // The number of bytes of the snapshot that have been written, plus those read back.
+  std::uint64_t saved_bytes_ = 0;
   double pause_factor_;
   std::chrono::microseconds pause_owed_{0};
-  std::unique_ptr<Timer> pause_;
+  std::unique_ptr<Timer> pause_timer_;
   Guard guard_;
 };
 

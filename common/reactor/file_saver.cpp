@@ -28,16 +28,17 @@ void FileSaver::write(const std::string& path, std::string content, DiskDone don
     file_.reset();
     if (!outcome.ok()) return end(outcome);
     if (is_unchanged_ && !is_unchanged_()) {
-      return disk_.remove_file(replacement.aside(), [this, alive, path](const Result<void>& /*removed*/) {
-        if (alive()) end(Error{path + " has been changed meanwhile; try again"});
-      });
+      return disk_.remove_file(replacement.temporary_path(),
+                               [this, alive, path](const Result<void>& /*removed*/) {
+                                 if (alive()) end(Error{path + " has been changed meanwhile; try again"});
+                               });
     }
     replacement.commit([this, alive](const Result<void>& renamed) {
       if (alive()) end(renamed);
     });
   };
-  disk_.create_file(replacement.aside(), [this, alive, written, content = std::move(content)](
-                                             Result<std::unique_ptr<WritableFile>> file) {
+  disk_.create_file(replacement.temporary_path(), [this, alive, written, content = std::move(content)](
+                                                      Result<std::unique_ptr<WritableFile>> file) {
     if (!alive()) return;
     if (!file.ok()) return end(file.error());
     file_ = std::move(*file);

@@ -18,21 +18,22 @@ inline constexpr std::size_t kHandshakeBytes = 192 * kKiB;
 inline constexpr std::size_t kTightWriteSliceBytes = 16 * kKiB;
 // While memory is tight, a client may have at most this many commands in flight.
 inline constexpr std::size_t kTightInFlightCommandsMax = 64;
-// When clients must be closed, the memory of a client that has held it for kLongHoldTime counts up to
-// kLongHoldFactor times. So that client is closed before a somewhat larger client that holds memory only
-// briefly.
+// When clients must be closed for lack of memory, a client that has held its memory for kLongHoldTime is
+// treated as if it held up to kLongHoldFactor times as much. So that client is closed before a somewhat
+// larger client that holds memory only briefly.
 inline constexpr auto kLongHoldTime = std::chrono::milliseconds(250);
 inline constexpr std::size_t kLongHoldFactor = 8;
 // The memory for the views and positions of one argument, which are kept in vectors that grow by doubling.
 inline constexpr std::size_t kBytesPerArgument = 128;
-// A command that the process keeps or answers itself is copied into strings, several times.
+// The memory estimate for a command that the process stores or answers itself: the number of copies that are
+// made of the command, and the overhead for each argument.
 inline constexpr std::size_t kKeptCommandCopies = 6;
 inline constexpr std::size_t kKeptBytesPerArgument = 256;
 // The memory that a command on its way to a shard needs in addition to its arguments: its request, its
 // timeout and its place in the reply queue.
 inline constexpr std::size_t kUpstreamRequestBytes = kKiB;
-// The most that the arguments of a command which the process answers itself may add to the reply. The whole
-// output of COMMAND DOCS is smaller.
+// The maximum size of a reply that the process builds itself, not counting arguments that the reply echoes.
+// The whole output of COMMAND DOCS is smaller.
 inline constexpr std::size_t kOwnReplyBytesMax = 2 * kMiB;
 // A link receives a frame above kSmallFrameBytesMax only if there is memory for all of it. The link waits for
 // that memory for kFrameWaitMax, half of the default request timeout, and then skips the frame.
@@ -51,8 +52,8 @@ inline constexpr auto kStalledLinkTime = std::chrono::seconds(2);
 constexpr std::size_t message_bytes_max(std::size_t total) {
   return std::max(total / 3, std::min(total / 2, 16 * kMiB) + 64 * kKiB);
 }
-// The maximum number of arguments in one request. A run of pipelined commands always has fewer than the
-// minimum result.
+// The maximum number of arguments in one request. The lower bound is more than a proxy ever packs into one
+// message of pipelined commands.
 constexpr std::size_t message_arguments_max(std::size_t total) {
   return std::max(total / kBytesPerArgument, 64 * kKiB);
 }

@@ -19,24 +19,24 @@ constexpr const char* kClosedThere = "the peer closed the connection";
 LocalStreamHub::LocalStreamHub(const World& world)
     : clock_(world.clock), scheduler_(world.scheduler), memory_(world.network.memory().shared_from_this()) {}
 
-void LocalStreamHub::add_flushed(LocalStream& stream) {
-  flushed_.push_back(&stream);
-  plan_round();
+void LocalStreamHub::schedule_delivery(LocalStream& stream) {
+  streams_to_deliver_.push_back(&stream);
+  schedule_round();
 }
 
 void LocalStreamHub::remove(LocalStream& stream) {
-  std::erase(flushed_, &stream);
-  std::ranges::replace(delivering_, &stream, static_cast<LocalStream*>(nullptr));
-  std::erase(signalling_, &stream);
-  if (signalling_.empty()) busy_timer_.reset();
+  std::erase(streams_to_deliver_, &stream);
+  std::ranges::replace(streams_in_round_, &stream, static_cast<LocalStream*>(nullptr));
+  std::erase(busy_signal_streams_, &stream);
+  if (busy_signal_streams_.empty()) busy_timer_.reset();
 }
 
-void LocalStreamHub::plan_round() {
-  if (std::exchange(is_round_planned_, true)) return;
+void LocalStreamHub::schedule_round() {
+  if (std::exchange(is_round_scheduled_, true)) return;
   const MonoTime turn = clock_.turn_time();
-  const bool is_turn_spent =
-      turn == turn_ && (rounds_ >= kRoundsPerTurnMax || bytes_ >= limits::kTurnBytesMax);
-  if (std::exchange(turn_, turn) != turn || is_turn_spent) rounds_ = bytes_ = 0;
+  const bool is_turn_spent = turn == turn_began_ && (rounds_in_turn_ >= kRoundsPerTurnMax ||
+                                                     bytes_in_turn_ >= limits::kTurnBytesMax);
+  if (std::exchange(turn_began_, turn) != turn || is_turn_spent) rounds_in_turn_ = bytes_in_turn_ = 0;
   auto round = [weak = weak_from_this()] {
     if (const auto self = weak.lock()) self->run_round();
   };
@@ -44,23 +44,26 @@ void LocalStreamHub::plan_round() {
 }
 
 void LocalStreamHub::run_round() {
-  ++rounds_;
-  delivering_.swap(flushed_);
-  for (LocalStream* const& stream : delivering_) {
+  ++rounds_in_turn_;
+  streams_in_round_.swap(streams_to_deliver_);
+  for (LocalStream* const& stream : streams_in_round_) {
     if (stream == nullptr) continue;
-    stream->is_flushed_ = false;
+    stream->is_delivery_scheduled_ = false;
     stream->deliver();
   }
-  delivering_.clear();
-  // The next round is planned only now, because it depends on how much of the turn this round has used.
-  is_round_planned_ = false;
-  if (!flushed_.empty()) plan_round();
+  streams_in_round_.clear();
+  // Schedule the next round of deliveries only now, because its timing depends on how many bytes this round
+  // has delivered.
+  is_round_scheduled_ = false;
+  if (!streams_to_deliver_.empty()) schedule_round();
 }
 
-// The other end cannot receive anything while the shared loop is busy, so the busy signal is sent after the
-// long turn. A timer sends it, because that timer fires before any timeouts that expired later in the turn.
-void LocalStreamHub::add_signalling(LocalStream& stream) {
-  if (std::ranges::find(signalling_, &stream) == signalling_.end()) signalling_.push_back(&stream);
+// Registers a stream that tells its peer when the server is alive but busy. The peer runs on the same event
+// loop and cannot receive anything while the loop is busy, so the signal is sent afterwards. A timer sends
+// it, because that timer fires before any timeouts that expired later.
+void LocalStreamHub::add_busy_signal_stream(LocalStream& stream) {
+  if (std::ranges::find(busy_signal_streams_, &stream) == busy_signal_streams_.end())
+    busy_signal_streams_.push_back(&stream);
   if (busy_timer_ != nullptr) return;
   busy_time_ = clock_.busy_time();
   busy_timer_ = scheduler_.make_timer([this] { send_busy_signals(); });
@@ -71,9 +74,9 @@ void LocalStreamHub::send_busy_signals() {
   const auto self = shared_from_this();
   busy_timer_->start(until_beat(clock_.turn_time(), limits::kHousekeepingInterval));
   if (std::exchange(busy_time_, clock_.busy_time()) == clock_.busy_time()) return;
-  // A handler may destroy streams.
-  for (LocalStream* stream : std::vector(signalling_)) {
-    if (std::ranges::find(signalling_, stream) == signalling_.end()) continue;
+  // Iterate over a copy, because a handler may destroy streams.
+  for (LocalStream* stream : std::vector(busy_signal_streams_)) {
+    if (std::ranges::find(busy_signal_streams_, stream) == busy_signal_streams_.end()) continue;
     if (stream->state_ != LocalStream::State::kOpen || stream->unsent() > limits::kOutputHighBytes) continue;
     stream->output().append(stream->busy_signal_);
     stream->deliver();
@@ -91,7 +94,7 @@ LocalStream::LocalStream(std::shared_ptr<LocalStreamHub> hub, Address peer, Stre
             .role = Role::kNode,
             .common_name = "this-process"},
       handler_(handler),
-      // Only clients are closed for lack of memory.
+      // The callback is empty, because only clients are closed for lack of memory, and a link never is.
       account_(*hub_->memory_, hub_->clock_, [] {}) {}
 
 LocalStream::~LocalStream() {
@@ -103,9 +106,9 @@ void LocalStream::connect(const Target& target) {
     if (state_ != State::kConnecting) return;
     if (target.listener.expired()) return finish("connection refused");
     auto accepted = std::make_unique<LocalStream>(hub_, Address{"127.0.0.1", 0}, nullptr);
-    other_ = accepted.get();
-    other_->other_ = this;
-    state_ = other_->state_ = State::kOpen;
+    other_end_ = accepted.get();
+    other_end_->other_end_ = this;
+    state_ = other_end_->state_ = State::kOpen;
     target.handler->on_accept(std::move(accepted));
     if (state_ != State::kOpen) return;
     flush();
@@ -128,7 +131,7 @@ void LocalStream::count_memory() {
 }
 
 // Frees buffers that are much larger than their recent use. A busy link keeps its buffers, which would
-// otherwise be regrown in each turn. On an idle link, the next ping frees them.
+// otherwise be regrown in each event-loop turn. On an idle link, the next ping frees them.
 void LocalStream::trim_buffers(std::size_t sent_bytes) {
   const auto trim = [](ByteBuffer& buffer, std::size_t used) {
     if (buffer.capacity() > std::clamp(16 * used, limits::kCountedStepBytes / 4, limits::kTurnBytesMax))
@@ -141,13 +144,14 @@ void LocalStream::trim_buffers(std::size_t sent_bytes) {
 
 // --- writing ---
 
-void LocalStream::record_if_high() {
-  if (unsent() > limits::kOutputHighBytes) was_high_ = true;
+void LocalStream::record_high_output() {
+  if (unsent() > limits::kOutputHighBytes) was_output_high_ = true;
 }
 
 void LocalStream::flush() {
-  record_if_high();
-  if (state_ != State::kClosed && !std::exchange(is_flushed_, true)) hub_->add_flushed(*this);
+  record_high_output();
+  if (state_ != State::kClosed && !std::exchange(is_delivery_scheduled_, true))
+    hub_->schedule_delivery(*this);
 }
 
 bool LocalStream::send_shared(std::span<const std::string_view> pieces) {
@@ -159,41 +163,43 @@ bool LocalStream::send_shared(std::span<const std::string_view> pieces) {
 
 void LocalStream::set_busy_signal(std::string_view message) {
   busy_signal_ = message;
-  if (state_ == State::kOpen && !message.empty()) hub_->add_signalling(*this);
+  if (state_ == State::kOpen && !message.empty()) hub_->add_busy_signal_stream(*this);
 }
 
-// The other end's handler may write to this end, and may close or destroy it.
+// Copies this end's output to the other end, and calls the other end's handler. That handler may write to
+// this end, and may close or destroy it.
 void LocalStream::deliver() {
   const Guard::Watch life = guard_.watch();
-  record_if_high();
+  record_high_output();
   std::size_t sent = 0;
-  while (!output_.empty() && other_ != nullptr && other_->has_room()) {
-    // Each stream may send at least one chunk, however much other streams have sent in this turn.
-    if (sent > 0 && hub_->bytes_ >= limits::kTurnBytesMax) {
+  while (!output_.empty() && other_end_ != nullptr && other_end_->accepts_input()) {
+    // Each stream may send at least one chunk, however much other streams have sent in this event-loop turn.
+    if (sent > 0 && hub_->bytes_in_turn_ >= limits::kTurnBytesMax) {
       flush();
       break;
     }
     const std::size_t bytes = std::min(output_.size(), limits::kReadChunkBytes);
-    if (other_->state_ == State::kOpen) other_->input_.append(output_.view().substr(0, bytes));
+    if (other_end_->state_ == State::kOpen) other_end_->input_.append(output_.view().substr(0, bytes));
     output_.consume(bytes);
     sent += bytes;
-    hub_->bytes_ += bytes;
-    other_->on_received(bytes);
+    hub_->bytes_in_turn_ += bytes;
+    other_end_->on_received(bytes);
     if (life.expired()) return;
   }
-  if (other_ != nullptr && sent > 0) other_->trim_buffers(0);
-  if (state_ == State::kClosing && (output_.empty() || other_ == nullptr)) return finish(kClosedHere);
+  if (other_end_ != nullptr && sent > 0) other_end_->trim_buffers(0);
+  if (state_ == State::kClosing && (output_.empty() || other_end_ == nullptr)) return finish(kClosedHere);
   trim_buffers(sent);
-  if (state_ == State::kOpen && was_high_ && unsent() <= limits::kOutputLowBytes) {
-    was_high_ = false;
+  if (state_ == State::kOpen && was_output_high_ && unsent() <= limits::kOutputLowBytes) {
+    was_output_high_ = false;
     if (handler_ != nullptr) handler_->on_drained();
   }
 }
 
 // --- reading ---
 
-// An end that is closing discards its input.
-bool LocalStream::has_room() const {
+// Returns true if this end accepts more input. An end that is closing always does, because it discards its
+// input.
+bool LocalStream::accepts_input() const {
   return state_ != State::kOpen || !is_paused_ || input_.size() < input_room();
 }
 
@@ -204,21 +210,21 @@ void LocalStream::on_received(std::size_t bytes) {
 
 void LocalStream::pause_reading() {
   is_paused_ = true;
-  record_if_high();
+  record_high_output();
   wake_other();  // input_room() may have grown.
 }
 
 void LocalStream::resume_reading() {
   if (!std::exchange(is_paused_, false)) return;
   wake_other();
-  if (state_ != State::kOpen || other_ != nullptr) return;
+  if (state_ != State::kOpen || other_end_ != nullptr) return;
   hub_->scheduler_.defer(guard_.wrap([this] {
     if (!is_paused_) finish(kClosedThere);
   }));
 }
 
 void LocalStream::wake_other() {
-  if (other_ != nullptr && !other_->output_.empty() && has_room()) other_->flush();
+  if (other_end_ != nullptr && !other_end_->output_.empty() && accepts_input()) other_end_->flush();
 }
 
 // --- closing ---
@@ -238,7 +244,7 @@ void LocalStream::abort() {
 
 // If the owner has paused reading, it has not seen all its input yet, so it gets time to do so.
 void LocalStream::on_other_gone() {
-  other_ = nullptr;
+  other_end_ = nullptr;
   state_ == State::kOpen&& is_paused_ ? finish_at_timeout(kClosedThere) : finish(kClosedThere);
 }
 
@@ -251,7 +257,8 @@ void LocalStream::finish(const char* why) {
   if (std::exchange(state_, State::kClosed) == State::kClosed) return;
   close_timer_.reset();
   detach();
-  // This is deferred, because the owner may be on the call stack in the middle of processing its input.
+  // Free the buffers later, because the stream's owner may be on the call stack in the middle of processing
+  // its input.
   hub_->scheduler_.defer(guard_.wrap([this, why] {
     input_ = {};
     output_ = {};
@@ -262,7 +269,7 @@ void LocalStream::finish(const char* why) {
 
 void LocalStream::detach() {
   hub_->remove(*this);
-  if (other_ != nullptr) std::exchange(other_, nullptr)->on_other_gone();
+  if (other_end_ != nullptr) std::exchange(other_end_, nullptr)->on_other_gone();
 }
 
 }  // namespace ringhold

@@ -36,10 +36,10 @@ class LocalStreamHub : public std::enable_shared_from_this<LocalStreamHub> {
  private:
   friend class LocalStream;
 
-  void add_flushed(LocalStream& stream);
-  void add_signalling(LocalStream& stream);
+  void schedule_delivery(LocalStream& stream);
+  void add_busy_signal_stream(LocalStream& stream);
   void remove(LocalStream& stream);
-  void plan_round();
+  void schedule_round();
   void run_round();
   void send_busy_signals();
 
@@ -47,15 +47,16 @@ class LocalStreamHub : public std::enable_shared_from_this<LocalStreamHub> {
   Scheduler& scheduler_;
   std::shared_ptr<BufferMemory> memory_;
 
-  std::vector<LocalStream*> flushed_;  // The streams to deliver in the next round.
-  // The streams of the current round. A destroyed stream's entry is null.
-  std::vector<LocalStream*> delivering_;
-  bool is_round_planned_ = false;
-  MonoTime turn_{};  // The loop turn to which rounds_ and bytes_ refer.
-  std::size_t rounds_ = 0;
-  std::size_t bytes_ = 0;
+  std::vector<LocalStream*>
+      streams_to_deliver_;  // The streams whose output will be delivered in the next round.
+  // The streams whose output is being delivered now. A destroyed stream's entry is null.
+  std::vector<LocalStream*> streams_in_round_;
+  bool is_round_scheduled_ = false;
+  MonoTime turn_began_{};  // The start time of the event-loop turn to which the next two counters refer.
+  std::size_t rounds_in_turn_ = 0;
+  std::size_t bytes_in_turn_ = 0;
 
-  std::vector<LocalStream*> signalling_;
+  std::vector<LocalStream*> busy_signal_streams_;
   std::unique_ptr<Timer> busy_timer_;
   std::chrono::microseconds busy_time_{0};  // The loop's Clock::busy_time() when busy_timer_ last fired.
 };
@@ -83,7 +84,7 @@ class LocalStream final : public Stream {
   std::size_t unsent() const override { return output_.size(); }
   void pause_reading() override;
   void resume_reading() override;
-  bool has_peer_left() const override { return other_ == nullptr || other_->state_ != State::kOpen; }
+  bool has_peer_left() const override { return other_end_ == nullptr || other_end_->state_ != State::kOpen; }
   void close() override;
   void abort() override;
 
@@ -92,11 +93,11 @@ class LocalStream final : public Stream {
   enum class State { kConnecting, kOpen, kClosing, kClosed };
 
   void deliver();
-  bool has_room() const;
+  bool accepts_input() const;
   void on_received(std::size_t bytes);
   void wake_other();
   void trim_buffers(std::size_t sent_bytes);
-  void record_if_high();
+  void record_high_output();
   void on_other_gone();
   void finish_at_timeout(const char* why);
   void finish(const char* why);
@@ -105,15 +106,15 @@ class LocalStream final : public Stream {
   std::shared_ptr<LocalStreamHub> hub_;
   PeerInfo peer_;
   StreamHandler* handler_;
-  LocalStream* other_ = nullptr;  // Null before the link is accepted, and after either end has finished.
+  LocalStream* other_end_ = nullptr;  // Null before the link is accepted, and after either end has finished.
   State state_ = State::kConnecting;
   BufferMemory::Account account_;
   std::unique_ptr<Timer> close_timer_;
   std::string busy_signal_;
-  std::size_t received_bytes_ = 0;  // The bytes received since the buffers were last trimmed.
-  bool is_flushed_ = false;
+  std::size_t received_bytes_ = 0;  // The number of bytes received since the buffers were last trimmed.
+  bool is_delivery_scheduled_ = false;
   bool is_paused_ = false;
-  bool was_high_ = false;
+  bool was_output_high_ = false;
   Guard guard_;
 };
 

@@ -17,10 +17,11 @@ struct LongWait {
 
 namespace limits {
 
-// This equals the default timeout of a command, so clients notice any wait that lasts this long.
+// The duration from which a wait is reported. It equals the default timeout of a command, so clients notice
+// any wait that lasts this long.
 inline constexpr auto kLongWait = std::chrono::seconds(2);
-// These two limits bound the size of a Pong. A process reports one wait for each name, and there are fewer
-// names than kLongWaitsMax.
+// These two limits bound the size of a Pong, the reply to a server's health check. A process reports one wait
+// for each name, and there are fewer names than kLongWaitsMax.
 inline constexpr std::size_t kLongWaitsMax = 64;
 inline constexpr std::size_t kWaitReasonBytesMax = 300;
 // The minimum time between two log lines about long waits with the same name.

@@ -24,17 +24,17 @@ void WaitReport::add_long(WaitName name, MonoTime since, std::string reason) {
 }
 
 MonoTime WaitReport::first_seen(WaitName name, std::uint64_t instance) {
-  for (Ongoing& one : ongoing_) {
+  for (OngoingWait& one : ongoing_waits_) {
     if (one.name != name.text || one.instance != instance) continue;
     one.is_reported = true;
     return one.since;
   }
-  ongoing_.push_back({name.text, instance, clock_.turn_time(), /*is_reported=*/true});
+  ongoing_waits_.push_back({name.text, instance, clock_.turn_time(), /*is_reported=*/true});
   return clock_.turn_time();
 }
 
-// No tick runs during a long loop turn, so this wait is reported after it has ended. The time before the
-// first tick is start-up, and is not reported.
+// Reports the time for which the event loop itself was busy. No tick runs while the loop is busy, so this
+// wait is reported after it has ended. The time before the first tick is start-up, and is not reported.
 void WaitReport::add_busy_time() {
   const auto before = std::exchange(busy_time_, clock_.busy_time());
   if (!before) return;
@@ -44,8 +44,8 @@ void WaitReport::add_busy_time() {
 
 std::vector<LongWait> WaitReport::take() {
   add_busy_time();
-  std::erase_if(ongoing_, [](const Ongoing& one) { return !one.is_reported; });
-  for (Ongoing& one : ongoing_) one.is_reported = false;
+  std::erase_if(ongoing_waits_, [](const OngoingWait& one) { return !one.is_reported; });
+  for (OngoingWait& one : ongoing_waits_) one.is_reported = false;
   return std::exchange(waits_, {});
 }
 

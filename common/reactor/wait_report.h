@@ -56,7 +56,7 @@ class WaitReport {
   std::vector<LongWait> take();
 
  private:
-  struct Ongoing {
+  struct OngoingWait {
     std::string_view name;
     std::uint64_t instance = 0;
     MonoTime since{};
@@ -69,7 +69,7 @@ class WaitReport {
 
   const Clock& clock_;
   std::vector<LongWait> waits_;
-  std::vector<Ongoing> ongoing_;
+  std::vector<OngoingWait> ongoing_waits_;
   std::optional<std::chrono::microseconds> busy_time_;  // Clock::busy_time() at the last tick.
 };
 

@@ -10,9 +10,12 @@ namespace ringhold {
 
 WatchedFiles::WatchedFiles(const World& world, std::function<void()> read,
                            std::optional<std::chrono::microseconds> delay_max)
-    : world_(world), read_(std::move(read)), delay_max_(delay_max), timer_(world.scheduler.make_timer([this] {
+    : world_(world),
+      read_files_(std::move(read)),
+      delay_max_(delay_max),
+      read_timer_(world.scheduler.make_timer([this] {
         changing_since_.reset();
-        read_();
+        read_files_();
       })) {}
 
 Result<void> WatchedFiles::watch(const std::string& path) {
@@ -23,7 +26,7 @@ Result<void> WatchedFiles::watch(const std::string& path) {
 }
 
 void WatchedFiles::retry() {
-  if (!timer_->active()) timer_->start(kRetryPause);
+  if (!read_timer_->active()) read_timer_->start(kRetryPause);
 }
 
 void WatchedFiles::on_change_event() {
@@ -31,7 +34,7 @@ void WatchedFiles::on_change_event() {
   if (!changing_since_) changing_since_ = now;
   const std::chrono::microseconds quiet = limits::kFileDebounce;
   const std::chrono::microseconds left = delay_max_ ? *changing_since_ + *delay_max_ - now : quiet;
-  timer_->start(std::clamp(left, std::chrono::microseconds(0), quiet));
+  read_timer_->start(std::clamp(left, std::chrono::microseconds(0), quiet));
 }
 
 void report_refused_file(WaitReport& waits, std::string_view why) {

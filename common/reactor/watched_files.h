@@ -23,7 +23,8 @@ class WaitReport;
 
 class WatchedFiles {
  public:
-  // The pause is short, because a renewed certificate may become valid only just before the old one expires.
+  // The delay before the files are read again after a failure. It is short, because a renewed certificate may
+  // become valid only just before the old one expires.
   static constexpr std::chrono::seconds kRetryPause{1};
 
   // `read` may also be called when nothing has changed. With `delay_max`, files that keep changing are read
@@ -43,9 +44,9 @@ class WatchedFiles {
   void on_change_event();
 
   World world_;
-  std::function<void()> read_;
+  std::function<void()> read_files_;
   std::optional<std::chrono::microseconds> delay_max_;
-  std::unique_ptr<Timer> timer_;
+  std::unique_ptr<Timer> read_timer_;
   std::optional<MonoTime> changing_since_;  // The time of the first change since the last read.
   std::vector<std::unique_ptr<FileWatch>> watches_;
 };

@@ -51,8 +51,8 @@ enum class ErrorKind : std::uint8_t {
 };
 // The reply of an older server to an option that it does not know.
 inline constexpr std::string_view kSyntaxErrorReply = "-ERR syntax error\r\n";
-// The value of LoadJob::error if an eviction or a flush interfered with a merging load. Loading again fixes
-// it.
+// The error (LoadJob::error) of a restore or import into live data, if an eviction or a flush removed a large
+// value that was only partly written. Running the restore or import again fixes it.
 inline constexpr std::string_view kLoadValueLost = "a large value was removed while its parts were arriving";
 inline constexpr std::string_view kTargetIsFull = "is full (--max-memory)";
 // Redis uses the code MISCONF for a full disk, and released proxies and libraries recognise it as a refusal.

@@ -25,7 +25,9 @@ std::string why_no_longer_allowed(const ClientState& client, const CommandRow& r
   return denial ? denial.error(printable(client.user)) : std::string();
 }
 
-// Commands about the process do not wait, because operators use them to find out why there is no topology.
+// Returns true if the command needs the cluster's users, and this process has not received them yet. Commands
+// about the process itself do not need them, because operators use these commands to find out why there is no
+// topology.
 bool ClientAccess::lacks_users_for(const CommandRow& row, Args args) const {
   if (!awaits_users_ || broken("admitted-before-topology")) return false;
   if (client_.tenant != nullptr) return true;
@@ -44,21 +46,21 @@ bool ClientAccess::lacks_users_for(const CommandRow& row, Args args) const {
 }
 
 bool ClientAccess::must_wait(const CommandRow& row, Args args) {
-  if (is_overdue_ || !lacks_users_for(row, args)) return false;
-  if (timer_ == nullptr) {
-    timer_ = environment_.world.scheduler.make_timer([this] {
-      is_overdue_ = true;
+  if (has_wait_timed_out_ || !lacks_users_for(row, args)) return false;
+  if (users_timer_ == nullptr) {
+    users_timer_ = environment_.world.scheduler.make_timer([this] {
+      has_wait_timed_out_ = true;
       replies_.resume();
-      is_overdue_ = !replies_.stream().input().empty();
+      has_wait_timed_out_ = !replies_.stream().input().empty();
     });
   }
-  if (!timer_->active()) timer_->start(*environment_.users.users_timeout());
+  if (!users_timer_->active()) users_timer_->start(*environment_.users.users_timeout());
   return true;
 }
 
 void ClientAccess::on_users_changed() {
   awaits_users_ = environment_.users.users_timeout().has_value();
-  if (!awaits_users_) timer_.reset();
+  if (!awaits_users_) users_timer_.reset();
 }
 
 bool ClientAccess::do_rules_allow(const CommandRow& row, Args args) const {
@@ -84,8 +86,8 @@ std::string ClientAccess::why_refused(const CommandRow& row, Args args, Database
     client_.close_after_reply = true;
     return "NOPERM this certificate has been revoked";
   }
-  // AUTH could change the tenant, but the shard executes its part of the transaction first, in the current
-  // tenant's database.
+  // Refuse AUTH in a transaction if there are tenants. AUTH could change the tenant, but the shard executes
+  // the transaction's commands on keys first, in the current tenant's database.
   if (row.id == CommandId::kAuth && is_in_transaction && !environment_.users.users().tenants.all().empty())
     return "ERR Command not allowed inside a transaction";
   if (row.has(kNoAuth)) return {};

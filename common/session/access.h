@@ -23,8 +23,8 @@ class ClientAccess {
         replies_(replies),
         awaits_users_(environment.users.users_timeout().has_value()) {}
 
-  // A fast check for a command on keys that is not a short form. If it returns false, the caller must ask
-  // why_refused().
+  // A fast check for a command on keys that is not a short form, such as `SET key value 60`. If it returns
+  // false, the caller must ask why_refused().
   bool is_allowed_by_fast_path(const CommandRow& row, Args args) const {
     if (client_.role == Role::kNone || client_.role < row.role || awaits_users_ || client_.tenant != nullptr)
       return false;
@@ -35,7 +35,7 @@ class ClientAccess {
     return client_.role != Role::kNone && has_role_for(row) && !check(row, args, client_.database);
   }
   // Returns the error for a command and records the refusal, or returns an empty string if the command is
-  // allowed. Short forms must already be expanded.
+  // allowed. A short form, such as `SET key value 60`, must already have been expanded to the full command.
   std::string why_refused(const CommandRow& row, Args args, Database database, bool is_in_transaction);
 
   // Returns true if the command must wait until the process has received its first set of users. If the wait
@@ -57,8 +57,9 @@ class ClientAccess {
   ClientState& client_;
   ReplyStream& replies_;
   bool awaits_users_;
-  bool is_overdue_ = false;
-  std::unique_ptr<Timer> timer_;  // Null until a command has had to wait.
+  bool has_wait_timed_out_ = false;
+  // Ends the wait for the first set of users. Null until a command has had to wait.
+  std::unique_ptr<Timer> users_timer_;
 };
 
 }  // namespace ringhold

@@ -44,12 +44,12 @@ class Upstream {
   // Puts back the elements that a blocking command has popped according to its `reply`, and then calls
   // `done`. If the command popped nothing, returns false and does not call `done`.
   virtual bool put_back(Args command, std::string_view reply, const std::function<void()>& done) = 0;
-  // All calls must pass the same `handler`.
+  // Subscribes to a channel or pattern at the shards. All calls must pass the same `handler`.
   virtual void subscribe(std::uint64_t id, ChannelKind kind, std::string_view name,
                          SubscriptionHandler& handler) = 0;
   virtual void unsubscribe(std::uint64_t id, SubscriptionHandler& handler) = 0;
-  // Like subscribe() and unsubscribe(), for the feeds of MONITOR and BCAST tracking. Each kind of feed has
-  // its own handler and its own ids.
+  // Like subscribe() and unsubscribe(), for the internal subscriptions ("feeds") behind MONITOR and CLIENT
+  // TRACKING BCAST. Each kind of feed has its own handler and its own ids.
   virtual void open_feed(std::uint64_t id, ChannelKind kind, std::string_view name,
                          SubscriptionHandler& handler) = 0;
   virtual void close_feed(std::uint64_t id, ChannelKind kind) = 0;

@@ -21,7 +21,7 @@ constexpr std::chrono::milliseconds kWatchInterval{100};
 
 void BlockedCommand::execute(const CommandRow& row, Args args, bool is_finishing) {
   is_finishing_ = is_finishing;
-  with_error_ = has_left_ = false;
+  unblocks_with_error_ = has_client_left_ = false;
   row_ = client_.last_command;
   replies_.set_filter(this);
   backend_.execute(row, args);
@@ -35,8 +35,8 @@ void BlockedCommand::execute(const CommandRow& row, Args args, bool is_finishing
 }
 
 void BlockedCommand::end_after(std::chrono::milliseconds delay) {
-  if (timer_ == nullptr) timer_ = scheduler_.make_timer([this] { end(); });
-  timer_->start(delay);
+  if (timeout_timer_ == nullptr) timeout_timer_ = scheduler_.make_timer([this] { end(); });
+  timeout_timer_->start(delay);
 }
 
 bool BlockedCommand::is_allowed_by(const acl::User& user) const {
@@ -48,7 +48,7 @@ std::vector<std::uint32_t> BlockedCommand::awaited_keys() const {
   const std::vector<std::string_view> args(args_.begin(), args_.end());
   std::vector<std::uint32_t> positions;
   if (args.empty() || !key_positions(*row_, args, positions)) return {};
-  // A command that moves an element does not wait for its destination.
+  // BLMOVE and BRPOPLPUSH wait only for their source key, not for their destination.
   if (row_->id == CommandId::kBlmove || row_->id == CommandId::kBrpoplpush) positions.resize(1);
   return positions;
 }
@@ -64,7 +64,8 @@ void BlockedCommand::add_names(ClientNames& names) const {
 }
 
 std::string BlockedCommand::keys_text() const {
-  constexpr std::size_t kTextBytesMax = 512;  // About twice the length of the rest of the client's line.
+  // The limit is about twice the length of the rest of the client's line in CLIENT LIST.
+  constexpr std::size_t kTextBytesMax = 512;
   const std::vector<std::uint32_t> positions = awaited_keys();
   std::string text;
   for (const std::uint32_t at : positions) {
@@ -89,7 +90,7 @@ void BlockedCommand::on_deferred(Ticket ticket) {
 }
 
 void BlockedCommand::unblock(bool with_error) {
-  with_error_ = with_error;
+  unblocks_with_error_ = with_error;
   backend_.upstream().end_wait(ticket_);
 }
 
@@ -99,10 +100,11 @@ void BlockedCommand::finish() {
 }
 
 void BlockedCommand::leave(bool may_call_upstream) {
-  if (has_left_) return;
-  has_left_ = is_finishing_ = true;
+  if (has_client_left_) return;
+  has_client_left_ = is_finishing_ = true;
   if (waits_for_copies(*row_)) {
-    // WAIT pops nothing, and would report too few replicas if it ended now.
+    // Give the WAIT command a little more time instead of ending it. It pops nothing, and would report too
+    // few replicas if it ended now.
     if (timeout_.count() == 0 || timeout_ > kWaitGraceTime) end_after(kWaitGraceTime);
     return;
   }
@@ -113,7 +115,8 @@ void BlockedCommand::leave(bool may_call_upstream) {
 }
 
 void BlockedCommand::watch_connection() {
-  if (has_left_ || (watch_timer_ != nullptr && watch_timer_->active()) || broken("close-unseen")) return;
+  if (has_client_left_ || (watch_timer_ != nullptr && watch_timer_->active()) || broken("close-unseen"))
+    return;
   if (watch_timer_ == nullptr) {
     watch_timer_ = scheduler_.make_timer([this] {
       if (is_active_)
@@ -123,14 +126,14 @@ void BlockedCommand::watch_connection() {
   watch_timer_->start(kWatchInterval);
 }
 
-bool BlockedCommand::takes_elements() const {
+bool BlockedCommand::pops_elements() const {
   return row_->group == CommandGroup::kList || row_->group == CommandGroup::kSortedSet;
 }
 
 bool BlockedCommand::holds_back(std::string_view reply) {
-  if (!takes_elements() || is_nothing(reply) || reply.starts_with('-') || broken("element-queued"))
+  if (!pops_elements() || is_nothing(reply) || reply.starts_with('-') || broken("element-queued"))
     return false;
-  if (!replies_.is_closed() && (has_left_ || replies_.queue().has_passed(ticket_))) return false;
+  if (!replies_.is_closed() && (has_client_left_ || replies_.queue().has_passed(ticket_))) return false;
   held_reply_ = reply;
   return true;
 }
@@ -151,11 +154,11 @@ void BlockedCommand::on_closed() {
 
 void BlockedCommand::end() {
   if (!held_reply_.empty()) return release_held_reply();
-  has_left_ ? backend_.upstream().leave_wait(ticket_) : backend_.upstream().end_wait(ticket_);
+  has_client_left_ ? backend_.upstream().leave_wait(ticket_) : backend_.upstream().end_wait(ticket_);
 }
 
-// The connection is closed only after the element is back. So a client that waits for the close then finds
-// the element.
+// Pushes a popped element back for a client that has left. The connection is closed only after the element is
+// back, so a client that waits for the close then finds the element.
 bool BlockedCommand::put_back(std::string_view reply) {
   if (args_.empty()) return false;  // The command was refused immediately.
   const auto close = guard_.wrap([this] {
@@ -168,13 +171,13 @@ bool BlockedCommand::put_back(std::string_view reply) {
 }
 
 std::string_view BlockedCommand::on_reply(Ticket /*ticket*/, std::string_view reply) {
-  scheduler_.destroy_later(std::move(timer_));
+  scheduler_.destroy_later(std::move(timeout_timer_));
   scheduler_.destroy_later(std::move(watch_timer_));
   // The client may have left unnoticed: the loop may not have polled its socket yet, or may have stopped
   // reading it.
-  if (takes_elements() && !has_left_ && !broken("close-unseen") && replies_.stream().has_peer_left())
-    has_left_ = is_finishing_ = true;
-  const bool is_put_back = has_left_ && put_back(reply);
+  if (pops_elements() && !has_client_left_ && !broken("close-unseen") && replies_.stream().has_peer_left())
+    has_client_left_ = is_finishing_ = true;
+  const bool is_put_back = has_client_left_ && put_back(reply);
   args_ = std::vector<std::string>();
   is_active_ = client_.is_waiting = false;
   if (is_put_back) return {};
@@ -184,7 +187,7 @@ std::string_view BlockedCommand::on_reply(Ticket /*ticket*/, std::string_view re
     client_.close_after_reply = true;  // Earlier commands are still answered.
     return {};
   }
-  return with_error_ ? "-UNBLOCKED client unblocked via CLIENT UNBLOCK\r\n" : reply;
+  return unblocks_with_error_ ? "-UNBLOCKED client unblocked via CLIENT UNBLOCK\r\n" : reply;
 }
 
 }  // namespace ringhold

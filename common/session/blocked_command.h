@@ -54,7 +54,7 @@ class BlockedCommand final : private ReplyFilter {
   std::string_view on_reply(Ticket ticket, std::string_view reply) override;
   void end_after(std::chrono::milliseconds delay);
   void end();
-  bool takes_elements() const;
+  bool pops_elements() const;
   bool put_back(std::string_view reply);
   void release_held_reply();
 
@@ -65,14 +65,15 @@ class BlockedCommand final : private ReplyFilter {
   const CommandRow* row_ = nullptr;  // The command as the client sent it.
   std::vector<std::string> args_;
   Ticket ticket_{};
-  std::string held_reply_;                // A reply with elements that waits for earlier replies.
-  std::unique_ptr<Timer> watch_timer_;    // See watch_connection().
-  std::unique_ptr<Timer> timer_;          // Null if there is no timeout.
+  // A reply with popped elements, which is held until the earlier replies have been sent.
+  std::string held_reply_;
+  std::unique_ptr<Timer> watch_timer_;    // Polls for a disconnect. See watch_connection().
+  std::unique_ptr<Timer> timeout_timer_;  // Null if there is no timeout.
   std::chrono::milliseconds timeout_{0};  // 0 means no timeout.
-  bool has_left_ = false;                 // True once the client is known to have left.
+  bool has_client_left_ = false;          // True once the client is known to have left.
   bool is_active_ = false;
   bool is_finishing_ = false;
-  bool with_error_ = false;
+  bool unblocks_with_error_ = false;
   Guard guard_;
 };
 

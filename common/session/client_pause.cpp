@@ -23,7 +23,7 @@ bool declares_no_writes(std::string_view script) {
 
 }  // namespace
 
-// PFCOUNT is included because Redis pauses it too.
+// Returns true if CLIENT PAUSE WRITE suspends the command. PFCOUNT is included because Redis pauses it too.
 bool is_paused_as_write(const CommandRow& row, Args args) {
   if (row.id == CommandId::kEval) return !declares_no_writes(args[1]);
   return may_write(row) || row.id == CommandId::kPfcount;
@@ -31,31 +31,32 @@ bool is_paused_as_write(const CommandRow& row, Args args) {
 
 std::chrono::microseconds Pause::left(bool is_write, MonoTime now) {
   const std::scoped_lock lock(mutex_);
-  if (now >= writes_until_) is_possible_ = false;
-  return (is_write ? writes_until_ : all_until_) - now;
+  if (now >= writes_paused_until_) is_possible_ = false;
+  return (is_write ? writes_paused_until_ : all_paused_until_) - now;
 }
 
 void Pause::extend(bool is_for_all, MonoTime until) {
   const std::scoped_lock lock(mutex_);
-  writes_until_ = std::max(writes_until_, until);
-  if (is_for_all) all_until_ = std::max(all_until_, until);
+  writes_paused_until_ = std::max(writes_paused_until_, until);
+  if (is_for_all) all_paused_until_ = std::max(all_paused_until_, until);
   is_possible_ = true;
 }
 
 void Pause::end() {
   const std::scoped_lock lock(mutex_);
-  writes_until_ = all_until_ = {};
+  writes_paused_until_ = all_paused_until_ = {};
 }
 
 void Pause::report_waits(WaitReport& waits, MonoTime now) {
   if (!is_possible()) return;
   const std::scoped_lock lock(mutex_);
-  if (now >= writes_until_) return;
-  const bool is_for_all = now < all_until_;
+  if (now >= writes_paused_until_) return;
+  const bool is_for_all = now < all_paused_until_;
   waits.add_ongoing(
       WaitName("client-pause"), 0, "CLIENT PAUSE holds {} for {} s more",
       is_for_all ? "all commands" : "writes",
-      std::chrono::ceil<std::chrono::seconds>((is_for_all ? all_until_ : writes_until_) - now).count());
+      std::chrono::ceil<std::chrono::seconds>((is_for_all ? all_paused_until_ : writes_paused_until_) - now)
+          .count());
 }
 
 ClientPause::ClientPause(const SessionEnvironment& environment, const ClientState& client,
@@ -64,7 +65,7 @@ ClientPause::ClientPause(const SessionEnvironment& environment, const ClientStat
       client_(client),
       replies_(replies),
       end_timer_(environment.world.scheduler.make_timer([this] { replies_.resume(); })),
-      settle_timer_(environment.world.scheduler.make_timer([this] { answer_if_settled(); })) {}
+      pending_writes_timer_(environment.world.scheduler.make_timer([this] { answer_if_writes_done(); })) {}
 
 // Some commands are exempt, so that an administrator can always log in and end the pause, and health probes
 // do not conclude that the process is dead.
@@ -75,7 +76,7 @@ bool ClientPause::holds(const CommandRow& row, bool is_write) {
   const auto left = environment_.pause.left(is_write, environment_.world.clock.turn_time());
   if (left.count() <= 0) return false;
   end_timer_->start(left);
-  held_after_ = client_.commands;
+  held_at_command_count_ = client_.commands;
   return true;
 }
 
@@ -103,12 +104,13 @@ void ClientPause::execute(const CommandRow& row, Args args) {
       is_for_all, environment_.world.clock.turn_time() + std::min(std::chrono::milliseconds(*ms), kForEver));
   ticket_ = replies_.defer();
   replies_.hold();
-  answer_if_settled();
+  answer_if_writes_done();
 }
 
-void ClientPause::answer_if_settled() {
+void ClientPause::answer_if_writes_done() {
   constexpr std::chrono::milliseconds kPollInterval{5};
-  // If this command is part of an EXEC, that EXEC has already made its writes and is not waited for.
+  // If this CLIENT PAUSE is inside a transaction, do not wait for that transaction, which has already made
+  // its writes.
   const auto is_writing = [](RespSession& session) {
     const bool is_pausing = session.client().last_command == &command_row(CommandId::kClientPause);
     return session.replies().queue().awaits([is_pausing](const CommandRow& row) {
@@ -118,7 +120,7 @@ void ClientPause::answer_if_settled() {
   };
   environment_.owner.visit(std::nullopt, is_writing, guard_.wrap([this, kPollInterval](bool any) {
     if (any && environment_.pause.left(/*is_write=*/true, environment_.world.clock.turn_time()).count() > 0)
-      return settle_timer_->start(kPollInterval);
+      return pending_writes_timer_->start(kPollInterval);
     replies_.release(/*resume=*/false);
     replies_.complete(ticket_, "+OK\r\n");
   }));

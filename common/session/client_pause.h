@@ -33,8 +33,8 @@ class Pause {
  private:
   std::atomic<bool> is_possible_ = false;
   std::mutex mutex_;
-  MonoTime writes_until_{};
-  MonoTime all_until_{};
+  MonoTime writes_paused_until_{};
+  MonoTime all_paused_until_{};
 };
 
 // One client's side of a pause. It is created when the client first encounters a pause or requests one.
@@ -45,20 +45,21 @@ class ClientPause {
   // Returns true if the command must wait. The session is then resumed when the pause ends.
   bool holds(const CommandRow& row, bool is_write);
   // Returns true if the client's next command is waiting for the pause to end.
-  bool is_holding() const { return held_after_ == client_.commands; }
+  bool is_holding() const { return held_at_command_count_ == client_.commands; }
   // Executes CLIENT PAUSE or CLIENT UNPAUSE. CLIENT PAUSE replies once no client of the process has a write
   // in progress.
   void execute(const CommandRow& row, Args args);
 
  private:
-  void answer_if_settled();
+  void answer_if_writes_done();
 
   const SessionEnvironment& environment_;
   const ClientState& client_;
   ReplyStream& replies_;
-  std::optional<std::uint64_t> held_after_;  // The client's command count when a command was last held.
+  std::optional<std::uint64_t>
+      held_at_command_count_;  // The client's command count when a command was last held.
   std::unique_ptr<Timer> end_timer_;
-  std::unique_ptr<Timer> settle_timer_;
+  std::unique_ptr<Timer> pending_writes_timer_;
   Ticket ticket_ = 0;
   Guard guard_;
 };

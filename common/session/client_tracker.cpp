@@ -22,12 +22,13 @@ ConfigParameter tracked_keys_parameter(TrackedKeys& keys) {
 // --- commands ---
 
 void ClientTracker::execute(const CommandRow& row, Args args) {
-  if (row.id == CommandId::kClientTracking) return change(args);
+  if (row.id == CommandId::kClientTracking) return change_tracking(args);
   if (row.id == CommandId::kClientCaching) return choose_caching(args[2]);
-  row.id == CommandId::kClientGetredir ? replies_.write().integer(client_.tracking_redirect) : describe();
+  row.id == CommandId::kClientGetredir ? replies_.write().integer(client_.tracking_redirect)
+                                       : write_tracking_info();
 }
 
-void ClientTracker::change(Args args) {
+void ClientTracker::change_tracking(Args args) {
   const Result<TrackingOptions> next = options_.after(args);
   if (!next) return replies_.error(next.error().message);
   std::vector<std::string_view> added;
@@ -45,16 +46,16 @@ void ClientTracker::change(Args args) {
     if (!has_target) return confirm(fmt::format("-{}\r\n", kNoRedirectTarget));
     // Start the count at 1, so that subscriptions which are confirmed synchronously do not trigger the reply
     // early.
-    missing_ = 1;
-    adopt(options);
-    on_subscription_changed(end_id_, {});
+    unconfirmed_count_ = 1;
+    apply_options(options);
+    on_subscription_changed(end_subscription_id_, {});
   });
   if (next->redirect == 0) return go_on(true);
   environment_.owner.visit(
       next->redirect, [user = client_.user](RespSession& target) { return target.is_of_user(user); }, go_on);
 }
 
-void ClientTracker::adopt(TrackingOptions options) {
+void ClientTracker::apply_options(TrackingOptions options) {
   const TrackingOptions before = std::exchange(options_, std::move(options));
   client_.tracking_redirect = options_.is_on ? static_cast<std::int64_t>(options_.redirect) : -1;
   client_.tracking_prefixes = options_.prefixes.size();
@@ -63,22 +64,23 @@ void ClientTracker::adopt(TrackingOptions options) {
   options_.is_on && !options_.broadcasts ? keys_.join(client_.id, *this) : keys_.leave(client_.id);
   if (!options_.is_on) {
     queue_.clear();
-    while (first_id_ < end_id_) upstream_.close_feed(first_id_++, ChannelKind::kPrefix);
+    while (first_subscription_id_ < end_subscription_id_)
+      upstream_.close_feed(first_subscription_id_++, ChannelKind::kPrefix);
   }
   for (const std::string& prefix : options_.prefixes) {
     if (before.prefixes.contains(prefix)) continue;
-    ++missing_;
-    upstream_.open_feed(end_id_++, ChannelKind::kPrefix, prefix, *this);
+    ++unconfirmed_count_;
+    upstream_.open_feed(end_subscription_id_++, ChannelKind::kPrefix, prefix, *this);
   }
 }
 
 void ClientTracker::on_subscription_changed(std::uint64_t id, std::string_view error) {
-  if (id < first_id_) return;
-  if (!error.empty()) error_ = error;
-  if (--missing_ > 0) return;
-  if (error_.empty()) return confirm("+OK\r\n");
+  if (id < first_subscription_id_) return;
+  if (!error.empty()) subscription_error_ = error;
+  if (--unconfirmed_count_ > 0) return;
+  if (subscription_error_.empty()) return confirm("+OK\r\n");
   turn_off();
-  confirm(std::exchange(error_, {}));
+  confirm(std::exchange(subscription_error_, {}));
 }
 
 void ClientTracker::confirm(std::string_view reply) {
@@ -116,7 +118,7 @@ void ClientTracker::set_caching_override(bool is_overridden) {
   if (!options_.broadcasts && options_.opts_in == is_overridden) client_.tracking |= kTracksReads;
 }
 
-void ClientTracker::describe() const {
+void ClientTracker::write_tracking_info() const {
   std::vector<std::string_view> flags = {options_.is_on ? "on" : "off"};
   if (options_.broadcasts) flags.emplace_back("bcast");
   if (options_.opts_in || options_.opts_out) flags.emplace_back(options_.opts_in ? "optin" : "optout");
@@ -138,20 +140,20 @@ void ClientTracker::describe() const {
 // --- reads and invalidations ---
 
 void ClientTracker::on_executed(const CommandRow& row, Args args) {
-  last_command_ = replies_.queue().mark();
+  last_command_mark_ = replies_.queue().mark();
   const bool records = (client_.tracking & kTracksReads) != 0;
   if (!records && !options_.broadcasts) return;
   for_each_read_key(row, args, [this, records](std::string_view key) {
-    last_read_ = replies_.queue().mark();
+    last_read_mark_ = replies_.queue().mark();
     has_read_ = true;
-    if (records) keys_.add(client_.database, key, {client_.id, last_read_});
+    if (records) keys_.add(client_.database, key, {client_.id, last_read_mark_});
   });
 }
 
 // Every shard reports a flush on every link, so only the first report after a read is passed on. The flush
 // may be this client's own command, whose reply must come first.
 void ClientTracker::invalidate_all() {
-  if (std::exchange(has_read_, false)) queue_.add({}, last_command_);
+  if (std::exchange(has_read_, false)) queue_.add({}, last_command_mark_);
 }
 
 void ClientTracker::on_subscription_message(std::uint64_t /*id*/, std::string_view /*channel*/,
@@ -164,11 +166,11 @@ void ClientTracker::on_subscription_message(std::uint64_t /*id*/, std::string_vi
         client_.sees(database) && (client_.rules == nullptr || client_.rules->may_read(key, number));
     if (is_visible && writer != client_.id) keys.emplace_back(key);
   }
-  if (all.empty() || !keys.empty()) queue_.add(keys, last_read_);
+  if (all.empty() || !keys.empty()) queue_.add(keys, last_read_mark_);
 }
 
 void ClientTracker::on_subscription_gap(std::uint64_t /*id*/) {
-  if (!broken("bcast-gap-silent")) queue_.add({}, last_read_);
+  if (!broken("bcast-gap-silent")) queue_.add({}, last_read_mark_);
 }
 
 }  // namespace ringhold

@@ -27,7 +27,7 @@ class ClientTracker final : private TrackedKeys::Cache, private SubscriptionHand
 
   // Precondition: is_about_tracking(row).
   void execute(const CommandRow& row, Args args);
-  void turn_off() { adopt({}); }
+  void turn_off() { apply_options({}); }
   // Called when CLIENT CACHING is queued in a transaction. YES applies to the whole transaction, because its
   // reads are executed before its connection commands.
   void on_caching_queued(Args args);
@@ -41,12 +41,12 @@ class ClientTracker final : private TrackedKeys::Cache, private SubscriptionHand
   std::size_t held_bytes() const { return queue_.held_bytes(); }
 
  private:
-  void change(Args args);
-  void adopt(TrackingOptions options);
+  void change_tracking(Args args);
+  void apply_options(TrackingOptions options);
   void confirm(std::string_view reply);
   void choose_caching(std::string_view word);
   void set_caching_override(bool is_overridden);
-  void describe() const;
+  void write_tracking_info() const;
 
   void invalidate(std::string_view key, std::uint64_t mark) override { queue_.add({&key, 1}, mark); }
   void invalidate_all() override;
@@ -64,16 +64,19 @@ class ClientTracker final : private TrackedKeys::Cache, private SubscriptionHand
   TrackingOptions options_;
   // True if CLIENT CACHING has overridden the default for the next command.
   bool is_caching_overridden_ = false;
-  bool has_read_ = false;           // True if the client has read a key since all keys were last invalidated.
-  std::uint64_t last_read_ = 0;     // The ReplyQueue::mark() after the last read.
-  std::uint64_t last_command_ = 0;  // The ReplyQueue::mark() after the last command that does not block.
+  bool has_read_ = false;  // True if the client has read a key since all keys were last invalidated.
+  // The position in the reply queue (ReplyQueue::mark) after the client's last read.
+  std::uint64_t last_read_mark_ = 0;
+  // The position in the reply queue after the last command that does not block.
+  std::uint64_t last_command_mark_ = 0;
   Ticket ticket_ = 0;  // The ticket of CLIENT TRACKING, which is answered once the shards know its prefixes.
-  // The subscriptions for the prefixes have the ids from first_id_ up to end_id_. missing_ counts those that
-  // are not confirmed yet.
-  std::uint64_t first_id_ = 0;
-  std::uint64_t end_id_ = 0;
-  std::size_t missing_ = 0;
-  std::string error_;
+  // The subscriptions for the BCAST prefixes have the ids from first_subscription_id_ up to
+  // end_subscription_id_. unconfirmed_count_ is the number of these subscriptions that the shards have not
+  // confirmed yet.
+  std::uint64_t first_subscription_id_ = 0;
+  std::uint64_t end_subscription_id_ = 0;
+  std::size_t unconfirmed_count_ = 0;
+  std::string subscription_error_;
   Guard guard_;
 };
 

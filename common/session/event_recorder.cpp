@@ -14,7 +14,7 @@ namespace {
 
 // Stands in for the reply to a command whose client left before the reply arrived.
 constexpr std::string_view kUncertainReply = "-UNCERTAIN";
-// See EventCallers.
+// The minimum time between two registrations of the same client in EventCallers.
 constexpr std::chrono::seconds kCallerRegistrationInterval{1};
 
 // Commands such as ACL DELUSER reply with the number of changes, so 0 means no effect.
@@ -25,16 +25,18 @@ bool shows_no_effect(std::string_view reply) {
 }  // namespace
 
 EventRecorder::~EventRecorder() {
-  for (auto& [ticket, awaited] : awaited_) report(std::move(awaited.drafts), kUncertainReply);
+  for (auto& [ticket, awaited] : awaited_replies_) report(std::move(awaited.drafts), kUncertainReply);
 }
 
 void EventRecorder::on_command(const CommandRow& row, Args args, Database database, bool is_queued) {
-  if (row.id == CommandId::kMulti && client_.queued < 0) queued_.clear();
-  if (row.id == CommandId::kExec && client_.queued >= 0) current_.drafts = std::exchange(queued_, {});
+  if (row.id == CommandId::kMulti && client_.queued < 0) transaction_events_.clear();
+  if (row.id == CommandId::kExec && client_.queued >= 0)
+    current_command_.drafts = std::exchange(transaction_events_, {});
   if (is_script(row) || row.routing == Routing::kShard) {
     register_caller();
   } else if (std::optional<ClusterEvent> event = command_event(row, args, client_, database)) {
-    is_queued ? queue(std::move(*event)) : current_.drafts.push_back({std::move(*event), std::nullopt});
+    is_queued ? queue(std::move(*event))
+              : current_command_.drafts.push_back({std::move(*event), std::nullopt});
   }
   watch_reply();
 }
@@ -53,51 +55,54 @@ void EventRecorder::register_caller() {
 // events are rare in a transaction.
 void EventRecorder::queue(ClusterEvent event) {
   event.text += ", in a transaction";
-  const auto is_same = [&event](const Draft& draft) { return draft.event.text == event.text; };
-  if (event.kind == EventKind::kFlush && std::any_of(queued_.begin(), queued_.end(), is_same)) return;
-  if (queued_.size() < limits::in_flight_commands_max)
-    queued_.push_back({std::move(event), static_cast<std::size_t>(client_.queued)});
+  const auto is_same = [&event](const PendingEvent& draft) { return draft.event.text == event.text; };
+  if (event.kind == EventKind::kFlush &&
+      std::any_of(transaction_events_.begin(), transaction_events_.end(), is_same))
+    return;
+  if (transaction_events_.size() < limits::in_flight_commands_max)
+    transaction_events_.push_back({std::move(event), static_cast<std::size_t>(client_.queued)});
 }
 
 void EventRecorder::watch_reply() {
-  if (current_.drafts.empty() || replies_.filter() == this) return;
-  current_.next = replies_.filter();
+  if (current_command_.drafts.empty() || replies_.filter() == this) return;
+  current_command_.next = replies_.filter();
   replies_.set_filter(this);
 }
 
-// Watches the reply again, because a transaction may have replaced the filter since on_command().
+// Install the reply filter again, because a transaction may have replaced it since on_command().
 void EventRecorder::execute(SessionBackend& backend, const CommandRow& row, Args args) {
   watch_reply();
   backend.execute(row, args);
-  if (!current_.drafts.empty() && replies_.has_written())
-    report(std::exchange(current_.drafts, {}), replies_.written());
+  if (!current_command_.drafts.empty() && replies_.has_written())
+    report(std::exchange(current_command_.drafts, {}), replies_.written());
 }
 
 void EventRecorder::end_command() {
   if (replies_.filter() == this) replies_.set_filter(nullptr);
-  current_ = {};
+  current_command_ = {};
 }
 
 void EventRecorder::on_deferred(Ticket ticket) {
-  const Awaited& awaited = awaited_[ticket] = std::exchange(current_, {});
+  const AwaitedReply& awaited = awaited_replies_[ticket] = std::exchange(current_command_, {});
   if (awaited.next != nullptr) awaited.next->on_deferred(ticket);
 }
 
 std::string_view EventRecorder::on_reply(Ticket ticket, std::string_view reply) {
-  Awaited awaited = std::move(awaited_.extract(ticket).mapped());
+  AwaitedReply awaited = std::move(awaited_replies_.extract(ticket).mapped());
   report(std::move(awaited.drafts), reply);
   return awaited.next != nullptr ? awaited.next->on_reply(ticket, reply) : reply;
 }
 
 // NOLINTNEXTLINE(performance-unnecessary-value-param): the events are moved out of it
-void EventRecorder::report(std::vector<Draft> drafts, std::string_view reply) {
+void EventRecorder::report(std::vector<PendingEvent> drafts, std::string_view reply) {
   std::vector<std::string_view> elements;
   if (reply.starts_with('*')) {
     if (auto split = split_aggregate(reply); split.ok()) elements = std::move(*split);
   }
-  for (auto& [event, place] : drafts) {
+  for (auto& [event, index_in_transaction] : drafts) {
     std::string_view own = reply;
-    if (place && !reply.starts_with('-')) own = *place < elements.size() ? elements[*place] : "";
+    if (index_in_transaction && !reply.starts_with('-'))
+      own = *index_in_transaction < elements.size() ? elements[*index_in_transaction] : "";
     if (shows_no_effect(own)) continue;
     event.is_uncertain = classify_reply(own).outcome == CommandOutcome::kUnknown;
     if (event.is_uncertain) event.text += " (its outcome is unknown)";

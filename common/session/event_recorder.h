@@ -35,28 +35,29 @@ class EventRecorder final : private ReplyFilter {
   void execute(SessionBackend& backend, const CommandRow& row, Args args);
 
  private:
-  struct Draft {
+  struct PendingEvent {
     ClusterEvent event;
-    std::optional<std::size_t> place;  // The command's index in its transaction, if it is in one.
+    std::optional<std::size_t>
+        index_in_transaction;  // The command's index in its transaction, if it is in one.
   };
-  struct Awaited {
-    std::vector<Draft> drafts;
+  struct AwaitedReply {
+    std::vector<PendingEvent> drafts;
     ReplyFilter* next = nullptr;  // The next filter that needs to see the reply.
   };
 
   void register_caller();
   void queue(ClusterEvent event);
   void watch_reply();
-  void report(std::vector<Draft> drafts, std::string_view reply);
+  void report(std::vector<PendingEvent> drafts, std::string_view reply);
   void on_deferred(Ticket ticket) override;
   std::string_view on_reply(Ticket ticket, std::string_view reply) override;
 
   EventSink& sink_;
   const ClientState& client_;
   ReplyStream& replies_;
-  std::vector<Draft> queued_;  // The events of the commands since MULTI.
-  Awaited current_;            // The events of the command that is being executed.
-  std::map<Ticket, Awaited> awaited_;
+  std::vector<PendingEvent> transaction_events_;  // The events of the commands since MULTI.
+  AwaitedReply current_command_;                  // The events of the command that is being executed.
+  std::map<Ticket, AwaitedReply> awaited_replies_;
   std::optional<MonoTime> registered_at_;
   std::string registered_user_;
 };

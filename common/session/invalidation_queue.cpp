@@ -38,35 +38,35 @@ void InvalidationQueue::add(Keys keys, std::uint64_t mark) {
     text = environment_.world.network.memory().share(array.view(), BufferMemory::Use::kClient);
   }
   // If there is no room, replace the queued invalidations with a single one for all keys.
-  if (!has_room && !waiting_.empty()) {
-    mark = std::max(mark, waiting_.rbegin()->first);
+  if (!has_room && !messages_by_mark_.empty()) {
+    mark = std::max(mark, messages_by_mark_.rbegin()->first);
     clear();
   }
   bytes_ += bytes_of(text);
-  waiting_.emplace(broken("invalidation-before-reply") ? 0 : mark, std::move(text));
+  messages_by_mark_.emplace(broken("invalidation-before-reply") ? 0 : mark, std::move(text));
   on_replies();
 }
 
 void InvalidationQueue::clear() {
-  waiting_.clear();
+  messages_by_mark_.clear();
   bytes_ = 0;
 }
 
 bool InvalidationQueue::has_ready() const {
-  return !waiting_.empty() && replies_.queue().has_passed(waiting_.begin()->first);
+  return !messages_by_mark_.empty() && replies_.queue().has_passed(messages_by_mark_.begin()->first);
 }
 
 // Sending is deferred, because a reply may be half written.
 void InvalidationQueue::on_replies() {
-  if (!has_ready() || std::exchange(sends_soon_, true)) return;
+  if (!has_ready() || std::exchange(is_send_scheduled_, true)) return;
   environment_.world.scheduler.defer(guard_.wrap([this] { send_ready(); }));
 }
 
 void InvalidationQueue::send_ready() {
-  sends_soon_ = false;
+  is_send_scheduled_ = false;
   std::vector<SharedText> messages;
   while (has_ready()) {
-    messages.push_back(std::move(waiting_.extract(waiting_.begin()).mapped()));
+    messages.push_back(std::move(messages_by_mark_.extract(messages_by_mark_.begin()).mapped()));
     bytes_ -= bytes_of(messages.back());
   }
   replies_.report_held();

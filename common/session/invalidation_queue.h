@@ -26,8 +26,9 @@ class InvalidationQueue {
   // Call this when replies have left the ReplyQueue.
   void on_replies();
   void clear();
-  // The keys themselves are not included, because they are shared texts that are counted separately.
-  std::size_t held_bytes() const { return waiting_.size() * kNodeBytes; }
+  // Returns the memory of the queue. The key names are not included, because they are shared between clients
+  // and counted separately.
+  std::size_t held_bytes() const { return messages_by_mark_.size() * kNodeBytes; }
 
  private:
   static constexpr std::size_t kNodeBytes = 96;
@@ -40,10 +41,11 @@ class InvalidationQueue {
   const SessionEnvironment& environment_;
   ClientState& client_;
   ReplyStream& replies_;
-  // Maps each mark to the keys of a message as a RESP array, or to null for all keys.
-  std::multimap<std::uint64_t, SharedText> waiting_;
+  // The queued messages, by the position in the reply queue (ReplyQueue::mark) for which they wait. A message
+  // is a RESP array of keys, or null for all keys.
+  std::multimap<std::uint64_t, SharedText> messages_by_mark_;
   std::size_t bytes_ = 0;
-  bool sends_soon_ = false;
+  bool is_send_scheduled_ = false;
   Guard guard_;
 };
 

@@ -9,15 +9,16 @@ void Monitor::start() {
   client_.is_monitor = true;
   ticket_ = replies_.defer();
   replies_.hold();
-  upstream_.open_feed(id_, ChannelKind::kMonitor, "", *this);
+  upstream_.open_feed(subscription_id_, ChannelKind::kMonitor, "", *this);
 }
 
 void Monitor::stop() {
-  if (std::exchange(client_.is_monitor, false)) upstream_.close_feed(id_++, ChannelKind::kMonitor);
+  if (std::exchange(client_.is_monitor, false))
+    upstream_.close_feed(subscription_id_++, ChannelKind::kMonitor);
 }
 
 void Monitor::on_subscription_changed(std::uint64_t id, std::string_view error) {
-  if (id != id_) return;
+  if (id != subscription_id_) return;
   if (!error.empty()) stop();
   replies_.release(/*resume=*/false);
   replies_.complete(ticket_, error.empty() ? "+OK\r\n" : error);

@@ -24,7 +24,7 @@ class Monitor final : private SubscriptionHandler {
   ReplyStream& replies_;
   Upstream& upstream_;
   Ticket ticket_ = 0;
-  std::uint64_t id_ = 0;  // The id of the current or next subscription.
+  std::uint64_t subscription_id_ = 0;  // The id of the current or next subscription.
 };
 
 }  // namespace ringhold

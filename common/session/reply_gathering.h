@@ -24,33 +24,34 @@ class ReplyGathering {
 
   // Called when input arrives from a client that has no outstanding replies. `received` is the total number
   // of bytes that the client has sent.
-  void begin(std::uint64_t received) { received_ = received; }
+  void begin(std::uint64_t received) { received_at_begin_ = received; }
   // From now until the next begin(), each reply is sent as soon as it is ready.
   void end() {
-    received_ = 0;
-    if (timer_ != nullptr) timer_->stop();
+    received_at_begin_ = 0;
+    if (flush_timer_ != nullptr) flush_timer_->stop();
   }
   // Called while further replies are outstanding. Returns true if the `output_bytes` of finished replies
   // should stay in the output buffer.
   bool holds(std::uint64_t received, std::size_t output_bytes) {
-    if (received != received_ || output_bytes >= limits::kGatheredRepliesBytesMax) end();
-    if (received_ == 0) return false;
+    if (received != received_at_begin_ || output_bytes >= limits::kGatheredRepliesBytesMax) end();
+    if (received_at_begin_ == 0) return false;
     if (output_bytes == 0) return true;
-    if (timer_ == nullptr) {
-      timer_ = scheduler_.make_timer([this] {
+    if (flush_timer_ == nullptr) {
+      flush_timer_ = scheduler_.make_timer([this] {
         end();
         on_timeout_();
       });
     }
-    if (!timer_->active()) timer_->start(limits::kGatheredRepliesTimeMax);
+    if (!flush_timer_->active()) flush_timer_->start(limits::kGatheredRepliesTimeMax);
     return true;
   }
 
  private:
   Scheduler& scheduler_;
   std::function<void()> on_timeout_;
-  std::unique_ptr<Timer> timer_;  // Null until replies are first held.
-  std::uint64_t received_ = 0;    // The value passed to begin(), or 0 after end().
+  std::unique_ptr<Timer> flush_timer_;  // Null until replies are first held.
+  std::uint64_t received_at_begin_ =
+      0;  // The number of input bytes that was passed to begin(), or 0 after end().
 };
 
 }  // namespace ringhold

@@ -12,7 +12,8 @@ namespace ringhold {
 
 namespace {
 
-// `row` is the command as the client sent it. A script or a transaction is assumed to have written.
+// Returns true if the command certainly changes no data. `row` is the command as the client sent it. A script
+// or a transaction is assumed to have written.
 bool changes_nothing(const CommandRow& row) {
   return row.has(kReadOnly) || (!row.is_for_shards() && row.id != CommandId::kExec && !is_script(row));
 }
@@ -76,13 +77,13 @@ void ReplyStream::record_slow(Ticket ticket, Args args) {
 }
 
 void ReplyStream::release(bool resume) {
-  INVARIANT(holds_ > 0);
-  --holds_;
+  INVARIANT(hold_count_ > 0);
+  --hold_count_;
   if (resume) owner_.resume();
 }
 
 ByteBuffer& ReplyStream::erase_written() {
-  buffer_->truncate(start_);
+  buffer_->truncate(reply_start_);
   return *buffer_;
 }
 
@@ -148,8 +149,8 @@ void ReplyStream::send_messages(std::span<const std::string_view> pieces) {
 
 void ReplyStream::push(std::span<const std::string_view> pieces) {
   if (closed_) return;
-  // Only pushed bytes are counted, because a large reply in transit does not show that the client reads
-  // slowly.
+  // Count only the bytes of Pub/Sub messages, because a large reply in transit does not show that the client
+  // reads slowly.
   pushed_bytes_ = std::min(pushed_bytes_, unsent_with_messages()) + size_of_pieces(pieces);
   stats_.record_output(size_of_pieces(pieces));
   if (pushed_bytes_ <= limits::kMessagesWaitingMax) return send_messages(pieces);

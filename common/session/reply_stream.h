@@ -47,7 +47,8 @@ class ReplyStream {
    protected:
     ~Owner() = default;
   };
-  // The ticket for a part of a compound reply. A part has no entry of its own in the queue.
+  // The ticket for the reply to one command inside EXEC. That reply is an element of EXEC's reply, and has no
+  // entry of its own in the queue.
   static constexpr Ticket kPartTicket = std::numeric_limits<Ticket>::max();
 
   ReplyStream(Stream& stream, const ClientState& client, const Clock& clock, ServerStats& stats,
@@ -66,7 +67,7 @@ class ReplyStream {
     buffer_ = compound_ != nullptr ? &compound_->reply
               : queue_.empty()     ? &stream_->output()
                                    : &queue_.push_ready();
-    start_ = buffer_->size();
+    reply_start_ = buffer_->size();
     return {*buffer_, client_.version};
   }
   void error(std::string_view text) { write().error(text); }
@@ -104,7 +105,7 @@ class ReplyStream {
   const ReplyQueue& queue() const { return queue_; }
   // After hold(), no later command is executed until release(). Holds can be nested. A caller that is about
   // to complete a reply may pass false for `resume`, because completing resumes the session.
-  void hold() { ++holds_; }
+  void hold() { ++hold_count_; }
   void release(bool resume = true);
 
   // --- before and after a command ---
@@ -118,14 +119,14 @@ class ReplyStream {
   void set_filter(ReplyFilter* filter) { filter_ = filter; }
   ReplyFilter* filter() const { return filter_; }
   bool has_written() const { return buffer_ != nullptr; }
-  std::string_view written() const { return buffer_->view().substr(start_); }
+  std::string_view written() const { return buffer_->view().substr(reply_start_); }
   // Erases the written reply, and returns its buffer so that a replacement can be written.
   ByteBuffer& erase_written();
   // Ends the written reply, and drops it if the client has turned replies off.
   void settle() {
     if (compound_ != nullptr) return;
-    if (client_.reply_mode != ReplyMode::kOn && !ignores_reply_mode_) buffer_->truncate(start_);
-    stats_.record_output(buffer_->size() - start_);
+    if (client_.reply_mode != ReplyMode::kOn && !ignores_reply_mode_) buffer_->truncate(reply_start_);
+    stats_.record_output(buffer_->size() - reply_start_);
     if (buffer_ != &stream_->output()) queue_.settle();
   }
   // Writes the error with which the connection ends, regardless of CLIENT REPLY. Call it outside any command.
@@ -133,8 +134,8 @@ class ReplyStream {
 
   // --- a compound reply (EXEC): until end_compound(), write() appends to the returned buffer ---
   ByteBuffer& begin_compound();
-  // Begins the next part. If its command defers the reply, only `filter` receives that reply, with
-  // kPartTicket.
+  // Begins the reply to the next command inside EXEC. If that command defers its reply, only `filter`
+  // receives the reply, with kPartTicket.
   void begin_part(const CommandRow& row, ReplyFilter& filter);
   void end_compound();
 
@@ -162,12 +163,12 @@ class ReplyStream {
   void set_stream(Stream& stream) { stream_ = &stream; }
   // Returns true if no further command may be executed until replies have arrived or been sent.
   [[gnu::always_inline]] bool is_full() const {
-    if (holds_ > 0 || slow_reply_ != nullptr) return true;
+    if (hold_count_ > 0 || slow_reply_ != nullptr) return true;
     if (queue_.empty()) return false;
     // Fewer commands may be in flight if this client's replies are large.
     return queue_.size() >= limits::in_flight_commands_max ||
            (queue_.size() >= limits::kTightInFlightCommandsMax && memory_.is_tight()) ||
-           (queue_.size() + 1) * bytes_expected_ > limits::kInFlightBytesMax ||
+           (queue_.size() + 1) * expected_reply_bytes_ > limits::kInFlightBytesMax ||
            queue_.bytes() > limits::kOutputHighBytes;
   }
   bool is_writing_slowly() const { return slow_reply_ != nullptr; }
@@ -190,7 +191,8 @@ class ReplyStream {
   };
 
   ByteBuffer* message_buffer();
-  // The time that a command spends blocked does not count as work.
+  // Returns the command's duration in microseconds for the statistics. It is 0 for a blocking command,
+  // because waiting is not work.
   static std::int64_t work_usec(const ReplyQueue::Waiting& command, MonoTime now) {
     return command.row->has(kBlocking) ? 0 : (now - command.since).count();
   }
@@ -201,7 +203,7 @@ class ReplyStream {
     const bool is_sent = reply.size() >= limits::kSendAtOnceBytesMin && send_large(ticket, reply);
     const ReplyQueue::Waiting command =
         queue_.complete(ticket, is_sent ? std::string_view() : reply, stream_->output());
-    bytes_expected_ = std::max(reply.size(), (bytes_expected_ * 7 + reply.size()) / 8);
+    expected_reply_bytes_ = std::max(reply.size(), (expected_reply_bytes_ * 7 + reply.size()) / 8);
     stats_.record_call(command.row->id, static_cast<std::uint64_t>(work_usec(command, now)), reply);
     stats_.record_output(reply.size());
     if (is_monitoring(command.row->id)) stats_.record_monitoring_reply(reply.size());
@@ -220,16 +222,16 @@ class ReplyStream {
   ReplyQueue queue_;
   // The expected size of this client's deferred replies. It jumps to the size of a larger reply, and decays
   // slowly.
-  std::size_t bytes_expected_ = limits::kReplyBytesExpected;
+  std::size_t expected_reply_bytes_ = limits::kReplyBytesExpected;
   // The buffer with the current command's reply. Null if the reply is deferred or not written yet.
   ByteBuffer* buffer_ = nullptr;
-  std::size_t start_ = 0;  // The reply's offset in buffer_.
+  std::size_t reply_start_ = 0;  // The reply's offset in buffer_.
   ReplyFilter* filter_ = nullptr;
   std::unique_ptr<Compound> compound_;
   std::unique_ptr<ReplySource> slow_reply_;
   ByteBuffer messages_after_slow_reply_;  // Messages that wait until the slow reply has been sent.
-  std::size_t pushed_bytes_ = 0;          // An upper bound on the unsent bytes from push().
-  int holds_ = 0;
+  std::size_t pushed_bytes_ = 0;  // An upper bound on the number of bytes from push() that are still unsent.
+  int hold_count_ = 0;
   bool ignores_reply_mode_ = false;
   bool drops_messages_ = false;
   bool closed_ = false;

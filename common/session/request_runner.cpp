@@ -34,9 +34,9 @@ bool may_log_in(const CommandRow& row) {
   return row.id == CommandId::kAuth || row.id == CommandId::kHello || row.id == CommandId::kReset;
 }
 
-// Returns true if the arguments make the command run as its twin row, as for XREAD with BLOCK or SORT without
-// STORE.
-bool runs_as_twin(const CommandRow& row, Args args) {
+// Returns true if the arguments select a variant of the command that has its own row in the command table, as
+// for XREAD with BLOCK or SORT without STORE.
+bool runs_as_variant(const CommandRow& row, Args args) {
   return row.has(kMayBlock) ? asks_to_wait(args) : stores_nothing(row, args);
 }
 
@@ -76,7 +76,7 @@ inline void RequestRunner::begin_command(const CommandRow& shown, CommandId id) 
   client_.last_command = &shown;
   const bool monitors = is_monitoring(id);
   if (monitors) environment_.stats.record_monitoring_request(parser_.consumed());
-  if (monitors != monitors_) set_monitoring(monitors);
+  if (monitors != is_monitoring_client_) set_monitoring(monitors);
 }
 
 // Records the command's duration and reply, unless the reply is deferred.
@@ -87,7 +87,7 @@ inline void RequestRunner::begin_command(const CommandRow& shown, CommandId id) 
   if (is_deferred) return;
   const std::string_view written = replies_.written();
   environment_.stats.record_reply(shown.id, written);
-  if (monitors_) environment_.stats.record_monitoring_reply(written.size());
+  if (is_monitoring_client_) environment_.stats.record_monitoring_reply(written.size());
   if (environment_.slowlog.is_slow(usec)) {
     const Args shown_args = &row == &shown || row.id == shown.twin ? args
                             : is_script(shown)                     ? only_command_in(row, args)
@@ -98,7 +98,7 @@ inline void RequestRunner::begin_command(const CommandRow& shown, CommandId id) 
 }
 
 // This is the fast path for nearly all requests: a plain command on keys from an authorised client.
-// Everything else goes to run_other().
+// Everything else goes to run_slow_path().
 bool RequestRunner::run(Args args) {
   const CommandRow* row = find_command_row(args);
   if (row == nullptr || !is_plain(*row) ||
@@ -106,7 +106,7 @@ bool RequestRunner::run(Args args) {
       row->is_short_form() || row->is_audited() || !access_.is_allowed_by_fast_path(*row, args) ||
       is_in_subscriber_mode() || environment_.pause.is_possible() ||
       parser_.consumed() >= limits::kCountedStepBytes)
-    return run_other(args);
+    return run_slow_path(args);
   if (backend_.must_wait(*row)) return false;
   begin_request();
   begin_command(*row, row->id);
@@ -123,13 +123,14 @@ bool RequestRunner::run(Args args) {
   return true;
 }
 
-bool RequestRunner::run_other(Args args) {
-  CommandLookup found = find_full_command(args, rewritten_);
+bool RequestRunner::run_slow_path(Args args) {
+  CommandLookup found = find_full_command(args, rewritten_args_);
   if (found.row != nullptr && found.row->has(kInternal)) found = {nullptr, unknown_command_error(args)};
   const CommandRow* row = found.row;
   if (row != nullptr && must_wait(*row, args)) return false;
-  const bool is_one_too_many = limits_ != nullptr && !limits_->admits_client();
-  if (limits_ != nullptr && !is_one_too_many && !is_finishing_ && !limits_->begin_command(parser_.consumed()))
+  const bool is_one_too_many = tenant_limits_ != nullptr && !tenant_limits_->admits_client();
+  if (tenant_limits_ != nullptr && !is_one_too_many && !is_finishing_ &&
+      !tenant_limits_->begin_command(parser_.consumed()))
     return false;
   begin_request();
   client_.last_command = row != nullptr ? row : found.rejected;
@@ -149,13 +150,14 @@ bool RequestRunner::run_other(Args args) {
   } else {
     std::string types;
     args = with_hidden_types(*row, args, types);
-    events_ != nullptr || EventRecorder::concerns(*row) ? accept_recorded(*row, args) : accept(*row, args);
+    events_ != nullptr || EventRecorder::concerns(*row) ? execute_or_queue_with_events(*row, args)
+                                                        : execute_or_queue(*row, args);
   }
   if (replies_.queue().mark() < command_mark_) command_mark_ = 0;  // The command was answered immediately.
   const bool is_about_client = row != nullptr && row->name.starts_with("client|");
   if (tracker_ != nullptr && !is_about_client && !is_in_transaction()) tracker_->end_command();
   end_request();
-  if (rewritten_.capacity() > kRewrittenWordsKept) rewritten_ = std::vector<std::string_view>();
+  if (rewritten_args_.capacity() > kRewrittenWordsKept) rewritten_args_ = std::vector<std::string_view>();
   return true;
 }
 
@@ -170,14 +172,15 @@ bool RequestRunner::reserve(const CommandRow& row, Args args) {
   if (bytes < limits::kCountedStepBytes) return true;
   if (!replies_.stream().reserve(bytes)) return false;
   if (!is_kept) return true;
-  // One record is enough, because the client's next command waits unless this one is answered immediately.
+  // Remembering one command's memory is enough, because the client's next command waits unless this one is
+  // answered immediately.
   command_bytes_ = bytes;
   command_mark_ = replies_.queue().mark() + 1;
   return true;
 }
 
 std::size_t RequestRunner::kept_bytes() const {
-  // CLIENT LIST and INFO copy every client's names.
+  // Allow for several copies of the client's key and channel names, because CLIENT LIST and INFO copy them.
   constexpr std::size_t kNameCopies = 4;
   const bool keeps_command = !replies_.queue().has_passed(command_mark_);
   return (keeps_command ? command_bytes_ : 0) + backend_.upstream().subscribed_bytes() +
@@ -200,20 +203,21 @@ std::string RequestRunner::why_refused(const CommandRow& row, Args args) {
   });
 }
 
-// The option is inserted first, so that no argument from the client can turn it into the value of another
-// option.
+// The option that lists the hidden types goes before the client's options, so that no argument from the
+// client can turn it into the value of another option.
 Args RequestRunner::with_hidden_types(const CommandRow& row, Args args, std::string& types) {
   if (client_.rules != nullptr)
     types = client_.rules->hidden_types({row, args, client_.number_of(next_database())});
   if (types.empty()) return args;
-  rewritten_.assign(args.begin(), args.end());
-  rewritten_.insert(rewritten_.begin() + 3, {"hide", types});
-  return rewritten_;
+  rewritten_args_.assign(args.begin(), args.end());
+  rewritten_args_.insert(rewritten_args_.begin() + 3, {"hide", types});
+  return rewritten_args_;
 }
 
 bool RequestRunner::update_tenant() {
   if (std::exchange(tenant_, client_.tenant_id) == client_.tenant_id) return true;
-  limits_ = tenant_ == kNoTenant ? nullptr : std::make_unique<TenantLimits>(environment_, client_, replies_);
+  tenant_limits_ =
+      tenant_ == kNoTenant ? nullptr : std::make_unique<TenantLimits>(environment_, client_, replies_);
   client_.stamp = {};
   return client_.subscriptions() == 0 && client_.tracking == 0 && !client_.is_monitor &&
          blocked() == nullptr && (transactions_ == nullptr || transactions_->is_empty());
@@ -233,7 +237,8 @@ bool RequestRunner::on_users_changed() {
          (blocked() == nullptr || blocked_->is_allowed_by(*client_.rules));
 }
 
-// The backend is asked about the row that it will actually execute, which may differ from `row`.
+// Returns true if the command cannot start yet. The backend is asked about the command that it will actually
+// execute, which may be a rewritten form of `row`.
 bool RequestRunner::must_wait(const CommandRow& row, Args args) {
   if (access_.must_wait(row, args)) return true;
   if (is_in_transaction() && transactions_->queues(row)) return false;
@@ -251,23 +256,23 @@ bool RequestRunner::must_wait(const CommandRow& row, Args args) {
   if (exec != nullptr) return backend_.must_wait(*exec) || transactions_->must_exec_wait();
   if (is_script(row)) return backend_.must_wait(script_call_row(row));
   if (is_message(row)) return backend_.must_wait(command_row(CommandId::kSendMessage));
-  if (runs_as_twin(row, args)) return backend_.must_wait(command_row(row.twin));
+  if (runs_as_variant(row, args)) return backend_.must_wait(command_row(row.twin));
   if (backend_.must_wait(row)) return true;
-  // Subscription changes wait because their confirmations go between replies. WAIT waits because it must
-  // count all earlier writes.
+  // SUBSCRIBE and similar commands wait for earlier replies, because their confirmations go between replies.
+  // The WAIT command also waits for earlier replies, because it must cover all earlier writes.
   return !replies_.queue().empty() && (changes_subscriptions(row) || waits_for_copies(row) ||
                                        (row.id == CommandId::kReset && subscriber_ != nullptr));
 }
 
-void RequestRunner::accept_recorded(const CommandRow& row, Args args) {
-  if (environment_.events == nullptr) return accept(row, args);
+void RequestRunner::execute_or_queue_with_events(const CommandRow& row, Args args) {
+  if (environment_.events == nullptr) return execute_or_queue(row, args);
   if (events_ == nullptr) events_ = std::make_unique<EventRecorder>(*environment_.events, client_, replies_);
   events_->on_command(row, args, next_database(), is_in_transaction() && transactions_->queues(row));
-  accept(row, args);
+  execute_or_queue(row, args);
   events_->end_command();
 }
 
-void RequestRunner::accept(const CommandRow& row, Args args) {
+void RequestRunner::execute_or_queue(const CommandRow& row, Args args) {
   const bool is_queued = is_in_transaction() && transactions_->queues(row);
   if (row.is_audited()) environment_.audit.record(row, args, client_, replies_.stream().peer(), is_queued);
   if (is_plain(row)) return dispatch(row, args, row);
@@ -277,20 +282,20 @@ void RequestRunner::accept(const CommandRow& row, Args args) {
     if (const std::string why = transactions_->queue(row, args, bytes_max); !why.empty()) refuse(&row, why);
     return;
   }
-  const CommandRow& executed = runs_as_twin(row, args) ? command_row(row.twin) : row;
+  const CommandRow& executed = runs_as_variant(row, args) ? command_row(row.twin) : row;
   if (executed.has(kBlocking) && client_.stamp.session != 0)
     return refuse(&row, "ERR a blocking command cannot be used after CLIENT STAMP");
-  if (&executed != &row) return run_twin(row, args);
+  if (&executed != &row) return run_variant(row, args);
   if (is_script(row)) return call_script(row, args);
   if (is_message(row)) return publish(row, args);
   if (row.id != CommandId::kExec || !transactions().exec(row)) dispatch(row, args, row);
 }
 
-void RequestRunner::run_twin(const CommandRow& row, Args args) {
+void RequestRunner::run_variant(const CommandRow& row, Args args) {
   const CommandRow& executed = command_row(row.twin);
-  rewritten_.assign(args.begin(), args.end());
-  rewritten_.front() = executed.name;
-  dispatch(executed, rewritten_, row);
+  rewritten_args_.assign(args.begin(), args.end());
+  rewritten_args_.front() = executed.name;
+  dispatch(executed, rewritten_args_, row);
 }
 
 // A script is routed by its first key.
@@ -305,14 +310,14 @@ void RequestRunner::call_script(const CommandRow& row, Args args) {
   if (!is_one_slot && backend_.is_sharded(client_.database) && backend_.refuses_several_slots())
     return refuse(&row, kCrossSlot);
   const CommandRow& executed = script_call_row(row);
-  rewritten_.assign({executed.name, key});
+  rewritten_args_.assign({executed.name, key});
   const std::string_view caller = client_.caller_text();
-  if (!caller.empty()) rewritten_.insert(rewritten_.end(), {kAsUser, caller});
-  rewritten_.insert(rewritten_.end(), args.begin(), args.end());
+  if (!caller.empty()) rewritten_args_.insert(rewritten_args_.end(), {kAsUser, caller});
+  rewritten_args_.insert(rewritten_args_.end(), args.begin(), args.end());
   // The rewritten command contains its key twice, and must still fit into a frame.
   if (key.size() + caller.size() + parser_.consumed() > limits::kRequestBytesMax)
     return refuse(&row, "ERR the script's arguments are too large");
-  dispatch(executed, rewritten_, row);
+  dispatch(executed, rewritten_args_, row);
 }
 
 void RequestRunner::fail(const CommandRow& row, Args args, std::string_view error) {
@@ -325,9 +330,9 @@ void RequestRunner::fail(const CommandRow& row, Args args, std::string_view erro
 void RequestRunner::publish(const CommandRow& row, Args args) {
   const char kind[] = {static_cast<char>(channel_kind(row)), '\0'};
   const CommandRow& sent = command_row(CommandId::kSendMessage);
-  rewritten_.assign({sent.name, args[1], kind, args[2]});
+  rewritten_args_.assign({sent.name, args[1], kind, args[2]});
   if (subscriber_ != nullptr) subscriber_->on_publish(args[1], args[2]);
-  dispatch(sent, rewritten_, row);
+  dispatch(sent, rewritten_args_, row);
   if (subscriber_ != nullptr) subscriber_->on_replies();  // The command may have been answered immediately.
 }
 
@@ -337,7 +342,7 @@ void RequestRunner::dispatch(const CommandRow& row, Args args, const CommandRow&
   const bool is_busy_ping = row.id == CommandId::kPing && !is_in_subscriber_mode() &&
                             replies_.queue().empty() && backend_.awaits_script();
   if (row.routing == Routing::kConnection && !is_busy_ping) {
-    if (!delegate(row, args)) answer_about_connection(row, args);
+    if (!delegate_to_helper(row, args)) answer_about_connection(row, args);
   } else if (row.id == CommandId::kWatch) {
     transactions().watch(row, args);
   } else {
@@ -361,7 +366,7 @@ void RequestRunner::execute(const CommandRow& row, Args args) {
   if (tracker_ != nullptr) tracker_->on_executed(row, args);
 }
 
-bool RequestRunner::delegate(const CommandRow& row, Args args) {
+bool RequestRunner::delegate_to_helper(const CommandRow& row, Args args) {
   if (row.group == CommandGroup::kTransactions) {
     transactions().answer(row);
   } else if (changes_subscriptions(row)) {
@@ -431,7 +436,8 @@ void RequestRunner::reset() {
 
 TransactionRunner& RequestRunner::transactions() {
   const auto run_accepted = [this](const CommandRow& row, Args args, const CommandRow& shown) {
-    // The steps of an EXEC take time, and the client may lose rights meanwhile.
+    // Check the rights again, because an EXEC may run its commands one by one, and the client may lose rights
+    // meanwhile.
     if (has_new_rules_ && !row.has(kInternal) && !broken("exec-by-old-rules")) {
       const std::string why = access_.why_refused(row, args, client_.database, /*is_in_transaction=*/true);
       if (!why.empty()) return replies_.error(why);
@@ -482,7 +488,8 @@ void RequestRunner::set_bulk_bytes_max(std::size_t bytes_max) {
 }
 
 void RequestRunner::set_monitoring(bool monitors) {
-  if (monitors != std::exchange(monitors_, monitors)) environment_.stats.record_monitoring_client(monitors);
+  if (monitors != std::exchange(is_monitoring_client_, monitors))
+    environment_.stats.record_monitoring_client(monitors);
 }
 
 std::shared_ptr<const ClientNames> RequestRunner::names() const {

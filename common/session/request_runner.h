@@ -70,7 +70,7 @@ class RequestRunner {
 
  private:
   bool is_plain(const CommandRow& row) const;
-  bool run_other(Args args);
+  bool run_slow_path(Args args);
   bool must_wait(const CommandRow& row, Args args);
   // Reserves the memory that executing the command needs, not counting a reply from a shard. Returns false if
   // there is not enough.
@@ -88,11 +88,12 @@ class RequestRunner {
   Database next_database() const {
     return is_in_transaction() ? transactions_->next_database() : client_.database;
   }
-  // Executes or queues a command. Short forms must already be expanded.
-  void accept(const CommandRow& row, Args args);
-  // Like accept(), for a client that has an EventRecorder or needs one now.
-  void accept_recorded(const CommandRow& row, Args args);
-  void run_twin(const CommandRow& row, Args args);
+  // Executes a command, or queues it in the open transaction. A short form, such as `SET key value 60`, must
+  // already have been expanded to the full command.
+  void execute_or_queue(const CommandRow& row, Args args);
+  // Like execute_or_queue(), for a client that has an EventRecorder or needs one now.
+  void execute_or_queue_with_events(const CommandRow& row, Args args);
+  void run_variant(const CommandRow& row, Args args);
   void call_script(const CommandRow& row, Args args);
   // Replies with an error that Redis finds only when it executes the command.
   void fail(const CommandRow& row, Args args, std::string_view error);
@@ -105,7 +106,7 @@ class RequestRunner {
   void sample_keys(const CommandRow& row, Args args);
   // Passes a command about the connection to the helper object that handles it. Returns false if no helper
   // does.
-  bool delegate(const CommandRow& row, Args args);
+  bool delegate_to_helper(const CommandRow& row, Args args);
   void answer_about_connection(const CommandRow& row, Args args);
   bool is_in_transaction() const { return transactions_ != nullptr && transactions_->is_open(); }
   // Returns true for a RESP2 client with subscriptions. It is restricted to a few commands, because it cannot
@@ -124,7 +125,7 @@ class RequestRunner {
   ReplyStream& replies_;
   SessionBackend& backend_;
   ClientAccess access_{environment_, client_, replies_};
-  // These are created on first use.
+  // The following helpers are null until their first use.
   std::unique_ptr<TransactionRunner> transactions_;
   std::unique_ptr<BlockedCommand> blocked_;
   std::unique_ptr<Subscriber> subscriber_;
@@ -132,17 +133,18 @@ class RequestRunner {
   std::unique_ptr<Monitor> monitor_;
   std::unique_ptr<ClientPause> pause_;
   std::unique_ptr<EventRecorder> events_;
-  std::unique_ptr<TenantLimits> limits_;     // Null if the client has no tenant.
-  TenantId tenant_ = kNoTenant;              // The tenant at the last update_tenant().
-  std::vector<std::string_view> rewritten_;  // Storage for an expanded short form or an internal command.
+  std::unique_ptr<TenantLimits> tenant_limits_;  // Null if the client has no tenant.
+  TenantId tenant_ = kNoTenant;                  // The tenant at the last update_tenant().
+  // The arguments of a command that was expanded to its full form, or rewritten as an internal command.
+  std::vector<std::string_view> rewritten_args_;
   std::size_t bulk_bytes_max_ = limits::kBulkBytesMax;
-  // The memory of the last command that the process keeps or answers itself. It counts as held until the
-  // replies before command_mark_ have been sent.
+  // The memory of the last command that the process stores or answers itself. It counts towards the client's
+  // memory until the replies before command_mark_ have been sent.
   std::size_t command_bytes_ = 0;
   Ticket command_mark_ = 0;
   bool keeps_memory_ = false;  // True once any command may have left memory behind.
   // True if the last command was a monitoring command, or if an HTTP client has sent none yet.
-  bool monitors_ = false;
+  bool is_monitoring_client_ = false;
   bool has_new_rules_ = false;  // True if the client's rules have changed since MULTI.
   bool is_finishing_ = false;
 };

@@ -20,9 +20,9 @@ class SessionOwner {
  public:
   virtual ~SessionOwner() = default;
   virtual void on_session_closed(RespSession& session) = 0;
-  // In a later loop turn, calls `visitor` for the process's client with the given id, or for all clients if
-  // there is no id. Each call runs on that client's loop. Then calls `done` on this loop, with true if
-  // `visitor` returned true for any client.
+  // In a later event-loop turn, calls `visitor` for the process's client with the given id, or for all
+  // clients if there is no id. Each call runs on that client's loop. Then calls `done` on this loop, with
+  // true if `visitor` returned true for any client.
   using Visitor = std::function<bool(RespSession&)>;
   virtual void visit(std::optional<std::uint64_t> id, Visitor visitor, std::function<void(bool)> done) = 0;
 

@@ -51,7 +51,7 @@ bool changes_subscriptions(const CommandRow& row) {
 }
 
 bool Subscriber::is_allowed_by(const acl::User& user) const {
-  return std::all_of(ids_.begin(), ids_.end(), [&user](const auto& one) {
+  return std::all_of(ids_by_name_.begin(), ids_by_name_.end(), [&user](const auto& one) {
     return user.allows_channel(one.first.text, one.first.kind == ChannelKind::kPattern);
   });
 }
@@ -61,8 +61,8 @@ void Subscriber::add_names(ClientNames& names) const {
                                       std::pair{ChannelKind::kPattern, ClientNames::kPattern},
                                       std::pair{ChannelKind::kShard, ClientNames::kShardChannel}}) {
     names[counted].count = count(kind);
-    for (auto next = ids_.lower_bound({kind, {}, ""}); next != ids_.end() && next->first.kind == kind;
-         ++next) {
+    for (auto next = ids_by_name_.lower_bound({kind, {}, ""});
+         next != ids_by_name_.end() && next->first.kind == kind; ++next) {
       if (!names[counted].add(client_.channel_database(), next->first.text)) break;
     }
   }
@@ -84,8 +84,9 @@ void Subscriber::subscribe(ChannelKind kind, Args names) {
   ReplyWriter writer = begin_change();
   std::vector<std::pair<std::uint64_t, std::string_view>> added;
   for (const std::string_view name : names) {
-    if (const auto [entry, is_new] = ids_.try_emplace({kind, {}, std::string(name)}, next_id_); is_new) {
-      names_[next_id_] = &entry->first;
+    if (const auto [entry, is_new] = ids_by_name_.try_emplace({kind, {}, std::string(name)}, next_id_);
+        is_new) {
+      names_by_id_[next_id_] = &entry->first;
       added.emplace_back(next_id_++, name);
       ++count(kind);
     }
@@ -94,14 +95,14 @@ void Subscriber::subscribe(ChannelKind kind, Args names) {
   if (added.empty()) return end_change();
   // Record all ids before sending the first, because each may be answered synchronously, and the last answer
   // ends the change.
-  for (const auto& [id, name] : added) change_->missing.insert(id);
+  for (const auto& [id, name] : added) pending_change_->unconfirmed_ids.insert(id);
   for (const auto& [id, name] : added) upstream_.subscribe(id, kind, name, *this);
 }
 
 void Subscriber::unsubscribe(ChannelKind kind, Args given) {
   std::vector<std::string> names(given.begin(), given.end());
   if (given.empty()) {
-    for (const auto& [name, id] : ids_) {
+    for (const auto& [name, id] : ids_by_name_) {
       if (name.kind == kind) names.push_back(name.text);
     }
   }
@@ -109,7 +110,7 @@ void Subscriber::unsubscribe(ChannelKind kind, Args given) {
   if (names.empty()) confirm(writer, kind, "unsubscribe", std::nullopt);
   std::vector<std::uint64_t> removed;
   for (const std::string& name : names) {
-    if (const auto found = ids_.find({kind, {}, name}); found != ids_.end()) {
+    if (const auto found = ids_by_name_.find({kind, {}, name}); found != ids_by_name_.end()) {
       removed.push_back(found->second);
       drop(found->second);
     }
@@ -121,16 +122,16 @@ void Subscriber::unsubscribe(ChannelKind kind, Args given) {
 void Subscriber::reset() {
   begin_change().simple("RESET");
   std::vector<std::uint64_t> all;
-  for (const auto& [id, name] : names_) all.push_back(id);
+  for (const auto& [id, name] : names_by_id_) all.push_back(id);
   for (const std::uint64_t id : all) drop(id);
   remove_upstream(all);
 }
 
 void Subscriber::drop(std::uint64_t id) {
-  const auto dropped = names_.extract(id);
+  const auto dropped = names_by_id_.extract(id);
   if (!dropped) return;
   --count(dropped.mapped()->kind);
-  ids_.erase(ids_.find(*dropped.mapped()));
+  ids_by_name_.erase(ids_by_name_.find(*dropped.mapped()));
 }
 
 void Subscriber::confirm(ReplyWriter& reply, ChannelKind kind, std::string_view verb,
@@ -138,7 +139,7 @@ void Subscriber::confirm(ReplyWriter& reply, ChannelKind kind, std::string_view 
   reply.push(3);
   reply.bulk(with_prefix(kind, verb));
   name ? reply.bulk(*name) : reply.null();
-  // Shard channels are counted separately.
+  // As in Redis, the reply counts the channels of SSUBSCRIBE separately from other channels and patterns.
   const std::size_t total =
       kind == ChannelKind::kShard ? client_.shard_channels : client_.channels + client_.patterns;
   reply.integer(static_cast<std::int64_t>(total));
@@ -146,28 +147,28 @@ void Subscriber::confirm(ReplyWriter& reply, ChannelKind kind, std::string_view 
 
 void Subscriber::remove_upstream(const std::vector<std::uint64_t>& ids) {
   if (ids.empty()) return end_change();
-  change_->missing.insert(ids.begin(), ids.end());
+  pending_change_->unconfirmed_ids.insert(ids.begin(), ids.end());
   for (const std::uint64_t id : ids) upstream_.unsubscribe(id, *this);
 }
 
 ReplyWriter Subscriber::begin_change() {
-  change_ = std::make_unique<Change>();
-  change_->ticket = replies_.defer();
+  pending_change_ = std::make_unique<PendingChange>();
+  pending_change_->ticket = replies_.defer();
   replies_.hold();
-  return {change_->reply, client_.version};
+  return {pending_change_->reply, client_.version};
 }
 
 void Subscriber::on_subscription_changed(std::uint64_t id, std::string_view error) {
-  if (change_ == nullptr || change_->missing.erase(id) == 0) return;
-  if (!error.empty() && change_->error.empty()) change_->error = error;
-  if (!error.empty()) change_->failed.push_back(id);
-  if (change_->missing.empty()) end_change();
+  if (pending_change_ == nullptr || pending_change_->unconfirmed_ids.erase(id) == 0) return;
+  if (!error.empty() && pending_change_->error.empty()) pending_change_->error = error;
+  if (!error.empty()) pending_change_->failed_ids.push_back(id);
+  if (pending_change_->unconfirmed_ids.empty()) end_change();
 }
 
 void Subscriber::end_change() {
-  const std::unique_ptr<Change> ended = std::exchange(change_, nullptr);
+  const std::unique_ptr<PendingChange> ended = std::exchange(pending_change_, nullptr);
   replies_.release(/*resume=*/false);
-  for (const std::uint64_t id : ended->failed) {
+  for (const std::uint64_t id : ended->failed_ids) {
     drop(id);
     upstream_.unsubscribe(id, *this);
   }
@@ -177,16 +178,16 @@ void Subscriber::end_change() {
 }
 
 void Subscriber::on_publish(std::string_view channel, std::string_view text) {
-  // During EXEC, all messages wait anyway.
+  // Nothing needs to be recorded during EXEC, because all messages wait for the end of EXEC anyway.
   if (has_subscriptions() && !replies_.is_in_reply())
-    published_.push_back({replies_.queue().mark() + 1, checksum(text, checksum(channel)), {}});
+    pending_publishes_.push_back({replies_.queue().mark() + 1, checksum(text, checksum(channel)), {}});
 }
 
 void Subscriber::on_replies() {
-  while (!published_.empty() &&
-         (replies_.queue().empty() || replies_.queue().has_passed(published_.front().mark))) {
-    const ByteBuffer ready = std::move(published_.front().messages);
-    published_.pop_front();
+  while (!pending_publishes_.empty() &&
+         (replies_.queue().empty() || replies_.queue().has_passed(pending_publishes_.front().mark))) {
+    const ByteBuffer ready = std::move(pending_publishes_.front().messages);
+    pending_publishes_.pop_front();
     delayed_bytes_ -= ready.size();
     const std::string_view messages[] = {ready.view()};
     replies_.send_messages(messages);
@@ -195,23 +196,23 @@ void Subscriber::on_replies() {
 
 ByteBuffer* Subscriber::waiting_buffer_for(std::string_view channel, std::string_view text,
                                            std::size_t bytes) {
-  if (change_ != nullptr && !broken("message-before-confirmation")) return &change_->messages;
-  if (published_.empty()) return nullptr;
+  if (pending_change_ != nullptr && !broken("message-before-confirmation")) return &pending_change_->messages;
+  if (pending_publishes_.empty()) return nullptr;
   // Messages keep their order. This message goes behind the last waiting message, unless it comes from one of
   // the client's own later PUBLISH commands; then it waits for that command.
-  const auto last = std::find_if(published_.rbegin(), published_.rend(),
-                                 [](const Published& one) { return !one.messages.empty(); });
+  const auto last = std::find_if(pending_publishes_.rbegin(), pending_publishes_.rend(),
+                                 [](const PendingPublish& one) { return !one.messages.empty(); });
   const auto own = std::find_if(
-      last.base(), published_.end(),
-      [sum = checksum(text, checksum(channel))](const Published& one) { return one.checksum == sum; });
-  if (own == published_.end() && last == published_.rend()) return nullptr;
+      last.base(), pending_publishes_.end(),
+      [sum = checksum(text, checksum(channel))](const PendingPublish& one) { return one.checksum == sum; });
+  if (own == pending_publishes_.end() && last == pending_publishes_.rend()) return nullptr;
   delayed_bytes_ += bytes;
-  return own != published_.end() ? &own->messages : &last->messages;
+  return own != pending_publishes_.end() ? &own->messages : &last->messages;
 }
 
 void Subscriber::on_subscription_message(std::uint64_t id, std::string_view channel, std::string_view text) {
-  const auto found = names_.find(id);
-  if (replies_.is_closed() || found == names_.end()) return;
+  const auto found = names_by_id_.find(id);
+  if (replies_.is_closed() || found == names_by_id_.end()) return;
   if (client_.rules != nullptr && is_hidden_from(*client_.rules, channel)) return;
   const ChannelName& name = *found->second;
   ByteBuffer head;
@@ -226,7 +227,7 @@ void Subscriber::on_subscription_message(std::uint64_t id, std::string_view chan
   const std::size_t bytes = head.size() + text.size() + 2;
   stats_.record_output(bytes);
   const std::size_t waiting = bytes + delayed_bytes_ + replies_.unsent_with_messages() +
-                              (change_ != nullptr ? change_->messages.size() : 0);
+                              (pending_change_ != nullptr ? pending_change_->messages.size() : 0);
   if (!is_too_slow_for(waiting)) {
     ByteBuffer* const place = waiting_buffer_for(channel, text, bytes);
     if (place == nullptr) return replies_.send_messages(pieces);
@@ -239,7 +240,8 @@ void Subscriber::on_subscription_message(std::uint64_t id, std::string_view chan
   replies_.kill();
 }
 
-// This is the same rule as Redis's client-output-buffer-limit for pubsub.
+// Returns true if the client reads its messages too slowly, by the same rule as Redis's
+// client-output-buffer-limit for pubsub.
 bool Subscriber::is_too_slow_for(std::size_t waiting) {
   if (waiting <= limits::kMessagesWaitingHigh) {
     slow_since_.reset();

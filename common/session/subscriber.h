@@ -27,13 +27,15 @@ class Subscriber final : private SubscriptionHandler {
              Upstream& upstream)
       : clock_(clock), stats_(stats), client_(client), replies_(replies), upstream_(upstream) {}
 
-  bool has_subscriptions() const { return !ids_.empty(); }
+  bool has_subscriptions() const { return !ids_by_name_.empty(); }
   bool is_allowed_by(const acl::User& user) const;
   void add_names(ClientNames& names) const;
-  // The channel names are not included, because Upstream::subscribed_bytes() counts them.
+  // Returns the memory of the replies and messages that are held back. The channel names are not included,
+  // because Upstream::subscribed_bytes() counts them.
   std::size_t held_bytes() const {
-    return delayed_bytes_ +
-           (change_ == nullptr ? 0 : change_->reply.capacity() + change_->messages.capacity());
+    return delayed_bytes_ + (pending_change_ == nullptr
+                                 ? 0
+                                 : pending_change_->reply.capacity() + pending_change_->messages.capacity());
   }
   // Precondition: changes_subscriptions(row).
   void execute(const CommandRow& row, Args args);
@@ -45,21 +47,22 @@ class Subscriber final : private SubscriptionHandler {
   void on_replies();
 
  private:
-  // A change that is not confirmed yet.
-  struct Change {
+  // A SUBSCRIBE or UNSUBSCRIBE that the shards have not confirmed yet.
+  struct PendingChange {
     Ticket ticket{};
-    std::set<std::uint64_t> missing;  // The subscriptions whose shards have not answered yet.
-    std::vector<std::uint64_t> failed;
-    std::string error;    // The first error.
+    std::set<std::uint64_t> unconfirmed_ids;  // The subscriptions whose shards have not answered yet.
+    std::vector<std::uint64_t> failed_ids;
+    std::string error;    // The first error that a shard has returned.
     ByteBuffer reply;     // The reply to send if there is no error.
     ByteBuffer messages;  // The messages that have arrived meanwhile.
   };
 
   // A PUBLISH of this client that has not been answered yet.
-  struct Published {
-    Ticket mark = 0;             // The ReplyQueue::mark() just after its reply.
-    std::uint64_t checksum = 0;  // The checksum of its channel and text.
-    ByteBuffer messages;         // Its own message and all later messages.
+  struct PendingPublish {
+    // The position in the reply queue (ReplyQueue::mark) just after the reply to the PUBLISH.
+    Ticket mark = 0;
+    std::uint64_t checksum = 0;  // The checksum of the published channel and text.
+    ByteBuffer messages;         // The published message and all later messages, which wait for the reply.
   };
 
   // Returns the buffer in which a message has to wait, or null if it can be sent now.
@@ -89,12 +92,13 @@ class Subscriber final : private SubscriptionHandler {
   ClientState& client_;
   ReplyStream& replies_;
   Upstream& upstream_;
-  std::map<ChannelName, std::uint64_t> ids_;
-  std::map<std::uint64_t, const ChannelName*> names_;  // Points to the keys of ids_.
+  std::map<ChannelName, std::uint64_t> ids_by_name_;
+  std::map<std::uint64_t, const ChannelName*> names_by_id_;  // Points to the keys of ids_by_name_.
   std::uint64_t next_id_ = 1;
-  std::unique_ptr<Change> change_;
-  std::list<Published> published_;  // At most limits::in_flight_commands_max entries.
-  std::size_t delayed_bytes_ = 0;   // The size of all messages in published_.
+  std::unique_ptr<PendingChange> pending_change_;
+  // The client's unanswered PUBLISH commands, at most limits::in_flight_commands_max.
+  std::list<PendingPublish> pending_publishes_;
+  std::size_t delayed_bytes_ = 0;  // The size of all messages in pending_publishes_.
   // The time since which the client has been reading messages too slowly.
   std::optional<MonoTime> slow_since_;
 };

@@ -12,7 +12,7 @@ TenantLimits::TenantLimits(const SessionEnvironment& environment, const ClientSt
       client_(client),
       replies_(replies),
       meter_(environment.users.meters().of(client.tenant_id)),
-      timer_(environment.world.scheduler.make_timer([&replies] { replies.resume(); })) {
+      resume_timer_(environment.world.scheduler.make_timer([&replies] { replies.resume(); })) {
   admits_client();
 }
 
@@ -28,19 +28,21 @@ bool TenantLimits::admits_client() {
 bool TenantLimits::begin_command(std::size_t bytes) {
   const MonoTime now = clock_.turn_time();
   const std::uint64_t rate = client_.tenant->settings.rate;
-  if (booked_ == 0 || booked_rate_ != rate) {
-    // Book at most the commands that have arrived, and at most those that the rate allows in a millisecond.
+  if (reserved_commands_ == 0 || rate_at_reservation_ != rate) {
+    // Reserve the tenant's rate for several commands at once, but not for more commands than have arrived, or
+    // than the rate allows in a millisecond.
     const std::uint64_t step = std::min<std::uint64_t>(replies_.stream().input().size() / bytes, rate / 1000);
-    booked_ = was_delayed_ ? std::clamp<std::uint64_t>(step, 1, limits::kTenantStepCommandsMax) : 1;
-    booked_rate_ = rate;
-    booked_for_ = meter_->book(booked_, rate, now);
-    was_delayed_ = booked_for_ > now;
+    reserved_commands_ =
+        was_delayed_ ? std::clamp<std::uint64_t>(step, 1, limits::kTenantStepCommandsMax) : 1;
+    rate_at_reservation_ = rate;
+    reservation_starts_at_ = meter_->book(reserved_commands_, rate, now);
+    was_delayed_ = reservation_starts_at_ > now;
   }
-  if (booked_for_ > now) {
-    timer_->start(booked_for_ - now);
+  if (reservation_starts_at_ > now) {
+    resume_timer_->start(reservation_starts_at_ - now);
     return false;
   }
-  --booked_;
+  --reserved_commands_;
   return true;
 }
 

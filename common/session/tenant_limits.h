@@ -30,12 +30,13 @@ class TenantLimits {
   const ClientState& client_;
   ReplyStream& replies_;
   std::shared_ptr<TenantMeter> meter_;
-  std::unique_ptr<Timer> timer_;
+  std::unique_ptr<Timer> resume_timer_;
   bool is_admitted_ = false;
   bool was_delayed_ = false;
-  std::uint64_t booked_ = 0;  // The number of commands that may begin from booked_for_ on.
-  std::uint64_t booked_rate_ = 0;
-  MonoTime booked_for_{};
+  std::uint64_t reserved_commands_ =
+      0;  // The number of commands that may begin from reservation_starts_at_ on.
+  std::uint64_t rate_at_reservation_ = 0;
+  MonoTime reservation_starts_at_{};
 };
 
 }  // namespace ringhold

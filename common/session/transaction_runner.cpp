@@ -114,7 +114,7 @@ void TransactionRunner::watch(const CommandRow& row, Args args) {
     return refuse("ERR keys of another database are being watched: UNWATCH them first");
   if (!transaction_.has_room_to_watch(args.subspan(1)))
     return refuse("ERR too many keys are watched: watch fewer for one transaction");
-  to_watch_.assign(args.begin() + 1, args.end());
+  keys_to_watch_.assign(args.begin() + 1, args.end());
   replies_.hold();
   // The stamp belongs to the transaction. If WATCH used it, EXEC would look like a retry.
   const Stamp stamp = broken("stamp-used-by-watch") ? client_.stamp : std::exchange(client_.stamp, {});
@@ -127,10 +127,10 @@ void TransactionRunner::watch(const CommandRow& row, Args args) {
   replies_.erase_written().append(reply);
 }
 
-// The reply has one state for each key, separated by blanks.
+// Handles the shard's reply to WATCH, which has one state for each key, separated by spaces.
 std::string_view TransactionRunner::end_watch(std::string_view reply) {
   replies_.release(/*resume=*/false);
-  const std::vector<std::string> keys = std::exchange(to_watch_, {});
+  const std::vector<std::string> keys = std::exchange(keys_to_watch_, {});
   const Result<ReplyValue> decoded = decode_reply(reply);
   if (!decoded || decoded->kind != ReplyValue::Kind::kBulk) {
     fail_watch();
@@ -155,23 +155,23 @@ bool TransactionRunner::exec(const CommandRow& row) {
     begin_steps(row);
     return true;
   }
-  to_record_ = transaction_.ids_for_shard();
+  commands_to_record_ = transaction_.ids_for_shard();
   replies_.set_filter(this);
   dispatch_(transaction_.row(), transaction_.arguments(client_.database, client_.caller_text()), row);
   replies_.set_filter(nullptr);
-  if (replies_.has_written()) record_executed(std::exchange(to_record_, {}), replies_.written());
+  if (replies_.has_written()) record_executed(std::exchange(commands_to_record_, {}), replies_.written());
   end();
   return true;
 }
 
 void TransactionRunner::on_deferred(Ticket ticket) {
-  if (to_watch_.empty()) in_flight_.emplace(ticket, std::exchange(to_record_, {}));
+  if (keys_to_watch_.empty()) execs_in_flight_.emplace(ticket, std::exchange(commands_to_record_, {}));
 }
 
 std::string_view TransactionRunner::on_reply(Ticket ticket, std::string_view reply) {
   if (ticket == ReplyStream::kPartTicket) {
     complete_step(reply);
-  } else if (const auto executed = in_flight_.extract(ticket)) {
+  } else if (const auto executed = execs_in_flight_.extract(ticket)) {
     record_executed(executed.mapped(), reply);
   } else {
     return end_watch(reply);
@@ -192,7 +192,8 @@ void TransactionRunner::record_executed(std::span<const CommandId> ids, std::str
 
 void TransactionRunner::begin_steps(const CommandRow& exec) {
   client_.last_command = &exec;
-  steps_ = std::make_unique<Steps>(std::move(transaction_), replies_.begin_compound(), client_.database);
+  steps_ =
+      std::make_unique<StepwiseExec>(std::move(transaction_), replies_.begin_compound(), client_.database);
   end();
   Transaction& transaction = steps_->transaction;
   if (!transaction.needs_shard()) return continue_steps();
@@ -202,7 +203,7 @@ void TransactionRunner::begin_steps(const CommandRow& exec) {
 }
 
 bool TransactionRunner::execute_step(const CommandRow& row, Args args) {
-  Steps& steps = *steps_;
+  StepwiseExec& steps = *steps_;
   replies_.begin_part(steps.row != nullptr ? row : command_row(CommandId::kExec), *this);
   steps.is_answered = false;
   steps.is_starting = true;
@@ -217,15 +218,16 @@ bool TransactionRunner::execute_step(const CommandRow& row, Args args) {
 }
 
 bool TransactionRunner::reserve_reply(std::size_t bytes) {
-  const std::size_t before = std::exchange(steps_->reserved, std::max(steps_->reserved, bytes));
+  const std::size_t before = std::exchange(steps_->reserved_bytes, std::max(steps_->reserved_bytes, bytes));
   if (bytes <= before || replies_.reserve_held(bytes - before)) return true;
   replies_.close_for_memory();
   return false;
 }
 
 void TransactionRunner::complete_step(std::string_view reply) {
-  Steps& steps = *steps_;
-  // The shard's reply needs twice its size, because it is set aside and its elements are then copied.
+  StepwiseExec& steps = *steps_;
+  // Reserve twice the size of the shard's reply, because the reply is stored and its elements are then
+  // copied.
   if (!reserve_reply(steps.reply.size() + (steps.row == nullptr ? 2 : 1) * reply.size())) return;
   steps.reply.append(reply);
   if (steps.row != nullptr) stats_.record_reply(steps.row->id, reply);
@@ -234,7 +236,7 @@ void TransactionRunner::complete_step(std::string_view reply) {
 }
 
 void TransactionRunner::end_shard_step() {
-  Steps& steps = *steps_;
+  StepwiseExec& steps = *steps_;
   client_.database = steps.database;
   steps.shard_reply = steps.reply.view();
   auto elements = split_aggregate(steps.shard_reply);
@@ -250,7 +252,7 @@ void TransactionRunner::end_shard_step() {
 // Executes commands until one defers its reply.
 void TransactionRunner::continue_steps() {
   timer_.begin();
-  Steps& steps = *steps_;
+  StepwiseExec& steps = *steps_;
   if (steps.next_command == 0) ReplyWriter(steps.reply, client_.version).array(steps.transaction.commands());
   while (steps.next_command < steps.transaction.commands()) {
     const std::size_t index = steps.next_command++;
@@ -260,14 +262,14 @@ void TransactionRunner::continue_steps() {
     }
     const Args args = steps.transaction.command(index);
     steps.row = find_command(args).row;
-    // Reserve after each step, so that at most one reply is written before its memory is reserved.
+    // Reserve after each command, so that at most one reply is written before its memory is reserved.
     if (!execute_step(*steps.row, args) || !reserve_reply(steps.reply.size())) return;
   }
   end_steps();
 }
 
 void TransactionRunner::end_steps() {
-  const std::unique_ptr<Steps> ended = std::exchange(steps_, nullptr);
+  const std::unique_ptr<StepwiseExec> ended = std::exchange(steps_, nullptr);
   client_.last_command = &command_row(CommandId::kExec);
   replies_.end_compound();
 }

@@ -80,9 +80,10 @@ class TransactionRunner final : private ReplyFilter {
   }
 
  private:
-  // An EXEC that is executed in steps.
-  struct Steps {
-    Steps(Transaction&& executed, ByteBuffer& out, Database selected)
+  // The state of an EXEC that contains commands about the connection or the process. The shard executes its
+  // commands first, and the session then executes the other commands one by one. Each of these is a step.
+  struct StepwiseExec {
+    StepwiseExec(Transaction&& executed, ByteBuffer& out, Database selected)
         : transaction(std::move(executed)), reply(out), database(selected) {}
 
     Transaction transaction;
@@ -92,10 +93,11 @@ class TransactionRunner final : private ReplyFilter {
     std::vector<std::string_view> shard_replies;  // The elements of shard_reply.
     std::size_t next_shard_reply = 0;
     std::size_t next_command = 0;
-    std::size_t reserved = 0;         // The bytes that are reserved for `reply`.
-    const CommandRow* row = nullptr;  // The command of the current step, or null during the shard's step.
-    bool is_starting = false;         // True while execute_step() is on the stack.
-    bool is_answered = false;         // True if the deferred reply arrived before execute_step() returned.
+    std::size_t reserved_bytes = 0;  // The number of bytes that are reserved for `reply`.
+    // The command that the session is executing, or null while the shard executes its commands.
+    const CommandRow* row = nullptr;
+    bool is_starting = false;  // True while execute_step() is on the stack.
+    bool is_answered = false;  // True if the deferred reply arrived before execute_step() returned.
   };
 
   void begin_steps(const CommandRow& exec);
@@ -123,10 +125,10 @@ class TransactionRunner final : private ReplyFilter {
   Dispatch dispatch_;
   Execute execute_;
   Transaction transaction_;
-  std::unique_ptr<Steps> steps_;
-  std::vector<std::string> to_watch_;                   // The keys of the WATCH in flight.
-  std::vector<CommandId> to_record_;                    // The commands of the EXEC that is being dispatched.
-  std::map<Ticket, std::vector<CommandId>> in_flight_;  // The commands of each EXEC in flight.
+  std::unique_ptr<StepwiseExec> steps_;
+  std::vector<std::string> keys_to_watch_;     // The keys of the WATCH in flight.
+  std::vector<CommandId> commands_to_record_;  // The commands of the EXEC that is being dispatched.
+  std::map<Ticket, std::vector<CommandId>> execs_in_flight_;  // The commands of each EXEC in flight.
 };
 
 }  // namespace ringhold

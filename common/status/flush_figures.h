@@ -12,7 +12,9 @@ struct FlushStats {
   UnixMs newest = 0;  // The time of the newest flush that deleted keys and can be undone.
   // The time until which that flush can be undone.
   UnixMs kept_until = 0;
-  UnixMs given_up = 0;  // The time of the newest non-routine flush whose kept data was deleted early.
+  // The time of the newest flush, other than a routine one, whose kept data was deleted before its undo
+  // period had ended.
+  UnixMs given_up = 0;
 
   // Merges in the statistics of another replica.
   void add(const FlushStats& other) {

@@ -9,8 +9,8 @@
 
 namespace ringhold {
 
-// The largest key that commands on several slots have recently had to copy. It is reported only if it is
-// large.
+// The largest key that commands on keys of several slots have recently had to copy from its shard. It is
+// reported only if it is large.
 struct CopiedKey {
   std::string name;         // Escaped for printing.
   std::uint64_t bytes = 0;  // 0 means that there is no such key.

@@ -138,7 +138,7 @@ DatabaseSet TenantTable::databases_of_flushall(Database first) const {
 }
 
 std::uint8_t TenantTable::databases_in_use() const {
-  // Databases are assigned in ascending order.
+  // Search for the first unused database, because databases are assigned in ascending order.
   std::uint8_t last = kSharedDatabases;
   while (last < kWholeDatabases && (owners_[last + 1U] != 0 || clear_counts_[last + 1U] != 0)) ++last;
   return last;
@@ -148,8 +148,8 @@ DatabaseSet TenantTable::cleared_since(const TenantTable& before) const {
   DatabaseSet cleared;
   if (broken("tenant-inherits-keys")) return cleared;
   DatabaseSet::for_tenants().for_each([&](Database database) {
-    // Caches that restart from older backups may have forgotten a tenant, or given its database to another
-    // tenant.
+    // Compare the owners, too. Caches that restart from older backups may have forgotten a tenant, or given
+    // its database to another tenant.
     const Tenant* last = before.owner(database);
     const Tenant* next = owner(database);
     const bool is_orphaned = last != nullptr && (next == nullptr || next->name != last->name ||
@@ -212,8 +212,8 @@ Result<void> TenantTable::check() const {
                   kTenantDatabases, needed)};
 }
 
-// A database that was used before is emptied again, because a write of its last owner may have arrived after
-// the drop.
+// Picks a database for a tenant. A database that was used before is emptied again, because a write of its
+// last owner may have arrived after that tenant was dropped.
 Database TenantTable::take_free_database() {
   Database best;
   DatabaseSet::for_tenants().for_each([&](Database one) {

@@ -36,12 +36,12 @@ Result<void> CertificateFiles::load() {
   if (refusal_ && refusal_->material == *material && refusal_->from_s <= now_s && now_s < refusal_->until_s)
     return refusal_->why;
   refusal_.reset();
-  Result<void> taken = take(*material);
+  Result<void> taken = build_context(*material);
   if (!taken) refusal_ = Refusal{*material, taken.error(), now_s, next_validity_change(*material, now_s)};
   return taken;
 }
 
-Result<void> CertificateFiles::take(const TlsMaterial& material) {
+Result<void> CertificateFiles::build_context(const TlsMaterial& material) {
   const Result<TlsContextPtr> next = TlsContext::make(options_.files, material);
   if (!next) return next.error();
   if (Result<void> usable = options_.check ? options_.check(**next) : Result<void>(); !usable) return usable;

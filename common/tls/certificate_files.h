@@ -53,7 +53,7 @@ class CertificateFiles {
     std::int64_t until_s = 0;
   };
 
-  Result<void> take(const TlsMaterial& material);
+  Result<void> build_context(const TlsMaterial& material);
   void warn(const std::string& text);
   void warn_of_lost_hosts(const TlsContext& next);
   std::int64_t next_validity_change(const TlsMaterial& material, std::int64_t now_s) const;

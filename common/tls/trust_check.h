@@ -17,12 +17,13 @@ class TrustCheck {
   // `context` must outlive this object.
   explicit TrustCheck(const TlsContext& context) : context_(context) {}
 
-  // `intermediates` may be null.
+  // Returns true if the context accepts the certificate. `intermediates` may be null.
   bool trusts(X509* certificate, STACK_OF(X509) * intermediates);
 
  private:
   const TlsContext& context_;
-  // The key is a certificate's digest, plus a character that says whether it came with intermediates.
+  // The cached results. The key is a certificate's digest, plus a character that says whether it came with
+  // intermediates.
   std::map<std::string, bool> verdicts_;
 };
 

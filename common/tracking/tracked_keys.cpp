@@ -29,7 +29,8 @@ void TrackedKeys::on_invalidations(std::string_view encoded) {
   for (const Invalidation& one : all) {
     const TrackingTable::Entry* entry = table_.find(one.database, one.key);
     if (entry == nullptr) continue;
-    // The writer keeps its entry, because the entry may belong to a read that came after the write.
+    // The client that wrote the key with NOLOOP stays registered as a reader, because it may have read the
+    // key again after its write.
     std::optional<TrackingTable::Reader> writer;
     for (const TrackingTable::Reader& client : entry->readers) {
       if (client.id == one.writer) {

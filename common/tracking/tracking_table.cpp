@@ -8,7 +8,7 @@ namespace ringhold {
 
 std::size_t TrackingTable::bytes() const {
   constexpr std::size_t kNodeBytes = 80;  // The overhead of a list node and an index node.
-  return key_bytes_ + entries_.size() * (sizeof(Entry) + kNodeBytes) + items_ * 2 * sizeof(Reader);
+  return key_bytes_ + entries_.size() * (sizeof(Entry) + kNodeBytes) + reader_count_ * 2 * sizeof(Reader);
 }
 
 void TrackingTable::add(Database database, std::string_view key, Reader reader) {
@@ -26,13 +26,13 @@ void TrackingTable::add(Database database, std::string_view key, Reader reader) 
     return;
   }
   readers.insert(place, reader);
-  ++items_;
+  ++reader_count_;
   evict();
 }
 
 void TrackingTable::count_in(BufferMemory& memory, std::size_t tables) {
   bytes_max_ = limits::tracking_share(memory.limit(), tables);
-  reserved_.emplace(memory);
+  reservation_.emplace(memory);
 }
 
 void TrackingTable::set_keys_max(std::size_t keys) {
@@ -46,7 +46,7 @@ void TrackingTable::evict() {
     on_evicted_(entries_.front());
     remove(entries_.front());
   }
-  if (reserved_) reserved_->resize(bytes());
+  if (reservation_) reservation_->resize(bytes());
 }
 
 const TrackingTable::Entry* TrackingTable::find(Database database, std::string_view key) const {
@@ -56,9 +56,9 @@ const TrackingTable::Entry* TrackingTable::find(Database database, std::string_v
 
 void TrackingTable::remove(const Entry& entry) {
   key_bytes_ -= entry.key.size();
-  items_ -= entry.readers.size();
+  reader_count_ -= entry.readers.size();
   entries_.erase(index_.extract(Name{database_of(entry.slot), entry.key}).mapped());
-  if (reserved_) reserved_->resize(bytes());
+  if (reservation_) reservation_->resize(bytes());
 }
 
 void TrackingTable::remove_if(const SlotTest& test, const Report& report) {

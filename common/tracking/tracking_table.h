@@ -50,7 +50,7 @@ class TrackingTable {
   std::size_t keys_max() const { return keys_max_; }
 
   std::size_t keys() const { return entries_.size(); }
-  std::size_t items() const { return items_; }
+  std::size_t items() const { return reader_count_; }
 
  private:
   using Name = std::pair<Database, std::string_view>;
@@ -66,11 +66,11 @@ class TrackingTable {
   Report on_evicted_;
   std::list<Entry> entries_;  // Oldest first.
   std::unordered_map<Name, std::list<Entry>::iterator, NameHash> index_;
-  std::size_t keys_max_ = 1'000'000;  // The default matches Redis.
+  std::size_t keys_max_ = 1'000'000;  // The maximum number of keys. The default matches Redis.
   std::size_t bytes_max_ = SIZE_MAX;
-  std::optional<BufferMemory::Reservation> reserved_;
+  std::optional<BufferMemory::Reservation> reservation_;
   std::size_t key_bytes_ = 0;
-  std::size_t items_ = 0;  // The total number of readers in all entries.
+  std::size_t reader_count_ = 0;  // The total number of readers in all entries.
 };
 
 }  // namespace ringhold

@@ -23,7 +23,7 @@ struct ValueTypeRow {
   std::string_view length_command = {};  // The command that returns the length, or empty.
   // The release level that added the type. It decides the backup version, and which shards may get a value.
   ReleaseLevel level = kFirstLevel;
-  bool is_text = false;    // True if a value is one run of bytes rather than a collection.
+  bool is_text = false;    // True if a value is a single byte string rather than a collection.
   bool has_pairs = false;  // True if items come in pairs: a field and its value, or a member and its score.
   // True if the order of items depends on the layout in memory, and so differs between replicas.
   bool is_unordered = false;
@@ -109,7 +109,8 @@ struct ItemForm {
 // Everything about a value that an older release may not support. See needs_of() in backup/value_items.h.
 struct ValueNeeds {
   ItemForm form;
-  // The level of parts that are newer than the type itself, such as a stream's producers.
+  // The release level that the value's contents need, if they use a feature that is newer than the type
+  // itself, such as a stream's producers.
   ReleaseLevel content_level = kFirstLevel;
 };
 inline constexpr ValueNeeds kTimedHashNeeds{{ValueType::kHash, true}};

@@ -143,8 +143,8 @@ bool edit_stream_value(CountedHeap& heap, StreamValue& stream, const ValueEdit& 
     case ValueEdit::kAddEntry:
       if (id <= stream.top_id() || !StreamFields::check(edit.value)) return false;
       stream.add(heap, {id, edit.value});
-      // The entry's kMarks edit may arrive only with the next piece, and a snapshot taken before then must be
-      // consistent.
+      // Update the stream's last ID here. The kMarks edit that sets this ID may arrive only with the next
+      // message of the migration, and a snapshot taken before then must be consistent.
       stream.marks.last = std::max(stream.marks.last, id);
       return true;
     case ValueEdit::kRemoveEntry:

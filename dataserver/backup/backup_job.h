@@ -41,7 +41,7 @@
 
 namespace ringhold {
 
-class DiskShare;
+class SnapshotThrottle;
 class ReadBack;
 
 class BackupJob final : private BackupObserver {
@@ -71,7 +71,7 @@ class BackupJob final : private BackupObserver {
     // is then only a name for the log.
     std::function<std::unique_ptr<WritableFile>()> open_stream;
     // If set, the file is written and read back in the slices that it allows.
-    DiskShare* disk_share = nullptr;
+    SnapshotThrottle* snapshot_throttle = nullptr;
   };
   BackupJob(World world, Store& store, Options options);
   ~BackupJob() override;

@@ -27,55 +27,56 @@ Result<void> BackupReading::handle(const Chunk& chunk) {
     return Error{"the header is not the first chunk"};
   switch (chunk.kind) {
     case ChunkKind::kHeader:
-      return header(chunk.body);
+      return read_header(chunk.body);
     case ChunkKind::kEntries:
-      return entries(chunk.body);
+      return read_entries(chunk.body);
     case ChunkKind::kPart:
-      return part(chunk.body);
+      return read_part(chunk.body);
     case ChunkKind::kFooter:
-      return footer(chunk.body, chunk.offset);
+      return read_footer(chunk.body, chunk.offset);
   }
   return Error{fmt::format("a chunk of the unknown kind {}", static_cast<int>(chunk.kind))};
 }
 
-Result<void> BackupReading::header(std::string_view body) {
+Result<void> BackupReading::read_header(std::string_view body) {
   Result<BackupHeader> decoded = decode_backup_header(body, reader_.version());
   if (!decoded) return decoded.error();
   summary_.header = std::move(*decoded);
   return {};
 }
 
-Result<void> BackupReading::entries(std::string_view body) {
+Result<void> BackupReading::read_entries(std::string_view body) {
   const auto records = decode_backup_entries(body);
   if (!records) return records.error();
   for (const BackupRecord& record : *records) {
     count(record, /*new_key=*/true);
-    if (Result<void> taken = take_(record, true, true); !taken) return taken;
+    if (Result<void> taken = on_record_(record, true, true); !taken) return taken;
   }
   return {};
 }
 
-Result<void> BackupReading::part(std::string_view body) {
+Result<void> BackupReading::read_part(std::string_view body) {
   Result<BackupPart> decoded = decode_backup_part(body);
   if (!decoded) return decoded.error();
   BackupPart& part = *decoded;
-  if (part.first == open_.contains(part.number)) return Error{"the parts of a value are out of order"};
+  if (part.first == partial_values_.contains(part.number))
+    return Error{"the parts of a value are out of order"};
   if (part.first) {
-    open_.emplace(part.number, Open{part.record, part.record.key});
+    partial_values_.emplace(part.number, PartialValue{part.record, part.record.key});
   } else {
-    const Open& value = open_.at(part.number);
+    const PartialValue& value = partial_values_.at(part.number);
     static_cast<BackupKey&>(part.record) = value.about;
     part.record.key = value.key;
   }
   count(part.record, part.first);
-  if (part.last) open_.erase(part.number);
-  return take_(part.record, part.first, part.last);
+  if (part.last) partial_values_.erase(part.number);
+  return on_record_(part.record, part.first, part.last);
 }
 
-Result<void> BackupReading::footer(std::string_view body, std::uint64_t bytes_before) {
+Result<void> BackupReading::read_footer(std::string_view body, std::uint64_t bytes_before) {
   const Result<BackupFooter> footer = decode_backup_footer(body);
   if (!footer) return footer.error();
-  if (!open_.empty()) return Error{"parts of a value are missing"};
+  if (!partial_values_.empty()) return Error{"parts of a value are missing"};
   if (footer->keys != summary_.keys || footer->chunks + 1 != reader_.chunks() ||
       footer->bytes != bytes_before) {
     return Error{"its totals do not match its content"};

@@ -14,7 +14,8 @@ namespace ringhold {
 
 class BackupReading {
  public:
-  BackupReading(ChunkReader reader, TakeRecord take) : reader_(std::move(reader)), take_(std::move(take)) {}
+  BackupReading(ChunkReader reader, TakeRecord take)
+      : reader_(std::move(reader)), on_record_(std::move(take)) {}
 
   // Reads one chunk. An error says what is wrong, and at which byte. Precondition: !is_finished().
   Result<void> next();
@@ -24,23 +25,23 @@ class BackupReading {
   BackupSummary& summary() { return summary_; }
 
  private:
-  // A value whose last part has not been read yet.
-  struct Open {
+  // A large value that is split over several chunks, and whose last chunk has not been read yet.
+  struct PartialValue {
     BackupKey about;
     std::string key;
   };
 
   Result<void> handle(const Chunk& chunk);
-  Result<void> header(std::string_view body);
-  Result<void> entries(std::string_view body);
-  Result<void> part(std::string_view body);
-  Result<void> footer(std::string_view body, std::uint64_t bytes_before);
+  Result<void> read_header(std::string_view body);
+  Result<void> read_entries(std::string_view body);
+  Result<void> read_part(std::string_view body);
+  Result<void> read_footer(std::string_view body, std::uint64_t bytes_before);
   void count(const BackupRecord& record, bool new_key);
 
   ChunkReader reader_;
-  TakeRecord take_;
+  TakeRecord on_record_;
   BackupSummary summary_;
-  std::map<std::uint64_t, Open> open_;
+  std::map<std::uint64_t, PartialValue> partial_values_;
   bool finished_ = false;
 };
 

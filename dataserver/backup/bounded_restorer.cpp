@@ -10,10 +10,10 @@ namespace ringhold {
 
 // Returns true if the record is part of a value that was evicted before it was complete.
 bool BoundedRestorer::is_dropped(const BackupRecord& record, const HashedKey& key, bool last) {
-  if (growing_.empty() && too_large_.empty()) return false;
+  if (partial_keys_.empty() && oversized_keys_.empty()) return false;
   const NamedKey name{record.database, record.key};
-  const bool was_growing = last ? growing_.erase(name) > 0 : growing_.contains(name);
-  return too_large_.contains(name) || (was_growing && store_.peek(key) == nullptr);
+  const bool was_growing = last ? partial_keys_.erase(name) > 0 : partial_keys_.contains(name);
+  return oversized_keys_.contains(name) || (was_growing && store_.peek(key) == nullptr);
 }
 
 Result<void> BoundedRestorer::take(const BackupRecord& record, bool first, bool last) {
@@ -32,14 +32,14 @@ Result<void> BoundedRestorer::take(const BackupRecord& record, bool first, bool 
   // Set the attributes now, because an incomplete value must already be ranked for eviction.
   if (place.entry->deadline() != record.deadline) store_.set_deadline(key, place, record.deadline);
   place.entry->set_idle_s(record.idle_s, now_);
-  if (!last) growing_.insert({record.database, record.key});
+  if (!last) partial_keys_.insert({record.database, record.key});
   const std::optional<std::uint64_t> rank =
       store_.evictor().rank_of(key.slot, *place.entry, now_, bound_.policy);
   if (needed_bytes_ != 0) {
     if (!rank) needed_bytes_ += store_.entry_bytes(*place.entry) - bytes_before;
     if (rank || last) store_.erase(key, place);
   } else if (rank && place.entry->bytes() > bound_.bytes_max) {
-    if (!first) too_large_.insert({record.database, record.key});
+    if (!first) oversized_keys_.insert({record.database, record.key});
     store_.erase(key, place);
   } else if (rank && *rank >= evicted_rank_ && store_.live_bytes() > bound_.bytes_max) {
     store_.erase(key, place);

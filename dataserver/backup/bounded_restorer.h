@@ -18,9 +18,9 @@ class BoundedRestorer {
  public:
   // Keys in `too_large` are skipped. Evictable values that exceed the limit by themselves are added to it.
   BoundedRestorer(Store& store, UnixMs now, const RestoreBound& bound, std::set<NamedKey>& too_large)
-      : store_(store), now_(now), bound_(bound), too_large_(too_large) {}
+      : store_(store), now_(now), bound_(bound), oversized_keys_(too_large) {}
 
-  // See TakeRecord.
+  // Adds one record of the backup to the store. TakeRecord describes the arguments.
   Result<void> take(const BackupRecord& record, bool first, bool last);
   // Must be called after the last record. Returns 0 on success. If the keys that may not be evicted exceed
   // the ceiling, returns the memory that they need, and the store is incomplete.
@@ -34,11 +34,11 @@ class BoundedRestorer {
   Store& store_;
   const UnixMs now_;
   const RestoreBound bound_;
-  std::set<NamedKey>& too_large_;
+  std::set<NamedKey>& oversized_keys_;
   Restorer restorer_{store_, now_};
-  // The values of which some parts have been read, and more parts follow.
-  std::set<NamedKey> growing_;
-  // The lowest rank that the last eviction has removed.
+  // The keys of the large values that have been read only partly so far.
+  std::set<NamedKey> partial_keys_;
+  // The lowest eviction rank among the keys that the last eviction removed.
   std::uint64_t evicted_rank_ = UINT64_MAX;
   // The size of the store after the last eviction, but at least the limit.
   std::uint64_t kept_bytes_ = bound_.bytes_max;

@@ -17,21 +17,23 @@ namespace {
 
 // The longest time that one write of the journal may take. The reply to a flush waits for this write.
 constexpr std::chrono::seconds kJournalWriteTimeout{10};
-// The most backups that a segment names. Only a series of failed backups reaches this limit. The oldest of
-// those are dropped, because only a recent one can have replaced FILE.
+// The maximum number of backups that a segment's header lists. Only a series of failed backups reaches this
+// limit. The oldest failed backups are then dropped from the list, because only a recent backup can have
+// replaced the backup file.
 constexpr std::size_t kJournalBackupsMax = 16;
 
 }  // namespace
 
 Journal::Journal(const World& world, const std::string& backup_file)
     : world_(world),
-      prefix_(world.disk.follow_links(backup_file) + kJournalSuffix),
+      segment_path_prefix_(world.disk.follow_links(backup_file) + kJournalSuffix),
       write_timer_(world.scheduler.make_timer([this] {
         fail(Error{fmt::format("the disk has not written {} within {} s", batches_.front().path,
                                kJournalWriteTimeout.count())});
       })) {
-  const std::size_t slash = prefix_.rfind('/');
-  directory_ = slash == std::string::npos ? "." : prefix_.substr(0, std::max<std::size_t>(slash, 1));
+  const std::size_t slash = segment_path_prefix_.rfind('/');
+  directory_ =
+      slash == std::string::npos ? "." : segment_path_prefix_.substr(0, std::max<std::size_t>(slash, 1));
 }
 
 Result<void> Journal::open(const BackupHeader* backup, const TakeJournalRecord& take) {
@@ -41,12 +43,12 @@ Result<void> Journal::open(const BackupHeader* backup, const TakeJournalRecord& 
   if (!directory || directory->kind != PathInfo::Kind::kDirectory) return {};
   const Result<std::vector<std::string>> names = world_.disk.list_directory(directory_);
   if (!names) return names.error();
-  const std::string stem = prefix_.substr(prefix_.rfind('/') + 1);
+  const std::string stem = segment_path_prefix_.substr(segment_path_prefix_.rfind('/') + 1);
   std::map<std::uint64_t, std::string> paths;
   for (const std::string& name : *names) {
     if (!name.starts_with(stem)) continue;
     if (const auto number = parse_int64(name.substr(stem.size())); number && *number > 0)
-      paths[static_cast<std::uint64_t>(*number)] = prefix_ + name.substr(stem.size());
+      paths[static_cast<std::uint64_t>(*number)] = segment_path_prefix_ + name.substr(stem.size());
   }
   for (const auto& [number, path] : paths) {
     next_number_ = number + 1;
@@ -97,12 +99,12 @@ std::uint64_t Journal::bytes() const {
 void Journal::append(std::string_view record) {
   if (drops_records_) return;
   if (!std::exchange(has_new_segment_, true)) {
-    segments_.push_back({prefix_ + std::to_string(next_number_++)});
+    segments_.push_back({segment_path_prefix_ + std::to_string(next_number_++)});
     batches_.push_back({segments_.back().path, encode_journal_head(backups_)});
-    if (batches_.size() == 1) world_.scheduler.defer(writes_.wrap([this] { write_next(); }));
+    if (batches_.size() == 1) world_.scheduler.defer(write_guard_.wrap([this] { write_next(); }));
   } else if (batches_.empty()) {
     batches_.push_back({segments_.back().path, std::nullopt});
-    world_.scheduler.defer(writes_.wrap([this] { write_next(); }));
+    world_.scheduler.defer(write_guard_.wrap([this] { write_next(); }));
   } else if (batches_.size() == 1 && write_timer_->active()) {
     batches_.push_back({segments_.back().path, std::nullopt});
   }
@@ -118,8 +120,8 @@ void Journal::when_synced(Done done) {
 
 // --- the disk ---
 
-DiskDone Journal::then(std::function<void()> next) {
-  return writes_.wrap([this, next = std::move(next)](const Result<void>& outcome) {
+DiskDone Journal::on_success(std::function<void()> next) {
+  return write_guard_.wrap([this, next = std::move(next)](const Result<void>& outcome) {
     outcome ? next() : fail(outcome.error());
   });
 }
@@ -129,7 +131,7 @@ void Journal::write_next() {
   write_timer_->start(kJournalWriteTimeout);
   if (!batches_.front().head) return write_batch();
   world_.disk.create_file(batches_.front().path,
-                          writes_.wrap([this](Result<std::unique_ptr<WritableFile>> file) {
+                          write_guard_.wrap([this](Result<std::unique_ptr<WritableFile>> file) {
                             if (!file) return fail(file.error());
                             file_ = std::move(*file);
                             offset_ = 0;
@@ -144,11 +146,11 @@ void Journal::write_batch() {
   std::string frame = encode_journal_frame(offset_, std::exchange(batch.records, {}));
   offset_ += frame.size();
   const auto sync_name = [this] {
-    batches_.front().head ? world_.disk.sync_directory(directory_, then([this] { on_written(); }))
+    batches_.front().head ? world_.disk.sync_directory(directory_, on_success([this] { on_written(); }))
                           : on_written();
   };
-  file_->append(std::move(frame), then([this, sync_name] {
-                  broken("journal-not-synced") ? on_written() : file_->sync(then(sync_name));
+  file_->append(std::move(frame), on_success([this, sync_name] {
+                  broken("journal-not-synced") ? on_written() : file_->sync(on_success(sync_name));
                 }));
 }
 
@@ -168,7 +170,7 @@ void Journal::fail(const Error& why) {
              why.message);
   failure_ = why.message;
   drops_records_ = true;
-  writes_ = Guard();
+  write_guard_ = Guard();
   write_timer_->stop();
   file_.reset();
   for (const Batch& batch : std::exchange(batches_, {})) {
@@ -178,9 +180,9 @@ void Journal::fail(const Error& why) {
 
 // A failure is harmless, because a leftover segment does not name the current backup, and so is not replayed.
 void Journal::remove(const std::string& path) {
-  ++removals_;
+  ++pending_removals_;
   const DiskDone on_synced = guard_.wrap([this](const Result<void>& /*outcome*/) {
-    if (--removals_ == 0 && on_removed_) std::exchange(on_removed_, nullptr)();
+    if (--pending_removals_ == 0 && on_removed_) std::exchange(on_removed_, nullptr)();
   });
   world_.disk.remove_file(path, guard_.wrap([this, on_synced](const Result<void>& /*outcome*/) {
     world_.disk.sync_directory(directory_, on_synced);
@@ -188,7 +190,7 @@ void Journal::remove(const std::string& path) {
 }
 
 void Journal::when_removed(std::function<void()> done) {
-  if (removals_ == 0) return done();
+  if (pending_removals_ == 0) return done();
   on_removed_ = std::move(done);
 }
 

@@ -1,13 +1,14 @@
 // Journal stores the records that continue a backup file. At startup, the server reads the backup, and then
 // the records that were appended after the backup began. README.md describes the format.
 //
-// An appended record is queued, written to a segment FILE.journal-N, and synced. The segment is removed when
-// a later backup is complete. If the disk fails or takes too long, the journal reports a failure until a
-// later backup is complete, and drops records until that backup begins.
+// An appended record is queued, written to a segment file (`<backup file>.journal-N`), and synced. The
+// segment is removed when a later backup is complete. If the disk fails or takes too long, the journal
+// reports a failure until a later backup is complete, and drops records until that backup begins.
 //
-// Each backup starts a new segment. A segment names the backups that it continues: the backup in FILE, and
-// any backup in progress that may replace it. So the backup and the journal need no common commit. And if
-// somebody replaces FILE, the new file is never combined with the records of another backup.
+// Each backup starts a new segment. A segment lists the backups that it continues: the backup that is in the
+// backup file now, and any backup in progress that may replace it. So the backup and the journal need not be
+// updated atomically. And if somebody replaces the backup file, the new file is never combined with the
+// records of another backup.
 //
 // The CacheJournal owns the only instance, which runs on the data server's loop.
 #pragma once
@@ -47,7 +48,7 @@ class Journal {
   // Called when a backup of the current state begins. Increases the header's creation time if the backup
   // would otherwise have the same id as an earlier backup.
   void on_backup_point(BackupHeader& header);
-  // Called when the backup that began last has replaced FILE.
+  // Called when the most recently started backup is complete and has replaced the backup file.
   void on_backup_saved();
 
   // Calls `done` when the obsolete segments have been removed, which may be immediately.
@@ -68,7 +69,8 @@ class Journal {
   // The records of one disk write, and the callbacks that wait for them.
   struct Batch {
     std::string path;
-    std::optional<std::string> head;  // Set if the segment has to be created first.
+    // The segment's first record. It is set only if the segment has to be created first.
+    std::optional<std::string> head;
     std::vector<std::string> records = {};
     std::vector<Done> waiting = {};
   };
@@ -81,29 +83,29 @@ class Journal {
   void fail(const Error& why);
   void remove(const std::string& path);
   // Returns a disk callback that calls `next` on success, and fail() on an error.
-  DiskDone then(std::function<void()> next);
+  DiskDone on_success(std::function<void()> next);
 
   World world_;
-  std::string prefix_;  // The path of a segment without its number.
+  std::string segment_path_prefix_;  // The path of a segment without its number.
   std::string directory_;
-  // The backup in FILE, followed by all backups that began after it.
+  // The backup that is in the backup file, followed by all backups that began after it.
   std::vector<BackupId> backups_;
   std::vector<Segment> segments_;
   std::uint64_t next_number_ = 1;
   // True if the last segment was started after the last backup began.
   bool has_new_segment_ = false;
-  // The first batch is the one that is being written.
+  // The queue of disk writes. The first batch is being written now.
   std::deque<Batch> batches_;
   std::unique_ptr<WritableFile> file_;
   std::uint64_t offset_ = 0;  // The write position in `file_`.
   bool has_files_ = false;
-  std::size_t removals_ = 0;  // The number of removals in progress.
+  std::size_t pending_removals_ = 0;  // The number of removals in progress.
   std::function<void()> on_removed_;
   std::string failure_;
   // True from a failure until the next backup begins.
   bool drops_records_ = false;
   std::unique_ptr<Timer> write_timer_;
-  Guard writes_;  // Guards the callbacks of writes. A failure replaces the guard, which cancels them.
+  Guard write_guard_;  // Guards the callbacks of writes. A failure replaces the guard, which cancels them.
   Guard guard_;
 };
 

@@ -17,7 +17,8 @@ namespace ringhold {
 // A segment's path is that of the backup file, this suffix, and a number.
 inline constexpr const char* kJournalSuffix = ".journal-";
 
-// Distinguishes the backups that are written to one file. The default value means that there is no file.
+// Identifies one of the successive backups that are written to the same path. The default value means that
+// there is no backup file.
 struct BackupId {
   std::uint64_t hash_seed = 0;
   std::uint64_t created_ms = 0;

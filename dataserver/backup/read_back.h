@@ -20,13 +20,15 @@ class ReadBack {
  public:
   // Validates the header as a restore would, but without any effect. The function may be empty.
   using CheckHeader = std::function<Result<void>(const BackupHeader&)>;
-  // `seed` is passed to SeenKeys.
+  // `seed` is the hash seed for the detection of duplicate keys (SeenKeys).
   ReadBack(std::uint64_t file_bytes, std::uint64_t seed, CheckHeader check_header);
   ReadBack(const ReadBack&) = delete;
   ReadBack& operator=(const ReadBack&) = delete;
 
   // Returns true if the next step needs more of the file, starting at offset().
-  bool wants_bytes() const { return !has_ended_ && offset_ < file_bytes_ && unread().size() < next_bytes(); }
+  bool wants_bytes() const {
+    return !has_reached_eof_ && offset_ < file_bytes_ && unread().size() < next_step_bytes();
+  }
   std::uint64_t offset() const { return offset_; }
   // Supplies the next bytes of the file. An empty view means that the file ends here.
   void give(std::string_view bytes);
@@ -36,18 +38,19 @@ class ReadBack {
   bool is_finished() const { return is_finished_; }
 
  private:
-  class GivenBytes;
-  std::string_view unread() const { return std::string_view(given_).substr(read_); }
-  // Returns the size of the next unit to read, which is the file's header or the next chunk.
-  std::uint64_t next_bytes() const;
+  class BufferAsFile;
+  std::string_view unread() const { return std::string_view(buffer_).substr(consumed_bytes_); }
+  // Returns the number of bytes that the next step needs, which is the size of the file's header or of the
+  // next chunk.
+  std::uint64_t next_step_bytes() const;
 
   std::uint64_t file_bytes_;
   CheckHeader check_header_;
   std::uint64_t offset_ = 0;
-  bool has_ended_ = false;
-  std::string given_;
-  std::size_t read_ = 0;      // The number of bytes of `given_` that have been read.
-  std::size_t readable_ = 0;  // The number of bytes that the current step may still read.
+  bool has_reached_eof_ = false;
+  std::string buffer_;
+  std::size_t consumed_bytes_ = 0;  // The number of bytes of `buffer_` that have been read.
+  std::size_t readable_bytes_ = 0;  // The number of bytes that the current step may still read.
   Restorer restorer_;
   std::optional<BackupReading> reading_;
   bool is_finished_ = false;

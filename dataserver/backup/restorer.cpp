@@ -13,9 +13,9 @@ Restorer::Restorer(Store& store, UnixMs now) : store_(store), now_(now) {
 }
 
 Restorer::Restorer(std::uint64_t seed)
-    : scratch_(std::make_unique<Store>(StoreOptions{.value_bytes_max = limits::kStringBytesMax})),
-      seen_(seed),
-      store_(*scratch_) {}
+    : scratch_store_(std::make_unique<Store>(StoreOptions{.value_bytes_max = limits::kStringBytesMax})),
+      seen_keys_(seed),
+      store_(*scratch_store_) {}
 
 Restorer::~Restorer() {
   store_.set_value_bytes_max(value_bytes_max_);
@@ -23,15 +23,15 @@ Restorer::~Restorer() {
 }
 
 Result<void> Restorer::take(const BackupRecord& record, bool first, bool last) {
-  const bool keeps = scratch_ == nullptr;
+  const bool keeps = scratch_store_ == nullptr;
   if (keeps && record.deadline != kNoDeadline && store_.is_over(record.deadline, record.database, now_) &&
       record.deadline <= store_.time_in(slot_of(record.key, record.database), now_)) {
-    expired_ += last ? 1 : 0;
+    expired_keys_ += last ? 1 : 0;
     return {};
   }
   store_.select(record.database);
   const HashedKey key = store_.hash(record.key);
-  if (first && (keeps ? store_.peek(key) != nullptr : !seen_->add(record.key, record.database)))
+  if (first && (keeps ? store_.peek(key) != nullptr : !seen_keys_->add(record.key, record.database)))
     return Error{"it contains a key twice"};
   if (!keeps && !first && !record.items.empty()) drop_checked_items(store_, key);
   // Add the items at time 0, so that no field expires before its hash is complete.
@@ -50,7 +50,8 @@ void drop_checked_items(Store& store, const HashedKey& key) {
   const Place place = store.find(key, 0, Use::kWrite);
   if (!place || place.entry->bytes() < limits::checked_value_bytes_max) return;
   if (place.entry->type() != ValueType::kStream) return store.erase(key, place);
-  // Keep a stream's marks, its groups and its last entry, because later items are validated against them.
+  // Keep a stream's counters, its consumer groups and its last entry, because later items are validated
+  // against them.
   streams::Stream stream(store, key.bytes, 0, Use::kWrite);
   if (stream.value().size() > 1) stream.cut(stream.value().size() - 1);
 }

@@ -12,9 +12,9 @@
 
 namespace ringhold {
 
-// Limits the memory of a check, because a single value may be most of the data. If the incomplete value has
-// reached limits::checked_value_bytes_max, drops its items, except for the data against which later items are
-// validated.
+// Limits the memory that verifying a backup needs, because a single value may be most of the data. If the
+// partly read value at `key` has reached limits::checked_value_bytes_max, drops its items, except for the
+// data against which later items are validated.
 void drop_checked_items(Store& store, const HashedKey& key);
 
 class Restorer {
@@ -28,19 +28,22 @@ class Restorer {
   Restorer(const Restorer&) = delete;
   Restorer& operator=(const Restorer&) = delete;
 
-  // See TakeRecord.
+  // Adds one record of the backup to the store. TakeRecord describes the arguments.
   Result<void> take(const BackupRecord& record, bool first, bool last);
   // Frees about `steps` items of the values that a check has dropped. Returns true if there is more to free.
-  bool free_dropped(std::size_t steps) { return scratch_ != nullptr && scratch_->free_slice(steps); }
-  std::uint64_t expired() const { return expired_; }
+  bool free_dropped(std::size_t steps) {
+    return scratch_store_ != nullptr && scratch_store_->free_slice(steps);
+  }
+  std::uint64_t expired() const { return expired_keys_; }
 
  private:
-  std::unique_ptr<Store> scratch_;  // The temporary store of a check, or null if keys are kept.
-  std::optional<SeenKeys> seen_;    // Set only for a check.
+  // The temporary store that is used if the records are only checked. Otherwise null.
+  std::unique_ptr<Store> scratch_store_;
+  std::optional<SeenKeys> seen_keys_;  // Detects duplicate keys. Set only if the records are only checked.
   Store& store_;
   UnixMs now_ = 0;
   std::uint64_t value_bytes_max_ = store_.options().value_bytes_max;
-  std::uint64_t expired_ = 0;
+  std::uint64_t expired_keys_ = 0;
 };
 
 }  // namespace ringhold

@@ -14,7 +14,7 @@ void CommandCost::free_as_much_as_allocated() {
   // Free in small slices, so that a small write after FLUSHALL is hardly slower than usual.
   constexpr std::size_t kSteps = 16;
   Store& store = context_.store;
-  while (store.used_bytes() > used_bytes_ && store.freeing_bytes() > 0 && store.free_slice(kSteps)) {
+  while (store.used_bytes() > used_bytes_before_ && store.freeing_bytes() > 0 && store.free_slice(kSteps)) {
   }
 }
 

@@ -15,8 +15,8 @@
 
 namespace ringhold {
 
-// The error for a write that does not use BoundedReply, and so finds out only after its changes that its
-// reply is too large.
+// The error for a write that has already changed data when its reply turns out to be too large. Handlers that
+// use BoundedReply detect this before they change anything.
 inline constexpr std::string_view kReplyDropped =
     "ERR the command was executed, but its reply is too large; ask for less at a time";
 
@@ -48,17 +48,17 @@ class CommandCost {
   CommandCost(const CommandRow& row, CommandContext& context)
       : row_(row),
         context_(context),
-        start_(context.reply.out().size()),
-        outer_end_max_(context.reply.end_max()),
-        used_bytes_(context.store.used_bytes()) {
+        reply_start_(context.reply.out().size()),
+        saved_reply_limit_(context.reply.end_max()),
+        used_bytes_before_(context.store.used_bytes()) {
     // Transactions and scripts limit their own replies, and the replies of the commands inside them.
     if ((row.flags & (kInternal | kNoScript)) != 0 && !row.has(kBlocking)) return;
-    context.reply.set_end_max(std::min(outer_end_max_, start_ + reply_bytes_max()));
+    context.reply.set_end_max(std::min(saved_reply_limit_, reply_start_ + reply_bytes_max()));
   }
   ~CommandCost() {
     if (context_.reply.is_beyond_end()) [[unlikely]]
-      replace_large_reply(row_, context_.reply, start_);
-    context_.reply.set_end_max(outer_end_max_);
+      replace_large_reply(row_, context_.reply, reply_start_);
+    context_.reply.set_end_max(saved_reply_limit_);
     if (context_.store.freeing_bytes() > limits::free_backlog_bytes) [[unlikely]]
       free_as_much_as_allocated();
   }
@@ -77,9 +77,9 @@ class CommandCost {
 
   const CommandRow& row_;
   CommandContext& context_;
-  std::size_t start_;
-  std::size_t outer_end_max_;
-  std::uint64_t used_bytes_;
+  std::size_t reply_start_;
+  std::size_t saved_reply_limit_;
+  std::uint64_t used_bytes_before_;
 };
 
 }  // namespace ringhold

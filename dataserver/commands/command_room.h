@@ -31,11 +31,13 @@ class CommandRoom : public Scratch {
 
   // Each of these three functions returns true if it has refused the command and replied with an error.
   //
-  // Takes `bytes` from the scratch memory, and refuses the command if there is not enough.
+  // Charges `bytes` to the command's budget of temporary memory, and refuses the command if the budget is
+  // exceeded.
   bool refuses(std::uint64_t bytes = 0);
-  // Like refuses(), but also refuses the command if the store has no room for a new value of this size.
+  // Like refuses(), but also refuses the command if a new value of this size would exceed the store's memory
+  // limit.
   bool refuses_value(std::uint64_t bytes);
-  // Refuses the command if there is no room to grow the string at `key` to this size.
+  // Refuses the command if growing the string at `key` to this size would exceed the store's memory limit.
   bool refuses_string(std::string_view key, std::uint64_t size);
 
  private:

@@ -6,14 +6,15 @@ namespace ringhold {
 
 void FunctionIndex::update(const FunctionLibraries& libraries) {
   update_some(libraries, SIZE_MAX);
-  if (std::exchange(retried_, libraries.version()) == libraries.version()) return;
-  for (const std::string& library : std::exchange(failed_, {})) add(library, libraries.all().at(library));
+  if (std::exchange(retry_version_, libraries.version()) == libraries.version()) return;
+  for (const std::string& library : std::exchange(failed_libraries_, {}))
+    add(library, libraries.all().at(library));
 }
 
 void FunctionIndex::update_some(const FunctionLibraries& libraries, std::size_t count_max) {
   const bool is_other = std::exchange(source_, &libraries) != &libraries;
-  if (is_other) added_ = retried_ = 0;
-  if (std::exchange(removed_, libraries.last_removal()) != libraries.last_removal() || is_other) {
+  if (is_other) indexed_version_ = retry_version_ = 0;
+  if (std::exchange(removals_version_, libraries.last_removal()) != libraries.last_removal() || is_other) {
     std::vector<std::string> gone;
     for (const auto& [library, functions] : libraries_) {
       if (!libraries.all().contains(library)) gone.push_back(library);
@@ -21,9 +22,10 @@ void FunctionIndex::update_some(const FunctionLibraries& libraries, std::size_t 
     for (const std::string& library : gone) remove(library);
   }
   const auto& names = libraries.by_version();
-  for (auto next = names.upper_bound(added_); next != names.end() && count_max > 0; ++next, --count_max) {
+  for (auto next = names.upper_bound(indexed_version_); next != names.end() && count_max > 0;
+       ++next, --count_max) {
     add(next->second, libraries.all().at(next->second));
-    added_ = next->first;
+    indexed_version_ = next->first;
   }
 }
 
@@ -33,7 +35,7 @@ void FunctionIndex::add(const std::string& library, std::string_view code) {
   if (auto found = scripts_.functions_of(code)) {
     functions = std::move(*found);
   } else {
-    failed_.insert(library);
+    failed_libraries_.insert(library);
   }
   for (const LibraryFunction& function : functions) functions_[{to_lower(function.name), name}] = &function;
 }
@@ -42,10 +44,10 @@ void FunctionIndex::remove(const std::string& library) {
   for (const LibraryFunction& function : functions_in(library))
     functions_.erase({to_lower(function.name), library});
   libraries_.erase(library);
-  failed_.erase(library);
+  failed_libraries_.erase(library);
 }
 
-FunctionIndex::Found FunctionIndex::find(std::string_view function) const {
+FunctionIndex::FoundFunction FunctionIndex::find(std::string_view function) const {
   const std::string name = to_lower(function);
   const auto found = functions_.lower_bound({name, {}});
   if (found == functions_.end() || found->first.first != name) return {};

@@ -20,7 +20,7 @@ namespace ringhold {
 
 class FunctionIndex {
  public:
-  struct Found {
+  struct FoundFunction {
     std::string_view library;
     const LibraryFunction* function = nullptr;  // Null if there is no such function.
   };
@@ -34,7 +34,7 @@ class FunctionIndex {
   std::size_t size() const { return functions_.size(); }
   // Looks up a function by name, ignoring case. Libraries that entered the log together may define the same
   // name. In that case the library whose name sorts first wins.
-  Found find(std::string_view function) const;
+  FoundFunction find(std::string_view function) const;
   std::span<const LibraryFunction> functions_in(std::string_view library) const;
 
  private:
@@ -43,16 +43,17 @@ class FunctionIndex {
 
   ScriptRunner& scripts_;
   const FunctionLibraries* source_ = nullptr;
-  // These three fields are versions of `source_`. New libraries have been indexed up to `added_`, removals
-  // have been applied up to `removed_`, and the libraries in `failed_` were last compiled at `retried_`.
-  std::uint64_t added_ = 0;
-  std::uint64_t removed_ = 0;
-  std::uint64_t retried_ = 0;
+  // The version of `source_` up to which new libraries have been indexed.
+  std::uint64_t indexed_version_ = 0;
+  // The version of `source_` up to which removals have been applied.
+  std::uint64_t removals_version_ = 0;
+  // The version of `source_` at which the libraries in `failed_libraries_` were last compiled.
+  std::uint64_t retry_version_ = 0;
   std::map<std::string, std::vector<LibraryFunction>, std::less<>> libraries_;
-  // The key is the function's name in lower case and the library's name.
+  // All functions, keyed by the pair of the function's name in lower case and its library's name.
   std::map<std::pair<std::string, std::string_view>, const LibraryFunction*> functions_;
   // The libraries that could not be compiled, because Lua ran out of time or memory.
-  std::set<std::string> failed_;
+  std::set<std::string> failed_libraries_;
 };
 
 }  // namespace ringhold

@@ -91,7 +91,7 @@ std::string check_new_libraries(const NewLibraries& added, const FunctionLibrari
     const auto functions = scripts.functions_of(code);
     if (!functions) return functions.error().message;
     for (const LibraryFunction& function : *functions) {
-      const auto other = present != nullptr ? present->find(function.name) : FunctionIndex::Found();
+      const auto other = present != nullptr ? present->find(function.name) : FunctionIndex::FoundFunction();
       const bool is_taken = other.function != nullptr && !added.codes.contains(other.library);
       if (is_taken || !names.insert(to_lower(function.name)).second)
         return fmt::format("ERR Function {} already exists", function.name);

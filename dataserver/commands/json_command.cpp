@@ -9,7 +9,7 @@
 namespace ringhold {
 
 bool JsonCommand::fail(std::string_view error) {
-  bound_.refuse(error);
+  bounded_reply_.refuse(error);
   return false;
 }
 
@@ -29,7 +29,7 @@ bool JsonCommand::is_within_limits() {
     case json::Budget::Shortage::kNothing:
       break;
   }
-  return !bound_.is_over();
+  return !bounded_reply_.is_over();
 }
 
 std::optional<json::Path> JsonCommand::parse_path(std::string_view text) {
@@ -67,7 +67,8 @@ bool JsonCommand::fits_size(std::uint64_t before, std::uint64_t after) {
          fail("ERR document exceeds maximum allowed size (proto-max-bulk-len)");
 }
 
-// Admission has checked room only for the size of the arguments, so growth beyond that is checked here.
+// The memory check before the command has covered only the size of the arguments, so any growth beyond that
+// size is checked here.
 bool JsonCommand::has_room_for(std::uint64_t added_bytes) {
   if (!context.bounds.has_ceiling()) return true;
   std::uint64_t admitted = 0;

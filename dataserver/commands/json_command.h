@@ -30,7 +30,10 @@ inline std::string_view path_argument(const CommandContext& context, std::size_t
 class JsonCommand {
  public:
   explicit JsonCommand(CommandContext& command_context)
-      : context(command_context), bound_(context.reply), room_(context), budget_(room_.left()) {}
+      : context(command_context),
+        bounded_reply_(context.reply),
+        memory_budget_(context),
+        budget_(memory_budget_.left()) {}
 
   CommandContext& context;
   json::Budget& budget() { return budget_; }
@@ -38,7 +41,8 @@ class JsonCommand {
   bool fail(std::string_view error);
   // Fails with "ERR Path '<path>' does not exist", followed by `more`.
   bool fail_at(std::string_view path, std::string_view more = {});
-  // Returns true if neither the budget nor the limit on the reply has been exceeded so far.
+  // Returns true if the command has exceeded neither its budget of work and memory nor the limit on its
+  // reply.
   bool is_within_limits();
 
   std::optional<json::Path> parse_path(std::string_view text);
@@ -51,12 +55,12 @@ class JsonCommand {
   // Returns true if a document may change its size from `before` to `after` bytes.
   bool fits_size(std::uint64_t before, std::uint64_t after);
   bool has_room_for(std::uint64_t added_bytes);
-  // Applies the splices to the document, unless a limit would be exceeded.
+  // Applies the text replacements in `splices` to the document, unless a limit would be exceeded.
   bool commit(documents::Document& document, json::Splices& splices);
 
  private:
-  BoundedReply bound_;
-  CommandRoom room_;
+  BoundedReply bounded_reply_;
+  CommandRoom memory_budget_;
   json::Budget budget_;
 };
 

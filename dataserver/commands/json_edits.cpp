@@ -40,8 +40,9 @@ class MatchEditor {
   }
   void commit() { command_.commit(*document_, *splices_); }
 
-  // Calls `edit(match, value)` for each match, and then commits. `edit` adds splices and writes the reply for
-  // its match, or returns false. For a legacy path, only the reply for the last match is kept.
+  // Calls `edit(match, value)` for each match, and then changes the document. `edit` records its text
+  // replacements and writes the reply for its match, or returns false. For a legacy path (one that does not
+  // start with `$`), only the reply for the last match is kept.
   template <typename Edit>
   void run(Edit&& edit) {
     if (!open()) return;
@@ -54,7 +55,7 @@ class MatchEditor {
         continue;
       }
       if (is_legacy()) reply.out().truncate(start);
-      // Editing an array scans its text up to three times.
+      // Editing an array scans its text up to three times, so charge the work budget three times.
       command_.budget().step(std::uint64_t{match.end - match.at} * (kind_ == json::Kind::kArray ? 3 : 1));
       if (!command_.is_within_limits() || !edit(match, match.in(text()))) return;
     }

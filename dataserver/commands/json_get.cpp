@@ -63,7 +63,7 @@ struct ResultText {
 struct TextCounter {
   const json::Layout& layout;
   json::Budget& budget;
-  std::uint64_t size_max;  // Values are not measured once the text is larger than this.
+  std::uint64_t size_max;  // Measuring stops once the text is larger than this number of bytes.
   std::uint64_t size = 0;
 
   void text(std::string_view bytes) { size += bytes.size(); }

@@ -147,7 +147,8 @@ void json_merge(CommandContext& context) {
 
 // --- JSON.MSET ---
 
-// The future text of a document. Each assignment sees the result of the earlier assignments.
+// The new text of a document while a command is still editing it. Each assignment sees the result of the
+// earlier assignments.
 struct Draft {
   std::string_view key;
   std::size_t size_before = 0;
@@ -173,7 +174,7 @@ bool assign_in_draft(JsonCommand& command, Draft& draft, std::size_t path_at) {
   const std::uint64_t size = splices.finish();
   if (!command.fits_size(draft.size_before, size)) return false;
   const json::Replacement change = splices.replacement();
-  // Copying text is much faster than parsing it, so charge fewer steps.
+  // Copying text is much faster than parsing it, so charge the work budget less than for parsing.
   budget.step(size / 8);
   if (draft.own.empty() && budget.hold(2 * size)) draft.own = draft.text;
   if (!command.is_within_limits()) return false;

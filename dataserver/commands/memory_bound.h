@@ -32,7 +32,8 @@ struct MemoryBound {
                           : bytes_max + bytes_max / limits::kOverMemoryPart +
                                 (database ? std::min(overdraft, bytes_max) : overdraft);
   }
-  // Returns the usage above which a command that needs memory is refused. Precondition: there is a limit.
+  // Returns the memory usage, in bytes, above which a command that needs memory is refused. Precondition:
+  // there is a limit.
   std::uint64_t refuses_above(const Store& store) const { return evictable ? ceiling(store) : bytes_max; }
   bool is_above_ceiling(const Store& store, std::uint64_t added_bytes = 0) const {
     return bytes_max != 0 && used(store) + added_bytes > ceiling(store);

@@ -46,7 +46,8 @@ bool can_remember(CommandContext& context, const streams::Stream& stream, std::s
 }
 
 void remember_produced(streams::Stream& stream, const ProducedEntry& entry, UnixMs now) {
-  // Each command forgets more IDs than it adds, but few enough to stay fast.
+  // The maximum number of expired IDs that one command removes. It is more than a command adds, so expired
+  // IDs cannot pile up, but small enough to keep the command fast.
   constexpr int kForgottenAtOnce = 8;
   stream.edit([&](CountedHeap& heap, StreamValue& value) {
     ProducerMarks marks = producer_marks_of(value);

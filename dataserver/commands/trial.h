@@ -1,5 +1,6 @@
-// A trial runs a write to find out whether it changes anything (Store::try_without_change). This file says
-// which commands may run as a trial, and which replies a trial may return.
+// A trial is a dry run of a write, which finds out whether the write changes anything
+// (Store::try_without_change). If it changes nothing, it needs no commit. This file says which commands may
+// run as a trial, and which replies a trial may return.
 #pragma once
 
 #include <cstddef>

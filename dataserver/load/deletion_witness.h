@@ -1,5 +1,6 @@
-// A DeletionWitness is notified just before a load or the deletion of a tenant removes keys. A replica uses
-// this to keep the keys for undo-flush (dataserver/replica/README.md). A cache has no witness.
+// A DeletionWitness is notified just before a restore, an import or the deletion of a tenant removes keys. A
+// replica uses the notification to keep the keys for undo-flush (dataserver/replica/README.md). A cache has
+// no DeletionWitness.
 #pragma once
 
 #include <cstdint>
@@ -9,17 +10,17 @@
 
 namespace ringhold {
 
-// Records what has happened to a kept flush. A mark goes through the log, so that replicas that are down
-// receive it later.
+// Records an event that concerns a flush whose keys are kept for undo-flush. The record goes through the log,
+// so that replicas that are down receive it later.
 struct FlushMark {
   // These values are written to disk, so do not renumber them.
   enum class Kind : std::uint8_t {
     kUndone,     // The keys of `databases` have been restored.
     kForgotten,  // The flushed keys are no longer to be kept.
-    kLoaded,     // The load that caused the flush has ended, and has left keys in `databases`.
+    kLoaded,     // The restore or import that caused the flush has ended, and has left keys in `databases`.
   };
   Kind kind = Kind::kUndone;
-  // See FlushRecord::id.
+  // Identifies the flush on all shards (FlushRecord::id), or is 0.
   std::uint64_t id = 0;
   // A flush whose id is 0 is identified by its log entry and its number within that entry.
   std::uint64_t entry = 0;
@@ -30,7 +31,8 @@ struct FlushMark {
 class DeletionWitness {
  public:
   virtual ~DeletionWitness() = default;
-  // Called when the databases are closed for a load, but still contain their old keys.
+  // Called when the databases have been closed to clients for a restore or import, but still contain their
+  // old keys.
   virtual void before_load(const LoadSpec& spec, DatabaseSet databases) = 0;
   // Called before the databases of deleted tenants are emptied. `before` still lists those tenants.
   virtual void before_drop(const TenantTable& before, DatabaseSet databases) = 0;

@@ -7,15 +7,15 @@ namespace ringhold {
 
 void ExistingKeys::add(Database database, std::string_view name, std::uint64_t bytes) {
   ++counts_[database];
-  rank(database, name, bytes);
+  keep_if_among_largest(database, name, bytes);
 }
 
 void ExistingKeys::add(const ExistingKeys& other) {
   for (const auto& [database, keys] : other.counts_) counts_[database] += keys;
-  for (const Key& key : other.largest_) rank(key.database, key.name, key.bytes);
+  for (const Key& key : other.largest_) keep_if_among_largest(key.database, key.name, key.bytes);
 }
 
-void ExistingKeys::rank(Database database, std::string_view name, std::uint64_t bytes) {
+void ExistingKeys::keep_if_among_largest(Database database, std::string_view name, std::uint64_t bytes) {
   name = name.substr(0, limits::kExistingKeyNameBytesMax);
   const auto place = std::partition_point(largest_.begin(), largest_.end(), [&](const Key& key) {
     if (key.bytes != bytes) return key.bytes > bytes;
@@ -60,7 +60,7 @@ bool ExistingKeys::read(WireReader& in) {
     const Database database{in.u8()};
     const std::string_view name = in.bytes();
     if (database.number > kWholeDatabases) return false;
-    rank(database, name, in.varint());
+    keep_if_among_largest(database, name, in.varint());
   }
   return in.ok();
 }

@@ -14,7 +14,8 @@
 namespace ringhold {
 
 namespace limits {
-// The names are limited, because every reply to LOAD STATUS includes them for each job.
+// The number and the length of the remembered key names are limited, because every reply to LOAD STATUS
+// includes the names for each job.
 inline constexpr std::size_t kExistingKeysNamedMax = 100;
 inline constexpr std::size_t kExistingKeyNameBytesMax = 256;
 }  // namespace limits
@@ -41,7 +42,7 @@ class ExistingKeys {
   bool read(WireReader& in);
 
  private:
-  void rank(Database database, std::string_view name, std::uint64_t bytes);
+  void keep_if_among_largest(Database database, std::string_view name, std::uint64_t bytes);
 
   std::map<Database, std::uint64_t> counts_;
   std::vector<Key> largest_;

@@ -56,8 +56,8 @@ bool LoadSpec::conflicts_with(const LoadSpec& other) const {
          (databases.meets(other.databases) || (has_functions && other.has_functions));
 }
 
-// A job with functions pins all units. A shard that receives its first unit copies the functions that exist
-// at that moment, and would miss functions that are loaded later.
+// A job that loads function libraries keeps all slots and databases from migrating. A shard that receives its
+// first slot copies the libraries that exist at that moment, and would miss libraries that are loaded later.
 SlotSet LoadSpec::pinned() const {
   return has_functions ? ~SlotSet() : units_of(databases);
 }
@@ -133,7 +133,7 @@ std::optional<LoadJob> read_job(WireReader& in) {
   return in.ok() && job.phase <= LoadPhase::kAborted ? std::optional(std::move(job)) : std::nullopt;
 }
 
-// Zero jobs or one job are written in the format of earlier releases.
+// With no job or one job, use the format of earlier releases, so that they can read the record.
 void write_jobs(WireWriter& out, const LoadJobs& jobs, LeftOutUsers left_out) {
   if (jobs.size() > 1 || left_out != LeftOutUsers::kNone) {
     out.u8(kListOfJobs);

@@ -1,6 +1,7 @@
 // LoadJob is a shard's record of a restore or import, in progress or finished. The record is part of the
 // shard's state, so it is included in snapshots and in a cache's backups. README.md describes the rules and
-// the encoding. The "loader" is the process that runs the job.
+// the encoding. The "loader" is the process that runs the job. It sends the data in numbered batches, called
+// "steps".
 #pragma once
 
 #include <array>
@@ -30,37 +31,40 @@ enum class LoadMode : std::uint8_t {
 enum class LoadPhase : std::uint8_t {
   kBegun,     // Nothing has been changed yet.
   kLoading,   // The previous contents of the databases are gone.
-  kReadable,  // An import is following its source, and clients may read.
+  kReadable,  // An import is replicating the writes of its source, and clients may read.
   kDone,
   kAborted,
 };
 
-// The loader's description of its job. All shards receive the same description.
+// Describes a restore or import, as the process that runs it has defined it. All shards receive the same
+// description.
 struct LoadSpec {
   static constexpr std::uint64_t kRunOwnBits = 0xffff'ffff;
 
   // Identifies the job. It is the same each time the same command line is run.
   std::uint64_t name = 0;
-  // A random number that identifies this run. A loader that must start from the beginning draws a new one.
+  // A random number that identifies one try at the job. The number changes when the job must start again from
+  // the beginning.
   std::uint64_t run = 0;
   DatabaseSet databases;
   LoadMode mode = LoadMode::kClose;
   // True if the job replays commands from its source. Keys must then not expire by themselves.
   bool has_commands = false;
-  // True if the job loads function libraries. Clients must then not change libraries, and no unit may move.
+  // True if the job loads function libraries. Clients must then not change libraries, and no slot or database
+  // may migrate.
   bool has_functions = false;
   // A human-readable description, such as "import redis://old:6379".
   std::string title;
-  // Private data of the loader, from which a later loader resumes the job.
+  // Opaque data of the process that runs the job. A later process uses this data to resume the job.
   std::string note;
 
   // Returns true if the two jobs cannot be open at the same time.
   bool conflicts_with(const LoadSpec& other) const;
-  // Returns the units that must not move while the job is open.
+  // Returns the slots and unsharded databases that must not migrate until the job has ended.
   SlotSet pinned() const;
-  // Returns the FlushRecord::id under which the keys that the job deletes are kept. A run that replaces an
-  // open run shares the upper half of `run`, and so the id, because each run may have cleared only some
-  // shards.
+  // Returns the id (FlushRecord::id) under which the keys that the job deletes are kept for undo-flush. If an
+  // unfinished job is restarted, its new `run` keeps the upper 32 bits, and so the id stays the same. This is
+  // needed because each try may have cleared only some shards.
   std::uint64_t flush_id() const { return run | kRunOwnBits; }
   // Returns a short form of the name, which users pass to --job.
   std::string id() const;
@@ -70,9 +74,9 @@ struct LoadSpec {
 };
 
 struct LoadCounts {
-  std::uint64_t keys = 0;     // The keys that were written.
-  std::uint64_t kept = 0;     // The keys that were skipped because they existed.
-  std::uint64_t expired = 0;  // The keys that were skipped because they had expired.
+  std::uint64_t keys = 0;     // The number of keys that were written.
+  std::uint64_t kept = 0;     // The number of keys that were skipped because they existed.
+  std::uint64_t expired = 0;  // The number of keys that were skipped because they had expired.
   std::uint64_t commands = 0;
 };
 
@@ -86,26 +90,28 @@ struct FinishRequest {
 
 struct LoadJob {
   LoadSpec spec;
-  std::uint64_t token = 0;  // Identifies the process that may send steps.
+  // Identifies the process that currently runs the job. Only that process may send data.
+  std::uint64_t token = 0;
   LoadPhase phase = LoadPhase::kBegun;
-  // True if the job's keys do not expire for now. See Store::set_held.
+  // True if expiry is suspended for the job's databases. See Store::set_held.
   bool is_held = false;
-  // True if this shard has applied its last step.
+  // True if this shard has applied the job's last batch of data.
   bool is_complete = false;
   std::uint64_t next_step = 0;
-  // The loader's position in the source after the last step.
+  // The position in the backup or the Redis source up to which this shard has applied the data.
   std::string position;
-  // The reason why a step has failed, or empty. No step is applied after a failure.
+  // The reason why a batch of the job has failed, or empty. No batch is applied after a failure.
   std::string error;
   UnixMs changed_at = 0;
   LoadCounts counts;
   FinishRequest finish;
   // The temporary keys of incomplete large values, each with the number of its items so far.
   std::map<NamedKey, std::uint64_t> open_values;
-  // This field and the next serve only the loader's report. They are not stored, and the effect of a step
-  // never depends on them.
+  // The keys that existed already. This field and the next serve only the final report to the user. They are
+  // not stored, and they never affect the keys.
   ExistingKeys existing = {};
-  // The bytes of each incomplete value so far. Only a merge counts them.
+  // The number of bytes received so far for each incomplete large value. They are counted only when the job
+  // merges into existing data.
   std::map<NamedKey, std::uint64_t> open_bytes = {};
 
   bool is_open() const { return phase != LoadPhase::kDone && phase != LoadPhase::kAborted; }
@@ -116,12 +122,12 @@ struct LoadJob {
 // The jobs of a shard, in the order in which they began. Their names are unique.
 using LoadJobs = std::vector<LoadJob>;
 
-// Returns the units that a resize has yet to move.
+// Returns the slots and unsharded databases that a resize has yet to move.
 SlotSet units_wanted_elsewhere(const Topology& topology);
 // Returns null if there is no job with that name.
 const LoadJob* find_job(const LoadJobs& jobs, std::uint64_t name);
-// Returns the only job that loaders before kLevelOfSeveralJobs see: the oldest open job, or else the last
-// job. Returns null if there are no jobs.
+// Returns the job to report to tools of releases before kLevelOfSeveralJobs, which know only one job. This is
+// the oldest unfinished job, or else the last job. Returns null if there are no jobs.
 const LoadJob* job_for_old_loaders(const LoadJobs& jobs);
 
 void write_job(WireWriter& out, const LoadJob& job);
@@ -135,9 +141,10 @@ bool read_jobs(WireReader& in, LoadJobs& jobs, LeftOutUsers& left_out);
 // The last argument of LOAD BEGIN.
 struct LoadBegin {
   LoadSpec spec;
-  // The token that LOAD STATUS has reported. Comparing it makes a delayed BEGIN fail.
+  // The job's token (LoadJob::token), as LOAD STATUS has reported it to the sender. If the token has changed
+  // since then, this BEGIN is outdated and fails.
   std::uint64_t expected_token = 0;
-  // The topology version by which the loader assigns keys to shards.
+  // The version of the topology that the sender uses to assign keys to shards.
   TopologyVersion version;
 };
 std::string encode_load_begin(const LoadBegin& begin);
@@ -155,14 +162,15 @@ struct LoadStatus {
 std::string encode_load_status(const LoadStatus& status);
 std::optional<LoadStatus> decode_load_status(std::string_view bytes);
 
-// The codes at the start of the LOAD errors that a loader handles.
-// The job does not belong to the sender, or no longer does.
+// The following constants are the codes at the start of the errors that LOAD returns.
+//
+// Another process has taken over the job, or the job never belonged to the sender.
 inline constexpr std::string_view kLoadDisplaced = "DISPLACED";
-// An earlier step is missing.
+// The batch has arrived out of order: an earlier batch is missing.
 inline constexpr std::string_view kLoadOutOfOrder = "ORDER";
 // BEGIN was refused because the topology is changing.
 inline constexpr std::string_view kLoadMoving = "MOVING";
-// A step has failed. See LoadJob::error.
+// A batch of the job has failed. See LoadJob::error.
 inline constexpr std::string_view kLoadFailed = "FAILED";
 
 }  // namespace ringhold

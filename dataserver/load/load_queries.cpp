@@ -17,7 +17,7 @@ namespace ringhold {
 
 namespace {
 
-// Scanning this many keys takes about 0.1 ms.
+// The number of keys that one LOAD SCAN visits, which takes about 0.1 ms.
 constexpr std::size_t kScannedKeys = 1000;
 
 void answer_status(CommandContext& context, const LoadJobs& jobs, LeftOutUsers left_out) {

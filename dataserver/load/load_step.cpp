@@ -130,7 +130,7 @@ void StepReader::read_items(StepOperation& operation) {
 bool StepReader::next(StepOperation& operation) {
   using Kind = StepOperation::Kind;
   if (!ok() || in_.left() == 0) return false;
-  last_at_ = step_.size() - in_.left();
+  last_operation_offset_ = step_.size() - in_.left();
   switch (operation.kind = static_cast<Kind>(in_.u8())) {
     case Kind::kKey:
       read_key(operation);
@@ -182,7 +182,7 @@ bool StepReader::next(StepOperation& operation) {
 std::string StepReader::failing_here(std::string_view why) const {
   ByteBuffer last;
   begin_operation(last, StepOperation::Kind::kFail).bytes(why);
-  return std::string(step_.substr(0, last_at_)).append(last.view());
+  return std::string(step_.substr(0, last_operation_offset_)).append(last.view());
 }
 
 }  // namespace ringhold

@@ -1,5 +1,5 @@
-// The format of the steps of a load. LOAD STEP and LOAD CLEAR carry a step in one argument, or split over
-// several arguments.
+// The format of a step, which is one numbered batch of the operations of a restore or import. LOAD STEP and
+// LOAD CLEAR carry a step in one argument, or split over several arguments.
 //
 //   step       u64 token | v number | bytes position | operation ... to the end
 //   operation  u8 1 key      | key | items
@@ -36,8 +36,9 @@ namespace ringhold {
 
 using Items = std::span<const std::string_view>;
 
-// Returns the largest step that a durable shard accepts. A script can combine a key, a field and a value that
-// are each as large as a command, and a backup of them must be restorable.
+// Returns the maximum size of a step (one batch of a restore or import) on a durable shard. A script can
+// combine a key, a field and a value that are each as large as a command, and a backup of them must be
+// restorable.
 inline std::size_t durable_step_bytes_max() {
   return 4 * limits::replica_command_bytes_max;
 }
@@ -56,7 +57,7 @@ struct ValuePart {
   bool is_last = false;
 };
 
-// Collects the operations of one step.
+// Collects and encodes the operations of one step, which is one batch of a restore or import.
 class StepWriter {
  public:
   void add_key(const BackupKey& about, std::string_view name, Items items);
@@ -98,7 +99,7 @@ struct StepOperation {
     kMark
   };
   Kind kind = Kind::kKey;
-  // Describes the key. A command or a clear uses only its database.
+  // The key's database, type and expiry. For kCommand and kClear, only the database is set.
   BackupKey about;
   // The key's name, the refusal of kAnswer, or the reason of kFail.
   std::string_view text;
@@ -111,7 +112,7 @@ struct StepOperation {
   FlushMark mark;
 };
 
-// Decodes the operations of a step. The results are views into the step's bytes.
+// Decodes the operations of one batch of a restore or import. The results are views into the encoded batch.
 class StepReader {
  public:
   explicit StepReader(std::string_view step);
@@ -129,7 +130,7 @@ class StepReader {
   void read_items(StepOperation& operation);
 
   std::string_view step_;
-  std::size_t last_at_ = 0;  // The offset of the operation that was read last.
+  std::size_t last_operation_offset_ = 0;  // The offset of the operation that was read last.
   WireReader in_;
   StepHead head_;
   bool is_valid_ = true;

@@ -37,8 +37,8 @@ std::uint64_t token_of_job(const LoadJob* job) {
 
 bool is_any_moving(const SlotSet& pinned, const ShardUnits& units) {
   if (units.topology == nullptr) return false;
-  // Consider only this shard's units. Another shard's units may already be pinned there, and so wait to move
-  // until the job has ended.
+  // Consider only this shard's slots and databases. The job may already have begun on another shard, whose
+  // pending migrations then wait until the job has ended.
   return (((units_wanted_elsewhere(*units.topology) & units.served) | units.unsettled) & pinned).any();
 }
 
@@ -78,7 +78,8 @@ std::string ShardLoader::begin(const CommandContext& context, const ShardUnits& 
   LoadJob* job = predecessor_of(begin->spec);
   const bool is_same_run = job != nullptr && job->spec.run == begin->spec.run;
   if (is_same_run && job->token == *token) return job->is_open() ? std::string() : displaced();
-  // A loader of an earlier release has seen only the job that job_for_old_loaders() returns.
+  // A tool of an earlier release has seen only the job that job_for_old_loaders() returns, so accept that
+  // job's token, too.
   const bool is_expected = begin->expected_token == token_of_job(job) ||
                            begin->expected_token == token_of_job(job_for_old_loaders(jobs_));
   if (!is_expected || (is_same_run && !job->is_open())) return displaced();
@@ -100,10 +101,11 @@ std::string ShardLoader::begin(const CommandContext& context, const ShardUnits& 
 
 std::string ShardLoader::begin_run(const LoadBegin& begin, LoadJob* earlier, const ShardUnits& units) {
   LoadJob job{.spec = begin.spec};
-  // Units that an open job has pinned cannot have begun to move.
+  // An unfinished job has kept its slots and databases from migrating, so they need no new check.
   const bool is_pinned = earlier != nullptr && earlier->is_open() && takes_several_jobs();
   SlotSet settled = is_pinned ? earlier->spec.pinned() : SlotSet();
-  // The data that an earlier run has loaded stays closed to clients, and an abort removes it.
+  // If an earlier try at this job has loaded data, that data stays closed to clients, and an abort removes
+  // it.
   if (earlier != nullptr && earlier->closes() && earlier->phase != LoadPhase::kBegun) {
     job.phase = LoadPhase::kLoading;
     job.spec.databases.add(earlier->spec.databases);
@@ -132,7 +134,7 @@ std::string ShardLoader::begin_run(const LoadBegin& begin, LoadJob* earlier, con
 }
 
 std::string ShardLoader::step(CommandContext& context, const ShardUnits& units) {
-  // A step may be split into several arguments, because --value-bytes-max limits each argument.
+  // A batch may be split into several arguments, because --value-bytes-max limits each argument.
   const auto pieces = context.args.subspan(3);
   std::string joined;
   if (pieces.size() > 1) {
@@ -174,7 +176,7 @@ std::string ShardLoader::end(const CommandContext& context) {
   job->position.clear();
   job->changed_at = context.now;
   update_restrictions();
-  if (broken("end-opens-all-jobs")) restricts_ = false;
+  if (broken("end-opens-all-jobs")) restricts_commands_ = false;
   return {};
 }
 
@@ -249,14 +251,14 @@ void ShardLoader::clear() {
 }
 
 void ShardLoader::update_restrictions() {
-  restricts_ = false;
-  pinned_.reset();
+  restricts_commands_ = false;
+  pinned_units_.reset();
   DatabaseSet closed;
   DatabaseSet held;
   for (const LoadJob& job : jobs_) {
     if (!job.is_open()) continue;
-    restricts_ = true;
-    pinned_ |= job.spec.pinned();
+    restricts_commands_ = true;
+    pinned_units_ |= job.spec.pinned();
     if (job.closes()) closed.add(job.spec.databases);
     if (job.closes() && job.is_held) held.add(job.spec.databases);
   }

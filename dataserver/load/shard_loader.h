@@ -14,11 +14,12 @@
 
 namespace ringhold {
 
-// Describes which units a shard has, according to its own state.
+// Describes which slots and unsharded databases (together called "units") a shard has, according to its own
+// state.
 struct ShardUnits {
   const Topology* topology = nullptr;  // Null if there is no topology.
   SlotSet served;
-  SlotSet unsettled;  // The units that are fenced or arriving.
+  SlotSet unsettled;  // The slots and databases that are being handed over to another shard, or are arriving.
 };
 
 class ShardLoader {
@@ -28,24 +29,24 @@ class ShardLoader {
   // Precondition: the row is a subcommand of LOAD.
   void execute(const CommandRow& row, CommandContext& context, const ShardUnits& units);
 
-  // Returns false if refusal() would accept every command.
-  bool restricts() const { return restricts_; }
+  // Returns true if a job may cause commands to be refused. If this is false, refusal() need not be called.
+  bool restricts() const { return restricts_commands_; }
   // Returns the error with which a client's command must be refused, or an empty string if the command may be
   // executed. Precondition: restricts() is true.
   std::string_view refusal(const CommandRow& row, Database database) const;
   // Called when the database's tenant has been deleted. A job that loads the database fails, and does not
   // touch the database again.
   void give_up(Database database);
-  // Returns the units that must not move.
-  const SlotSet& pinned() const { return pinned_; }
+  // Returns the slots and unsharded databases that must not migrate, because a job is loading them.
+  const SlotSet& pinned() const { return pinned_units_; }
 
-  // Returns the open jobs, and each finished job whose databases no later job has loaded.
+  // Returns the unfinished jobs, and each finished job whose databases no later job has loaded.
   const LoadJobs& jobs() const { return jobs_; }
   LeftOutUsers left_out_users() const { return left_out_users_; }
 
   void set_witness(DeletionWitness* witness) { witness_ = witness; }
-  // Returns null if there is no witness. Also returns null below kLevelOfKeptDeletions, because all releases
-  // must number the flushes of a log entry in the same way.
+  // Returns the object to notify before keys are deleted, or null if there is none. Also returns null below
+  // kLevelOfKeptDeletions, because all releases must number the flushes of a log entry in the same way.
   DeletionWitness* witness() const { return store_.level() >= kLevelOfKeptDeletions ? witness_ : nullptr; }
 
   // These functions save and restore the jobs in snapshots and backups. read() is called before the keys are
@@ -76,8 +77,8 @@ class ShardLoader {
   DeletionWitness* witness_ = nullptr;
   LoadJobs jobs_;
   LeftOutUsers left_out_users_ = LeftOutUsers::kNone;
-  bool restricts_ = false;
-  SlotSet pinned_;
+  bool restricts_commands_ = false;
+  SlotSet pinned_units_;
 };
 
 }  // namespace ringhold

@@ -162,8 +162,8 @@ class StepRunner {
         return Error{"too many large values are open"};
       erase_if_present(store_, temporary, KeyEvent::kNone);
       job_.open_values[name] = 0;
-      // An extra field keeps the hash from expiring between its parts, which would look as if it had been
-      // lost.
+      // Add a placeholder field without an expiry. Otherwise all fields could expire before the next part of
+      // the hash arrives, and the hash would seem to have been lost.
       if (operation.about.has_field_deadlines)
         hashes::HashEditor(store_, temporary.bytes, context_.now).put(temporary.bytes, "");
     }
@@ -202,7 +202,7 @@ class StepRunner {
   }
 
   // Adds the operation's items to the key, and erases the key on failure. The size limit for values is
-  // lifted, because the loader has already checked the sizes against this shard's limit.
+  // lifted, because the sender has already checked the sizes against this shard's limit.
   Result<void> add(const HashedKey& key, const StepOperation& operation) {
     items_.assign(operation.items.begin(), operation.items.end());
     const std::uint64_t value_bytes_max = store_.options().value_bytes_max;
@@ -266,8 +266,8 @@ class StepRunner {
     const Database database = operation.about.database;
     if (job_.spec.mode != LoadMode::kClose) return Error{"a merge clears nothing"};
     if (Result<void> selected = select(database); !selected) return selected;
-    // Suspend expiry only now, together with the clear. Replicas erase expired keys at different moments, so
-    // an earlier hold would revive different keys on each replica.
+    // Suspend expiry only now, when the databases are cleared. Replicas erase expired keys at different
+    // moments, so suspending expiry earlier would revive different keys on each replica.
     job_.is_held = job_.spec.has_commands;
     DatabaseSet held = store_.held();
     if (job_.is_held) held.add(job_.spec.databases);
@@ -337,7 +337,8 @@ Result<void> run_step(StepReader& step, LoadJob& job, LeftOutUsers& left_out, co
 }
 
 Growth growth_of_step(std::span<const std::string_view> args) {
-  // A step in several pieces is too large to join just for this estimate, so it counts as costly.
+  // A batch that is split over several arguments is too large to join just for this estimate, so assume that
+  // it needs much memory.
   Growth growth{.adds = true, .is_costly = args.size() > 4};
   StepReader step(args[3]);
   for (StepOperation operation; !growth.is_costly && step.next(operation);) {

@@ -29,7 +29,7 @@ ValueDigest ValueDigest::of(const Entry& entry, UnixMs now) {
 }
 
 void ValueDigest::add(std::string_view item) {
-  const std::uint64_t place = items_++;
+  const std::uint64_t place = item_count_++;
   switch (type_) {
     case ValueType::kString:
       sum_ = digest_of_string(item);
@@ -54,15 +54,15 @@ void ValueDigest::add(std::string_view item) {
     deadline_ = field.deadline;
     // A field without an expiry must have the same digest whether or not other fields of the hash expire.
     if (deadline_ == kNoDeadline) item = field.name;
-    if (has_passed(deadline_, now_)) ++due_fields_;
+    if (has_passed(deadline_, now_)) ++expired_fields_;
   }
   if (has_passed(deadline_, now_)) return;
   if (place % 2 == 0) {
-    before_ = checksum(item);
+    previous_checksum_ = checksum(item);
     return;
   }
   const bool is_minus_zero = type_ == ValueType::kZset && item == score_item(-0.0).view();
-  sum_ += checksum(is_minus_zero ? score_item(0).view() : item, before_);
+  sum_ += checksum(is_minus_zero ? score_item(0).view() : item, previous_checksum_);
 }
 
 void ValueDigest::add_stream_item(std::string_view bytes) {
@@ -72,18 +72,18 @@ void ValueDigest::add_stream_item(std::string_view bytes) {
       checksum(fmt::format("{}{}-{}", static_cast<char>(item->kind), item->id.ms, item->id.number));
   switch (item->kind) {
     case StreamItem::Kind::kGroup:
-      before_ = checksum(item->rest);
-      consumers_.clear();
+      previous_checksum_ = checksum(item->rest);
+      consumer_checksums_.clear();
       [[fallthrough]];
     case StreamItem::Kind::kHead:
     case StreamItem::Kind::kEntry:
       sum_ += checksum(item->rest, id);
       return;
     case StreamItem::Kind::kConsumer:
-      consumers_[item->consumer] = checksum(item->rest, before_);
+      consumer_checksums_[item->consumer] = checksum(item->rest, previous_checksum_);
       return;
     case StreamItem::Kind::kPending:
-      sum_ += checksum("pending", id ^ consumers_[item->consumer]);
+      sum_ += checksum("pending", id ^ consumer_checksums_[item->consumer]);
       return;
     case StreamItem::Kind::kProducerMarks:
     case StreamItem::Kind::kProduced:

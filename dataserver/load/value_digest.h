@@ -26,7 +26,7 @@ class ValueDigest {
   void add(std::string_view item);
   std::uint64_t value() const;
   // Returns true if the value is a hash whose fields have all expired.
-  bool has_expired() const { return has_field_deadlines_ && items_ == 2 * due_fields_; }
+  bool has_expired() const { return has_field_deadlines_ && item_count_ == 2 * expired_fields_; }
 
  private:
   void add_stream_item(std::string_view bytes);
@@ -35,13 +35,13 @@ class ValueDigest {
   bool has_field_deadlines_;
   UnixMs now_;
   UnixMs deadline_ = kNoDeadline;  // The expiry time of the last field that was added.
-  std::uint64_t due_fields_ = 0;
-  std::uint64_t items_ = 0;
+  std::uint64_t expired_fields_ = 0;
+  std::uint64_t item_count_ = 0;
   std::uint64_t sum_ = 0;
   // The checksum of the last field, member or stream group that was added.
-  std::uint64_t before_ = 0;
+  std::uint64_t previous_checksum_ = 0;
   // The checksums of the consumers of the last stream group, by consumer number.
-  std::map<std::uint32_t, std::uint64_t> consumers_;
+  std::map<std::uint32_t, std::uint64_t> consumer_checksums_;
 };
 
 }  // namespace ringhold

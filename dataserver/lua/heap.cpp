@@ -21,7 +21,7 @@ void* Heap::reallocate(void* block, std::size_t old_bytes, std::size_t bytes) {
   const bool is_too_much = is_limited_ && bytes > old_bytes && others + bytes > bytes_max();
   void* const moved = is_too_much ? nullptr : std::realloc(block, bytes);
   if (moved == nullptr) {
-    has_refused_ = true;
+    has_refused_allocation_ = true;
   } else {
     bytes_ = others + bytes;
   }
@@ -33,7 +33,7 @@ bool Heap::is_collection_due() const {
   constexpr std::size_t kLeastPart = 16;
   const std::size_t limit = bytes_max();
   const std::size_t room = limit - std::min(limit, live_bytes_);
-  return has_refused_ || bytes_ >= live_bytes_ + std::max(room / 2, limit / kLeastPart);
+  return has_refused_allocation_ || bytes_ >= live_bytes_ + std::max(room / 2, limit / kLeastPart);
 }
 
 bool Heap::has_much_garbage() const {

@@ -25,9 +25,9 @@ class Heap {
     bool was_limited_;
   };
 
-  // A value of 0 selects limits::script_memory_bytes_max.
+  // Sets the memory limit. A value of 0 selects limits::script_memory_bytes_max.
   void set_bytes_max(std::size_t bytes) { bytes_max_ = bytes; }
-  // Behaves as Lua requires of a lua_Alloc function.
+  // Allocates, resizes or frees a block, as Lua requires of a lua_Alloc function.
   void* reallocate(void* block, std::size_t old_bytes, std::size_t bytes);
   std::size_t bytes() const { return bytes_; }
 
@@ -39,7 +39,7 @@ class Heap {
   bool has_much_garbage() const;
   void on_collected() {
     live_bytes_ = bytes_;
-    has_refused_ = false;
+    has_refused_allocation_ = false;
   }
   // Records that any memory above `bytes` may have become garbage since the last collection.
   void expect_garbage_above(std::size_t bytes) { live_bytes_ = std::min(live_bytes_, bytes); }
@@ -51,7 +51,7 @@ class Heap {
   std::size_t bytes_ = 0;
   std::size_t live_bytes_ = 0;  // An estimate of the memory that is not garbage.
   bool is_limited_ = true;
-  bool has_refused_ = false;
+  bool has_refused_allocation_ = false;
 };
 
 }  // namespace ringhold::lua

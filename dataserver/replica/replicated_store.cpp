@@ -547,7 +547,7 @@ void ReplicatedStore::save(const std::string& path, std::function<std::string()>
     return header;
   };
   options.check_header = [this](const BackupHeader& header) { return check_header(header); };
-  if (bytes() >= limits::kSlicedSnapshotBytesMin) options.disk_share = disk_share_;
+  if (bytes() >= limits::kSlicedSnapshotBytesMin) options.snapshot_throttle = snapshot_throttle_;
   job_ = std::make_unique<BackupJob>(world_, store_, std::move(options));
   job_->start(BackupJob::Pace::kGentle, [this](const Result<void>& outcome) {
     // The job is on the stack.

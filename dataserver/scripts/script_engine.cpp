@@ -216,7 +216,7 @@ const ScriptEngine::KnownFunction* ScriptEngine::known_function(const FunctionLi
                                                                 const std::string& name) {
   forget_changed_functions(libraries);
   if (const auto known = functions_.find(name); known != functions_.end()) return &known->second;
-  const FunctionIndex::Found found = index_of(libraries).find(name);
+  const FunctionIndex::FoundFunction found = index_of(libraries).find(name);
   if (found.function == nullptr) return nullptr;
   const auto& [library, code] = *libraries.all().find(found.library);
   const std::string digest = sha1_hex(code);

@@ -34,7 +34,7 @@ std::size_t ScriptMemory::bytes_max() const {
 
 std::size_t ScriptMemory::used_bytes() const {
   std::size_t bytes = 0;
-  for (const HeldScripts* held : all_)
+  for (const HeldScripts* held : engines_)
     bytes += held->lua_bytes() + (bytes_max_ != 0 ? held->known.bytes() : 0);
   return bytes;
 }
@@ -42,7 +42,7 @@ std::size_t ScriptMemory::used_bytes() const {
 void ScriptMemory::drop_old_texts() {
   while (bytes_max_ != 0) {
     const auto [bytes, largest] = sum_and_largest(
-        all_, [](const HeldScripts& held) { return held.known.bytes() - held.known.loaded_bytes(); });
+        engines_, [](const HeldScripts& held) { return held.known.bytes() - held.known.loaded_bytes(); });
     if (bytes <= bytes_max_ / kTextsPart) return;
     largest->known.drop_oldest([held = largest](const std::string& name) { held->forget_code(name); });
   }
@@ -58,15 +58,15 @@ bool ScriptMemory::can_load(const HeldScripts& held, std::string_view name, std:
   const std::size_t room = bytes_max_ / kTextsPart;
   const auto loaded_bytes = [](const HeldScripts& one) { return one.known.loaded_bytes(); };
   return loaded_bytes(held) + bytes <= room / (kTenantDatabases + 1U) ||
-         sum_and_largest(all_, loaded_bytes).first + bytes <= room;
+         sum_and_largest(engines_, loaded_bytes).first + bytes <= room;
 }
 
 std::size_t ScriptMemory::claim_for(const HeldScripts& held) {
   const auto idle_bytes = [&](const HeldScripts& one) {
-    return &one == &held || &one == all_.front() ? 0 : one.lua_bytes();
+    return &one == &held || &one == engines_.front() ? 0 : one.lua_bytes();
   };
-  while (all_.size() > 1) {
-    const auto [bytes, largest] = sum_and_largest(all_, idle_bytes);
+  while (engines_.size() > 1) {
+    const auto [bytes, largest] = sum_and_largest(engines_, idle_bytes);
     if (bytes <= bytes_max() / kIdleLuaPart) break;
     largest->lua.reset();
   }

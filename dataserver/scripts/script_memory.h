@@ -44,10 +44,11 @@ class ScriptMemory {
 
   // Registers an engine. The first engine serves the clients that belong to no tenant. Its Lua state is never
   // closed, because it holds the variables of function libraries.
-  void add(HeldScripts& held) { all_.push_back(&held); }
-  void remove(HeldScripts& held) { std::erase(all_, &held); }
+  void add(HeldScripts& held) { engines_.push_back(&held); }
+  void remove(HeldScripts& held) { std::erase(engines_, &held); }
 
-  // Must be called before a text from EVAL is added.
+  // Drops the oldest EVAL scripts while their texts exceed their share of the memory. Must be called before a
+  // text from EVAL is added.
   void drop_old_texts();
   bool can_load(const HeldScripts& held, std::string_view name, std::size_t bytes) const;
   std::size_t loaded_bytes_max() const;
@@ -62,7 +63,7 @@ class ScriptMemory {
   std::size_t used_bytes() const;
 
   std::size_t bytes_max_;
-  std::vector<HeldScripts*> all_;
+  std::vector<HeldScripts*> engines_;
 };
 
 }  // namespace ringhold

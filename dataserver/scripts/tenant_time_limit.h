@@ -28,12 +28,12 @@ class TenantTimeLimit {
   void set_limit(std::chrono::milliseconds limit) { limit_ = limit; }
 
   void begin_work() {
-    waiting_ = {};
-    used_.clear();
+    waiting_databases_ = {};
+    time_used_.clear();
   }
   // Records that commands on these databases wait for the current work. If the shard's own work waits, the
   // caller passes all databases.
-  void record_waiting(DatabaseSet databases) { waiting_.add(databases); }
+  void record_waiting(DatabaseSet databases) { waiting_databases_.add(databases); }
 
   // Returns false if the tenant's scripts are currently refused. `own` is the set of the tenant's databases.
   bool begin_script(TenantId tenant, DatabaseSet own);
@@ -43,8 +43,8 @@ class TenantTimeLimit {
   // Returns true if a tenant's script is running and there is a limit. Otherwise the three functions below
   // return false.
   bool applies() const { return tenant_ != kNoTenant && limit_.count() != 0; }
-  bool is_neighbour(Database database) const { return applies() && !own_.has(database); }
-  // Returns true if the script has used up its time, whether or not a neighbour is waiting.
+  bool is_neighbour(Database database) const { return applies() && !tenant_databases_.has(database); }
+  // Returns true if the script has used up its time, whether or not any other client is waiting.
   bool is_overdue() const;
   bool must_end() const;
 
@@ -56,14 +56,14 @@ class TenantTimeLimit {
 
   const Clock& clock_;
   std::chrono::milliseconds limit_ = limits::kTenantScriptTime;
-  DatabaseSet waiting_;
-  // The time that each tenant's finished scripts have used in the current piece of work.
-  std::map<TenantId, MonoTime::duration> used_;
+  DatabaseSet waiting_databases_;
+  // The time that each tenant's finished scripts have used since begin_work().
+  std::map<TenantId, MonoTime::duration> time_used_;
   std::map<TenantId, Probation> probations_;
   // These three fields describe the running script.
   TenantId tenant_ = kNoTenant;
-  DatabaseSet own_;
-  MonoTime began_{};
+  DatabaseSet tenant_databases_;
+  MonoTime script_started_at_{};
 };
 
 }  // namespace ringhold

@@ -60,7 +60,7 @@ Result<void> CacheBackups::restore(std::function<std::uint64_t()> commands) {
   options.on_point = [this](BackupHeader& header) {
     journal_.on_backup_point(header);
     saved_load_commands_ = shard_.state().load_commands();
-    is_due_ = false;
+    is_backup_due_ = false;
   };
   options.on_saved = [this] { journal_.on_backup_saved(); };
   options.log_time = [this] { return shard_.log_time(); };
@@ -156,12 +156,13 @@ Result<BackupHeader> CacheBackups::read_file() {
       restore_backup_within({memory.bytes_max(), memory.bound().ceiling(shard_.store()), memory.eviction()},
                             world_.disk, path, store, step.from, log_progress);
   if (!summary) return summary.error();
-  // The file's log time was also ahead of the wall clock that wrote the file, so move the keys to the clock.
+  // The file's time is in the future, and was also ahead of the wall clock when the file was written. So move
+  // the keys' expiry times back to match the wall clock.
   if (step.from > step.to && age_of_backup(summary->header, step.to)) {
     step_time(store, step);
     shard_.clock().on_step(step);
   }
-  was_read_ = true;
+  was_file_read_ = true;
   keys_loaded_ = store.size();
   keys_expired_ = summary->expired;
   const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(world_.clock.now() - started);
@@ -183,19 +184,19 @@ void CacheBackups::begin() {
     shard_.placement().remember(topology, identity_.shard());
   }
   if (options_.backup_interval.count() <= 0) return;
-  timer_ = world_.scheduler.make_timer([this] {
-    is_due_ = is_outdated() && !job_->running();
+  interval_timer_ = world_.scheduler.make_timer([this] {
+    is_backup_due_ = is_outdated() && !job_->running();
     tick();
-    timer_->start(options_.backup_interval);
+    interval_timer_->start(options_.backup_interval);
   });
-  timer_->start(options_.backup_interval);
+  interval_timer_->start(options_.backup_interval);
 }
 
 bool CacheBackups::is_due_early() const {
   const std::uint64_t journal_bytes_max = 2 * shard_.store().live_bytes() + limits::kJournalSlackBytes;
   if (!journal_.failure().empty() || journal_.bytes() > journal_bytes_max) return true;
   if (options_.backup_interval.count() <= 0 || shard_.state().loader().restricts()) return false;
-  const bool has_file = was_read_ || job_->figures().done > 0;
+  const bool has_file = was_file_read_ || job_->figures().done > 0;
   const bool has_loaded_keys = shard_.state().load_commands() != saved_load_commands_;
   if (!journal_.has_arrived_keys() && !has_loaded_keys && (has_file || journal_.bytes() == 0)) return false;
   // Wait until the slot migration has ended or is paused, because one backup at its end is enough.
@@ -205,10 +206,11 @@ bool CacheBackups::is_due_early() const {
 
 void CacheBackups::tick() {
   const MonoTime now = world_.clock.turn_time();
-  if (is_closed_ || job_->running() || (!is_due_ && (now < next_early_backup_at_ || !is_due_early()))) return;
+  if (is_closed_ || job_->running() || (!is_backup_due_ && (now < next_early_backup_at_ || !is_due_early())))
+    return;
   if (shard_.state().moves().hidden_bytes() > limits::kArrivingBytesToWaitFor && journal_.failure().empty())
     return;
-  is_due_ = false;
+  is_backup_due_ = false;
   job_->start(BackupJob::Pace::kGentle, [this, now](const Result<void>& outcome) {
     const MonoTime end = world_.clock.turn_time();
     next_early_backup_at_ =
@@ -220,7 +222,7 @@ void CacheBackups::tick() {
 bool CacheBackups::is_outdated() {
   if (is_closed_) return false;
   const BackupState now = state();
-  const bool had_file = was_read_ || now.done > 0;
+  const bool had_file = was_file_read_ || now.done > 0;
   if (now.changes_since == 0 && had_file && !world_.disk.file_exists(options_.backup_file))
     shard_.store().note_change();
   return has_unsaved_changes() || !now.failure.empty();
@@ -263,41 +265,41 @@ bool CacheBackups::start() {
   return true;
 }
 
-// Saves until the file covers `changes`. A backup that is already in progress may miss the caller's latest
-// changes. In that case a second backup follows.
+// Writes backups until the file contains the first `changes` changes of the store. A backup that is already
+// in progress may miss the caller's latest changes. In that case a second backup follows.
 void CacheBackups::save_up_to(std::uint64_t changes, const Guard::Watch& caller, const Done& done) {
   if (is_closed_) {
     return world_.scheduler.defer([caller, done] {
       if (!caller.expired()) done(Error{kStopsWithoutSaving});
     });
   }
-  if (!awaited_since_) awaited_since_ = world_.clock.turn_time();
+  if (!save_waiting_since_) save_waiting_since_ = world_.clock.turn_time();
   job_->start(BackupJob::Pace::kHurry, [this, changes, caller, done](const Result<void>& outcome) {
-    awaited_since_.reset();
+    save_waiting_since_.reset();
     if (caller.expired()) return;
     outcome.ok() && job_->covered_changes() < changes ? save_up_to(changes, caller, done) : done(outcome);
   });
 }
 
 void CacheBackups::report_waits(WaitReport& waits) const {
-  if (awaited_since_)
-    waits.add(WaitName("snapshot"), *awaited_since_, "SAVE waits for the backup that is being written");
+  if (save_waiting_since_)
+    waits.add(WaitName("snapshot"), *save_waiting_since_, "SAVE waits for the backup that is being written");
 }
 
 void CacheBackups::finish(const std::function<void()>& done) {
-  is_outdated() ? save_last([this, done] { journal_.finish(done); }) : journal_.finish(done);
+  is_outdated() ? save_final_backup([this, done] { journal_.finish(done); }) : journal_.finish(done);
 }
 
 // Writes the final backup. The backup is repeated if it was already in progress and so misses later changes.
 // It is also retried after a failure, because the disk may be full only briefly.
-void CacheBackups::save_last(const std::function<void()>& done) {
+void CacheBackups::save_final_backup(const std::function<void()>& done) {
   job_->start(BackupJob::Pace::kHurry, [this, done](const Result<void>& outcome) {
     if (job_->figures().changes_since == 0) {
       done();
     } else if (outcome.ok()) {
-      save_last(done);
-    } else if (--attempts_left_ > 0) {
-      retry_timer_ = world_.scheduler.make_timer([this, done] { save_last(done); });
+      save_final_backup(done);
+    } else if (--final_attempts_left_ > 0) {
+      retry_timer_ = world_.scheduler.make_timer([this, done] { save_final_backup(done); });
       retry_timer_->start(limits::kLastBackupPause);
     } else {
       log::error("the final backup failed: {} changes are lost", job_->figures().changes_since);

@@ -71,7 +71,7 @@ class CacheBackups final : public ShardBackups {
   bool is_due_early() const;
   Result<void> apply_header(const BackupHeader& header);
   void save_up_to(std::uint64_t changes, const Guard::Watch& caller, const Done& done);
-  void save_last(const std::function<void()>& done);
+  void save_final_backup(const std::function<void()>& done);
 
   World world_;
   const DataServerOptions& options_;
@@ -81,24 +81,24 @@ class CacheBackups final : public ShardBackups {
   std::unique_ptr<FileLock> lock_;
   CacheJournal journal_;
   std::unique_ptr<BackupJob> job_;
-  std::unique_ptr<Timer> timer_;
+  std::unique_ptr<Timer> interval_timer_;
   std::unique_ptr<Timer> retry_timer_;
   // No early backup starts before this time.
   MonoTime next_early_backup_at_{};
   // True if the backup interval has passed and the file is outdated.
-  bool is_due_ = false;
+  bool is_backup_due_ = false;
   // The value of ShardState::load_commands() when the last backup began.
   std::uint64_t saved_load_commands_ = 0;
   std::uint64_t keys_loaded_ = 0;
   // The number of keys in the file that were not loaded because they had expired.
   std::uint64_t keys_expired_ = 0;
   // The time since which a SAVE has been waiting for the backup in progress.
-  std::optional<MonoTime> awaited_since_;
+  std::optional<MonoTime> save_waiting_since_;
   // The reason why the lock file could not be created, or empty.
   std::string lock_failure_;
-  bool was_read_ = false;
+  bool was_file_read_ = false;
   bool is_closed_ = false;
-  int attempts_left_ = limits::kLastBackupAttempts;
+  int final_attempts_left_ = limits::kLastBackupAttempts;
 };
 
 }  // namespace ringhold

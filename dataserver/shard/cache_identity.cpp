@@ -47,8 +47,8 @@ std::optional<NamedKey> CacheIdentity::key_in(const SlotSet& units) const {
 }
 
 Result<TopologyPtr> CacheIdentity::admit(TopologyPtr first) const {
-  // This happens if the cache has moved to another address, and the other servers have missed its last
-  // topology.
+  // Prefer this cache's own topology if it is newer. This happens if the cache has moved to another address,
+  // and the other servers have missed its last topology.
   if (topology_ != nullptr && topology_->cluster == first->cluster && first->version < topology_->version)
     first = topology_;
   const Shard* own = first->find_shard(shard_);

@@ -47,7 +47,7 @@ class CacheIdentity {
   // Returns true if `next` continues the history of the keys, that is, if it belongs to the same cluster or
   // contains the same shard.
   bool is_continued_by(const Topology& next) const;
-  // Returns any key in these units, or nullopt if the units are empty.
+  // Returns any key in these slots and unsharded databases, or nullopt if they are empty.
   std::optional<NamedKey> key_in(const SlotSet& units) const;
   bool stays_with(const Shard& own, const Topology& next) const;
 

@@ -51,7 +51,7 @@ Result<void> CacheJournal::replay(const BackupHeader* backup, const std::functio
   Replay replay;
   Result<void> read = journal_.open(backup, [&replay](std::string_view record) {
     if (WireReader in(record); in.u8() == static_cast<std::uint8_t>(JournalRecord::kDiscard))
-      replay.discarded.insert(in.u64());
+      replay.discarded_processes.insert(in.u64());
     return true;
   });
   if (!read) return read;
@@ -62,20 +62,20 @@ Result<void> CacheJournal::replay(const BackupHeader* backup, const std::functio
   });
   if (!read) return read;
   had_files_at_start_ = journal_.has_files();
-  if (replay.decided != nullptr && broken("replay-unrecorded"))
-    identity_.apply(std::exchange(replay.decided, nullptr), identity_.shard());
+  if (replay.decided_topology != nullptr && broken("replay-unrecorded"))
+    identity_.apply(std::exchange(replay.decided_topology, nullptr), identity_.shard());
   identity_.on_apply = [this](const Topology& topology, const Id128& shard) {
     record_topology(topology, shard);
   };
   state_.store().set_flush_witness(this);
   // Other servers may have acted on the decided topology, so apply it. This also records it as applied, which
   // matters because the replay of later arrivals depends on it.
-  if (replay.decided != nullptr) identity_.apply(replay.decided, identity_.shard());
+  if (replay.decided_topology != nullptr) identity_.apply(replay.decided_topology, identity_.shard());
   return {};
 }
 
 bool CacheJournal::apply(std::string_view record, Replay& replay) {
-  TopologyPtr& decided = replay.decided;
+  TopologyPtr& decided_topology = replay.decided_topology;
   WireReader in(record);
   switch (static_cast<JournalRecord>(in.u8())) {
     case JournalRecord::kTopology: {
@@ -83,18 +83,19 @@ bool CacheJournal::apply(std::string_view record, Replay& replay) {
       const TopologyPtr topology = read_recorded_topology(in);
       if (topology == nullptr) return false;
       identity_.apply(topology, shard);
-      if (decided != nullptr && topology->version >= decided->version) decided = nullptr;
+      if (decided_topology != nullptr && topology->version >= decided_topology->version)
+        decided_topology = nullptr;
       return in.done();
     }
     case JournalRecord::kDecision:
-      decided = read_recorded_topology(in);
-      return decided != nullptr && in.done();
+      decided_topology = read_recorded_topology(in);
+      return decided_topology != nullptr && in.done();
     case JournalRecord::kArrival:
       state_.apply_move(in.bytes());
       has_arrived_keys_ = true;
       return in.done();
     case JournalRecord::kFlush:
-      if (replay.discarded.contains(in.u64())) return true;
+      if (replay.discarded_processes.contains(in.u64())) return true;
       for_each_unit(read_slots(in), [&store = state_.store()](std::uint32_t unit) {
         for_each_slot_of(unit, [&store](Slot slot) {
           if (store.slot_size(slot) > 0) store.drop_slot(slot);
@@ -102,7 +103,7 @@ bool CacheJournal::apply(std::string_view record, Replay& replay) {
       });
       return in.done();
     case JournalRecord::kFunctions:
-      return replay.discarded.contains(in.u64()) || (state_.functions().read(in) && in.done());
+      return replay.discarded_processes.contains(in.u64()) || (state_.functions().read(in) && in.done());
     case JournalRecord::kDiscard:
       return true;
   }
@@ -116,7 +117,7 @@ void CacheJournal::record_topology(const Topology& topology, const Id128& shard)
   if (last != nullptr && last->cluster == topology.cluster && last->version == topology.version &&
       shard == identity_.shard())
     return;
-  flushed_.reset();  // The topology may add slots that have keys.
+  flushed_units_.reset();  // The topology may add slots that have keys.
   append_record(journal_, JournalRecord::kTopology, [&](WireWriter& out) {
     out.id(shard);
     out.bytes(encode_topology(topology));
@@ -143,33 +144,33 @@ void CacheJournal::record_arrival(std::string_view payload) {
 
 void CacheJournal::before_flush(DatabaseSet databases) {
   if (broken("flush-not-journaled")) return;
-  ++flushes_;
+  ++flush_count_;
   SlotSet units = units_of(databases);
   if (part.spared != nullptr) units &= ~*part.spared;
-  if ((units & ~flushed_).none()) return;
-  flushed_ |= units;
+  if ((units & ~flushed_units_).none()) return;
+  flushed_units_ |= units;
   append_record(journal_, JournalRecord::kFlush, [&](WireWriter& out) {
-    out.u64(process());
+    out.u64(process_id());
     write_slots(out, units);
   });
 }
 
 void CacheJournal::record_function_flush() {
-  ++flushes_;
+  ++flush_count_;
   append_record(journal_, JournalRecord::kFunctions, [this](WireWriter& out) {
-    out.u64(process());
+    out.u64(process_id());
     state_.functions().write(out);
   });
 }
 
 void CacheJournal::discard_flushes() {
-  if (flushes_ == 0 || journal_.bytes() == 0) return;
-  append_record(journal_, JournalRecord::kDiscard, [this](WireWriter& out) { out.u64(process()); });
+  if (flush_count_ == 0 || journal_.bytes() == 0) return;
+  append_record(journal_, JournalRecord::kDiscard, [this](WireWriter& out) { out.u64(process_id()); });
 }
 
 void CacheJournal::on_backup_point(BackupHeader& header) {
   journal_.on_backup_point(header);
-  flushed_.reset();
+  flushed_units_.reset();
   has_arrived_keys_ = false;
 }
 

@@ -47,7 +47,7 @@ class CacheJournal final : private FlushWitness {
   // writes.
   void discard_flushes();
   // Returns the number of flushes since the process started.
-  std::uint64_t flushes() const { return flushes_; }
+  std::uint64_t flushes() const { return flush_count_; }
 
   void on_backup_point(BackupHeader& header);
   void on_backup_saved() { journal_.on_backup_saved(); }
@@ -62,22 +62,23 @@ class CacheJournal final : private FlushWitness {
   void before_flush(DatabaseSet databases) override;
   void record_topology(const Topology& topology, const Id128& shard);
   struct Replay {
-    // The processes whose flushes must be ignored. See process().
-    std::set<std::uint64_t> discarded;
+    // The ids of earlier server processes that ended with SHUTDOWN NOSAVE. Their flushes are ignored.
+    std::set<std::uint64_t> discarded_processes;
     // A topology that was decided, but has not been applied yet.
-    TopologyPtr decided;
+    TopologyPtr decided_topology;
   };
   // Applies one record. Returns false if the record is malformed.
   bool apply(std::string_view record, Replay& replay);
   // Returns a random number that distinguishes this process from earlier processes.
-  std::uint64_t process() const { return state_.store().options().seed; }
+  std::uint64_t process_id() const { return state_.store().options().seed; }
 
   Journal journal_;
   ShardState& state_;
   CacheIdentity& identity_;
-  // The units that a replay would leave empty. Another flush of these units needs no record.
-  SlotSet flushed_;
-  std::uint64_t flushes_ = 0;
+  // The slots and unsharded databases that replaying the journal would leave empty. Flushing them again needs
+  // no record.
+  SlotSet flushed_units_;
+  std::uint64_t flush_count_ = 0;
   bool has_arrived_keys_ = false;
   bool is_deciding_ = false;
   bool had_files_at_start_ = false;

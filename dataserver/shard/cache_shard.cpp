@@ -31,9 +31,10 @@ Id128 CacheShard::served_shard() const {
 }
 
 std::unique_ptr<ReplySource> CacheShard::execute(const Call& call, ReplyWriter& reply, const Caller& caller) {
-  // A time to live starts when the command arrives, which may be well after a long loop turn began.
+  // Use the time at which the command arrived, because a time to live starts then. The start of a long
+  // event-loop turn may be much earlier.
   const UnixMs now = caller.now == MonoTime{} ? log_time() : clock_.at(caller.now);
-  if (steps_.needs_reading(now)) [[unlikely]]
+  if (clock_steps_.needs_reading(now)) [[unlikely]]
     read_clock();
   const Stamp* shared = call.stamp->sharing == StampSharing::kNumbered ? call.stamp : nullptr;
   if (shared != nullptr) state_.records().advance(now);
@@ -66,12 +67,12 @@ bool CacheShard::evict() {
 
 std::optional<TimeStep> CacheShard::read_clock() {
   const ClockSteps::Reading now{world_.clock.turn_time(), log_time(), world_.clock.wall_ms()};
-  const std::optional<MonoTime> known_jump = steps_.jumped_at();
-  const std::optional<TimeStep> step = steps_.on_reading(now);
-  if (steps_.jumped_at() != known_jump) {
-    before_jump_.emplace(store_, limits::kEarlierDeadlinesMax);
+  const std::optional<MonoTime> known_jump = clock_steps_.jumped_at();
+  const std::optional<TimeStep> step = clock_steps_.on_reading(now);
+  if (clock_steps_.jumped_at() != known_jump) {
+    deadlines_before_jump_.emplace(store_, limits::kEarlierDeadlinesMax);
   } else if (!known_jump || now.at - *known_jump > limits::kEarlierDeadlinesTime) {
-    before_jump_.reset();
+    deadlines_before_jump_.reset();
   }
   return clock_.withheld_ms() > 0 ? TimeStep{now.time, now.time + clock_.withheld_ms()} : step;
 }
@@ -83,16 +84,18 @@ void CacheShard::follow_clock(bool sends_keys) {
     return;
   log::warn("the clock was set {} by {} ms; keys keep their times to live",
             step->to < step->from ? "back" : "forward again", std::abs(step->from - step->to));
-  step_time(store_, *step, before_jump_ && step->wrong_since != 0 ? &*before_jump_ : nullptr);
+  step_time(store_, *step,
+            deadlines_before_jump_ && step->wrong_since != 0 ? &*deadlines_before_jump_ : nullptr);
   clock_.on_step(*step);
-  steps_ = {};
+  clock_steps_ = {};
   read_clock();
   state_.records().on_time_set_back();
 }
 
 void CacheShard::adopt_topology(const TopologyPtr& before) {
-  // The recorded expiry times would not cover keys that arrive with a new slot.
-  before_jump_.reset();
+  // Drop the expiry times that were recorded to undo a clock jump, because they do not cover keys that arrive
+  // with a new slot.
+  deadlines_before_jump_.reset();
   const std::uint64_t keys = store_.size();
   identity_.follow(placement_.topology().current());
   if (before == nullptr) state_.moves().begin_again();

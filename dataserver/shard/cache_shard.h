@@ -22,7 +22,7 @@ class CacheShard final : public LocalShard {
   LeaderMessage leadership() const override {
     return leads() ? LeaderMessage{} : LeaderMessage{1, "", {}, placement_.trouble()};
   }
-  // A cache leads from its start to its end, and its start time grows with each restart, as a term does.
+  // A cache has no Raft term. Its start time serves as the term, because it grows with each restart.
   std::uint64_t serving_term() const override { return static_cast<std::uint64_t>(started_at_); }
   control::Self identity() const override { return {placement_.self(), false, {}, {}, identity_.shard()}; }
   Id128 served_shard() const override;
@@ -51,13 +51,13 @@ class CacheShard final : public LocalShard {
   void follow_clock(bool sends_keys);
 
  private:
-  // Reads the wall clock, and returns the step by which the cache's time should now be moved, if any.
+  // Reads the wall clock, and returns the correction that the cache's time now needs, if any.
   std::optional<TimeStep> read_clock();
   bool is_disk_behind() { return backups_ != nullptr && backups_->writes_must_wait(); }
 
   const UnixMs started_at_;
-  ClockSteps steps_;
-  std::optional<EarlierDeadlines> before_jump_;
+  ClockSteps clock_steps_;
+  std::optional<EarlierDeadlines> deadlines_before_jump_;
   CacheIdentity identity_{options_, state_, placement_};
   std::unique_ptr<CacheBackups> backups_;  // Null if the server runs without --backup.
 };

@@ -18,7 +18,8 @@ namespace ringhold {
 
 inline constexpr Stamp kUnstamped{};
 
-// This bit is set in Call::noloop_client if the client has not asked for NOLOOP. No client id has this bit.
+// This bit is set in Call::noloop_client if the client has not asked for CLIENT TRACKING … NOLOOP. No client
+// id has this bit.
 inline constexpr std::uint64_t kWithoutNoloop = std::uint64_t{1} << 63U;
 
 struct Call {

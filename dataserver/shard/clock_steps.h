@@ -19,26 +19,28 @@ class ClockSteps {
     UnixMs time;  // The cache's time.
     UnixMs wall;
   };
-  // Must be called periodically. Returns the step that is due, if any. After making the step, the caller must
-  // replace this object with a new one.
+  // Must be called periodically. Returns the correction of the cache's time that is due, if any. After making
+  // the correction, the caller must replace this object with a new one.
   std::optional<TimeStep> on_reading(const Reading& now);
   // Returns true if the clock may have jumped ahead since the last reading. `time` is the cache's current
   // time.
   bool needs_reading(UnixMs time) const {
-    return last_ && time - last_->time > limits::kClockSkewMax.count();
+    return last_reading_ && time - last_reading_->time > limits::kClockSkewMax.count();
   }
   // Returns when the clock last jumped ahead, or nullopt if it has not jumped.
-  std::optional<MonoTime> jumped_at() const { return jump_ ? std::optional(jump_->before.at) : std::nullopt; }
+  std::optional<MonoTime> jumped_at() const {
+    return last_jump_ ? std::optional(last_jump_->before.at) : std::nullopt;
+  }
 
  private:
   struct Jump {
     Reading before;
     // A lower bound of the wall time immediately after the jump.
-    UnixMs landed_at;
+    UnixMs wall_after_jump;
   };
 
-  std::optional<Reading> last_;
-  std::optional<Jump> jump_;  // The most recent jump ahead.
+  std::optional<Reading> last_reading_;
+  std::optional<Jump> last_jump_;  // The most recent jump ahead.
   std::optional<MonoTime> behind_since_;
 };
 

@@ -187,8 +187,9 @@ std::uint64_t DurableShard::copies_of(raft::LogIndex index) const {
   return copies;
 }
 
-// Uses the topology in the log, because that topology gives the shard its slots. A shard without slots gets
-// no keys from clients, and SlotImporter checks the voters before keys migrate to the shard.
+// Checks whether this new shard has enough voters to accept writes. The check uses the topology in the log,
+// because that topology gives the shard its slots. A shard without slots gets no keys from clients, and
+// SlotImporter checks the voters before keys migrate to the shard.
 void DurableShard::update_formation() {
   const TopologyPtr& topology = state_.moves().topology();
   if (formation_.is_complete() || core() == nullptr || !replica_->leads_with_all() || topology == nullptr)
@@ -200,8 +201,8 @@ void DurableShard::update_formation() {
 
 // --- commands ---
 
-// Only reads and trials (see IdleWrites) are executed here. They run at the same time that needs_log() has
-// used to check their keys for expiry.
+// Only reads and dry runs of writes (see IdleWrites) are executed here. They use the same timestamp that
+// needs_log() has used to check their keys for expiry.
 std::unique_ptr<ReplySource> DurableShard::execute(const Call& call, ReplyWriter& reply,
                                                    const Caller& caller) {
   return run(call, reply, caller, log_time(), /*is_write=*/false, /*shared=*/nullptr);
@@ -238,8 +239,8 @@ void DurableShard::submit(const ReplicaCommand& command, const Call* call, Repli
   } else {
     replica_->submit(command, client, tag);
   }
-  // If the batch has a script, do not wake clients in advance, because they could not receive the elements
-  // that the script pushes.
+  // If the pending batch of writes has a script, do not wake blocked clients now. They could not receive the
+  // elements that the script pushes, so they are woken when the batch is executed.
   if (call != nullptr && observers_.commands != nullptr && !replica_->will_run_ahead())
     observers_.commands->on_submitted(*call);
 }

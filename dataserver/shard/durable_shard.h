@@ -14,9 +14,9 @@ class DurableShard final : public LocalShard {
   DurableShard(const World& world, const DataServerOptions& options);
   ~DurableShard() override;
 
-  // Null until open_replica().
+  // Returns the replica, or null before open_replica() has been called.
   Replica* replica() const { return replica_.get(); }
-  // Must be called once the id has been written to disk.
+  // Sets this replica's id. Must be called once the id has been written to disk.
   void set_replica_id(const Id128& id) { replica_id_ = id; }
   // Creates and starts the replica. If the replica founds a new shard, `founders` are the shard's first
   // members.
@@ -104,8 +104,8 @@ class DurableShard final : public LocalShard {
   bool creates_cluster_ = false;
   const raft::Membership no_members_{};
   LoggedEviction eviction_{store_};
-  // The timeout is shorter than --deadline, so that a waiting write is refused before it times out with an
-  // uncertain outcome.
+  // Holds back the writes of a new shard until it has enough voters. The timeout is shorter than --deadline,
+  // so that a waiting write is refused before it times out with an uncertain outcome.
   Formation formation_{world_, options_.deadline * 3 / 4, [this] {
                          update_formation();
                          if (!formation_.holds_writes()) observers_.notify(&ShardObserver::on_capacity);

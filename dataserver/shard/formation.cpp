@@ -10,11 +10,11 @@ void Formation::update(const raft::Core& core, const Shard& listed, bool has_key
       members.members().size() == 1 && core.log().membership_index() > core.log().snapshot().position.index;
   if (has_listed_quorum(members, listed) || has_keys || is_survivor) {
     state_ = State::kComplete;
-    return timer_->stop();
+    return recheck_timer_->stop();
   }
   if (state_ == State::kUnknown) overdue_at_ = clock_.turn_time() + timeout_;
   state_ = clock_.turn_time() < overdue_at_ ? State::kWaiting : State::kOverdue;
-  timer_->start(kRecheckInterval);
+  recheck_timer_->start(kRecheckInterval);
 }
 
 }  // namespace ringhold

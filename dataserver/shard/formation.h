@@ -26,7 +26,9 @@ class Formation {
   // While voters are missing, `recheck` is called at short intervals, because no event announces a new
   // voter.
   Formation(const World& world, std::chrono::milliseconds timeout, std::function<void()> recheck)
-      : clock_(world.clock), timeout_(timeout), timer_(world.scheduler.make_timer(std::move(recheck))) {}
+      : clock_(world.clock),
+        timeout_(timeout),
+        recheck_timer_(world.scheduler.make_timer(std::move(recheck))) {}
 
   // The leader calls this function after it has applied its log, until is_complete() is true.
   void update(const raft::Core& core, const Shard& listed, bool has_keys);
@@ -41,7 +43,7 @@ class Formation {
 
   const Clock& clock_;
   std::chrono::milliseconds timeout_;
-  std::unique_ptr<Timer> timer_;
+  std::unique_ptr<Timer> recheck_timer_;
   State state_ = State::kUnknown;
   MonoTime overdue_at_{};
 };

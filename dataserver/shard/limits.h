@@ -17,8 +17,9 @@ inline constexpr auto kVotersTimeout = std::chrono::seconds(3);
 // Following the clock visits all keys, which is too expensive for a clock that is only briefly behind.
 inline constexpr auto kClockBehindTimeout = std::chrono::seconds(10);
 
-// After its clock has jumped ahead, a cache keeps an EarlierDeadlines for this long, with at most this many
-// records (about 8 MB). Both are limited, because most jumps are never undone.
+// After its clock has jumped ahead, a cache remembers which expiry times were set before the jump
+// (EarlierDeadlines), in case the jump is undone. These are the limits on how long it does so, and on the
+// number of records (about 8 MB). Both are limited, because most jumps are never undone.
 inline constexpr auto kEarlierDeadlinesTime = std::chrono::hours(24);
 inline constexpr std::size_t kEarlierDeadlinesMax = 200'000;
 
@@ -30,8 +31,8 @@ inline constexpr auto kEarlyBackupPause = std::chrono::seconds(1);
 inline constexpr auto kFailedBackupPause = std::chrono::seconds(5);
 // A backup replaces the journal when the journal is this much larger than twice the memory of the keys.
 inline constexpr std::uint64_t kJournalSlackBytes = 64 * kMiB;
-// A backup copies all keys that are arriving from other shards within one loop turn, so their size must be
-// limited. Above kArrivingBytesToWaitFor, an automatic backup waits until the keys have arrived. Above
+// A backup copies all keys that are arriving from other shards within one event-loop turn, so their size must
+// be limited. Above kArrivingBytesToWaitFor, an automatic backup waits until the keys have arrived. Above
 // kArrivingBytesInBackupMax, a backup drops them, and their migration starts again.
 inline constexpr std::uint64_t kArrivingBytesToWaitFor = 64 * kMiB;
 inline constexpr std::uint64_t kArrivingBytesInBackupMax = kGiB;
@@ -41,8 +42,8 @@ inline constexpr std::uint64_t kArrivingBytesInBackupMax = kGiB;
 inline constexpr auto kCompactionTimePerTurn = std::chrono::milliseconds(1);
 inline constexpr int kCompactionPauseFactor = 16;
 
-// The number of keys that each Store::age_slice visits. At this rate, a sweep over a billion keys takes two
-// days, and four days are available.
+// The number of keys that each call of Store::age_slice visits. At this rate, a sweep over a billion keys
+// takes two days, which is half of the time that a sweep may take.
 inline constexpr std::size_t kAgeSliceKeys = 512;
 
 }  // namespace ringhold::limits

@@ -19,7 +19,7 @@ class LoadGauge {
   void sample() {
     constexpr std::uint64_t kLoadMin = 100;  // This is 1,000 commands or changes a second.
     const std::uint64_t work = client_commands() + store_.changes();
-    is_high_ = work >= std::exchange(work_seen_, work) + kLoadMin;
+    is_high_ = work >= std::exchange(work_at_last_sample_, work) + kLoadMin;
   }
   bool is_high() const { return is_high_; }
   std::uint64_t client_commands() const { return stats_.traffic().client_commands(); }
@@ -27,7 +27,7 @@ class LoadGauge {
  private:
   const ServerStats& stats_;
   const Store& store_;
-  std::uint64_t work_seen_ = 0;
+  std::uint64_t work_at_last_sample_ = 0;
   bool is_high_ = false;
 };
 

@@ -45,7 +45,8 @@ struct Caller {
   // The owner of the memory that holds the arguments. See CommandContext::owner.
   BytesOwner* owner = nullptr;
   bool takes_slow_replies = false;
-  // A clock reading taken after the command arrived. If it is unset, the start of this loop turn is used.
+  // A clock reading taken after the command arrived. If it is unset, the start of this event-loop turn is
+  // used.
   MonoTime now{};
 };
 
@@ -72,20 +73,20 @@ class LocalShard {
   virtual const CacheIdentity* cache_identity() const { return nullptr; }
   // Returns null unless the shard is a cache with a backup file.
   virtual CacheJournal* journal() { return nullptr; }
-  // Returns the shard's time (see ShardClock) at the beginning of this loop turn.
+  // Returns the shard's time (see ShardClock) at the beginning of this event-loop turn.
   UnixMs log_time() { return clock_.turn_time(); }
 
   // Returns true if the data directory was deleted while the server ran, so a restart would lose all data.
   bool has_lost_directory() const { return has_lost_directory_; }
   void lose_directory() { has_lost_directory_ = true; }
-  // Returns true while SHUTDOWN saves a cache. Writes are refused then, because they would not be in the
-  // file.
+  // Returns true while SHUTDOWN saves a cache. Writes are refused then, because the backup would miss them.
   bool is_shutting_down() const { return is_shutting_down_; }
   void set_shutting_down(bool is) { is_shutting_down_ = is; }
 
   // Returns the index of the last log entry that has been applied to the keys.
   virtual std::uint64_t applied() const { return 0; }
-  // Returns the archive time of the last applied entry. See ReplicatedStore::archive_time.
+  // Returns the timestamp that the last applied log entry has in the archive. See
+  // ReplicatedStore::archive_time.
   virtual UnixMs archive_time() const { return 0; }
 
   // --- role ---
@@ -107,7 +108,7 @@ class LocalShard {
   virtual const raft::Membership* members() const { return nullptr; }
   // Returns true if the shard is new, and has too few voters to accept writes. See Formation.
   virtual bool lacks_voters() { return false; }
-  // Returns how much room is left on the disks of a majority of the replicas. Leader only.
+  // Returns whether a majority of the replicas has enough free disk space. Leader only.
   virtual raft::DiskRoom disk_room() const { return raft::DiskRoom::kEnough; }
   // Returns the level that all replicas support, as it is reported to other processes.
   virtual ReleaseLevel log_level() const { return kFirstLevel; }
@@ -132,7 +133,8 @@ class LocalShard {
                       std::uint64_t tag) = 0;
   // Stops all callbacks to `client`. Must be called before `client` is destroyed.
   virtual void forget(const ReplicaClient& /*client*/) {}
-  // Records a step of a slot migration or the progress of an archive. See ProposalQueue::add.
+  // Submits an internal record, such as a step of a slot migration or the progress of an archive. See
+  // ProposalQueue::add.
   virtual void propose(std::string payload, bool is_barrier, const ProposalDone& done) = 0;
   // Returns true if a repeated write with a stamp gets its original reply instead of being executed again.
   virtual bool deduplicates() const { return false; }
@@ -140,8 +142,8 @@ class LocalShard {
   virtual std::uint64_t noloop_client() const { return noloop_client_; }
   // Returns true if a write that is dispatched now would run in the middle of a paused script.
   virtual bool is_paused() const { return false; }
-  // Returns true while the leader executes a batch before its commit. The CommandObserver is then notified
-  // after each command of the batch.
+  // Returns true while the leader executes a batch of writes before the batch is committed, as it does for
+  // scripts. The CommandObserver is then notified after each command of the batch.
   virtual bool is_running_ahead() const { return false; }
 
   // --- reads: `fresh_now` must have been read from the clock after the request arrived ---

@@ -47,7 +47,7 @@ bool LockGate::is_locked(const Call& call) const {
 }
 
 bool LockGate::blocks_lock(std::span<const Slot> slots) const {
-  return waiters_for_all_ > 0 || std::ranges::any_of(slots, [this](Slot slot) {
+  return waiters_for_all_slots_ > 0 || std::ranges::any_of(slots, [this](Slot slot) {
            return is_closed(slot) || waiters_by_slot_.contains(slot);
          });
 }
@@ -63,7 +63,7 @@ MonoTime LockGate::wait_limit_for(UnixMs deadline, std::chrono::milliseconds ext
 MonoTime LockGate::first_look_until(const Waiter& waiter, std::uint64_t waited_ms) const {
   // A time just after now makes the waiter time out at the next tick, so that many clients share one pass
   // over the queue.
-  if (meets_stuck_lock(waiter)) return world_.clock.turn_time() + std::chrono::microseconds(1);
+  if (needs_stuck_slot(waiter)) return world_.clock.turn_time() + std::chrono::microseconds(1);
   constexpr std::uint64_t kLookMs = std::chrono::milliseconds(limits::kFirstLookTime).count();
   const std::chrono::milliseconds left(kLookMs - std::min(waited_ms, kLookMs));
   return std::min<MonoTime>(world_.clock.turn_time() + left, wait_limit_for(INT64_MAX));
@@ -73,8 +73,8 @@ MonoTime LockGate::first_look_until(const Waiter& waiter, std::uint64_t waited_m
 
 LockGate::Waiter LockGate::waiter_for(const Call& call) {
   const LockScope scope = lock_scope_of(*call.row, call.database);
-  // A hand-over must wait for a command on all keys, even if the command only waits behind another command of
-  // its sender.
+  // A command without keys is treated as needing all slots. A hand-over of slots must wait for such a
+  // command, even if the command only waits behind another command of its sender.
   Waiter waiter{.sender = call.sender, .is_for_all = scope == LockScope::kAll || call.keys.empty()};
   for (const std::uint32_t at : call.keys) waiter.slots.push_back(slot_of(call.args[at], call.database));
   std::ranges::sort(waiter.slots);
@@ -84,21 +84,21 @@ LockGate::Waiter LockGate::waiter_for(const Call& call) {
 
 LockGate::Ticket LockGate::add(Waiter waiter, Ticket ticket) {
   if (ticket == 0) ticket = ++last_ticket_;
-  ++activity_;
+  ++waiters_and_pending_locks_;
   if (waiter.sender) ++waiters_by_sender_[*waiter.sender];
-  if (waiter.is_for_all) ++waiters_for_all_;
+  if (waiter.is_for_all) ++waiters_for_all_slots_;
   for (const Slot slot : waiter.slots) ++waiters_by_slot_[slot];
   if (is_overdue(waiter)) release_soon();
   waiters_[ticket] = {std::move(waiter), world_.clock.turn_time()};
   return ticket;
 }
 
-LockGate::Waiter LockGate::take(Ticket ticket) {
+LockGate::Waiter LockGate::extract_waiter(Ticket ticket) {
   Waiter waiter = std::move(waiters_.extract(ticket).mapped());
-  --activity_;
+  --waiters_and_pending_locks_;
   if (waiter.sender) count_down(waiters_by_sender_, *waiter.sender);
   if (waiter.sender && !waiters_by_sender_.contains(*waiter.sender)) expired_senders_.erase(*waiter.sender);
-  if (waiter.is_for_all) --waiters_for_all_;
+  if (waiter.is_for_all) --waiters_for_all_slots_;
   for (const Slot slot : waiter.slots) count_down(waiters_by_slot_, slot);
   return waiter;
 }
@@ -112,11 +112,12 @@ void LockGate::narrow(Ticket ticket, const std::vector<Slot>& slots) {
   release_soon();
 }
 
-// The entry is erased later, because release() may be iterating over the queue.
+// Only disables the waiter. Its map entry is erased later, because release() may be iterating over the queue.
 void LockGate::remove(Ticket ticket) {
   if (!waiters_.contains(ticket)) return;
   waiters_.at(ticket).go = nullptr;
-  // If many blocked clients time out, each must not cause a pass over the queue. The next tick erases them.
+  // Schedule no pass over the queue for a blocking command, because many blocked clients may time out at
+  // once. The next tick erases them.
   if (waiters_.at(ticket).until != MonoTime::max()) release_soon();
 }
 
@@ -135,7 +136,7 @@ bool LockGate::is_overdue(const Waiter& waiter) const {
   if (now >= waiter.until && (!waiter.may_wait_longer() || now - overload_grace() >= waiter.until))
     return true;
   if (waiter.sender && expired_senders_.contains(*waiter.sender)) return true;
-  return !waiter.waits_for_stuck_locks && meets_stuck_lock(waiter);
+  return !waiter.waits_for_stuck_locks && needs_stuck_slot(waiter);
 }
 
 bool LockGate::is_stuck(Slot slot) const {
@@ -144,7 +145,7 @@ bool LockGate::is_stuck(Slot slot) const {
          !is_in_long_work(slot);
 }
 
-bool LockGate::meets_stuck_lock(const Waiter& waiter) const {
+bool LockGate::needs_stuck_slot(const Waiter& waiter) const {
   if (waiter.is_for_all)
     return std::ranges::any_of(locks_.locks(),
                                [this](const auto& one) { return is_stuck(one.second->claim.slots.front()); });
@@ -152,16 +153,16 @@ bool LockGate::meets_stuck_lock(const Waiter& waiter) const {
 }
 
 void LockGate::release_soon() {
-  if (!std::exchange(releases_soon_, true)) world_.scheduler.defer(guard_.wrap([this] { release(); }));
+  if (!std::exchange(is_release_scheduled_, true)) world_.scheduler.defer(guard_.wrap([this] { release(); }));
 }
 
 void LockGate::release() {
-  releases_soon_ = false;
+  is_release_scheduled_ = false;
   awaits_script_ = shard_.work().is_busy();
   if (awaits_script_) return;
-  // Serve the clients that are blocked for an element first.
+  // Serve the clients that are blocked in BLPOP and similar commands before the waiters of this gate.
   shard_.observers().notify(&ShardObserver::on_unlocked);
-  if (!long_work_.empty()) extend_waits();
+  if (!long_work_started_at_.empty()) extend_waits();
   std::set<std::uint64_t> held_senders;
   std::bitset<kAllSlots> held_slots;
   bool holds_all = false;
@@ -179,7 +180,7 @@ void LockGate::release() {
       holds_all = holds_all || queued.is_for_all;
       continue;
     }
-    if (const Waiter waiter = take(ticket); waiter.go) waiter.go(!is_free);
+    if (const Waiter waiter = extract_waiter(ticket); waiter.go) waiter.go(!is_free);
     awaits_script_ = shard_.work().is_busy();
   }
   if (on_clear_ && is_clear()) std::exchange(on_clear_, nullptr)();
@@ -187,7 +188,8 @@ void LockGate::release() {
 
 // --- long work ---
 
-// Proxies keep extending deadlines for one more --deadline, so that the waiting commands can be answered.
+// After the long-running work has ended, proxies keep extending deadlines for one more --deadline, so that
+// the waiting commands can be answered.
 bool LockGate::report_work(MonoTime since) {
   const MonoTime::duration age = world_.clock.turn_time() - since;
   if (age > limits::kLongWorkMax) return false;
@@ -205,7 +207,7 @@ std::chrono::milliseconds LockGate::overload_grace() const {
 }
 
 bool LockGate::is_in_long_work(Slot slot) const {
-  return std::ranges::any_of(long_work_, [this, slot](const auto& one) {
+  return std::ranges::any_of(long_work_started_at_, [this, slot](const auto& one) {
     const auto held = locks_.locks().find(one.first);
     return held != locks_.locks().end() && std::ranges::binary_search(held->second->claim.slots, slot);
   });
@@ -223,17 +225,17 @@ void LockGate::extend_waits() {
 // --- steps that have been submitted to the log ---
 
 void LockGate::begin_lock(std::span<const Slot> slots) {
-  ++activity_;
+  ++waiters_and_pending_locks_;
   for (const Slot slot : slots) ++pending_locks_[slot];
 }
 
 void LockGate::end_lock(std::span<const Slot> slots) {
-  --activity_;
+  --waiters_and_pending_locks_;
   for (const Slot slot : slots) count_down(pending_locks_, slot);
 }
 
 void LockGate::end_commit(Slot slot) {
-  count_down(committing_, slot);
+  count_down(pending_commits_, slot);
 }
 
 void LockGate::record_unknown_outcome() {
@@ -248,9 +250,10 @@ bool LockGate::is_clear() const {
   const auto meets = [&closed](const std::map<Slot, std::size_t>& counts) {
     return std::ranges::any_of(counts, [&closed](const auto& one) { return closed[unit_of(one.first)]; });
   };
-  // A step that the leader has executed before its commit still counts as submitted here.
-  return waiters_for_all_ == 0 && !meets(waiters_by_slot_) && !meets(pending_locks_) && !meets(committing_) &&
-         shard_.applied() >= unknown_outcome_index_ && (locks_.empty() || (locks_.pinned() & closed).none());
+  // A transaction command that the leader has executed, but not committed yet, still counts as pending here.
+  return waiters_for_all_slots_ == 0 && !meets(waiters_by_slot_) && !meets(pending_locks_) &&
+         !meets(pending_commits_) && shard_.applied() >= unknown_outcome_index_ &&
+         (locks_.empty() || (locks_.pinned() & closed).none());
 }
 
 void LockGate::when_clear(std::function<void()> done) {
@@ -264,7 +267,7 @@ SlotSet LockGate::stuck_slots() const {
 
 void LockGate::tick() {
   if (!shard_.leads()) unknown_outcome_index_ = 0;
-  std::erase_if(long_work_, [this](const auto& one) {
+  std::erase_if(long_work_started_at_, [this](const auto& one) {
     return !shard_.leads() || !locks_.locks().contains(one.first) || !report_work(one.second);
   });
   if (overload_grace().count() > 0 && shard_.leads() &&

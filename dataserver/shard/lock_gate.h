@@ -27,21 +27,23 @@ class LocalShard;
 
 class LockGate final : public ShardObserver {
  public:
-  // The bytes that a waiter counts towards --buffer-memory, in addition to its command.
+  // The number of bytes that a waiter counts towards --buffer-memory, in addition to its command.
   static constexpr std::size_t kWaiterBytes = 512;
   // Identifies a waiter. Tickets start at 1, and ascend in the order of arrival.
   using Ticket = std::uint64_t;
   struct Waiter {
-    // The client whose order the waiter must keep. Nullopt if there is none, as for a LOCK.
+    // The client whose commands must stay in order. Nullopt if the waiter belongs to no client, as for the
+    // LOCK of a transaction.
     std::optional<std::uint64_t> sender;
     std::vector<Slot> slots;
     bool is_for_all = false;
-    // True if the waiter keeps waiting even for a stuck lock. See is_stuck().
+    // True if the waiter keeps waiting even when a lock has been held for longer than --deadline. See
+    // is_stuck().
     bool waits_for_stuck_locks = false;
     // True if the waiter waits only for locks, and may overtake earlier waiters.
     bool may_overtake_waiters = false;
-    // When the waiter times out. MonoTime::max() marks a blocking command whose sender has received kWaits.
-    // Such a command waits only for its own slots.
+    // When the waiter times out. MonoTime::max() marks a blocking command, such as BLPOP, whose sender has
+    // already been told that the command is blocked. Such a command waits only for its own slots.
     MonoTime until{};
     // Called once, in a later callback, while no script runs. `is_late` is true if the waiter is released
     // although a slot is still closed, because it has timed out or this server is no longer the leader.
@@ -56,7 +58,7 @@ class LockGate final : public ShardObserver {
       : world_(world), shard_(shard), locks_(locks), deadline_(deadline) {}
 
   // Returns true if any command may have to wait.
-  bool is_active() const { return activity_ != 0 || locks_.any(); }
+  bool is_active() const { return waiters_and_pending_locks_ != 0 || locks_.any(); }
   bool is_closed(Slot slot) const {
     return pending_locks_.contains(slot) || locks_.locked_since(slot).has_value();
   }
@@ -69,20 +71,21 @@ class LockGate final : public ShardObserver {
   bool blocks_lock(std::span<const Slot> slots) const;
 
   std::chrono::milliseconds deadline() const { return deadline_; }
-  // Returns true if the slot has been locked for longer than --deadline, and neither long work nor overload
-  // explains the delay.
+  // Returns true if the slot has been locked for longer than --deadline, and neither a long-running
+  // transaction nor overload explains the delay.
   bool is_stuck(Slot slot) const;
   // Returns the time until which a command may wait if it must be answered by the log time `deadline`. The
   // wait is limited to --deadline plus `extra`.
   MonoTime wait_limit_for(UnixMs deadline, std::chrono::milliseconds extra = {}) const;
-  // Returns the time until which a blocking command without a deadline may wait for its first look at its
-  // keys. Its client has already waited for `waited_ms`.
+  // Returns the time until which a blocking command without a deadline may wait for locks before it has
+  // checked its keys for the first time. Its client has already waited for `waited_ms`.
   MonoTime first_look_until(const Waiter& waiter, std::uint64_t waited_ms) const;
   // Returns a waiter for the command. The caller must still set `until` and `go`.
   static Waiter waiter_for(const Call& call);
   // Adds a waiter. A waiter that is added again with its previous `ticket` keeps its place in the queue.
   Ticket add(Waiter waiter, Ticket ticket = 0);
-  // Makes a waiting LOCK wait only for the locks on `slots`, which are a subset of its slots.
+  // Makes a waiting LOCK of a transaction wait only for the locks on `slots`, which are a subset of the slots
+  // that it wants.
   void narrow(Ticket ticket, const std::vector<Slot>& slots);
   // Removes the waiter without calling it. Does nothing if the waiter has already left.
   void remove(Ticket ticket);
@@ -90,14 +93,16 @@ class LockGate final : public ShardObserver {
   // order.
   void expire(Ticket ticket);
 
-  // Marks a transaction attempt as long work. Commands wait for the attempt's lock beyond their deadlines,
-  // for at most limits::kLongWorkMax.
-  void begin_long_work(const Id128& attempt) { long_work_.try_emplace(attempt, world_.clock.turn_time()); }
-  void end_long_work(const Id128& attempt) { long_work_.erase(attempt); }
+  // Marks a transaction across shards as long-running. `attempt` is the id of its current try. Commands wait
+  // for the transaction's locks beyond their deadlines, for at most limits::kLongWorkMax.
+  void begin_long_work(const Id128& attempt) {
+    long_work_started_at_.try_emplace(attempt, world_.clock.turn_time());
+  }
+  void end_long_work(const Id128& attempt) { long_work_started_at_.erase(attempt); }
   // Must be called at each tick while work that began at `since` continues. Returns true if commands may
   // still wait for the work.
   bool report_work(MonoTime since);
-  // Records that this shard or another shard is busy, so that the steps of transactions are delayed.
+  // Records that this shard or another shard is so busy that transactions across shards are delayed.
   void record_overload();
   // Returns the time that overload currently adds to the deadlines of locks, waiting commands and
   // transactions.
@@ -108,18 +113,23 @@ class LockGate final : public ShardObserver {
   // Records that a LOCK of these slots has been submitted to the log. end_lock() must follow.
   void begin_lock(std::span<const Slot> slots);
   void end_lock(std::span<const Slot> slots);
-  // Records that a COMMIT with this home slot has been submitted to the log. end_commit() must follow.
-  void begin_commit(Slot slot) { ++committing_[slot]; }
+  // Records that the COMMIT of a transaction has been submitted to the log. `slot` is the slot that stores
+  // the transaction's outcome. end_commit() must follow.
+  void begin_commit(Slot slot) { ++pending_commits_[slot]; }
   void end_commit(Slot slot);
-  // Records that a submitted step has ended with an unknown outcome, and so may still be applied.
+  // Records that a command of a transaction was submitted to the log with an unknown outcome, and so may
+  // still be applied.
   void record_unknown_outcome();
-  // Schedules a check of all waiters. Must be called when a step of a transaction has ended.
+  // Schedules a check of all waiters. Must be called when a LOCK, COMMIT or other command of a transaction
+  // has ended.
   void release_soon();
 
-  // Calls `done`, perhaps immediately, once no lock, outcome, step or waiter involves the slots that are
-  // closed for a hand-over (Placement::closed). Only one call may be pending at a time.
+  // Calls `done`, perhaps immediately, once the slots that are about to be handed over to another shard
+  // (Placement::closed) are free of locks, stored transaction outcomes, pending transaction commands and
+  // waiters. Only one call may be pending at a time.
   void when_clear(std::function<void()> done);
-  // Returns the slots that an old lock or outcome currently prevents from being handed over.
+  // Returns the slots that cannot be handed over to another shard, because they have an old lock or an old
+  // stored outcome of a transaction.
   SlotSet stuck_slots() const;
 
   // Must be called every limits::kHousekeepingInterval.
@@ -133,7 +143,7 @@ class LockGate final : public ShardObserver {
   }
 
  private:
-  struct Queued : Waiter {
+  struct QueuedWaiter : Waiter {
     MonoTime since{};
   };
 
@@ -143,18 +153,18 @@ class LockGate final : public ShardObserver {
   void release();
   bool needs_closed_slot(const Waiter& waiter) const;
   bool is_overdue(const Waiter& waiter) const;
-  bool meets_stuck_lock(const Waiter& waiter) const;
+  bool needs_stuck_slot(const Waiter& waiter) const;
   bool is_in_long_work(Slot slot) const;
   void extend_waits();
   bool is_clear() const;
-  Waiter take(Ticket ticket);
+  Waiter extract_waiter(Ticket ticket);
 
   World world_;
   LocalShard& shard_;
   const SlotLocks& locks_;
   std::chrono::milliseconds deadline_;
-  std::size_t activity_ = 0;  // The number of waiters plus the number of submitted LOCKs.
-  std::map<Ticket, Queued> waiters_;
+  std::size_t waiters_and_pending_locks_ = 0;  // The number of waiters plus the number of submitted LOCKs.
+  std::map<Ticket, QueuedWaiter> waiters_;
   Ticket last_ticket_ = 0;
   std::set<std::uint64_t> expired_senders_;
   // The number of waiters of each sender.
@@ -162,21 +172,21 @@ class LockGate final : public ShardObserver {
   // The number of waiters for each slot.
   std::map<Slot, std::size_t> waiters_by_slot_;
   // The number of waiters that need all slots.
-  std::size_t waiters_for_all_ = 0;
+  std::size_t waiters_for_all_slots_ = 0;
   // The number of submitted LOCKs for each slot.
   std::map<Slot, std::size_t> pending_locks_;
-  // The number of submitted COMMITs for each home slot.
-  std::map<Slot, std::size_t> committing_;
-  // Until this log index is applied, a step with an unknown outcome may still take effect.
+  // The number of submitted COMMITs, by the slot that stores the transaction's outcome.
+  std::map<Slot, std::size_t> pending_commits_;
+  // Until this log index is applied, a transaction command with an unknown outcome may still take effect.
   std::uint64_t unknown_outcome_index_ = 0;
-  // When the long work of each attempt began.
-  std::map<Id128, MonoTime> long_work_;
+  // When each long-running transaction was marked by begin_long_work(), by the id of its current try.
+  std::map<Id128, MonoTime> long_work_started_at_;
   // has_long_work() is true until this time, measured by Clock::listening_time.
   MonoTime long_work_until_{};
   // The shard counts as overloaded until this time, measured by Clock::listening_time.
   MonoTime overloaded_until_{};
   std::function<void()> on_clear_;
-  bool releases_soon_ = false;
+  bool is_release_scheduled_ = false;
   bool awaits_script_ = false;
   Guard guard_;
 };

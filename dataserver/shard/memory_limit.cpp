@@ -11,7 +11,8 @@ namespace ringhold {
 
 namespace {
 
-// The approximate size of a small key. With a lower limit, even an empty store has no room.
+// The approximate size of a small key. If the memory limit is below this size, even an empty store counts as
+// full.
 constexpr std::uint64_t kSmallKeyBytes = 64;
 
 std::size_t bytes_of_words(std::span<const std::string_view> args) {
@@ -43,18 +44,19 @@ void MemoryLimit::set_bytes_max(std::uint64_t bytes) {
   configured_bytes_ = bytes_max_ = bytes;
   const std::uint64_t live = store_.live_bytes();
   const std::uint64_t slices = store_.size() / limits::kEvictKeysPerSlice;
-  interim_bytes_ = bytes != 0 && slices > 0 && live - live / slices > bytes ? live : 0;
+  temporary_limit_bytes_ = bytes != 0 && slices > 0 && live - live / slices > bytes ? live : 0;
   observers_.notify(&ShardObserver::on_load_changed);
 }
 
 void MemoryLimit::follow_eviction() {
-  interim_bytes_ = needs_eviction() ? std::min(interim_bytes_, store_.live_bytes()) : 0;
+  temporary_limit_bytes_ = needs_eviction() ? std::min(temporary_limit_bytes_, store_.live_bytes()) : 0;
 }
 
 void MemoryLimit::sample() {
   // Lower the temporary limit steadily, so that the target is reached even if writers refill the evicted
   // memory before follow_eviction() notices.
-  interim_bytes_ -= std::min<std::uint64_t>(interim_bytes_, limits::kEvictKeysPerSlice * kSmallKeyBytes);
+  temporary_limit_bytes_ -=
+      std::min<std::uint64_t>(temporary_limit_bytes_, limits::kEvictKeysPerSlice * kSmallKeyBytes);
   if (configured_bytes_ == 0 || options_.process_memory == 0) return;
   const std::uint64_t resident_max = options_.process_memory - options_.process_memory / 5;
   const std::uint64_t resident = options_.probe->usage().resident_bytes;
@@ -64,7 +66,7 @@ void MemoryLimit::sample() {
       resident <= resident_max ? live + (resident_max - resident) : live - live / 128;
   const std::uint64_t least = std::min(configured_bytes_, options_.process_memory / 16);
   bytes_max_ = std::clamp(fitting, least, configured_bytes_);
-  if (resident > resident_max) interim_bytes_ = std::min(interim_bytes_, fitting);
+  if (resident > resident_max) temporary_limit_bytes_ = std::min(temporary_limit_bytes_, fitting);
   if (resident <= resident_max || std::exchange(is_lowering_logged_, true)) return;
   log::warn(
       "this process uses {} of the {} MB that its cgroup allows: while it does, keys cannot grow to "
@@ -132,7 +134,8 @@ bool MemoryLimit::has_room_for(const Store* arriving) const {
   return staying <= bytes_max_;
 }
 
-// This is an estimate, which assumes that all keys of a database have the same size.
+// Estimates the memory of the keys that may not be evicted, assuming that all keys of a database have the
+// same size.
 std::uint64_t MemoryLimit::unevictable_bytes(const DatabaseFigures& keys) const {
   if (eviction_ == EvictionPolicy::kNone || store_.is_loading() ||
       store_.evictor().spared().has(keys.database))

@@ -24,13 +24,13 @@ class MemoryLimit {
   std::uint64_t configured_bytes() const { return configured_bytes_; }
   std::uint64_t target_bytes() const { return bytes_max_; }
   // Returns the limit that applies to commands. If set_bytes_max() has lowered the target by more than one
-  // slice of eviction, this limit falls gradually as keys are evicted in the background. A write then has to
-  // make room only for the data that it adds.
+  // round of eviction can free, this limit falls gradually as keys are evicted in the background. A write
+  // then has to evict only as much data as it adds.
   std::uint64_t bytes_max() const {
-    return interim_bytes_ > bytes_max_ && can_evict() ? interim_bytes_ : bytes_max_;
+    return temporary_limit_bytes_ > bytes_max_ && can_evict() ? temporary_limit_bytes_ : bytes_max_;
   }
   void set_bytes_max(std::uint64_t bytes);
-  // Must be called after each slice of background eviction.
+  // Lowers the temporary limit towards the target. Must be called after each round of background eviction.
   void follow_eviction();
   // Lowers the target if the process nears the memory limit of its cgroup. Freed memory may be too fragmented
   // for new values, so the keys may grow only by the memory that the process has left. Must be called every
@@ -79,7 +79,7 @@ class MemoryLimit {
   std::uint64_t configured_bytes_;
   std::uint64_t bytes_max_;
   // The temporary limit that bytes_max() describes. It is 0 once the target has been reached.
-  std::uint64_t interim_bytes_ = 0;
+  std::uint64_t temporary_limit_bytes_ = 0;
   bool is_lowering_logged_ = false;
   EvictionPolicy eviction_;
   const bool evicts_by_log_;

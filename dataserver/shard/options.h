@@ -36,7 +36,7 @@ struct DataServerOptions {
   // The address that other processes use. The default is `addr` with the port that was actually bound.
   std::optional<Address> advertise;
   std::optional<Address> health_addr;
-  std::string machine;  // See SiteFigures::machine.
+  std::string machine;  // Identifies this server's machine. If it is empty, the host of the address is used.
   std::string zone;
   LeaderZones leader_zones;
   // The shard's name. If it is empty, the server is standalone until a topology lists its address.
@@ -50,13 +50,13 @@ struct DataServerOptions {
   std::string join;
   Reads reads = Reads::kLease;
   std::chrono::milliseconds election_timeout = limits::kElectionTimeoutMin;
-  // See raft_io::DriverOptions.
+  // The amount of log, in bytes, after which a snapshot is due. See raft_io::DriverOptions.
   std::uint64_t snapshot_log_bytes = limits::kSnapshotLogBytes;
-  // See raft_io::DriverOptions.
+  // The maximum amount of log, in bytes, that is kept for a continuous backup. See raft_io::DriverOptions.
   std::uint64_t archive_log_bytes_max = limits::kArchiveLogBytesMax;
   // How long flushed data is kept for undo-flush. See FlushKeeper.
   std::chrono::milliseconds keep_flushed = limits::kKeepFlushedTime;
-  // See TenantTimeLimit.
+  // How long a tenant's scripts may delay other clients. See TenantTimeLimit.
   std::chrono::milliseconds tenant_script_time = limits::kTenantScriptTime;
   // The memory limit of the store in bytes, or 0 for no limit.
   std::uint64_t max_memory = 0;
@@ -78,9 +78,9 @@ struct DataServerOptions {
   std::string build_id;                      // Shown by INFO.
   // The release level that the server reports and uses. Only tests of upgrades change it, and it has no flag.
   ReleaseLevel level = kOwnLevel;
-  std::uint64_t first_client_id = 1;  // See draw_first_client_id.
+  std::uint64_t first_client_id = 1;  // The id of the first client that connects. See draw_first_client_id.
   std::string acl_file;               // Empty if there is no ACL file.
-  bool keeps_events = false;          // See cluster/events/README.md.
+  bool keeps_events = false;  // True if the server records cluster events. See cluster/events/README.md.
   std::shared_ptr<const Authenticator> authenticator = std::make_shared<Authenticator>();
   std::shared_ptr<const ProcessProbe> probe = std::make_shared<FixedProcessProbe>();
   // Reports the files that the program watches itself and has refused to load. May be null.

@@ -16,7 +16,7 @@ Placement::Placement(const DataServerOptions& options, const SlotMoves& moves,
       ownership_(!options.name.empty()) {}
 
 void Placement::close_slots(const SlotSet& slots) {
-  if (std::exchange(closed_, slots) == slots) return;
+  if (std::exchange(closed_slots_, slots) == slots) return;
   is_any_closed_ = slots.any();
   update_ownership();
 }
@@ -53,7 +53,7 @@ bool Placement::on_topology_changed(const control::Self& identity) {
 
 void Placement::update_ownership() {
   if (topology_.current() == nullptr) return;
-  SlotSet ready = moves_.served() & ~closed_;
+  SlotSet ready = moves_.served() & ~closed_slots_;
   if (broken("served-behind-fence")) ready.set();
   if (broken("served-before-commit") && !is_handing_over()) ready.set();
   ownership_.update(*topology_.current(), self_, ready);
@@ -61,8 +61,8 @@ void Placement::update_ownership() {
 }
 
 void Placement::log_topology(const control::Self& identity) {
-  if (topology_.current() == nullptr || logged_ == topology_.version()) return;
-  logged_ = topology_.version();
+  if (topology_.current() == nullptr || last_logged_version_ == topology_.version()) return;
+  last_logged_version_ = topology_.version();
   const Topology& now = *topology_.current();
   const bool was_standalone = std::exchange(was_standalone_, false);
   const Shard* own = now.find_shard_at(self_);

@@ -47,8 +47,9 @@ class Placement {
     return all_slots(call, [&](Slot slot) { return ownership_.owns_since(slot, version); });
   }
 
-  // Returns the slots that accept no more commands, because their fence is being written to the log.
-  const SlotSet& closed() const { return closed_; }
+  // Returns the slots that accept no more commands, because the log entry that freezes them for their
+  // hand-over to another shard is being written.
+  const SlotSet& closed() const { return closed_slots_; }
   void close_slots(const SlotSet& slots);
   // Returns true while slots are being handed over. A write on all keys must wait then.
   bool is_handing_over() const { return is_any_closed_ || moves_.fence(); }
@@ -92,13 +93,13 @@ class Placement {
   Address self_;
   TopologyHolder topology_;
   std::string trouble_;
-  TopologyVersion logged_;
+  TopologyVersion last_logged_version_;
   TopologyVersion users_since_;
   // True if the server served all slots before it received a topology that has not been logged yet.
   bool was_standalone_ = false;
   bool is_confirmed_;
   bool is_any_closed_ = false;
-  SlotSet closed_;
+  SlotSet closed_slots_;
   Ownership ownership_;
 };
 

@@ -11,14 +11,14 @@
 
 namespace ringhold {
 
-UnixMs ShardClock::of_log(MonoTime now) {
+UnixMs ShardClock::log_time_at(MonoTime now) {
   const UnixMs in_turn =
       std::chrono::duration_cast<std::chrono::milliseconds>(now - clock_.turn_time()).count();
   if (replica_ == nullptr) return clock_.wall_ms() + in_turn;
   const raft_io::WallTime wall = replica_->wall_time();
   const UnixMs time =
       log_clock_.read(replica_->log_time(), {wall.earliest + in_turn, wall.latest + in_turn}, now);
-  return broken("wrong-time-kept") ? latest_ = std::max(latest_, time) : time;
+  return broken("wrong-time-kept") ? latest_time_ = std::max(latest_time_, time) : time;
 }
 
 UnixMs ShardClock::wall_minus_withheld() {
@@ -27,7 +27,8 @@ UnixMs ShardClock::wall_minus_withheld() {
   constexpr auto kMargin =
       milliseconds(limits::kClockBehindTimeout) / kLogClockLosesPart + limits::kClockSkewMax;
   const MonoTime now = clock_.turn_time();
-  const UnixMs jumped = clock_.wall_ms() - latest_ - (now - std::exchange(read_at_, now)) / milliseconds(1);
+  const UnixMs jumped =
+      clock_.wall_ms() - latest_time_ - (now - std::exchange(read_at_, now)) / milliseconds(1);
   if (withheld_ms_ == 0 && jumped > std::max<UnixMs>(set_back_ms_ / 2, limits::kClockSkewMax.count()))
     withheld_ms_ = std::min<UnixMs>(jumped, set_back_ms_ + kMargin.count());
   return clock_.wall_ms() - withheld_ms_;
@@ -48,7 +49,7 @@ UnixMs ShardClock::reclaim_time() {
 
 std::chrono::milliseconds ShardClock::ahead() const {
   if (is_durable_) return log_clock_.ahead();
-  return std::chrono::milliseconds(std::max<UnixMs>(latest_ - clock_.wall_ms(), 0));
+  return std::chrono::milliseconds(std::max<UnixMs>(latest_time_ - clock_.wall_ms(), 0));
 }
 
 void ShardClock::check_skew() {

@@ -21,12 +21,12 @@ class ShardClock {
   // From now on, the time continues from the time of the replica's log.
   void follow(const Replica* replica) { replica_ = replica; }
 
-  // Returns the shard's time at `now`, which must be within the current loop turn.
+  // Returns the shard's time at `now`, which must be within the current event-loop turn.
   UnixMs at(MonoTime now) {
-    if (is_durable_) return of_log(now);
+    if (is_durable_) return log_time_at(now);
     // A cache uses the wall clock, except while the wall clock is behind a time that was already returned.
     const UnixMs wall = set_back_ms_ == 0 ? clock_.wall_ms() : wall_minus_withheld();
-    return latest_ = wall >= latest_ ? wall : log_clock_.read(latest_, {wall, wall}, now);
+    return latest_time_ = wall >= latest_time_ ? wall : log_clock_.read(latest_time_, {wall, wall}, now);
   }
   UnixMs turn_time() { return at(clock_.turn_time()); }
   UnixMs fresh() { return at(clock_.now()); }
@@ -34,7 +34,7 @@ class ShardClock {
   UnixMs reclaim_time();
   // Makes a cache's time continue from `time`, or from the wall clock if that is later.
   void set(UnixMs time) {
-    latest_ = time;
+    latest_time_ = time;
     log_clock_ = {};
   }
   // Must be called after the expiry times of a cache's keys have been moved by `step`.
@@ -49,7 +49,7 @@ class ShardClock {
   void check_skew();
 
  private:
-  UnixMs of_log(MonoTime now);
+  UnixMs log_time_at(MonoTime now);
   UnixMs wall_minus_withheld();
 
   Clock& clock_;
@@ -58,11 +58,11 @@ class ShardClock {
   const Replica* replica_ = nullptr;
   LogClock log_clock_;
   // The latest time that at() has returned for a cache.
-  UnixMs latest_ = 0;
-  // The total of the backward steps that may have followed a wrong clock.
+  UnixMs latest_time_ = 0;
+  // The total by which the cache's time has been set back, perhaps because of a wrong wall clock.
   UnixMs set_back_ms_ = 0;
   UnixMs withheld_ms_ = 0;
-  // When `latest_` was read. Maintained only while `set_back_ms_` is not 0.
+  // When `latest_time_` was read. Maintained only while `set_back_ms_` is not 0.
   MonoTime read_at_{};
   bool is_ahead_ = false;
 };

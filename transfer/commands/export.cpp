@@ -189,7 +189,7 @@ Result<Report> run_export(const Context& context) {
   Disk& disk = tasks.world().disk;
   const FileReplacement replacement(disk, context.request.places.front(), ".unfinished");
   const std::string& path = replacement.target();
-  const std::string& unfinished = replacement.aside();
+  const std::string& unfinished = replacement.temporary_path();
   if (const Result<void> free = check_destination(context, path); !free) return free.error();
   Result<Report> report = export_to(context, unfinished);
   // Check again, because another process may have created the file in the meantime.

@@ -119,7 +119,7 @@ Result<void> DirectoryStore::make_folder(const std::string& folder) {
 
 Result<void> DirectoryStore::write_and_rename(const FileReplacement& replacement, std::string bytes) {
   auto created = tasks_.await<Result<std::unique_ptr<WritableFile>>>(
-      [&](auto done) { disk_.create_file(replacement.aside(), done); });
+      [&](auto done) { disk_.create_file(replacement.temporary_path(), done); });
   if (!created) return created.error();
   WritableFile& file = **created;
   if (auto written = on_disk([&](auto done) { file.append(std::move(bytes), done); }); !written)
@@ -141,7 +141,7 @@ Result<void> DirectoryStore::put(const std::string& name, std::string bytes) {
   if (outcome) return check_root();
   // Remove the temporary file, to free space on a full disk. If that fails too, only the first error is
   // reported.
-  (void)on_disk([&](auto done) { disk_.remove_file(replacement.aside(), done); }).ok();
+  (void)on_disk([&](auto done) { disk_.remove_file(replacement.temporary_path(), done); }).ok();
   return Error{
       fmt::format("{}; check that {} is writable and has free space", outcome.error().message, root_)};
 }
