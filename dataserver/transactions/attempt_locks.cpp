@@ -48,7 +48,8 @@ LockRequest AttemptLocks::request_for(const GroupPlan::Share& share) const {
                       .probes = share.probes.all(),
                       .is_for_group = options_.is_for_group,
                       .measured = share.measured.all()};
-  // A shard of an older release does not support COPY, so it has to send all copies with its answer.
+  // A shard of an older release cannot send key copies in pages, so it has to send them all with its answer
+  // to the LOCK.
   if (home_.watch.supports_groups(share.shard).value_or(false))
     request.copy_bytes_max = std::min<std::uint64_t>(request.copy_bytes_max, limits::small_copy_bytes);
   if (waits()) {

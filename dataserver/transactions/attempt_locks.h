@@ -1,8 +1,8 @@
-// AttemptLocks sends the LOCK steps of a group to its shards. It holds the granted locks until they are
-// released, or until a committed outcome takes them over. A lock that is granted after that point is unlocked
-// as soon as its answer arrives.
+// AttemptLocks acquires the slot locks for one attempt to commit a group of transactions. It sends a LOCK
+// request to each shard, and holds the granted locks until they are released, or until the committed decision
+// takes them over. A lock that is granted after that point is released as soon as its answer arrives.
 //
-// Part of a GroupAttempt.
+// Owned by a GroupAttempt.
 #pragma once
 
 #include "common/base/guard.h"
@@ -17,7 +17,7 @@ class AttemptLocks {
   struct Options {
     Slot home_slot;
     bool is_for_group = false;         // See LockRequest.
-    std::uint64_t copy_bytes_max = 0;  // The most bytes of copies that each shard may return.
+    std::uint64_t copy_bytes_max = 0;  // The maximum total size of the key copies that each shard may return.
     // If set, the shards are asked one after the other, and each LOCK may wait in line until this time.
     // Otherwise all shards are asked at once, and no LOCK waits.
     std::optional<MonoTime> waits_until;
@@ -33,14 +33,15 @@ class AttemptLocks {
   AttemptLocks(TransactionHome& home, const GroupPlan& plan, Hooks hooks)
       : home_(home), plan_(plan), hooks_(std::move(hooks)) {}
 
-  // Releases any locks that are held, and requests all locks again under a new attempt id.
+  // Releases any locks that are held, and requests all locks again under a new id.
   void acquire(const Options& options);
   void release();
-  // Forgets the locks without unlocking them. Call this when a COMMIT may have taken effect, because from
-  // then on only the outcome or an ASK may end the locks.
+  // Forgets the locks without unlocking them. Call this when the decision to commit may have been logged,
+  // because the shards must then keep their locks until they learn that decision.
   void hand_over_to_outcome();
 
-  // Returns the id of the attempt. The id is none unless locks are being acquired or held.
+  // Returns the id under which the shards know these locks. The id is none unless locks are being acquired or
+  // held.
   const Id128& id() const { return id_; }
   bool waits() const { return options_.waits_until.has_value(); }
   // Returns the time at which the first lock was granted, or nullopt if no lock is held.
@@ -61,7 +62,7 @@ class AttemptLocks {
   const Hooks hooks_;
   Options options_;
   Id128 id_;
-  std::vector<LockGrant> grants_;  // One grant for each share of the plan.
+  std::vector<LockGrant> grants_;  // The answer of each shard, in the order of GroupPlan::shares.
   std::size_t answers_ = 0;
   std::optional<Id128> waiting_at_shard_;  // The shard at which a LOCK may be waiting.
   std::vector<Id128> held_;                // The shards that have granted their lock.

@@ -47,7 +47,7 @@ void set_common_time(std::span<LockGrant> grants) {
   }
 }
 
-// The key is looked up at time 0, so that nothing expires during the shift.
+// The key is looked up at time 0, so that nothing expires while the expiry times are being adjusted.
 Result<void> shift_times_of(Store& store, std::string_view key, std::int64_t later_ms) {
   const HashedKey hashed = store.hash(key);
   Place place = store.find(hashed, 0, Use::kLook);

@@ -12,25 +12,27 @@
 
 namespace ringhold {
 
-// Lower and upper bounds on a shard's time minus the home's monotonic clock.
+// Lower and upper bounds on the difference between a shard's clock and the coordinator's monotonic clock.
 struct ClockOffset {
   std::int64_t least_ms = 0;
   std::int64_t most_ms = 0;
 };
 
-// The answer to a LOCK, together with what the home has derived from that answer.
+// A shard's answer to a LOCK request, together with what the coordinator has derived from that answer.
 struct LockGrant : StepAnswer {
   ClockOffset clock;
-  // True if the copies still have to be fetched. In that case `copy_sizes` lists every key.
+  // True if the answer came without the copies of the keys, which still have to be fetched. In that case
+  // `copy_sizes` lists every key.
   bool lacks_copies = false;
-  std::uint64_t freed_bytes = 0;    // See CopyPlan::Share.
-  std::uint64_t runs_after_ms = 0;  // Set by set_common_time().
+  std::uint64_t freed_bytes = 0;  // See CopyPlan::Share.
+  // The delay between this shard's lock and the time at which the transaction runs. Set by set_common_time().
+  std::uint64_t runs_after_ms = 0;
 
   // The time at which the transaction runs, by this shard's clock.
   UnixMs run_time() const { return lock_time + static_cast<UnixMs>(runs_after_ms); }
 };
 
-// The grants of the shards that one transaction names, in the order of its shares.
+// The LOCK answers of the shards that one transaction uses, in the order of TransactionPlan::shares.
 using LockGrants = std::span<const LockGrant* const>;
 
 struct RoundTrip {

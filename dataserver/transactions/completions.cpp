@@ -59,7 +59,8 @@ void Completions::reconcile() {
     }
   }
   for (auto& [attempt, completion] : open_) {
-    // The router fails a step if its shard neither answers nor reports that it is busy.
+    // No timeout is needed here, because the router fails a request if its shard neither answers nor reports
+    // that it is busy.
     const bool is_failing =
         completion.failing_since < world_.clock.turn_time() - shard_.locks().deadline() / 4;
     if (completion.is_long && !is_failing && shard_.locks().report_work(completion.since)) continue;
@@ -96,13 +97,14 @@ Completions::Completion& Completions::begin(const std::shared_ptr<const Transact
   return completion;
 }
 
-// Once the part has been executed, a further UNLOCK only fetches the next page of replies.
+// Once the shard has executed its commands, a further UNLOCK only fetches the next page of replies.
 void Completions::unlock(Completion& completion, std::size_t part) {
   const TransactionOutcome::Part& logged = completion.outcome->parts[part];
   const Part& own = completion.parts[part];
   const bool wants_reply = own.replies.size() < own.replies_wanted;
-  // If the shard has left the cluster, the UNLOCK goes to its successor. The successor may hold its own lock
-  // for this attempt, and must keep that lock for its own part. So the attempt id is omitted.
+  // If the shard has left the cluster, the UNLOCK goes to the new owner of its slot. The new owner may hold
+  // its own lock under the same attempt id, and must keep that lock until it has executed its own commands.
+  // So the id is omitted.
   const Id128 shard = steps_.shard_or_successor(logged.shard, logged.slot);
   const UnlockStep step{.not_before = shard_.archive_time(),
                         .attempt = shard == logged.shard ? completion.outcome->attempt : Id128(),

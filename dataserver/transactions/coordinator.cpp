@@ -27,8 +27,8 @@ KnownCommand Coordinator::transaction_in_place(const Call& call) {
     return {};
   const auto is_served = [this](Slot slot) { return shard_.placement().ownership().owns(slot); };
   if (!std::ranges::all_of(named_slots(*inner.row, inner.args), is_served)) return {};
-  // An earlier attempt with the same stamp may have run as a transaction across shards, if one of the slots
-  // had another owner at that time.
+  // The command may have been sent before with the same stamp. It may then have run as a transaction across
+  // shards, if one of the slots had another owner at that time.
   const Stamp& stamp = *call.stamp;
   if (by_stamp_.contains({stamp.session, stamp.sequence}) ||
       shard_.state().locks().outcome_with(stamp) != nullptr)

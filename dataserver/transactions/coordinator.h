@@ -1,6 +1,7 @@
-// Coordinator handles this server's role in transactions across shards. It acts as the home of the ATOMIC
-// commands that the server receives, and it executes the steps that other homes send. There is one
-// Coordinator per server, on the server's event loop. README.md describes the protocol.
+// Coordinator handles this server's role in transactions across shards, which arrive wrapped in the ATOMIC
+// command. It runs the two-phase commit for the transactions that this server receives, and it answers the
+// requests of other shards' coordinators. There is one Coordinator per server, on the server's event loop.
+// README.md describes the protocol.
 #pragma once
 
 #include <map>
@@ -16,13 +17,14 @@ class Coordinator final : public ShardObserver {
  public:
   Coordinator(const World& world, LocalShard& shard, Router& router);
 
-  // Returns the TRANSACT inside an ATOMIC if this shard can execute it as an ordinary transaction, without
-  // locks. Otherwise returns a command whose row is null.
+  // Checks whether an ATOMIC command wraps a MULTI block that this shard can execute alone, without locks. If
+  // so, returns the wrapped command. Otherwise returns a command whose row is null.
   KnownCommand transaction_in_place(const Call& call);
-  // Starts an ATOMIC. The sender may be answered before this function returns. Precondition: this server
-  // serves the command's first key.
+  // Starts the transaction that an ATOMIC command wraps. The sender may be answered before this function
+  // returns. Precondition: this server serves the command's first key.
   void begin(const Call& call, AtomicSender sender);
-  // Handles a TRANSACT_STEP. `done` receives the reply in a later callback.
+  // Handles a TRANSACT_STEP command, which is a request from another shard's coordinator. `done` receives the
+  // reply in a later callback.
   void take_step(const Call& call, std::function<void(std::string_view reply)> done);
 
   // Call this every limits::kHousekeepingInterval.

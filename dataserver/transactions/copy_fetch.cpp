@@ -6,7 +6,8 @@
 
 namespace ringhold {
 
-// A shard with nothing to send gets a COPY too, which tells it that the lock will be held for a long time.
+// A shard with no keys to send gets a COPY request too, which tells it that the lock will be held for a long
+// time.
 void CopyFetch::begin(const Id128& attempt, std::vector<LockGrant> grants, CopyPlan copies) {
   attempt_ = attempt;
   grants_ = std::move(grants);
@@ -27,8 +28,8 @@ void CopyFetch::ask(std::size_t share, const CopyStep& step) {
                    guard_.wrap([this, share](StepAnswer answer) { on_page(share, std::move(answer)); }));
 }
 
-// This server answers its own steps within the same loop turn. The next page is requested in a later turn, so
-// that other work can run in between.
+// This server answers its own requests within the same event-loop turn. So the next page is requested in a
+// later turn, which lets other work run in between.
 void CopyFetch::on_page(std::size_t share, StepAnswer answer) {
   if (answer.verdict != StepVerdict::kDone && answer.verdict != StepVerdict::kTaken)
     return std::exchange(hooks_, {}).failed(share, answer);

@@ -1,11 +1,10 @@
-// CopyFetch loads key copies that were too large for the LOCK answers into a store, a slice at a time.
+// CopyFetch fetches copies of keys that were too large to come with the LOCK answers, and loads them into a
+// store. It requests the copies from each shard page by page, and then unpacks them in short time slices.
 //
-//   COPY to each shard, page by page ─▶ unpack ─▶ loaded
+// Unpacking is the most expensive phase, so it starts only after all pages have arrived. A value that is too
+// large to be written is refused before then. The fetch ends when a request fails, or when it is destroyed.
 //
-// Unpacking is the most expensive step, so it starts only after all pages have arrived. A value that is too
-// large to be written is refused before then. The fetch ends when a step fails, or when it is destroyed.
-//
-// Part of a GroupAttempt.
+// Owned by a GroupAttempt.
 #pragma once
 
 #include <deque>
@@ -51,8 +50,8 @@ class CopyFetch {
   Id128 attempt_;
   std::vector<LockGrant> grants_;
   std::optional<CopyPlan::Transfer> transfer_;
-  std::vector<Pages> pages_;  // One element for each share.
-  std::size_t awaited_ = 0;   // The number of shares that have more pages to send.
+  std::vector<Pages> pages_;  // The pages received from each shard.
+  std::size_t awaited_ = 0;   // The number of shards that have more pages to send.
   std::size_t offset_ = 0;    // The read position in the first remaining page.
   BackupRecord open_value_;
   Guard guard_;

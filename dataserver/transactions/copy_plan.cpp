@@ -23,7 +23,7 @@ std::set<std::string_view> keys_read_by(const GroupPlan& plan) {
   return keys;
 }
 
-// Precondition: the group has one command.
+// Precondition: `group` consists of a single command.
 std::optional<CopyPlan::Transfer> find_transfer(const GroupPlan& group, std::span<const LockGrant> grants,
                                                 const CopyPlan& copies) {
   const TransactionPlan& plan = group.plan_of(0);

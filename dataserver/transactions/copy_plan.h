@@ -1,5 +1,5 @@
-// Computes which copies a group has to fetch once it holds its locks, from the sizes in the LOCK answers.
-// These functions are pure.
+// Computes which keys the coordinator has to copy from other shards once it holds their locks, from the sizes
+// in the LOCK answers. These functions are pure.
 #pragma once
 
 #include "dataserver/transactions/clock_offset.h"
@@ -10,12 +10,13 @@ namespace ringhold {
 struct CopyPlan {
   struct Share {
     std::vector<std::string> keys;
-    // Keys whose values no command reads, so a one-element stand-in is enough.
+    // Keys whose values no command reads, so the shard sends only a one-element placeholder of the same type.
     std::vector<std::string> replaced;
     // The size of the `replaced` keys, if any write to this shard is certain to delete them.
     std::uint64_t freed_bytes = 0;
   };
-  // Set if everything that is fetched from one share will be written to another share.
+  // Describes a command that writes everything it fetches from one shard to another shard, as RENAME does.
+  // Both fields are indexes into `shares`.
   struct Transfer {
     std::size_t from = 0;
     std::size_t to = 0;
@@ -32,7 +33,7 @@ struct CopyPlan {
 // `command.keys`.
 std::optional<std::size_t> replaced_key_of(const TransactionPlan::Command& command);
 
-// `grants` has one element for each share.
+// `grants` holds each shard's LOCK answer, in the order of `plan.shares`.
 CopyPlan plan_fetch(const GroupPlan& plan, std::span<const LockGrant> grants);
 
 }  // namespace ringhold

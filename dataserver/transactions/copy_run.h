@@ -1,5 +1,5 @@
-// CopyRun executes those commands of a transaction that run at the home, on copies of their keys. It records
-// the writes that the owners of the keys have to apply.
+// CopyRun executes those commands of a transaction that cannot run on a single shard. They run on the
+// coordinator, on copies of their keys. CopyRun records the writes that the owners of the keys have to apply.
 //
 // A single-key command runs at the transaction's time according to its owner's clock, so the owner gets the
 // same result by executing the command again. For multi-key commands and commands that pick at random, the
@@ -19,7 +19,7 @@
 
 namespace ringhold {
 
-// The writes that the commands at the home have made to the keys of one shard.
+// The writes that the coordinator has made to its copies of one shard's keys.
 struct ShareWrites {
   ShareWriter writer;
   ShareNeeds needs;
@@ -32,14 +32,15 @@ struct ShareWrites {
 class CopyRun final : public KeyCopies, private KeyEventQueue, private Rng {
  public:
   struct Environment {
-    Store& scratch;  // Holds the copies, and keeps what the run writes.
+    Store& scratch;  // The store that holds the copies. The commands write to this store.
     Rng& rng;
     ScriptRunner* scripts = nullptr;
     FunctionLibraries* functions = nullptr;
     const SubscriberCounter* subscribers = nullptr;
   };
 
-  // `grants` and `writes` have one element for each share. All references must outlive this object.
+  // `grants` and `writes` have one element for each shard of the plan. All references must outlive this
+  // object.
   CopyRun(const Environment& environment, const TransactionPlan& plan, LockGrants grants,
           std::span<ShareWrites> writes);
   ~CopyRun() override;
@@ -58,7 +59,8 @@ class CopyRun final : public KeyCopies, private KeyEventQueue, private Rng {
 
  private:
   struct Event {
-    KeyEvent of_store = KeyEvent::kNone;  // kNone if a command raised the event by `name`.
+    // The event that the store raised, or kNone if a command raised the event by `name`.
+    KeyEvent of_store = KeyEvent::kNone;
     std::string_view name;
     KeyEventClass which = KeyEventClass::kGeneric;
     std::string key;
@@ -95,7 +97,7 @@ class CopyRun final : public KeyCopies, private KeyEventQueue, private Rng {
   std::span<ShareWrites> writes_;
   std::set<std::string_view, std::less<>> keys_;
   UnixMs latest_ = 0;          // The latest of the shards' run times.
-  std::uint64_t ceiling_ = 0;  // The memory ceiling of the scratch store.
+  std::uint64_t ceiling_ = 0;  // The memory usage in bytes that the store of copies must not exceed.
   std::string error_;
   bool is_in_handler_ = false;
   std::map<std::string, std::size_t> changed_;  // The changed keys, each with its previous size.

@@ -6,7 +6,8 @@ namespace ringhold {
 namespace {
 
 KeyPiece stand_in_for(const Entry& entry) {
-  const ScoreItem item = score_item(0);  // Valid as a member, a field, a value and a score.
+  // This item is valid as a set member, a hash field, a value and a score.
+  const ScoreItem item = score_item(0);
   EntriesEncoder encoder;
   encoder.begin_record({entry.type(), entry.deadline()}, entry.key());
   encoder.item(item.view());

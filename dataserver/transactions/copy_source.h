@@ -1,5 +1,6 @@
-// CopySource answers COPY steps. It packs the keys of a lock one page at a time, so that the shard can serve
-// other clients in between. The keys cannot change while the lock is held, so nothing needs to be logged.
+// CopySource answers COPY requests, with which a transaction's coordinator fetches the keys that it has
+// locked. It packs the keys one page at a time, so that the shard can serve other clients in between. The
+// keys cannot change while the lock is held, so nothing needs to be logged.
 //
 // Owned by the Participant.
 #pragma once

@@ -1,5 +1,5 @@
-// CopyTurns is a semaphore that limits how many transactions hold copies at a time. Waiting transactions are
-// served in order of arrival.
+// CopyTurns is a semaphore that limits how many transactions hold copies of other shards' keys at a time.
+// Waiting transactions are served in order of arrival.
 #pragma once
 
 #include <deque>
@@ -22,12 +22,12 @@ class CopyTurns {
 
   CopyTurns(Scheduler& scheduler, std::size_t turns) : scheduler_(scheduler), free_(turns) {}
 
-  // Calls `take` when a turn is free, possibly before this function returns.
+  // Passes a permission to `take` as soon as one is free, possibly before this function returns.
   void request(std::function<void(Turn)> take) {
     waiting_.push_back(std::move(take));
     if (waiting_.size() == 1) serve();
   }
-  // Returns null if no turn is free.
+  // Returns a permission to hold copies, or null if none is free.
   Turn try_take() {
     if (free_ == 0 || !waiting_.empty()) return nullptr;
     --free_;

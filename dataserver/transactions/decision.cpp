@@ -18,7 +18,7 @@ constexpr const char* kMalformedGrant = "ERR a shard has sent an invalid reply t
 constexpr const char* kPartBeyondBuffers =
     "ERR a command on keys of several slots writes more to one shard than its --buffer-memory lets through, "
     "and has written nothing; give its keys one hash tag, or use a database from 1 to 15";
-// The most bytes that an UNLOCK needs in addition to its part.
+// The maximum size of an UNLOCK request, not counting the commands that it carries.
 constexpr std::size_t kUnlockHeadBytesMax = 16 * limits::kKiB;
 
 // Returns the reply of an LMOVE or SMOVE. The checks are made in the same order as in Redis.
@@ -43,7 +43,8 @@ Result<std::string> move_by_probes(const TransactionPlan& plan, std::span<const 
   return std::string(reply);
 }
 
-// `at_home` is an array of the replies of the commands that ran at the home.
+// Builds the template for the client's reply. `at_home` is an array of the replies of the commands that the
+// coordinator ran on copies.
 Result<std::string> shape_of(const TransactionPlan& plan, std::string_view at_home) {
   const Result<std::vector<std::string_view>> replies = split_aggregate(at_home);
   if (!replies) return Error{kMalformedGrant};
@@ -66,9 +67,10 @@ bool may_remove_what_it_returns(const TransactionPlan::Command& command) {
   return (flags & kKeyAccess) != 0 && ((flags & kKeyDelete) != 0 || replaces);
 }
 
-// Returns into how many shares the limit on the reply's size is divided. The replies of all shards are
-// merged, and the merged reply must reach the client if it contains popped elements. Without pops, one shard
-// may use the whole limit, because a later command may delete the data that a read returns.
+// Returns the number by which the limit on the reply's size is divided to get each shard's limit. The replies
+// of all shards are merged, and the merged reply must reach the client if it contains popped elements.
+// Without pops, one shard may use the whole limit, because a later command may delete the data that a read
+// returns.
 std::size_t reply_shares_of(const TransactionPlan& plan) {
   if (std::ranges::none_of(plan.commands, may_remove_what_it_returns)) return 1;
   std::size_t shares = plan.runs_at_home() ? 1 : 0;

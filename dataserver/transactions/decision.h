@@ -11,29 +11,31 @@ namespace ringhold {
 
 struct TransactionDecision {
   std::string reply_shape;
-  std::vector<std::string> work;  // The encoded part for each share. See transaction_part.h.
-  std::vector<ShareNeeds> needs;  // One element for each share.
+  // For each shard, the encoded commands that it has to execute. See transaction_part.h.
+  std::vector<std::string> work;
+  std::vector<ShareNeeds> needs;  // For each shard, the level and memory that those commands require.
   std::vector<SentMessage> messages;
 
   std::size_t bytes() const;
   bool has_work() const;
 };
 
-// Returns the limit on the combined size of a transaction's parts and of the replies known at its COMMIT.
+// Returns the maximum size of a transaction's commit record, which holds the commands for all shards and the
+// replies that are already known.
 inline std::size_t outcome_bytes_max() {
   return limits::replica_command_bytes_max + limits::kMiB;
 }
 std::string too_many_writes_error();
 std::string unreadable_copies_error(const Error& why);
 
-// Checks before the COMMIT that a shard can execute its part, because the part cannot be refused later. The
-// error is the reply for the client.
+// Checks that a shard will be able to execute its commands. This is done before the commit, because a shard
+// cannot refuse them afterwards. On failure, the error's message is the reply for the client.
 Result<void> check_part(const CommandRow& row, const ShareNeeds& needs, std::size_t work_bytes,
                         const StepAnswer& grant);
 
-// `probe_replies` are the replies to the probes of `plan.move`. `running` points to the CopyRun while that is
-// executing, so that the caller can stop a paused script. An error is the reply for the client, and means
-// that nothing must be written.
+// Decides what each shard has to execute. `probe_replies` are the replies to the reads of
+// ElementMove::probes(). `running` points to the CopyRun while that is executing, so that the caller can stop
+// a paused script. On failure, nothing must be written, and the error's message is the reply for the client.
 Result<TransactionDecision> decide_transaction(const TransactionPlan& plan, LockGrants grants,
                                                std::span<const std::string_view> probe_replies,
                                                RespVersion resp, const CopyRun::Environment& environment,

@@ -26,7 +26,8 @@ struct ElementMove {
   std::string_view element;  // The member to move. Used only for sets.
 
   // Returns one read of the source, one read of the target and, for a set, a membership test of the element.
-  // `taken` is the number of elements that earlier moves take from the same end of the list.
+  // `taken` is the number of elements that earlier transactions under the same lock pop from the same end of
+  // the list.
   std::vector<Probe> probes(std::size_t taken) const;
 };
 

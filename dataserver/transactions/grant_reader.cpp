@@ -46,7 +46,8 @@ void GrantReader::read(const LockRequest& request, StepAnswer& grant) {
     grant.sizes.push_back(measure_entry(store.peek(store.hash(key, {}))));
   std::size_t probed_bytes = 0;
   for (const std::string& encoded : request.probes) {
-    // The probes of the first move are always answered, however large its element is.
+    // The reads for the first LMOVE or SMOVE are always answered, however large its element is, so that at
+    // least one move can proceed.
     if (probed_bytes > grant.reply_room_bytes && grant.probe_replies.size() >= kProbesOfMoveMax) break;
     probed_bytes += grant.probe_replies.emplace_back(probe(encoded, request.resp, grant)).size();
   }

@@ -1,6 +1,6 @@
-// GrantReader fills in those fields of a LOCK answer that describe keys: copies, probe replies, sizes, and
-// the result of a group's WATCH. The keys of a locked slot cannot change, so the leader reads them without
-// the log.
+// GrantReader reads the keys that a LOCK request asks about, and adds the results to the answer: copies of
+// keys, replies to read commands, key sizes, and which watched keys have changed. The keys of a locked slot
+// cannot change, so the leader reads them without going through the log.
 //
 // Owned by the Participant.
 #pragma once

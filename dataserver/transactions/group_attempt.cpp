@@ -7,8 +7,8 @@
 namespace ringhold {
 namespace {
 
-// A server that shuts down abandons a paused script together with its stack. The CopyRun lives on that stack,
-// so the deleter detaches the store from the run.
+// A server that shuts down abandons a paused script together with its stack. The CopyRun that observes the
+// store lives on that stack, so the deleter first detaches the store from the CopyRun.
 std::shared_ptr<Store> make_store_for_copies(const MemoryLimits& memory_limits) {
   const auto destroy = [](Store* store) {
     if (KeyEventQueue* const run = store->event_queue()) store->stop_observing(*run);
@@ -56,17 +56,18 @@ void GroupAttempt::check() {
   const bool is_void = phase_ == Phase::kReserving && !members_.is_complete(*decision_);
   if (participants.empty() || is_void || is_overdue || should_release_locks(participants))
     return release_and_finish();
-  // The group may be waiting for a script on this shard, even though it has sent no step here.
+  // The transactions may be waiting for a script on this shard, so watch this shard even if it has been sent
+  // no request.
   if (shard_.work().is_busy()) home_.watch.expect_answer(shard_.served_shard());
-  // Poll all shards while waiting in line. Otherwise the waiting homes would discover a silent shard one
-  // after the other, each only when it gets the lock.
+  // Poll all shards while waiting for a lock. Otherwise the waiting coordinators would discover an
+  // unresponsive shard one after the other, each only when it gets the lock.
   if (phase_ != Phase::kLocking || !locks_.waits()) return;
   for (const GroupPlan::Share& share : plan_.shares) home_.watch.expect_answer(share.shard);
 }
 
-// Returns true if the attempt should release its locks. A shard of an older release is silent while it packs
-// copies, so an attempt with large copies keeps waiting. The timeout grows with each attempt that has given
-// up, and with the amount of work that would be lost.
+// Returns true if the locks should be given up. A shard of an older release does not answer while it packs
+// copies of keys, so transactions with large copies keep waiting. The timeout grows each time that the locks
+// are given up, and with the amount of work that would be lost.
 bool GroupAttempt::should_release_locks(const std::vector<OpenTransaction*>& participants) {
   if (members_.has_large_copies() && !work_since_) return false;
   const MonoTime now = home_.world.clock.turn_time();
@@ -133,8 +134,8 @@ void GroupAttempt::on_locked(std::vector<LockGrant> grants) {
 
 // --- large copies ---
 
-// Returns true if the home may hold these copies now. A single transaction with large copies keeps its locks
-// if a turn is free immediately.
+// Returns true if this server may hold these key copies in memory now. A single transaction with large copies
+// keeps its locks if it gets a permission from CopyTurns immediately.
 bool GroupAttempt::has_room_for(const CopyPlan& copies) {
   if (copies.bytes <= copy_bytes_max()) return true;
   if (copies.bytes > home_.max.copy_bytes || plan_.members.size() > 1) return false;
@@ -160,8 +161,8 @@ void GroupAttempt::fetch(std::vector<LockGrant> grants, CopyPlan copies) {
   fetch_->begin(locks_.id(), std::move(grants), std::move(copies));
 }
 
-// The store gets the hash seed of the home slot, so that a scan in one script can continue from the cursor
-// that another script returned. All scripts of a group have the same seed.
+// The store gets the hash seed of the transaction's first slot, so that a scan in one script can continue
+// from the cursor that another script returned. Scripts share their locks only if they have the same seed.
 void GroupAttempt::prepare_store(Store& store) const {
   const std::vector<TransactionPtr>& all = members_.all();
   const auto script =
@@ -215,8 +216,8 @@ void GroupAttempt::decide() {
   script_timer_->start(limits::kMemberRunTime);
 }
 
-// A member counts as slow only if two consecutive checks find it running. The first pause may be due to the
-// time that earlier members have used.
+// A script counts as slow only if two consecutive checks find it running. The first pause may be due to the
+// time that earlier transactions have used.
 void GroupAttempt::check_script() {
   if (phase_ != Phase::kDeciding) return;
   script_timer_->start(limits::kMemberRunTime);
@@ -246,7 +247,8 @@ void GroupAttempt::on_decided() {
   reserve_from(0);
 }
 
-// Shards are asked one after the other, so that two attempts cannot deadlock on each other's reservations.
+// Shards are asked one after the other, so that two coordinators cannot deadlock on each other's memory
+// reservations.
 void GroupAttempt::reserve_from(std::size_t share) {
   while (share < plan_.shares.size() && decision_->bytes_to_reserve(share) == 0) ++share;
   if (share == plan_.shares.size()) return commit();
@@ -264,8 +266,8 @@ void GroupAttempt::commit() {
   if (!members_.is_complete(*decision_)) return release_and_finish();
   phase_ = Phase::kCommitting;
   CommitStep step = members_.begin_commit(*decision_);
-  // Without parts, the locks can be released now. The COMMIT only has to prove that this server is still the
-  // leader, and therefore that all locks were held at the same time.
+  // If no shard has commands to execute, the locks can be released now. The COMMIT only has to prove that
+  // this server is still the leader, and therefore that all locks were held at the same time.
   if (step.outcome.parts.empty()) locks_.release();
   step.outcome.attempt = committed_id_ = locks_.id();
   home_.log.commit(step, guard_.wrap([this](const StepAnswer& answer) { on_committed(answer); }));
@@ -297,8 +299,8 @@ void GroupAttempt::release_and_finish() {
   end_if_unlocked();
 }
 
-// The attempt ends only when its shards have unlocked, because the next attempt would run into these locks.
-// But it does not wait for a silent shard, which the next attempt may not need.
+// Wait until the shards have unlocked, because the next transactions would run into these locks. But do not
+// wait for an unresponsive shard, which the next transactions may not need.
 void GroupAttempt::end_if_unlocked() {
   if (phase_ != Phase::kUnlocking) return;
   const auto is_silent = [this](const Id128& shard) { return home_.watch.is_silent(shard); };

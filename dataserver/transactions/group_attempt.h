@@ -1,4 +1,5 @@
-// GroupAttempt is one attempt to commit a group of transactions. A single transaction is a group of one.
+// GroupAttempt runs one two-phase commit for a group of transactions that share their locks. The transactions
+// are called the group's members. A single transaction is a group of one.
 //
 //   LOCK at each shard ─▶ perhaps COPY ─▶ decide ─▶ perhaps RESERVE ─▶ COMMIT ─▶ wait for open slots ─▶ ended
 //
@@ -23,7 +24,8 @@ class GroupAttempt {
   GroupAttempt& operator=(const GroupAttempt&) = delete;
 
   void begin();
-  // Call this after OpenTransaction::check() on the members, and when a shard has become silent.
+  // Gives up the locks if the transactions have ended or waited too long. Call this after
+  // OpenTransaction::check() on each transaction, and when a shard has stopped answering.
   void check();
   const GroupMembers& members() const { return members_; }
 
@@ -47,12 +49,13 @@ class GroupAttempt {
   void decide();
   void check_script();
   void on_decided();
-  // Reserves the memory that this share and all later shares still need, and then commits.
+  // Reserves the memory that is still needed on each shard, starting at index `share` of the plan, and then
+  // commits.
   void reserve_from(std::size_t share);
   void commit();
   void on_committed(const StepAnswer& answer);
 
-  // Releases everything that the attempt still holds.
+  // Releases all locks, copies and memory that this object still holds.
   void release_and_finish();
   void end_if_unlocked();
 
@@ -67,16 +70,20 @@ class GroupAttempt {
   Phase phase_ = Phase::kLocking;
   MonoTime phase_until_{};  // The time limit of kDeciding and kUnlocking.
   CopyTurns::Turn turn_;
-  std::optional<MonoTime> work_since_;         // When long work began, if it has. See README.md#long-work.
-  MonoTime deciding_since_ = MonoTime::max();  // MonoTime::max() unless commands run on copies.
+  // When the transactions began to copy or write large values, if they have. See README.md#long-work.
+  std::optional<MonoTime> work_since_;
+  // When commands began to run on copies of keys, or MonoTime::max() if none are running.
+  MonoTime deciding_since_ = MonoTime::max();
   // The store for fetched copies, or null if there are none. Shared for the same reason as `decision_`.
   std::shared_ptr<Store> fetched_;
   std::unique_ptr<CopyFetch> fetch_;
   // Shared with the task that runs the decision, because that task may pause in a script.
   std::shared_ptr<GroupDecision> decision_;
   std::unique_ptr<Timer> script_timer_;  // Null unless a script has paused.
-  std::size_t paused_member_ = 0;        // The member that was running when the timer was last started.
-  std::size_t decided_bytes_ = 0;        // This attempt's contribution to TransactionHome::decided_bytes.
+  // The index of the transaction that was running when `script_timer_` was last started.
+  std::size_t paused_member_ = 0;
+  // The number of bytes that this object has added to TransactionHome::decided_bytes.
+  std::size_t decided_bytes_ = 0;
   Id128 committed_id_;
   Guard until_released_;
   Guard guard_;

@@ -42,7 +42,7 @@ void GroupDecision::decide(const CopyRun::Environment& environment, const Clock&
   drop_copies(environment.scratch);
 }
 
-// The member that exceeds the limit is still accepted, so that its work is not wasted.
+// The transaction that exceeds the size limit is still accepted, so that its work is not wasted.
 bool GroupDecision::is_full() const {
   return bytes_ >= bytes_max_ || std::ranges::any_of(totals_, [this](const Total& total) {
            return total.growth_bytes >= bytes_max_;
@@ -103,7 +103,7 @@ void GroupDecision::stop_running_member(Fate fate, std::string_view error) {
   runs_until_ = MonoTime::min();
 }
 
-// --- one member ---
+// --- one transaction ---
 
 void GroupDecision::decide_member(std::size_t member, const CopyRun::Environment& environment) {
   const GroupPlan::Member& planned = plan_->members[member];
@@ -120,7 +120,7 @@ void GroupDecision::decide_member(std::size_t member, const CopyRun::Environment
   // An earlier error, for example from SCRIPT KILL, takes precedence over the error of stop_running_member().
   if (!decision && decision.error().message != members_[member].error)
     members_[member] = {Fate::kRefused, decision.error().message};
-  // Writes to copies cannot be undone, so no later member may run on the copies.
+  // Writes to the key copies cannot be undone, so no later transaction may use the copies.
   if (plan.has_copies()) runs_until_ = MonoTime::min();
 }
 
@@ -131,18 +131,19 @@ std::optional<std::vector<std::string_view>> GroupDecision::find_probe_replies(s
   for (const ElementMove::Probe& probe : plan.move->probes(writes_.taken_before(*plan.move))) {
     const std::size_t share = plan_->members[member].shares[plan.share_of(probe.key)];
     const std::size_t position = plan_->shares[share].probes.position_of(probe.encoded);
-    // A shard skips the remaining probes if the elements are large.
+    // The reply may be missing, because a shard skips the remaining reads once their replies have become
+    // large.
     if (position >= grants_[share].probe_replies.size()) return std::nullopt;
     replies.emplace_back(grants_[share].probe_replies[position]);
   }
-  // A target of the wrong type is an error only if the source exists, and an earlier member may have changed
-  // that.
+  // A target of the wrong type is an error only if the source exists, and an earlier transaction may have
+  // created or deleted the source.
   if (replies[1].starts_with('-') && writes_.has(plan.move->source)) return std::nullopt;
   return replies;
 }
 
-// Estimates the reply size for each share of the member's plan. The first part at a shard may have a reply of
-// any size.
+// Estimates the size of the transaction's reply from each of its shards. The first transaction at a shard may
+// have a reply of any size.
 std::optional<std::vector<std::uint64_t>> GroupDecision::estimate_replies(std::size_t member) const {
   const GroupPlan::Member& planned = plan_->members[member];
   std::vector<std::uint64_t> bytes(planned.shares.size());
@@ -162,8 +163,8 @@ std::optional<std::vector<std::uint64_t>> GroupDecision::estimate_replies(std::s
   return bytes;
 }
 
-// Returns true if the member fits beside the accepted members. decide_transaction() has already checked the
-// member on its own.
+// Returns true if the transaction stays within the limits when it is added to those already accepted.
+// decide_transaction() has already checked the transaction on its own.
 bool GroupDecision::fits(std::size_t member, const TransactionDecision& decision) const {
   if (accepted_.empty()) return true;
   for (std::size_t own = 0; own < decision.work.size(); ++own) {
@@ -234,7 +235,7 @@ std::uint64_t GroupDecision::bytes_to_reserve(std::size_t share) const {
 }
 
 CommitStep GroupDecision::take_commit() {
-  std::vector<std::size_t> locked;  // The share index of each part.
+  std::vector<std::size_t> locked;  // The indexes of the shards that have commands to execute.
   for (std::size_t share = 0; share < grants_.size(); ++share) {
     if (grants_[share].verdict == StepVerdict::kDone) locked.push_back(share);
   }
@@ -270,7 +271,7 @@ TransactionOutcome::Part GroupDecision::take_part(std::size_t share) {
     std::string& work = members_[member].decision.work[own];
     if (!work.empty()) parts.push_back(std::move(work));
   }
-  // A restore identifies the part by the first slot of its lock.
+  // A restore from the archive matches these commands with their lock by the first locked slot.
   const LockGrant& grant = grants_[share];
   const auto first = std::find_if(planned.slots.begin(), planned.slots.end() - 1, [&grant](Slot slot) {
     return !std::ranges::binary_search(grant.missing, slot);

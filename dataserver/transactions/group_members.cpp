@@ -25,8 +25,9 @@ std::string too_many_copies_error(std::string_view key, std::size_t bytes_max) {
 
 }  // namespace
 
-// Copies, probes and WATCH do not reflect the writes of parts, so members that depend on them go first. But
-// if the oldest member has been deferred before, it stays in front, so that no member is deferred forever.
+// Copies, reads and WATCH results show the keys as they were at the LOCK, so transactions that depend on them
+// go first. But if the oldest transaction has been deferred before, it stays in front, so that it cannot
+// starve.
 GroupMembers::GroupMembers(TransactionHome& home, AttemptKind kind, std::vector<PlannedTransaction> members)
     : home_(home), kind_(kind) {
   const AttemptHistory& oldest = members.front().transaction->history();
@@ -104,7 +105,8 @@ void GroupMembers::on_too_large(std::size_t share, std::string_view key) {
     if (has_large_copies_ || (all_.size() > 1 && std::ranges::none_of(copied, is_largest))) {
       split_or_refuse(member, too_many_copies_error(key, home_.max.copy_bytes));
     } else {
-      // This member's writes would fill a whole group, and the copies for the other members would be wasted.
+      // This transaction's writes alone would reach the size limit of a commit, so copying keys for the other
+      // transactions would be wasted.
       const auto replaces = [](const TransactionPlan::Command& one) {
         return replaced_key_of(one).has_value();
       };
@@ -125,8 +127,8 @@ void GroupMembers::on_share_failed(std::size_t share, const StepAnswer& answer) 
   }
 }
 
-// An error from the link describes the step, not the client's command. For example, it may say that the step
-// was executed, which would mislead the client.
+// A connection error describes the internal request, not the client's command. For example, it may say that
+// the request was executed, which would mislead the client.
 void GroupMembers::on_step_failed(OpenTransaction& member, const Id128& shard, const StepAnswer& answer) {
   if (answer.failure == StepFailure::kTransient) return member.pause(home_.steps.lock_timeout_reason(shard));
   split_or_refuse(member, answer.failure == StepFailure::kAnswerTooLarge ? kCopiesBeyondBuffers
@@ -198,7 +200,8 @@ void GroupMembers::on_committed(const Id128& attempt, const StepAnswer& answer) 
       member->on_committed(answer);
     }
   }
-  // Each offending member retries alone, and so gets the verdict on its own stamp.
+  // Each transaction that made the commit fail retries alone, and so learns whether its stamp has been used
+  // before.
   for (const std::uint64_t offender : answer.offenders)
     committed_.at(offender).member->history().group_size_max = 1;
 }

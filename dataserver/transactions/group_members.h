@@ -1,8 +1,9 @@
-// GroupMembers holds the transactions of one attempt, and applies the answer to each step to the affected
-// members. A problem at one shard or slot affects only the members that use that shard or slot. Those members
-// either end, or leave the attempt and return to the queue when the attempt is over.
+// GroupMembers holds a group of transactions that share their locks, and applies each answer of a shard to
+// the affected transactions. A problem at one shard or slot affects only the transactions that use that shard
+// or slot. Those transactions either end, or drop out and return to the queue once the rest of the group has
+// finished.
 //
-// Part of a GroupAttempt.
+// Owned by a GroupAttempt.
 #pragma once
 
 #include "dataserver/transactions/group_decision.h"
@@ -12,7 +13,7 @@ namespace ringhold {
 
 enum class AttemptKind : std::uint8_t {
   kTry,      // A single transaction that does not wait for any lock.
-  kGroup,    // A group from the queue. All its shards support groups.
+  kGroup,    // Transactions from the queue that share their locks. All their shards must support that.
   kInOrder,  // A single transaction that uses a shard of an older release, and waits for its locks.
 };
 
@@ -27,25 +28,26 @@ class GroupMembers {
   GroupMembers(TransactionHome& home, AttemptKind kind, std::vector<PlannedTransaction> members);
 
   const std::shared_ptr<const GroupPlan>& plan() const { return plan_; }
-  // Returns all members in the order of the plan, including those that have left the attempt.
+  // Returns all transactions in the order of the plan, including those that have dropped out.
   const std::vector<TransactionPtr>& all() const { return all_; }
-  // Returns the members that still take part. Not meaningful while the attempt is deciding or committing.
+  // Returns the transactions that have not dropped out. Not meaningful between begin_decision() and
+  // on_committed().
   std::vector<OpenTransaction*> participants() const;
   bool has_large_copies() const { return has_large_copies_; }
   std::size_t deferred() const { return deferred_; }
 
-  // Handles any answer to a LOCK except kTaken.
+  // Handles any answer to a LOCK except kTaken, which means that another transaction holds the lock.
   void on_lock_answer(std::size_t share, const StepAnswer& answer);
   // Handles copies that are too large. `key` is the largest key, or empty if only the total of all shards is
   // too large.
   void on_too_large(std::size_t share, std::string_view key);
-  // Handles a failed COPY or RESERVE.
+  // Handles a failed request to copy keys from a shard or to reserve memory there.
   void on_share_failed(std::size_t share, const StepAnswer& answer);
 
-  // Returns false if no member is left.
+  // Returns false if all transactions have dropped out.
   bool begin_decision(GroupDecision& decision);
   void end_decision(GroupDecision& decision);
-  // Returns true if all accepted members can still be committed.
+  // Returns true if all transactions that `decision` has accepted can still be committed.
   bool is_complete(const GroupDecision& decision) const;
   CommitStep begin_commit(GroupDecision& decision);
   void on_committed(const Id128& attempt, const StepAnswer& answer);
@@ -60,7 +62,8 @@ class GroupMembers {
   bool is_participating(std::size_t member) const { return all_[member]->stage() == Stage::kInAttempt; }
   void on_slots_missing(std::size_t member, const Id128& shard, const StepAnswer& answer);
   void on_step_failed(OpenTransaction& member, const Id128& shard, const StepAnswer& answer);
-  // Lets the member try again in a group of half the size. If the member was alone, refuses it with `error`.
+  // Lets the transaction try again together with half as many others. If it was alone, refuses it with
+  // `error`.
   void split_or_refuse(OpenTransaction& member, std::string_view error);
 
   TransactionHome& home_;
@@ -69,7 +72,7 @@ class GroupMembers {
   std::shared_ptr<const GroupPlan> plan_;
   bool has_large_copies_ = false;
   std::size_t deferred_ = 0;
-  std::vector<Committed> committed_;  // In the order of the COMMIT.
+  std::vector<Committed> committed_;  // The transactions in the commit record, in the order of that record.
 };
 
 }  // namespace ringhold

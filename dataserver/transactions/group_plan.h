@@ -1,4 +1,5 @@
-// Pure functions that merge the plans of a group's members into one LOCK for each shard.
+// Pure functions that merge the plans of several transactions, so that they share one lock on each shard.
+// These transactions are called the members of a group.
 #pragma once
 
 #include <map>
@@ -18,8 +19,8 @@ struct PlannedCommand {
 };
 using PlannedCommandPtr = std::shared_ptr<const PlannedCommand>;
 
-// `atomic` holds the arguments of an ATOMIC, encoded by encode_arguments(). The error is the reply for the
-// client.
+// Plans one transaction. `atomic` holds the arguments of the ATOMIC command that wraps it, encoded by
+// encode_arguments(). On failure, the error's message is the reply for the client.
 Result<PlannedCommandPtr> plan_command(std::shared_ptr<const std::string> atomic, RespVersion resp,
                                        TopologyPtr topology);
 
@@ -38,34 +39,36 @@ class DistinctStrings {
 };
 
 struct GroupPlan {
+  // What the transactions together need from one shard.
   struct Share {
     Id128 shard;
-    std::vector<std::size_t> members;  // The members that use this shard.
+    std::vector<std::size_t> members;  // The indexes of the transactions that use this shard.
     std::vector<Slot> slots;           // In ascending order.
     bool only_reads = true;
     std::vector<std::string> watched;   // The watched keys, each followed by its state at the WATCH.
-    std::vector<std::size_t> watchers;  // For each watched key, the member that watches it.
+    std::vector<std::size_t> watchers;  // For each watched key, the index of the transaction that watches it.
     DistinctStrings copied;
     DistinctStrings probes;
     DistinctStrings measured;
   };
-  // A key whose contents a member's part may return.
+  // A key whose contents may appear in a transaction's reply.
   struct ReturnedKey {
-    std::size_t share = 0;     // An index into the shares of the member's plan.
+    std::size_t share = 0;     // The key's shard, as an index into TransactionPlan::shares.
     std::size_t position = 0;  // An index into `measured`.
     std::size_t elements = 0;  // How many elements may be returned. 0 means possibly all.
   };
   struct Member {
     PlannedCommandPtr command;
-    std::vector<std::size_t> shares;  // For each share of the member's plan, the index of the group's share.
-    std::vector<ReturnedKey> returned;  // Left empty in a group of one.
+    // For each shard of the transaction's own plan, its index in GroupPlan::shares.
+    std::vector<std::size_t> shares;
+    std::vector<ReturnedKey> returned;  // Left empty if the plan has only one transaction.
   };
 
   std::vector<Member> members;  // In the order of execution.
   std::vector<Share> shares;    // In the order in which locks are acquired.
 
   const TransactionPlan& plan_of(std::size_t member) const { return members[member].command->plan; }
-  // Returns the member's own share for `shard`. Precondition: the member uses that shard.
+  // Returns what the given transaction needs from `shard`. Precondition: the transaction uses that shard.
   const TransactionPlan::Share& share_of(std::size_t member, const Id128& shard) const;
   std::size_t shares_with_copies() const;
   bool runs_at_home() const;

@@ -29,8 +29,8 @@ bool GroupWrites::is_changed(std::string_view key, unsigned harmless) const {
   return found != keys_.end() && (found->second.changes & ~harmless) != 0;
 }
 
-// A member that watches a key which an earlier member writes is deferred. It cannot simply be answered with
-// nil, because the earlier write may change nothing.
+// A transaction that watches a key which an earlier transaction writes is deferred. It cannot simply be
+// answered with nil, because the earlier write may change nothing.
 bool GroupWrites::conflicts_with(const TransactionPlan& plan) const {
   if (plan.move) return conflicts_with(*plan.move);
   for (const TransactionPlan::Share& share : plan.shares) {

@@ -1,5 +1,6 @@
-// GroupWrites records which keys the members of a group have written so far. Copies, probes and WATCH show
-// the keys as they were at the LOCK. This class says whether that view is still valid for the next member.
+// GroupWrites records which keys have been written so far by a group of transactions that share their locks.
+// Copies, reads and WATCH results show the keys as they were at the LOCK. This class says whether that view
+// is still valid for the next transaction.
 #pragma once
 
 #include <map>
@@ -12,10 +13,11 @@ namespace ringhold {
 // The added plans must outlive this object.
 class GroupWrites {
  public:
-  // Adds a member that was accepted and has work for at least one shard.
+  // Records the writes of a transaction that was accepted and has commands for at least one shard.
   void add(const TransactionPlan& plan);
 
-  // Returns true if the transaction has to wait for the next group.
+  // Returns true if the transaction depends on a key that has been written, and so has to run later, under
+  // new locks.
   bool conflicts_with(const TransactionPlan& plan) const;
   bool has(std::string_view key) const { return keys_.contains(key); }
   // Returns the number of elements that earlier moves have taken from the move's source.

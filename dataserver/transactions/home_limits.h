@@ -1,5 +1,6 @@
-// The limits of a home that are derived from its --buffer-memory. They only affect what the leader proposes,
-// and applying the log never reads them. So the replicas of a shard may run with different flags.
+// The memory limits of a transaction coordinator, which are derived from --buffer-memory. They only affect
+// what the leader proposes, and applying the log never reads them. So the replicas of a shard may run with
+// different flags.
 #pragma once
 
 #include <algorithm>
@@ -10,12 +11,18 @@
 namespace ringhold {
 
 struct HomeLimits {
-  std::size_t copy_bytes;  // The most bytes of copies that one attempt may hold.
+  std::size_t copy_bytes;  // The maximum total size of the key copies for one two-phase commit.
+  // How many commits may hold large key copies at a time.
   std::size_t large_copiers;
+  // How many commits may hold small key copies at a time.
   std::size_t small_copiers;
+  // The maximum size of the key copies for transactions that share their locks.
   std::size_t group_copy_bytes;
+  // The maximum size of transactions that share their locks.
   std::size_t group_bytes;
+  // No further script starts while uncommitted decisions use this many bytes.
   std::size_t decided_bytes;
+  // No further script starts while committed, unfinished decisions use this many bytes.
   std::size_t outcome_bytes;
 };
 

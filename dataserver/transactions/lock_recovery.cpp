@@ -12,7 +12,8 @@ void LockRecovery::tick() {
   const UnixMs asks_until = shard_.log_time() - limits::kLockAskAfter.count();
   std::vector<std::shared_ptr<const SlotLock>> old;
   for (const auto& [attempt, lock] : shard_.state().locks().locks()) {
-    // An older topology may not contain the home yet, which would look as if the home had left the cluster.
+    // An older topology may not contain the coordinating shard yet, which would look as if that shard had
+    // left the cluster.
     const bool knows_home = lock->claim.version <= shard_.placement().topology().version();
     if (lock->time <= asks_until && knows_home && asked_.insert(attempt).second) old.push_back(lock);
   }

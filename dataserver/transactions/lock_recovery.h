@@ -1,6 +1,6 @@
-// LockRecovery releases the locks on this shard that were left behind by a finished attempt. That happens if
-// the attempt's home has changed its leader, or if an UNLOCK was lost. Only the home knows whether an attempt
-// is over, so a lock stays in place for as long as its home is down.
+// LockRecovery releases the locks on this shard that a transaction has left behind. That happens if the
+// coordinating shard has changed its leader, or if an UNLOCK was lost. Only the coordinating shard knows
+// whether the transaction is over, so a lock stays in place for as long as that shard is down.
 #pragma once
 
 #include <set>
@@ -28,7 +28,8 @@ class LockRecovery {
   LocalShard& shard_;
   StepSender& steps_;
   Participant& participant_;
-  std::set<Id128> asked_;  // The attempts with an ASK whose answer has not been acted on yet.
+  // The ids of the locks about which a coordinator has been asked, until its answer has been acted on.
+  std::set<Id128> asked_;
   Guard guard_;
 };
 

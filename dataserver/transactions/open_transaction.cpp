@@ -11,9 +11,9 @@ namespace {
 
 constexpr std::string_view kSlotsWereBusy = "CLUSTERDOWN its slots were busy; the command was not executed";
 
-// Returns the reply that the log records under a proxy's stamp when the transaction is sent back. The text
-// contains the stamp so that it cannot be forged: a script can return any error after its writes, but does
-// not know its stamp.
+// Returns the reply that the log records under a proxy's stamp when the transaction is returned to the proxy
+// unexecuted. The text contains the stamp so that it cannot be forged: a script can return any error after
+// its writes, but does not know its stamp.
 std::string sent_back_marker(const Stamp& stamp) {
   return encode_error(
       fmt::format("CLUSTERDOWN the slots of request {:x}.{} were busy; the command was not executed",
@@ -40,8 +40,8 @@ OpenTransaction::OpenTransaction(TransactionHome& home, const Call& call, Atomic
       until_(sender.until),
       ended_(std::move(ended)) {
   stamp_.sharing = StampSharing::kNone;
-  // This sender cannot get a new deadline, so it gets a head start of the most extra time that other senders
-  // can get.
+  // This sender cannot resend the command with a new deadline. To make up for that, it moves ahead in the
+  // queue by the most extra time that other senders can get.
   if (!sender.may_be_sent_back) queue_time_ -= extra_time_after_queue(UINT64_MAX);
   senders_.push_back(std::move(sender));
 }
@@ -63,7 +63,7 @@ const std::vector<Id128>& OpenTransaction::shards() {
   return shards_;
 }
 
-// A transaction is never committed after its leader has stopped serving the home slot. So a later leader or
+// A transaction is never committed after this leader has stopped serving `home_slot_`. So a later leader or
 // owner of the slot can be sure that the transaction is over.
 bool OpenTransaction::is_at_home() const {
   return term_ != 0 && shard_.serving_term() == term_ && shard_.leads() &&
@@ -104,8 +104,9 @@ OpenTransaction::Obstacle OpenTransaction::obstacle() {
   return oldest;
 }
 
-// Returns when to send the transaction back. That is well before its deadline, because a committed
-// transaction cannot be sent back, and would get UNCERTAIN at its deadline.
+// Returns when to return the transaction to the proxy, which resends it with a new deadline. That is well
+// before the current deadline, because a committed transaction cannot be returned, and would get UNCERTAIN at
+// its deadline.
 MonoTime OpenTransaction::sent_back_at() const {
   const MonoTime::duration time = until_ - arrived_at_;
   if (stage_ == Stage::kInAttempt)
@@ -124,7 +125,7 @@ void OpenTransaction::check() {
   const Obstacle met = obstacle();
   // An obstacle that appeared late has not lasted for a whole deadline yet.
   const bool is_recent = met.since > arrived_at_ + (until_ - arrived_at_) / 4;
-  // A shard is also silent during a long batch of short scripts.
+  // A shard that does not answer may only be overloaded, for example by a long batch of short scripts.
   const bool may_be_overload = now - first_arrived_at() < shard_.locks().overload_grace();
   if (senders_.back().may_be_sent_back && (is_recent || may_be_overload)) {
     if (now >= sent_back_at()) send_back();
@@ -135,7 +136,7 @@ void OpenTransaction::check() {
   }
 }
 
-// --- before an attempt ---
+// --- before locking ---
 
 bool OpenTransaction::joins_duplicate() {
   const SlotLocks& locks = shard_.state().locks();
@@ -171,7 +172,7 @@ PlannedCommandPtr OpenTransaction::prepare() {
   return nullptr;
 }
 
-// --- ends ---
+// --- ending the transaction ---
 
 void OpenTransaction::refuse(std::string_view error) {
   end_without_writes(encode_error(error), /*is_refusal=*/true);

@@ -1,4 +1,5 @@
-// OpenTransaction represents one ATOMIC at its home, until the command is committed, refused or sent back.
+// OpenTransaction represents one transaction across shards on the server that coordinates it, until the
+// transaction is committed, refused, or sent back to the proxy to be queued again.
 //
 //   waiting ◀──▶ in an attempt ──▶ committing ──▶ ended
 //
@@ -15,13 +16,16 @@
 
 namespace ringhold {
 
-// What has been learnt from the earlier attempts of a transaction.
+// What has been learnt from a transaction's earlier attempts to lock its slots and commit.
 struct AttemptHistory {
   enum class Copies : std::uint8_t { kSmall, kMedium, kLarge };
 
-  Copies copies = Copies::kSmall;  // Medium copies need a CopyTurns::Turn only outside a group.
+  // The size class of the keys that the transaction copies. Medium copies need a permission from CopyTurns
+  // only if the transaction runs outside the queue's groups.
+  Copies copies = Copies::kSmall;
   std::size_t group_size_max = SIZE_MAX;
-  int silences = 0;  // The number of attempts that released their locks because a shard was silent.
+  // The number of times that the transaction gave up its locks because a shard did not answer.
+  int silences = 0;
   bool was_blocked_by_lock = false;
   bool was_deferred = false;
   bool was_queued = false;
@@ -45,11 +49,11 @@ class OpenTransaction {
   std::size_t bytes() const { return command_->size(); }
   Slot home_slot() const { return home_slot_; }
   const std::vector<Slot>& slots() const { return slots_; }
-  // Returns the home and the owners of slots(), according to the current topology.
+  // Returns the coordinating shard and the owners of slots(), according to the current topology.
   const std::vector<Id128>& shards();
   // Returns the time by which the queue is ordered.
   MonoTime queue_time() const { return queue_time_; }
-  // Returns when the command first arrived, even if it has been sent back since.
+  // Returns when the command first arrived, even if it has been returned to the proxy and resent since then.
   MonoTime first_arrived_at() const { return arrived_at_ - waited_; }
   bool has_been_sent_back() const { return waited_.count() > 0; }
   MonoTime until() const { return until_; }
@@ -59,26 +63,26 @@ class OpenTransaction {
 
   // Adds a sender that has sent the same command again.
   void join(AtomicSender sender);
-  // Ends the transaction if its time is up or its home has moved. Call this at regular intervals, and when
-  // the leader or the served slots have changed.
+  // Ends the transaction if its time is up, or if this server no longer serves home_slot(). Call this at
+  // regular intervals, and when the leader or the served slots have changed.
   void check();
   // Like check(), but also looks up the stamp. Returns false if the transaction has ended or paused.
   bool may_proceed();
-  // Returns the plan for the next attempt, or null if the transaction has ended or paused.
+  // Plans the transaction with the current topology. Returns null if the transaction has ended or paused.
   PlannedCommandPtr prepare();
   // Pauses the transaction, which tries again later. If the obstacle persists, `why` goes into the client's
   // error.
   void pause(std::string why);
-  // Like pause(), for slots that a LOCK has left out. If none of these slots was missing before, they count
-  // as a new obstacle. During a resize, a transaction on many slots may run into one short hand-over after
-  // another.
+  // Like pause(), for slots that a shard could not lock. If none of these slots was missing before, they
+  // count as a new obstacle. This is because during a resize, a transaction on many slots may run into one
+  // short slot hand-over after another.
   void pause_for(std::span<const Slot> missing);
   // Returns when the transaction first met the obstacle that caused its last pause.
   MonoTime paused_since() const { return last_obstacle_.since; }
 
-  // The deadline is suspended during long work. Pass true only if may_proceed() returned true while the
-  // attempt held all its locks, and the attempt still holds them. No duplicate of the command can have been
-  // executed then. See README.md#long-work.
+  // Suspends the deadline while the transaction copies or writes large values. Pass true only if
+  // may_proceed() returned true while all locks were held, and the locks are still held. No duplicate of the
+  // command can have been executed then. See README.md#long-work.
   void set_in_long_work(bool is_in) { is_in_long_work_ = is_in; }
 
   // These two functions end the transaction without any writes. The error of refuse() is not recorded as the
@@ -86,10 +90,10 @@ class OpenTransaction {
   void refuse(std::string_view error);
   void answer_nil();
 
-  // Adds the home slot and the stamp to `logged`. If `logged` has no shares, its reply shape is the final
-  // reply.
+  // Adds home_slot() and the stamp to `logged`, the transaction's entry in the commit record. If no shard has
+  // commands to execute, the `reply_shape` of that entry is the final reply.
   void begin_commit(TransactionOutcome::Member& logged, std::vector<SentMessage> messages);
-  // Called when the COMMIT has taken effect. `member` is this transaction's index in the attempt's outcome.
+  // Called when the COMMIT has taken effect. `member` is this transaction's index in the commit record.
   void complete(const Id128& attempt, std::size_t member);
   // Handles an answer to the COMMIT in all cases that complete() does not cover.
   void on_committed(const StepAnswer& answer);
@@ -133,14 +137,14 @@ class OpenTransaction {
   Obstacle last_obstacle_;
   MonoTime obstacle_until_{};
   std::set<Slot> missed_slots_;
-  // The result for the senders if a COMMIT without shares takes effect.
+  // The result for the senders if the commit takes effect and no shard has commands to execute.
   ReplyStatus status_ = ReplyStatus::kDone;
   std::string reply_;
   std::vector<SentMessage> messages_;
   Guard guard_;
 };
 
-// Shared, because a transaction may end while the queue or an attempt still refers to it.
+// The pointer is shared, because a transaction may end while the queue or a GroupAttempt still refers to it.
 using TransactionPtr = std::shared_ptr<OpenTransaction>;
 
 }  // namespace ringhold

@@ -41,7 +41,8 @@ void Participant::lock(LockRequest request, StepAnswered answered) {
   if (open.slots.empty() || shard_.state().locks().locks().contains(attempt) ||
       !shard_.locks().blocks_lock(open.slots))
     return submit_lock(attempt);
-  // Waiting LOCKs may fill an eighth of --buffer-memory. Beyond that, their homes try again later.
+  // Waiting LOCKs may fill an eighth of --buffer-memory. Beyond that, their coordinators have to try again
+  // later.
   if (open.request.wait_ms == 0 || counted_bytes_ > world_.network.memory().limit() / 8)
     return end_lock(attempt, {StepVerdict::kTaken});
   wait_in_line(open);
@@ -78,7 +79,8 @@ bool Participant::leave_out_slots(OpenLock& open) {
   return abandoned.any();
 }
 
-// Earlier waiters may also be held up by an abandoned lock, so a group is allowed to overtake them.
+// Earlier waiters may also be held up by an abandoned lock, so a LOCK for several transactions is allowed to
+// overtake them.
 void Participant::tick() {
   bool has_waiting_group = false;
   for (auto& [attempt, open] : open_) {
@@ -136,9 +138,11 @@ void Participant::submit_lock(const Id128& attempt) {
   open.is_submitted = true;
   LockStep step = open.request.step;
   step.claim.slots = open.slots;
-  if (is_for_group) step.watched.clear();  // A group's watched keys are compared once the lock is held.
+  // If transactions share the lock, their watched keys are compared once the lock is held.
+  if (is_for_group) step.watched.clear();
   shard_.locks().begin_lock(open.slots);
-  // Evict now, because a hot slot is unlocked only between two groups.
+  // Evict now, because keys of locked slots cannot be evicted, and a busy slot is unlocked only briefly
+  // between two locks.
   if (is_for_group && !shard_.work().is_busy() && shard_.memory().needs_eviction()) shard_.evict();
   log_.submit(StepKind::kLock, encode_step(step), 0, guard_.wrap([this, attempt](StepAnswer answer) {
     const OpenLock& logged = open_.at(attempt);
@@ -175,14 +179,15 @@ void Participant::add_to_grant(const LockRequest& request, StepAnswer& grant) {
   add_missing_slots(request, held->second->claim.slots, grant);
   grant.is_full = shard_.memory().is_full();
   const std::uint64_t ceiling = shard_.memory().bound().ceiling(shard_.store());
-  // Earlier groups may have just filled the memory. RESERVE waits until eviction has freed it.
+  // Earlier transactions may have just filled the memory. A RESERVE request will wait until eviction has
+  // freed it.
   const bool will_evict = request.is_for_group && shard_.memory().needs_eviction();
   const std::uint64_t used = will_evict ? shard_.memory().bytes_max() : shard_.store().live_bytes();
   grant.room_bytes = ceiling == 0 ? UINT64_MAX : ceiling - std::min(ceiling, used);
   grant.reserved_bytes = room_.room_of_new_lock();
   grant.step_bytes_max = world_.network.memory().message_bytes_max();
-  // A group gets only a fraction, because other groups need room too, and the home can only estimate the
-  // replies.
+  // A lock that several transactions share gets only a fraction of the memory for replies, because other
+  // locks need memory too, and the coordinator can only estimate the size of the replies.
   const std::size_t reply_room =
       std::min(shard_.state().locks().reply_room(), world_.network.memory().limit());
   grant.reply_room_bytes = std::max(reply_room / 16, limits::kGroupRepliesBytesMin);
@@ -194,7 +199,7 @@ void Participant::add_times(const OpenLock& lock, StepAnswer& grant) {
   const auto ms_since = [now](MonoTime time) {
     return std::chrono::floor<std::chrono::milliseconds>(now - time).count();
   };
-  // A cache's clock does not advance during a loop turn.
+  // A cache's clock does not advance during an event-loop turn, so add the time that has passed in this turn.
   const UnixMs time = shard_.clock().at(now) + (shard_.is_durable() ? 0 : ms_since(world_.clock.turn_time()));
   grant.answered_after_ms = static_cast<std::uint64_t>(std::max<UnixMs>(time - grant.lock_time, 0));
   grant.took_ms = static_cast<std::uint64_t>(ms_since(lock.arrived_at));
@@ -214,8 +219,9 @@ void Participant::unlock(const UnlockStep& step, std::string_view body, StepAnsw
 
 // --- ASK ---
 
-// An attempt that is not running here will never submit a COMMIT. Logging the ASK reveals whether a COMMIT
-// was submitted earlier, and proves that this server is still the leader.
+// Answers whether a two-phase commit is over. If it is not running on this server, it will never submit a
+// COMMIT. Logging the question reveals whether a COMMIT was submitted earlier, and proves that this server is
+// still the leader.
 void Participant::ask(const AskStep& step, StepAnswered answered) {
   if (step.attempt.is_none()) return log_.answer_later(std::move(answered), answer_to_poll());
   const bool has_outcome =

@@ -1,6 +1,7 @@
-// Participant handles the steps that the home of a transaction sends to this shard: LOCK, COPY, RESERVE and
-// UNLOCK. It also handles ASK, which is sent to a home. It does the work that only the leader performs,
-// outside the log: waiting for locks and copying keys.
+// Participant is a shard's side of the two-phase commit. It handles the requests that a transaction's
+// coordinator sends to this shard: LOCK, COPY, RESERVE and UNLOCK. It also handles ASK, with which another
+// shard asks this shard's coordinator whether a lock is still needed. It does the work that only the leader
+// performs, outside the log: waiting for locks and copying keys.
 #pragma once
 
 #include <map>
@@ -18,17 +19,17 @@ namespace ringhold {
 
 class Participant {
  public:
-  // `running` is the set of this server's attempts that may still commit.
+  // `running` holds the ids of the two-phase commits that this server coordinates and that may still commit.
   Participant(const World& world, LocalShard& shard, StepLog& log, ShardWatch& watch,
               const std::set<Id128>& running)
       : world_(world), shard_(shard), log_(log), watch_(watch), running_(running) {}
 
   // `answered` may be empty.
   void handle(StepKind kind, std::string_view body, StepAnswered answered);
-  // Sends back all LOCKs from `home` that are waiting for their slots. The home repeats those that it still
-  // needs.
+  // Rejects all LOCK requests from the shard `home` that are waiting for their slots. That shard repeats the
+  // requests that it still needs.
   void return_waiting_locks(const Id128& home);
-  // Call this at regular intervals, and when a shard has become silent.
+  // Call this at regular intervals, and when a shard has stopped answering.
   void tick();
   bool is_idle() const { return open_.empty() && room_.empty() && copies_.empty(); }
   const ReservedRoom& room() const { return room_; }
@@ -42,14 +43,15 @@ class Participant {
     std::vector<StepAnswered> senders;
     MonoTime arrived_at{};
     LockGate::Ticket ticket = 0;
-    std::size_t counted_bytes = 0;  // 0 unless the LOCK has had to wait.
+    // The memory that is charged for this LOCK while it waits, or 0 if it has not had to wait.
+    std::size_t counted_bytes = 0;
     bool is_submitted = false;
   };
 
   void lock(LockRequest request, StepAnswered answered);
   void wait_in_line(OpenLock& open);
-  // Removes from a group's LOCK the slots that are moving, and the slots whose current lock will not end
-  // soon. Returns true if the shard has such an abandoned lock.
+  // Removes from a LOCK for several transactions the slots that are migrating, and the slots whose current
+  // lock will not end soon. Returns true if the shard has such an abandoned lock.
   bool leave_out_slots(OpenLock& open);
   void return_if_waiting(Id128 attempt);
   std::string_view why_refused(const LockStep& step);

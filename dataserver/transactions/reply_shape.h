@@ -17,12 +17,12 @@
 namespace ringhold {
 
 void add_text_to_shape(std::string& shape, std::string_view text);
-// `how` is kNone for the reply of a single part. For a command that was split by keys, it is kInOrder, kSum
-// or kAllOk.
+// Appends a placeholder for the next reply of each shard in `parts`. `how` is kNone for the reply of a single
+// shard. For a command that was split by keys, it is kInOrder, kSum or kAllOk.
 void add_replies_to_shape(std::string& shape, Gather how, std::span<const std::size_t> parts);
 
-// Returns the client's reply. `replies` holds one RESP array for each part, or an empty string if the part's
-// replies were lost. Returns nullopt if the shape needs a reply that is missing.
+// Returns the client's reply. `replies` holds one RESP array for each shard, or an empty string if that
+// shard's replies were lost. Returns nullopt if the template `shape` needs a reply that is missing.
 std::optional<std::string> fill_shape(std::string_view shape, std::span<const std::string> replies);
 
 }  // namespace ringhold

@@ -11,7 +11,8 @@ std::uint64_t ReservedRoom::margin_bytes() const {
   return bound.ceiling(shard_.store()) - bound.bytes_max;
 }
 
-// Once locks account for half of the margin, further locks are granted without any memory.
+// Returns the memory that locks have received automatically. Once that is half of margin_bytes(), further
+// locks get none.
 std::uint64_t ReservedRoom::room_of_all_locks() const {
   return std::min(shard_.state().locks().locks().size() * limits::kRoomOfLockBytes, margin_bytes() / 2);
 }
@@ -71,7 +72,7 @@ std::optional<StepVerdict> ReservedRoom::verdict_on(const Request& request) cons
   const MonoTime stuck_since = clock_.turn_time() - limits::kReserveTimeout;
   std::uint64_t ending_soon = 0;
   for (const auto& [attempt, other] : reserved_) ending_soon += other.since > stuck_since ? other.bytes : 0;
-  // Ordinary writes ignore reservations, and may meanwhile use up everything except the margin.
+  // Ordinary writes ignore reservations, and may meanwhile use up everything except margin_bytes().
   const bool is_in_margin = room_of_all_locks() + ending_soon + bytes <= margin_bytes();
   if (fits(bytes) && (is_in_margin || ending_soon == 0)) return StepVerdict::kDone;
   const bool awaits_eviction =

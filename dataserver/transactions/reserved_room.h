@@ -1,5 +1,6 @@
-// ReservedRoom tracks the memory that a leader has promised to the parts of transactions. An UNLOCK cannot be
-// refused, so each reservation counts until its lock is released. README.md#memory has the rules.
+// ReservedRoom tracks the memory that a leader has promised for the writes of transactions across shards. A
+// committed write cannot be refused, so each reservation counts until its lock is released. README.md#memory
+// has the rules.
 //
 // Owned by the Participant.
 #pragma once
@@ -16,11 +17,11 @@ class ReservedRoom {
  public:
   ReservedRoom(Clock& clock, LocalShard& shard, StepLog& log) : clock_(clock), shard_(shard), log_(log) {}
 
-  // Returns how many bytes the part of the newest lock may add without a RESERVE.
+  // Returns how many bytes the holder of the newest lock may write without reserving more memory.
   std::uint64_t room_of_new_lock() const;
   // Requests are answered in order of arrival. Each lock has at most one waiting request.
   void reserve(const ReserveStep& step, StepAnswered answered);
-  // Call this when an UNLOCK of the attempt has finished.
+  // Drops the reservation of a lock. Call this when the lock's UNLOCK has finished.
   void release(const Id128& attempt);
   void tick();
   bool empty() const { return reserved_.empty() && waiting_.empty(); }
@@ -41,10 +42,10 @@ class ReservedRoom {
   // Returns nullopt if the request has to wait.
   std::optional<StepVerdict> verdict_on(const Request& request) const;
   bool is_locked(const Id128& attempt) const { return shard_.state().locks().locks().contains(attempt); }
-  // Returns the number of bytes between --max-memory and the ceiling.
+  // Returns the number of bytes between --max-memory and the hard memory limit above it.
   std::uint64_t margin_bytes() const;
   std::uint64_t room_of_all_locks() const;
-  // Returns true if `bytes` fit below the ceiling, in addition to the keys and all reservations.
+  // Returns true if `bytes` fit below the hard memory limit, in addition to the keys and all reservations.
   bool fits(std::uint64_t bytes) const;
 
   Clock& clock_;

@@ -1,7 +1,7 @@
-// ShardWatch tracks what this leader has learnt about other shards from their answers to steps: their levels,
-// and which shards are silent. A shard that owes an answer is polled, and its leader replies to the poll
-// without using the log. So a slow disk or a LOCK that waits in line is not mistaken for silence. This
-// information affects only timing, never the result of a transaction.
+// ShardWatch tracks what a transaction coordinator has learnt about other shards from their answers: their
+// levels, and which shards are silent, meaning that they have stopped answering. A shard that owes an answer
+// is polled, and its leader replies to the poll without using the log. So a slow disk or a LOCK that waits in
+// line is not mistaken for silence. This information affects only timing, never the result of a transaction.
 //
 // Owned by the Coordinator.
 #pragma once
@@ -17,33 +17,36 @@ namespace ringhold {
 class ShardWatch {
  public:
   struct Hooks {
-    // Sends a poll. The poll must pass through track(), like any other step.
+    // Sends a poll. The poll must pass through track(), like any other request.
     std::function<void(const Id128& shard, StepAnswered answered)> poll;
-    std::function<void()> changed;  // Called when a shard becomes silent or answers again.
+    std::function<void()> changed;  // Called when a shard stops answering, or answers again.
   };
 
   ShardWatch(const World& world, LocalShard& shard, Hooks hooks)
       : world_(world), shard_(shard), hooks_(std::move(hooks)) {}
 
-  // Call this for each step that is sent, and use the result in place of `answered`. `answered` may be empty.
+  // Call this for each request that is sent to a shard, and use the result in place of `answered`. `answered`
+  // may be empty.
   StepAnswered track(const Id128& shard, StepAnswered answered);
-  // Causes the shard to be polled unless it answers some step soon.
+  // Causes the shard to be polled unless it answers some request soon.
   void expect_answer(const Id128& shard);
   bool has_silent() const { return !silent_.empty(); }
   bool is_silent(const Id128& shard) const { return silent_.contains(shard); }
-  // Returns when the shard was found to be silent, or MonoTime::max() if it is not silent.
+  // Returns when the shard was found to have stopped answering, or MonoTime::max() if it answers.
   MonoTime silent_since(const Id128& shard) const;
 
   // Records the level from the answer to a LOCK or a poll.
   void record_level(const Id128& shard, const StepAnswer& answer);
-  // Returns whether the shard's level supports groups, or nullopt if the shard has not answered yet.
+  // Returns whether the shard's level lets several transactions share a lock, or nullopt if the shard has not
+  // answered yet.
   std::optional<bool> supports_groups(const Id128& shard) const;
 
  private:
   // All times are measured with Clock::listening_time().
   struct Watched {
     std::size_t open_steps = 0;
-    std::optional<MonoTime> quiet_since;      // Nullopt if the shard owes no answer.
+    // Since when the shard has owed an answer, or nullopt if it owes none.
+    std::optional<MonoTime> quiet_since;
     std::optional<MonoTime> first_polled_at;  // The time of the first poll after `quiet_since`.
     MonoTime polled_at{};
     bool has_open_poll = false;

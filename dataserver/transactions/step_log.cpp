@@ -53,8 +53,9 @@ void StepLog::answer_later(StepAnswered answered, StepAnswer answer) {
       });
 }
 
-// This is needed only if another shard's clock is ahead of this shard's clock. An ArchiveAck that names no
-// archive has no other effect, and archivers of earlier releases understand it.
+// Advances the log's timestamp to `time`, which is needed only if another shard's clock is ahead of this
+// shard's clock. It logs an ArchiveAck that names no archive, because that entry has no other effect, and
+// archivers of earlier releases understand it.
 void StepLog::raise_archive_time(UnixMs time) {
   if (time <= std::max(shard_.archive_time(), raised_to_) || time <= shard_.clock().fresh()) return;
   raised_to_ = time;

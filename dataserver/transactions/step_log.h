@@ -1,5 +1,5 @@
-// StepLog applies a step of a transaction to this server's shard. On a durable shard the step goes through
-// the log. On a cache it is executed immediately.
+// StepLog applies a step of the two-phase commit, such as LOCK or COMMIT, to this server's shard. On a
+// durable shard the step goes through the log. On a cache it is executed immediately.
 #pragma once
 
 #include <functional>
@@ -12,7 +12,7 @@
 
 namespace ringhold {
 
-// Called exactly once, in a later callback.
+// Receives a shard's answer to a step of the two-phase commit. Called exactly once, in a later callback.
 using StepAnswered = std::function<void(StepAnswer answer)>;
 
 class StepLog final : private ReplicaClient {
@@ -22,14 +22,16 @@ class StepLog final : private ReplicaClient {
   StepLog(const StepLog&) = delete;
   StepLog& operator=(const StepLog&) = delete;
 
-  // `not_before` must equal the archive time in the step's body. The step is never forwarded to another
-  // leader.
+  // Applies the encoded request `body`. `not_before` is the timestamp that the log must have reached, and
+  // must equal the timestamp inside `body`. The request is never forwarded to another leader.
   void submit(StepKind kind, std::string body, UnixMs not_before, StepAnswered answered);
-  // Submits a COMMIT. The members' home slots are not handed over to another shard until it is answered.
+  // Submits a COMMIT. The slots that hold the transactions' stamps are not handed over to another shard until
+  // it is answered.
   void commit(const CommitStep& step, StepAnswered answered);
-  // Delivers the answer to a step that is not applied.
+  // Delivers `answer` in a later callback, for a request that needs no log entry.
   void answer_later(StepAnswered answered, StepAnswer answer);
-  // Returns true if a step has been waiting for the log so long that no transaction could meet its deadline.
+  // Returns true if a request has been waiting for the log so long that no transaction could meet its
+  // deadline.
   bool is_stalled() const;
 
  private:
@@ -46,7 +48,7 @@ class StepLog final : private ReplicaClient {
   LocalShard& shard_;
   std::map<std::uint64_t, Submitted> submitted_;
   std::uint64_t next_tag_ = 0;
-  UnixMs raised_to_ = 0;  // The archive time of the last entry that raise_archive_time() proposed.
+  UnixMs raised_to_ = 0;  // The timestamp of the last log entry that raise_archive_time() proposed.
   Guard guard_;
 };
 

@@ -60,7 +60,8 @@ void StepSender::log_failure(const Id128& shard, const StepAnswer& answer) {
   log::warn("a step of a transaction has failed at shard '{}': {}", name_of(shard), step_error(answer));
 }
 
-// All retries share the ticks of one timer, so that transactions which paused together form a group again.
+// All retries share the ticks of one timer, so that transactions which paused together resume together and
+// can share their locks again.
 void StepSender::retry_later(std::function<void()> task, MonoTime failing_since) {
   if (retry_timer_ == nullptr) retry_timer_ = world_.scheduler.make_timer([this] { run_due_retries(); });
   const MonoTime now = world_.clock.turn_time();

@@ -1,5 +1,5 @@
-// StepSender sends a step of a transaction to the leader of a shard, which may be this server, and delivers
-// the answer. A step never waits for steps to other shards.
+// StepSender sends a step of the two-phase commit, such as LOCK or UNLOCK, to the leader of a shard, which
+// may be this server, and delivers the answer. A step never waits for steps to other shards.
 #pragma once
 
 #include <map>
@@ -12,7 +12,7 @@
 
 namespace ringhold {
 
-// Returns a human-readable reason why a step did not take effect.
+// Returns a human-readable reason why a request to a shard did not take effect.
 std::string_view step_error(const StepAnswer& answer);
 
 class StepSender final : private ReplySink {
@@ -23,10 +23,12 @@ class StepSender final : private ReplySink {
 
   // `answered` may be empty. Precondition: this server has a topology.
   void send(const Id128& shard, StepKind kind, std::string_view body, StepAnswered answered);
-  // Releases an attempt's lock on `shard`. If that fails, the shard later asks the home with an ASK.
+  // Releases the lock with the id `attempt` on `shard`. If that fails, the shard later asks the coordinator
+  // whether the lock is still needed.
   void abort(const Id128& shard, const Id128& attempt, StepAnswered answered = nullptr);
   // Returns `shard`, or the current owner of `slot` if the shard has left the cluster. A shard leaves only
-  // when it has no locks and no outcomes, so the new owner is right to report that it knows of none.
+  // when it has no locks and no unfinished commits, so the new owner is right to report that it knows of
+  // none.
   Id128 shard_or_successor(const Id128& shard, Slot slot) const;
   bool has_busy_shard() const { return router_.has_busy_shard(); }
   // Returns the shard's name for use in messages.

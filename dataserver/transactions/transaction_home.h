@@ -1,5 +1,6 @@
-// The state that a server's open transactions and attempts share. The Coordinator owns it, and it outlives
-// all transactions and attempts.
+// The state that is shared by all transactions which this server coordinates. The coordinating shard is
+// called a transaction's home. The Coordinator owns this state, which outlives all transactions and
+// GroupAttempts.
 #pragma once
 
 #include <memory>
@@ -18,13 +19,13 @@ struct TransactionHome {
   StepLog& log;
   Completions& completions;
   ShardWatch& watch;
-  std::set<Id128>& running;  // The ids of the attempts that may still commit.
+  std::set<Id128>& running;  // The ids of the GroupAttempts that may still commit.
   HomeLimits max = home_limits_for(world.network.memory().limit());
   CopyTurns small_copies{world.scheduler, max.small_copiers};
   CopyTurns large_copies{world.scheduler, max.large_copiers};
   std::size_t decided_bytes = 0;    // The size of all decisions that are not committed yet.
-  MonoTime::duration group_time{};  // How long the last group took.
-  // The store for copies, created for the first decision. A paused script keeps it alive.
+  MonoTime::duration group_time{};  // How long the last group of transactions from the queue took.
+  // The store for copies of keys, created on first use. A paused script keeps it alive.
   std::shared_ptr<Store> scratch = nullptr;
 };
 

@@ -32,8 +32,8 @@ bool is_in_one_slot(const CommandKeys& keys) {
                              [&keys](std::string_view key) { return slot_of(key) == slot_of(keys.front()); });
 }
 
-// Every replica executes a part, and a part cannot be refused. So it must not contain scripts or costly
-// commands.
+// Returns true if the key's own shard can execute the command. Every replica executes it after the commit,
+// when it can no longer be refused. So scripts and costly commands do not qualify.
 bool can_run_in_part(const CommandRow& row, CommandArguments args, const CommandKeys& keys) {
   if (keys.empty() || is_script(row) || effects_of(row, args).growth.is_costly) return false;
   return row.routing == Routing::kSplit || is_in_one_slot(keys);
@@ -117,8 +117,8 @@ class Planner {
   bool add(CommandArguments args) {
     const CommandRow* row = find_command_row(args);
     if (row == nullptr || row->has(kInternal) || row->id == CommandId::kWatch) return false;
-    // Of the commands for all shards, only script commands that do not write are allowed. They refer to the
-    // scripts of this server.
+    // Among the commands that normally go to all shards, only SCRIPT and FUNCTION commands that do not write
+    // are allowed. They refer to the scripts of this server.
     if (row->routing == Routing::kScatter && (row->group != CommandGroup::kScripting || row->is_write()))
       return false;
     CommandKeys keys = keys_named_by(*row, args);

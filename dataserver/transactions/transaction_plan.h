@@ -15,7 +15,7 @@
 
 namespace ringhold {
 
-// What a shard must provide in order to execute its commands.
+// The level and the memory that a shard must have in order to execute its commands of a transaction.
 struct ShareNeeds {
   ReleaseLevel level = kFirstLevel;
   bool needs_room = false;
@@ -29,45 +29,48 @@ struct ShareNeeds {
   void add_without_bytes(const Effects& effects);
 };
 
-// All views point into the arguments of the ATOMIC.
+// All string views point into the arguments of the command that was planned.
 struct TransactionPlan {
   // The portion of the transaction that concerns one shard.
   struct Share {
     Id128 shard;
     std::vector<Slot> slots;
     std::vector<std::string> watched;  // The watched keys, each followed by its state at the WATCH.
-    std::vector<std::string> copied;   // The keys that are copied to the home.
+    std::vector<std::string> copied;   // The keys that are copied to the coordinator.
     BareTransaction commands;          // The commands that the shard executes itself.
-    ShareNeeds needs;                  // The needs of `commands`.
+    ShareNeeds needs;                  // The level and memory that `commands` require.
   };
   struct Command {
     const CommandRow* row = nullptr;
     CommandArguments args;
     std::vector<std::string_view> keys;
-    bool runs_at_home = false;  // True if the command runs on copies of its keys.
-    std::string reply_shape;    // Set only if `runs_at_home` is false.
+    bool runs_at_home = false;  // True if the coordinator runs the command on copies of its keys.
+    // The template that combines the shards' replies. Set only if `runs_at_home` is false.
+    std::string reply_shape;
   };
 
   TopologyPtr topology;
   std::vector<Share> shares;  // In the order in which locks are acquired.
   std::vector<Command> commands;
-  const CommandRow* row = nullptr;  // The row of the command inside the ATOMIC.
-  std::string_view caller;          // See kAsUser.
+  const CommandRow* row = nullptr;  // The command table's row for the client's command.
+  std::string_view caller;          // The user whose access rights apply. See kAsUser.
   std::optional<ElementMove> move;  // Set for LMOVE and similar commands, which need no copies.
 
   // Returns the index in `shares` of the key's owner.
   std::size_t share_of(std::string_view key) const;
-  // Returns the keys that may be written on copies if `on_copies` is true, and otherwise the keys that parts
-  // may write. A key may be listed twice. A script can write every key that its transaction copies, even a
-  // key that it has not declared.
+  // Returns the keys that the coordinator may write on its copies if `on_copies` is true, and otherwise the
+  // keys that the shards' own commands may write. A key may be listed twice. A script can write every key
+  // that its transaction copies, even a key that it has not declared.
   std::vector<std::string_view> written_keys(bool on_copies) const;
   bool has_copies() const;
   bool runs_at_home() const;
-  // Returns true if the decision depends on keys as they were at the LOCK, through copies, probes or WATCH.
+  // Returns true if the result depends on keys as they were at the LOCK, through copies, reads of elements or
+  // WATCH.
   bool reads_at_lock() const;
 };
 
-// `command` is the command inside the ATOMIC. The error is the reply for the client.
+// `command` is the client's command, without the ATOMIC wrapper. On failure, the error's message is the reply
+// for the client.
 Result<TransactionPlan> plan_transaction(const KnownCommand& command, TopologyPtr topology);
 
 }  // namespace ringhold

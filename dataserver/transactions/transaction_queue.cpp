@@ -13,7 +13,7 @@ std::size_t bytes_in_queue(const OpenTransaction& transaction) {
 
 }  // namespace
 
-// Collects the members of the next group, up to the group's limits.
+// Collects the transactions that will share the next set of locks, up to the size limits.
 class TransactionQueue::NextGroup {
  public:
   NextGroup(const Store& store, const HomeLimits& max, std::size_t size_max)
@@ -23,7 +23,7 @@ class TransactionQueue::NextGroup {
   bool is_full() const {
     return members_.size() >= size_max_ || keys_ >= limits::group_keys_max || bytes_ >= bytes_max_;
   }
-  // A transaction that does not suit this group will be the first member of a later group.
+  // A transaction that is not accepted now is not starved, because it is always accepted once it comes first.
   bool accepts(OpenTransaction& transaction) const {
     if (empty()) return true;
     if (script_seed_ && runs_scripts(transaction.row()) &&
@@ -75,7 +75,7 @@ void TransactionQueue::add(const TransactionPtr& transaction) {
   start_group_soon();
 }
 
-// If `goes_first` is true, the transaction goes ahead of others that arrived in the same loop turn.
+// If `goes_first` is true, the transaction goes ahead of others that arrived in the same event-loop turn.
 void TransactionQueue::enqueue(const TransactionPtr& transaction, bool goes_first) {
   if (transaction->is_open() && !transaction->history().was_queued) count_or_refuse(*transaction);
   if (!transaction->is_open()) return forget(*transaction);
@@ -140,8 +140,8 @@ std::optional<PlannedTransaction> TransactionQueue::take(Waiting::iterator place
   return taken;
 }
 
-// The group starts in a later loop turn, so that the clients and commands that waited for the last group go
-// first.
+// The next transactions start in a later event-loop turn, so that the clients and commands that waited for
+// the previous locks go first.
 void TransactionQueue::start_group_soon() {
   if (group_since_ || waiting_.empty() || std::exchange(starts_soon_, true)) return;
   home_.world.scheduler.post(guard_.wrap([this] {
@@ -165,7 +165,7 @@ void TransactionQueue::start_group() {
     std::optional<PlannedTransaction> taken = take(place);
     if (!taken) continue;
     if (contends && may_join.value_or(false)) ++contenders;
-    // The answers to a single attempt reveal the levels of its shards.
+    // A shard's level is unknown, so run this transaction alone. The answers to its LOCKs reveal the levels.
     if (!may_join.has_value()) return start(AttemptKind::kTry, {*taken}, Holds::kAll);
     const AttemptKind alone =
         transaction.history().was_blocked_by_lock ? AttemptKind::kInOrder : AttemptKind::kTry;
@@ -195,8 +195,8 @@ void TransactionQueue::on_attempt_ended(std::uint64_t number, Holds holds) {
   start_group_soon();
 }
 
-// If only a few members get through each time, planning and locking for all the others again would take
-// quadratic time.
+// Limits how many transactions on contended slots start together. If only a few get through each time,
+// planning and locking for all the others again would take quadratic time.
 void TransactionQueue::limit_contenders(const GroupMembers& members) {
   const std::size_t settled = members.all().size() - members.deferred();
   const std::size_t wanted = members.deferred() > 0 ? 2 * settled : 4 * contenders_max_;

@@ -1,6 +1,6 @@
-// TransactionQueue decides when each open transaction of this home makes an attempt, and in which group. A
+// TransactionQueue decides when each transaction that this server coordinates tries to lock its slots. A
 // transaction that shares no slot with another one tries alone. The other transactions wait in order of
-// arrival, and run as one group at a time. README.md#groups has the rules.
+// arrival, and run in groups that share their locks, one group at a time. README.md#groups has the rules.
 //
 // Owned by the Coordinator.
 #pragma once
@@ -25,7 +25,7 @@ class TransactionQueue {
 
  private:
   using Waiting = std::multimap<MonoTime, TransactionPtr>;  // Keyed by OpenTransaction::queue_time().
-  // Which queued transactions have to wait while an attempt is running.
+  // Says which queued transactions have to wait while a GroupAttempt is running.
   enum class Holds : std::uint8_t { kNobody, kItsSlots, kAll };
   class NextGroup;
 
@@ -36,8 +36,8 @@ class TransactionQueue {
   void remove(Waiting::iterator place);
 
   bool is_ready(OpenTransaction& transaction) const;
-  // Returns whether all shards of the transaction support groups, or nullopt if a shard's level is not known
-  // yet.
+  // Returns whether all shards of the transaction let it share its locks with other transactions, or nullopt
+  // if a shard's level is not known yet.
   std::optional<bool> may_join_group(OpenTransaction& transaction) const;
   // Removes the transaction from the queue and plans it. Returns nullopt if the transaction has ended or
   // paused instead.
@@ -50,18 +50,20 @@ class TransactionQueue {
 
   TransactionHome& home_;
   Waiting waiting_;
-  std::size_t queued_bytes_ = 0;  // Includes transactions that have left the queue for an attempt.
+  // The total size of the queued transactions, including those that have left the queue and are running.
+  std::size_t queued_bytes_ = 0;
   BufferMemory::Reservation reserved_{home_.world.network.memory()};
   std::map<std::uint64_t, std::unique_ptr<GroupAttempt>> attempts_;
   std::uint64_t last_attempt_ = 0;
-  // For each slot, the number of transactions that use it, in the queue or in attempts. Allocated on first
-  // use.
+  // For each slot, the number of queued or running transactions that use it. Allocated on first use.
   std::vector<std::uint32_t> slot_users_;
   SlotSet tried_alone_;
-  SlotSet contended_;  // The slots of members that were recently deferred.
-  // How many members of the next group may use contended slots.
+  // The slots of transactions that recently had to be deferred because of a conflict or a size limit.
+  SlotSet contended_;
+  // How many of the transactions that start together next may use `contended_`.
   std::size_t contenders_max_ = limits::group_members_max;
-  std::optional<MonoTime> group_since_;  // When the running group started. Nullopt if no group is running.
+  // When the running group of transactions started, or nullopt if no group is running.
+  std::optional<MonoTime> group_since_;
   bool starts_soon_ = false;
   Guard guard_;
 };
