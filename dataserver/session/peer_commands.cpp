@@ -126,11 +126,11 @@ bool PeerSession::dispatch_put_back(const CommandMessage& message, const Call& c
 bool PeerSession::divert_for_transactions(const CommandMessage& message, Call& call) {
   if (call.row->id == CommandId::kTransactStep) {
     carries_steps_ = true;
-    parts_.coordinator.take_step(call, reply_later(message, call));
+    parts_.coordinator.handle_step(call, reply_later(message, call));
     return true;
   }
   if (is_atomic(*call.row)) {
-    const KnownCommand inner = parts_.coordinator.transaction_in_place(call);
+    const KnownCommand inner = parts_.coordinator.as_local_transaction(call);
     if (inner.row == nullptr) {
       begin_atomic(message, call);
       return true;

@@ -21,19 +21,20 @@ void AttemptLocks::acquire(const Options& options) {
   id_ = draw_id(home_.world.rng);
   home_.running.insert(id_);
   grants_.resize(plan_.shares.size());
-  answers_ = 0;
-  for (std::size_t share = 0; share < (waits() ? 1 : plan_.shares.size()); ++share) ask(share);
+  answer_count_ = 0;
+  for (std::size_t share = 0; share < (may_wait_for_locks() ? 1 : plan_.shares.size()); ++share)
+    request_lock(share);
 }
 
 void AttemptLocks::release() {
-  for (const Id128& shard : held_) abort(shard, id_);
-  if (waiting_at_shard_) abort(*waiting_at_shard_, id_);
+  for (const Id128& shard : locked_shards_) abort_lock(shard, id_);
+  if (waiting_at_shard_) abort_lock(*waiting_at_shard_, id_);
   hand_over_to_outcome();
 }
 
 void AttemptLocks::hand_over_to_outcome() {
   home_.running.erase(std::exchange(id_, {}));
-  held_.clear();
+  locked_shards_.clear();
   waiting_at_shard_.reset();
   grants_.clear();
 }
@@ -52,7 +53,7 @@ LockRequest AttemptLocks::request_for(const GroupPlan::Share& share) const {
   // to the LOCK.
   if (home_.watch.supports_groups(share.shard).value_or(false))
     request.copy_bytes_max = std::min<std::uint64_t>(request.copy_bytes_max, limits::small_copy_bytes);
-  if (waits()) {
+  if (may_wait_for_locks()) {
     const auto left =
         std::chrono::ceil<std::chrono::milliseconds>(*options_.waits_until - home_.world.clock.turn_time());
     request.wait_ms = static_cast<std::uint64_t>(std::max<std::int64_t>(left.count(), 1));
@@ -60,10 +61,10 @@ LockRequest AttemptLocks::request_for(const GroupPlan::Share& share) const {
   return request;
 }
 
-void AttemptLocks::ask(std::size_t share) {
+void AttemptLocks::request_lock(std::size_t share) {
   const Id128 shard = plan_.shares[share].shard;
-  awaited_.insert(shard);
-  if (waits()) waiting_at_shard_ = shard;
+  awaited_shards_.insert(shard);
+  if (may_wait_for_locks()) waiting_at_shard_ = shard;
   const auto answered = [this, &home = home_, life = guard_.watch(), shard, id = id_, share,
                          sent_at = home_.world.clock.now()](StepAnswer answer) {
     home.watch.record_level(shard, answer);
@@ -79,29 +80,29 @@ void AttemptLocks::ask(std::size_t share) {
 
 void AttemptLocks::on_answer(std::size_t share, const Id128& id, LockGrant answer) {
   const Id128& shard = plan_.shares[share].shard;
-  awaited_.erase(awaited_.find(shard));
+  awaited_shards_.erase(awaited_shards_.find(shard));
   answer.lacks_copies = answer.verdict == StepVerdict::kTooLarge && answer.level >= kLevelOfGroups &&
                         answer.copy_sizes.size() == plan_.shares[share].copied.all().size();
   if (answer.lacks_copies) answer.verdict = StepVerdict::kDone;
   if (id == id_ && answer.verdict == StepVerdict::kDone) {
-    if (held_.empty()) held_since_ = home_.world.clock.turn_time();
-    held_.push_back(shard);
+    if (locked_shards_.empty()) held_since_ = home_.world.clock.turn_time();
+    locked_shards_.push_back(shard);
   } else if (may_hold_lock(answer)) {
-    abort(shard, id);
+    abort_lock(shard, id);
   }
   if (id != id_) return hooks_.unlocked();
   waiting_at_shard_.reset();
   hooks_.answered(share, answer);
   if (id != id_) return;
   grants_[share] = std::move(answer);
-  if (++answers_ == grants_.size()) return hooks_.all_answered(std::exchange(grants_, {}));
-  if (waits()) ask(share + 1);
+  if (++answer_count_ == grants_.size()) return hooks_.all_answered(std::exchange(grants_, {}));
+  if (may_wait_for_locks()) request_lock(share + 1);
 }
 
-void AttemptLocks::abort(const Id128& shard, const Id128& id) {
-  awaited_.insert(shard);
+void AttemptLocks::abort_lock(const Id128& shard, const Id128& id) {
+  awaited_shards_.insert(shard);
   home_.steps.abort(shard, id, guard_.wrap([this, shard](const StepAnswer&) {
-    awaited_.erase(awaited_.find(shard));
+    awaited_shards_.erase(awaited_shards_.find(shard));
     hooks_.unlocked();
   }));
 }

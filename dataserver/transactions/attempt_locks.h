@@ -43,19 +43,19 @@ class AttemptLocks {
   // Returns the id under which the shards know these locks. The id is none unless locks are being acquired or
   // held.
   const Id128& id() const { return id_; }
-  bool waits() const { return options_.waits_until.has_value(); }
+  bool may_wait_for_locks() const { return options_.waits_until.has_value(); }
   // Returns the time at which the first lock was granted, or nullopt if no lock is held.
   std::optional<MonoTime> held_since() const {
-    return held_.empty() ? std::nullopt : std::optional(held_since_);
+    return locked_shards_.empty() ? std::nullopt : std::optional(held_since_);
   }
   // Returns the shards that have not yet answered a LOCK or a release.
-  const std::multiset<Id128>& awaited_shards() const { return awaited_; }
+  const std::multiset<Id128>& awaited_shards() const { return awaited_shards_; }
 
  private:
   LockRequest request_for(const GroupPlan::Share& share) const;
-  void ask(std::size_t share);
+  void request_lock(std::size_t share);
   void on_answer(std::size_t share, const Id128& id, LockGrant answer);
-  void abort(const Id128& shard, const Id128& id);
+  void abort_lock(const Id128& shard, const Id128& id);
 
   TransactionHome& home_;
   const GroupPlan& plan_;
@@ -63,11 +63,11 @@ class AttemptLocks {
   Options options_;
   Id128 id_;
   std::vector<LockGrant> grants_;  // The answer of each shard, in the order of GroupPlan::shares.
-  std::size_t answers_ = 0;
+  std::size_t answer_count_ = 0;
   std::optional<Id128> waiting_at_shard_;  // The shard at which a LOCK may be waiting.
-  std::vector<Id128> held_;                // The shards that have granted their lock.
+  std::vector<Id128> locked_shards_;       // The shards that have granted their lock.
   MonoTime held_since_{};
-  std::multiset<Id128> awaited_;
+  std::multiset<Id128> awaited_shards_;
   Guard guard_;
 };
 

@@ -22,28 +22,28 @@ void Completions::join(const Id128& attempt, std::size_t member, std::vector<Ato
   if (term_ != shard_.serving_term()) reconcile();
   const SlotLocks::Outcomes& outcomes = shard_.state().locks().outcomes();
   const auto committed = outcomes.find(attempt);
-  const auto known = open_.find(attempt);
-  if (term_ == 0 || (known == open_.end() && committed == outcomes.end())) {
+  const auto known = completions_.find(attempt);
+  if (term_ == 0 || (known == completions_.end() && committed == outcomes.end())) {
     for (const AtomicSender& sender : senders) sender.done(ReplyStatus::kNotLeader, {});
     return;
   }
-  Completion& completion = known != open_.end() ? known->second : begin(committed->second);
-  if (std::ranges::any_of(senders, &AtomicSender::is_in_long_work)) completion.is_long = true;
+  Completion& completion = known != completions_.end() ? known->second : begin_completion(committed->second);
+  if (std::ranges::any_of(senders, &AtomicSender::is_in_long_work)) completion.may_exceed_deadline = true;
   Member& own = completion.members.at(member);
   if (!messages.empty()) own.messages = std::move(messages);
   for (AtomicSender& sender : senders)
     own.reply ? sender.done(ReplyStatus::kDone, *own.reply) : own.senders.push_back(std::move(sender));
 }
 
-void Completions::follow(const Id128& attempt, std::function<void()> unlocked) {
-  if (const auto found = open_.find(attempt); found != open_.end())
+void Completions::notify_on_unlock(const Id128& attempt, std::function<void()> unlocked) {
+  if (const auto found = completions_.find(attempt); found != completions_.end())
     found->second.unlocked = std::move(unlocked);
 }
 
 std::vector<Id128> Completions::awaited_shards(const Id128& attempt) const {
   std::vector<Id128> shards;
-  const auto found = open_.find(attempt);
-  for (std::size_t part = 0; found != open_.end() && part < found->second.parts.size(); ++part) {
+  const auto found = completions_.find(attempt);
+  for (std::size_t part = 0; found != completions_.end() && part < found->second.parts.size(); ++part) {
     if (!found->second.parts[part].is_finished) shards.push_back(found->second.outcome->parts[part].shard);
   }
   return shards;
@@ -52,45 +52,47 @@ std::vector<Id128> Completions::awaited_shards(const Id128& attempt) const {
 void Completions::reconcile() {
   const std::uint64_t term = shard_.serving_term();
   if (std::exchange(term_, term) != term) {
-    for (const auto& [attempt, completion] : std::exchange(open_, {})) {
+    for (const auto& [attempt, completion] : std::exchange(completions_, {})) {
       for (const Member& member : completion.members) {
         for (const AtomicSender& sender : member.senders) sender.done(ReplyStatus::kNotLeader, {});
       }
     }
   }
-  for (auto& [attempt, completion] : open_) {
+  for (auto& [attempt, completion] : completions_) {
     // No timeout is needed here, because the router fails a request if its shard neither answers nor reports
     // that it is busy.
     const bool is_failing =
         completion.failing_since < world_.clock.turn_time() - shard_.locks().deadline() / 4;
-    if (completion.is_long && !is_failing && shard_.locks().report_work(completion.since)) continue;
+    if (completion.may_exceed_deadline && !is_failing && shard_.locks().report_work(completion.started_at))
+      continue;
     for (std::size_t member = 0; member < completion.members.size(); ++member)
-      answer_overdue(completion, member);
+      answer_overdue_senders(completion, member);
   }
   const TopologyPtr& logged = shard_.state().moves().topology();
   if (term_ == 0 || logged == nullptr || shard_.placement().topology().version() < logged->version) return;
   for (const auto& [attempt, outcome] : shard_.state().locks().outcomes()) {
-    if (shard_.state().locks().is_in_log(attempt) && !open_.contains(attempt) &&
+    if (shard_.state().locks().is_in_log(attempt) && !completions_.contains(attempt) &&
         !broken("outcome-not-resumed"))
-      begin(outcome);
+      begin_completion(outcome);
   }
 }
 
-Completions::Completion& Completions::begin(const std::shared_ptr<const TransactionOutcome>& outcome) {
-  Completion& completion = open_[outcome->attempt];
+Completions::Completion& Completions::begin_completion(
+    const std::shared_ptr<const TransactionOutcome>& outcome) {
+  Completion& completion = completions_[outcome->attempt];
   completion.outcome = outcome;
-  completion.since = world_.clock.turn_time();
-  completion.is_long = outcome->bytes() >= limits::kLongOutcomeBytes;
+  completion.started_at = world_.clock.turn_time();
+  completion.may_exceed_deadline = outcome->bytes() >= limits::kLongOutcomeBytes;
   completion.members.resize(outcome->members.size());
   completion.parts.resize(outcome->parts.size());
   for (std::size_t member = 0; member < outcome->members.size(); ++member) {
     const std::vector<TransactionOutcome::Share>& shares = outcome->members[member].shares;
     completion.members[member].replies.resize(shares.size());
-    completion.members[member].missing = shares.size();
+    completion.members[member].unfinished_shards = shares.size();
     for (std::size_t share = 0; share < shares.size(); ++share) {
       Part& part = completion.parts[shares[share].part];
       part.shares.emplace_back(member, share);
-      if (shares[share].has_work) ++part.replies_wanted;
+      if (shares[share].has_work) ++part.replies_expected;
     }
   }
   for (std::size_t part = 0; part < outcome->parts.size(); ++part) unlock(completion, part);
@@ -101,7 +103,7 @@ Completions::Completion& Completions::begin(const std::shared_ptr<const Transact
 void Completions::unlock(Completion& completion, std::size_t part) {
   const TransactionOutcome::Part& logged = completion.outcome->parts[part];
   const Part& own = completion.parts[part];
-  const bool wants_reply = own.replies.size() < own.replies_wanted;
+  const bool wants_reply = own.replies.size() < own.replies_expected;
   // If the shard has left the cluster, the UNLOCK goes to the new owner of its slot. The new owner may hold
   // its own lock under the same attempt id, and must keep that lock until it has executed its own commands.
   // So the id is omitted.
@@ -111,7 +113,7 @@ void Completions::unlock(Completion& completion, std::size_t part) {
                         .token = logged.work.empty() ? 0 : logged.token,
                         .wants_reply = wants_reply,
                         .work = own.is_executed ? "" : std::string_view(logged.work),
-                        .forgotten = take_forgotten(logged.shard),
+                        .forgotten = take_finished_tokens(logged.shard),
                         .first_reply = wants_reply ? own.replies.size() : 0};
   const auto answered = [this, &completion, part](StepAnswer answer) {
     on_unlock_answer(completion, part, std::move(answer));
@@ -126,17 +128,17 @@ void Completions::on_unlock_answer(Completion& completion, std::size_t part, Ste
     // treated as lost.
     const bool is_lost =
         answer.failure == StepFailure::kAnswerTooLarge || answer.failure == StepFailure::kPermanent;
-    if (is_lost && own.replies.size() < own.replies_wanted) own.replies.emplace_back();
+    if (is_lost && own.replies.size() < own.replies_expected) own.replies.emplace_back();
     return retry(completion, answer, [this, &completion, part] { unlock(completion, part); });
   }
   own.is_executed = true;
   completion.unlocked_at = std::max(completion.unlocked_at, answer.archive_time);
-  if (own.replies_wanted < 2 || answer.text.empty()) {
+  if (own.replies_expected < 2 || answer.text.empty()) {
     own.replies.push_back(std::move(answer.text));
     return finish_part(completion, own);
   }
   for (const std::string_view reply : replies_in(answer.text)) own.replies.emplace_back(reply);
-  own.replies.size() < own.replies_wanted ? unlock(completion, part) : finish_part(completion, own);
+  own.replies.size() < own.replies_expected ? unlock(completion, part) : finish_part(completion, own);
 }
 
 void Completions::retry(Completion& completion, const StepAnswer& failure, std::function<void()> step) {
@@ -147,31 +149,31 @@ void Completions::retry(Completion& completion, const StepAnswer& failure, std::
 
 void Completions::finish_part(Completion& completion, Part& part) {
   part.is_finished = true;
-  part.replies.resize(part.replies_wanted);
+  part.replies.resize(part.replies_expected);
   auto next_reply = part.replies.begin();
   for (const auto& [position, share] : part.shares) {
     const TransactionOutcome::Member& logged = completion.outcome->members[position];
     Member& member = completion.members[position];
     if (logged.shares[share].has_work) {
-      member.has_lost_part = member.has_lost_part || next_reply->empty();
+      member.has_lost_reply = member.has_lost_reply || next_reply->empty();
       member.replies[share] = std::move(*next_reply++);
     }
-    if (--member.missing == 0) answer_member(member, logged.reply_shape);
+    if (--member.unfinished_shards == 0) answer_member(member, logged.reply_shape);
   }
-  if (std::ranges::all_of(completion.parts, &Part::is_finished)) forget(completion);
+  if (std::ranges::all_of(completion.parts, &Part::is_finished)) log_forget(completion);
   if (completion.unlocked) completion.unlocked();
 }
 
 void Completions::answer_member(Member& member, std::string_view reply_shape) {
   member.reply = fill_shape(reply_shape, std::exchange(member.replies, {}));
-  if (!member.reply || member.has_lost_part) member.reply = kPartOrReplyLost;
+  if (!member.reply || member.has_lost_reply) member.reply = kPartOrReplyLost;
   if (!member.messages.empty())
     shard_.observers().notify(&ShardObserver::on_messages, std::exchange(member.messages, {}));
   for (const AtomicSender& sender : std::exchange(member.senders, {}))
     sender.done(ReplyStatus::kDone, *member.reply);
 }
 
-void Completions::forget(Completion& completion) {
+void Completions::log_forget(Completion& completion) {
   const TransactionOutcome& outcome = *completion.outcome;
   ForgetStep step{.not_before = completion.unlocked_at, .attempt = outcome.attempt};
   std::size_t room = ReplyRecords::reply_kept_max();
@@ -184,24 +186,24 @@ void Completions::forget(Completion& completion) {
   }
   const auto answered = [this, &completion](const StepAnswer& answer) {
     if (answer.verdict != StepVerdict::kDone)
-      return retry(completion, answer, [this, &completion] { forget(completion); });
+      return retry(completion, answer, [this, &completion] { log_forget(completion); });
     const std::shared_ptr<const TransactionOutcome> done = completion.outcome;
-    open_.erase(done->attempt);
+    completions_.erase(done->attempt);
     for (const TransactionOutcome::Part& part : done->parts) {
       if (part.work.empty()) continue;
-      std::vector<std::uint64_t>& tokens = forgotten_[part.shard];
+      std::vector<std::uint64_t>& tokens = finished_tokens_[part.shard];
       if (tokens.size() < kForgottenTokensMax) tokens.push_back(part.token);
     }
   };
   log_.submit(StepKind::kForget, encode_step(step), step.not_before, completion.guard.wrap(answered));
 }
 
-std::vector<std::uint64_t> Completions::take_forgotten(const Id128& shard) {
-  auto tokens = forgotten_.extract(shard);
+std::vector<std::uint64_t> Completions::take_finished_tokens(const Id128& shard) {
+  auto tokens = finished_tokens_.extract(shard);
   return tokens ? std::move(tokens.mapped()) : std::vector<std::uint64_t>();
 }
 
-void Completions::answer_overdue(Completion& completion, std::size_t member) {
+void Completions::answer_overdue_senders(Completion& completion, std::size_t member) {
   const MonoTime due = world_.clock.turn_time() - shard_.locks().overload_grace();
   const auto is_overdue = [due](const AtomicSender& sender) { return sender.until <= due; };
   std::vector<AtomicSender>& senders = completion.members[member].senders;
@@ -218,11 +220,13 @@ void Completions::answer_overdue(Completion& completion, std::size_t member) {
 }
 
 void Completions::report_waits(WaitReport& waits) const {
-  const auto oldest = std::ranges::min_element(open_, {}, [](const auto& one) { return one.second.since; });
-  if (oldest == open_.end()) return;
+  const auto oldest =
+      std::ranges::min_element(completions_, {}, [](const auto& one) { return one.second.started_at; });
+  if (oldest == completions_.end()) return;
   const std::vector<Id128> awaited = awaited_shards(oldest->first);
   const std::string& error = oldest->second.error;
-  waits.add(WaitName("transaction"), oldest->second.since, "a committed transaction waits for shard '{}'{}{}",
+  waits.add(WaitName("transaction"), oldest->second.started_at,
+            "a committed transaction waits for shard '{}'{}{}",
             steps_.name_of(awaited.empty() ? shard_.served_shard() : awaited.front()),
             error.empty() ? "" : ": ", error);
 }

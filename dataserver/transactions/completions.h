@@ -40,20 +40,20 @@ class Completions {
   void join(const Id128& attempt, std::size_t member, std::vector<AtomicSender> senders,
             std::vector<SentMessage> messages = {});
   // Registers `unlocked`, which is called whenever a shard has executed its commands for `attempt`.
-  void follow(const Id128& attempt, std::function<void()> unlocked);
+  void notify_on_unlock(const Id128& attempt, std::function<void()> unlocked);
   std::vector<Id128> awaited_shards(const Id128& attempt) const;
   // Starts completing all committed decisions in the shard's state, or abandons them if this server is no
   // longer the leader. Call this when the leader changes, and also at regular intervals.
   void reconcile();
-  bool empty() const { return open_.empty(); }
+  bool empty() const { return completions_.empty(); }
   void report_waits(WaitReport& waits) const;
 
  private:
   // The progress of one transaction of the decision.
   struct Member {
-    std::vector<std::string> replies;  // The reply of each shard that the transaction uses.
-    std::size_t missing = 0;           // The number of those shards that have not finished.
-    bool has_lost_part = false;
+    std::vector<std::string> replies;   // The reply of each shard that the transaction uses.
+    std::size_t unfinished_shards = 0;  // The number of those shards that have not finished.
+    bool has_lost_reply = false;
     std::optional<std::string> reply;
     std::vector<AtomicSender> senders;
     std::vector<SentMessage> messages;
@@ -63,45 +63,46 @@ class Completions {
     // Where this shard's replies go. Each pair holds an index into `members` and an index into that
     // transaction's `replies`.
     std::vector<std::pair<std::size_t, std::size_t>> shares;
-    std::size_t replies_wanted = 0;
+    std::size_t replies_expected = 0;
     std::vector<std::string> replies;  // An empty string stands for a lost reply.
     bool is_executed = false;
     bool is_finished = false;
   };
   struct Completion {
     std::shared_ptr<const TransactionOutcome> outcome;
-    MonoTime since{};
+    MonoTime started_at{};
     std::vector<Member> members;
     std::vector<Part> parts;
     // The latest timestamp that any shard's log had reached when it answered the UNLOCK.
     UnixMs unlocked_at = 0;
-    bool is_long = false;  // True if the shards may need longer than --deadline to execute their commands.
+    bool may_exceed_deadline =
+        false;  // True if the shards may need longer than --deadline to execute their commands.
     MonoTime failing_since = MonoTime::max();
     std::string error;  // The error from the most recent failed request to a shard.
     std::function<void()> unlocked;
     Guard guard;
   };
 
-  Completion& begin(const std::shared_ptr<const TransactionOutcome>& outcome);
+  Completion& begin_completion(const std::shared_ptr<const TransactionOutcome>& outcome);
   void unlock(Completion& completion, std::size_t part);
   void on_unlock_answer(Completion& completion, std::size_t part, StepAnswer answer);
   void retry(Completion& completion, const StepAnswer& failure, std::function<void()> step);
   void finish_part(Completion& completion, Part& part);
   void answer_member(Member& member, std::string_view reply_shape);
-  void forget(Completion& completion);
+  void log_forget(Completion& completion);
   // Returns the tokens that identify finished locks on `shard`, so that the shard can drop the replies it
   // keeps for them. Each token is returned once.
-  std::vector<std::uint64_t> take_forgotten(const Id128& shard);
-  void answer_overdue(Completion& completion, std::size_t member);
+  std::vector<std::uint64_t> take_finished_tokens(const Id128& shard);
+  void answer_overdue_senders(Completion& completion, std::size_t member);
 
   World world_;
   LocalShard& shard_;
   StepSender& steps_;
   StepLog& log_;
   std::uint64_t term_ = 0;
-  std::map<Id128, Completion> open_;  // Keyed by attempt id.
+  std::map<Id128, Completion> completions_;  // Keyed by attempt id.
   // For each shard, the tokens of finished locks that the shard has not been told about yet.
-  std::map<Id128, std::vector<std::uint64_t>> forgotten_;
+  std::map<Id128, std::vector<std::uint64_t>> finished_tokens_;
 };
 
 }  // namespace ringhold

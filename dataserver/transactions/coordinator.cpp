@@ -14,13 +14,13 @@ Coordinator::Coordinator(const World& world, LocalShard& shard, Router& router)
                     steps_.send(polled, StepKind::kAsk, encode_step(AskStep{}), std::move(answered));
                   },
               .changed = [this] { tick_soon(); }}),
-      participant_(world, shard, log_, watch_, running_),
+      participant_(world, shard, log_, watch_, running_attempts_),
       steps_(world, shard, router, participant_, watch_),
       completions_(world, shard, steps_, log_),
       recovery_(world, shard, steps_, participant_),
-      home_{world, shard, steps_, log_, completions_, watch_, running_} {}
+      home_{world, shard, steps_, log_, completions_, watch_, running_attempts_} {}
 
-KnownCommand Coordinator::transaction_in_place(const Call& call) {
+KnownCommand Coordinator::as_local_transaction(const Call& call) {
   const KnownCommand inner = without_atomic(*call.row, call.args);
   const TopologyPtr& topology = shard_.placement().topology().current();
   if (inner.row == nullptr || !is_transaction(*inner.row) || runs_scripts(*inner.row) || topology == nullptr)
@@ -30,7 +30,7 @@ KnownCommand Coordinator::transaction_in_place(const Call& call) {
   // The command may have been sent before with the same stamp. It may then have run as a transaction across
   // shards, if one of the slots had another owner at that time.
   const Stamp& stamp = *call.stamp;
-  if (by_stamp_.contains({stamp.session, stamp.sequence}) ||
+  if (transactions_by_stamp_.contains({stamp.session, stamp.sequence}) ||
       shard_.state().locks().outcome_with(stamp) != nullptr)
     return {};
   const Result<TransactionPlan> plan = plan_transaction(inner, topology);
@@ -38,21 +38,21 @@ KnownCommand Coordinator::transaction_in_place(const Call& call) {
 }
 
 void Coordinator::begin(const Call& call, AtomicSender sender) {
-  const StampName name(call.row->is_read_only() ? 0 : call.stamp->session, call.stamp->sequence);
-  if (const auto earlier = by_stamp_.find(name); earlier != by_stamp_.end())
+  const StampKey name(call.row->is_read_only() ? 0 : call.stamp->session, call.stamp->sequence);
+  if (const auto earlier = transactions_by_stamp_.find(name); earlier != transactions_by_stamp_.end())
     return earlier->second->join(std::move(sender));
   const std::uint64_t id = ++next_id_;
   const auto ended = [this, id, name] {
-    by_stamp_.erase(name);
-    world_.scheduler.defer(guard_.wrap([this, id] { open_.erase(id); }));
+    transactions_by_stamp_.erase(name);
+    world_.scheduler.defer(guard_.wrap([this, id] { open_transactions_.erase(id); }));
   };
-  const TransactionPtr& transaction = open_[id] =
+  const TransactionPtr& transaction = open_transactions_[id] =
       std::make_shared<OpenTransaction>(home_, call, std::move(sender), ended);
-  if (name.first != 0) by_stamp_[name] = transaction.get();
+  if (name.first != 0) transactions_by_stamp_[name] = transaction.get();
   queue_.add(transaction);
 }
 
-void Coordinator::take_step(const Call& call, std::function<void(std::string_view reply)> done) {
+void Coordinator::handle_step(const Call& call, std::function<void(std::string_view reply)> done) {
   const std::string_view kind = call.args[kStepKindArgument];
   participant_.handle(static_cast<StepKind>(kind.empty() ? '-' : kind.front()), call.args[kStepBodyArgument],
                       [done = std::move(done)](const StepAnswer& answer) {
@@ -64,15 +64,15 @@ void Coordinator::take_step(const Call& call, std::function<void(std::string_vie
 }
 
 bool Coordinator::is_idle() const {
-  return open_.empty() && queue_.is_idle() && completions_.empty() && participant_.is_idle() &&
+  return open_transactions_.empty() && queue_.is_idle() && completions_.empty() && participant_.is_idle() &&
          shard_.state().locks().empty();
 }
 
 // The tick is deferred, because the triggering events may occur while a log entry is being applied.
 void Coordinator::tick_soon() {
-  if (is_idle() || std::exchange(ticks_soon_, true)) return;
+  if (is_idle() || std::exchange(is_tick_scheduled_, true)) return;
   world_.scheduler.defer(guard_.wrap([this] {
-    ticks_soon_ = false;
+    is_tick_scheduled_ = false;
     tick();
   }));
 }
@@ -81,7 +81,7 @@ void Coordinator::tick() {
   if (is_idle()) return;
   if (steps_.has_busy_shard()) shard_.locks().record_overload();
   completions_.reconcile();
-  for (const auto& [id, transaction] : open_) transaction->check();
+  for (const auto& [id, transaction] : open_transactions_) transaction->check();
   queue_.tick();
   recovery_.tick();
   participant_.tick();

@@ -19,13 +19,13 @@ class Coordinator final : public ShardObserver {
 
   // Checks whether an ATOMIC command wraps a MULTI block that this shard can execute alone, without locks. If
   // so, returns the wrapped command. Otherwise returns a command whose row is null.
-  KnownCommand transaction_in_place(const Call& call);
+  KnownCommand as_local_transaction(const Call& call);
   // Starts the transaction that an ATOMIC command wraps. The sender may be answered before this function
   // returns. Precondition: this server serves the command's first key.
   void begin(const Call& call, AtomicSender sender);
   // Handles a TRANSACT_STEP command, which is a request from another shard's coordinator. `done` receives the
   // reply in a later callback.
-  void take_step(const Call& call, std::function<void(std::string_view reply)> done);
+  void handle_step(const Call& call, std::function<void(std::string_view reply)> done);
 
   // Call this every limits::kHousekeepingInterval.
   void tick();
@@ -36,14 +36,14 @@ class Coordinator final : public ShardObserver {
   void on_ownership_changed() override { tick_soon(); }
 
  private:
-  using StampName = std::pair<std::uint64_t, std::uint64_t>;
+  using StampKey = std::pair<std::uint64_t, std::uint64_t>;
 
   bool is_idle() const;
   void tick_soon();
 
   World world_;
   LocalShard& shard_;
-  std::set<Id128> running_;
+  std::set<Id128> running_attempts_;
   StepLog log_;
   ShardWatch watch_;
   Participant participant_;
@@ -52,10 +52,10 @@ class Coordinator final : public ShardObserver {
   LockRecovery recovery_;
   TransactionHome home_;
   TransactionQueue queue_{home_};
-  std::map<std::uint64_t, TransactionPtr> open_;
-  std::map<StampName, OpenTransaction*> by_stamp_;
+  std::map<std::uint64_t, TransactionPtr> open_transactions_;
+  std::map<StampKey, OpenTransaction*> transactions_by_stamp_;
   std::uint64_t next_id_ = 0;
-  bool ticks_soon_ = false;
+  bool is_tick_scheduled_ = false;
   Guard guard_;
 };
 

@@ -18,12 +18,12 @@ void CopyFetch::begin(const Id128& attempt, std::vector<LockGrant> grants, CopyP
     if (grant.verdict != StepVerdict::kDone || grant.level < kLevelOfGroups) continue;
     CopyPlan::Share& own = copies.shares[share];
     grant.freed_bytes = own.freed_bytes;
-    ++awaited_;
-    ask(share, {attempt_, grant.token, 0, std::move(own.keys), std::move(own.replaced)});
+    ++unfinished_shards_;
+    request_page(share, {attempt_, grant.token, 0, std::move(own.keys), std::move(own.replaced)});
   }
 }
 
-void CopyFetch::ask(std::size_t share, const CopyStep& step) {
+void CopyFetch::request_page(std::size_t share, const CopyStep& step) {
   home_.steps.send(plan_.shares[share].shard, StepKind::kCopy, encode_step(step),
                    guard_.wrap([this, share](StepAnswer answer) { on_page(share, std::move(answer)); }));
 }
@@ -39,10 +39,10 @@ void CopyFetch::on_page(std::size_t share, StepAnswer answer) {
     return std::exchange(hooks_, {}).refused(fits.error().message);
   if (answer.verdict == StepVerdict::kTaken) {
     home_.world.scheduler.post(guard_.wrap([this, share] {
-      ask(share, {attempt_, grants_[share].token, pages_[share].packed.size()});
+      request_page(share, {attempt_, grants_[share].token, pages_[share].packed.size()});
     }));
-  } else if (--awaited_ == 0) {
-    unpack_slice();
+  } else if (--unfinished_shards_ == 0) {
+    unpack_for_time_slice();
   }
 }
 
@@ -53,14 +53,14 @@ Result<void> CopyFetch::check_transfer() const {
   return check_part(*plan_.plan_of(0).row, {}, bytes, grants_[transfer_->to]);
 }
 
-void CopyFetch::unpack_slice() {
+void CopyFetch::unpack_for_time_slice() {
   const MonoTime until = home_.world.clock.tick() + limits::kCopySliceTime;
   for (std::size_t share = 0; share < pages_.size(); ++share) {
     while (!pages_[share].packed.empty()) {
       if (const Result<void> unpacked = unpack_next_piece(share); !unpacked)
         return std::exchange(hooks_, {}).refused(unreadable_copies_error(unpacked.error()));
       if (home_.world.clock.tick() >= until)
-        return home_.world.scheduler.post(guard_.wrap([this] { unpack_slice(); }));
+        return home_.world.scheduler.post(guard_.wrap([this] { unpack_for_time_slice(); }));
     }
   }
   std::exchange(hooks_, {}).loaded(std::move(grants_));
@@ -68,15 +68,15 @@ void CopyFetch::unpack_slice() {
 
 Result<void> CopyFetch::unpack_next_piece(std::size_t share) {
   std::deque<std::string>& packed = pages_[share].packed;
-  if (offset_ == packed.front().size()) {
+  if (page_offset_ == packed.front().size()) {
     packed.pop_front();
-    offset_ = 0;
+    page_offset_ = 0;
     return {};
   }
-  WireReader in(std::string_view(packed.front()).substr(offset_));
+  WireReader in(std::string_view(packed.front()).substr(page_offset_));
   Restorer restorer(store_, grants_[share].lock_time);
-  Result<void> unpacked = unpack_piece(in, restorer, open_value_);
-  offset_ = packed.front().size() - in.left();
+  Result<void> unpacked = unpack_piece(in, restorer, partial_value_);
+  page_offset_ = packed.front().size() - in.left();
   return unpacked;
 }
 

@@ -37,10 +37,10 @@ class CopyFetch {
     std::size_t bytes = 0;
   };
 
-  void ask(std::size_t share, const CopyStep& step);
+  void request_page(std::size_t share, const CopyStep& step);
   void on_page(std::size_t share, StepAnswer answer);
   Result<void> check_transfer() const;
-  void unpack_slice();
+  void unpack_for_time_slice();
   Result<void> unpack_next_piece(std::size_t share);
 
   TransactionHome& home_;
@@ -50,10 +50,10 @@ class CopyFetch {
   Id128 attempt_;
   std::vector<LockGrant> grants_;
   std::optional<CopyPlan::Transfer> transfer_;
-  std::vector<Pages> pages_;  // The pages received from each shard.
-  std::size_t awaited_ = 0;   // The number of shards that have more pages to send.
-  std::size_t offset_ = 0;    // The read position in the first remaining page.
-  BackupRecord open_value_;
+  std::vector<Pages> pages_;           // The pages received from each shard.
+  std::size_t unfinished_shards_ = 0;  // The number of shards that have more pages to send.
+  std::size_t page_offset_ = 0;        // The read position in the first remaining page.
+  BackupRecord partial_value_;
   Guard guard_;
 };
 

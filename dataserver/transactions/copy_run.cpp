@@ -20,7 +20,7 @@ namespace ringhold {
 namespace {
 
 // Returns how far the copies may grow. There is no point in allowing more than any owner could accept.
-std::uint64_t room_for_writes(LockGrants grants) {
+std::uint64_t growth_bytes_max(LockGrants grants) {
   const std::uint64_t most = std::ranges::max(grants, {}, &StepAnswer::room_bytes)->room_bytes;
   return std::min<std::uint64_t>(most, limits::kCopyBytesMax);
 }
@@ -65,7 +65,7 @@ CopyRun::CopyRun(const Environment& environment, const TransactionPlan& plan, Lo
     : environment_(environment), store_(environment.scratch), plan_(plan), grants_(grants), writes_(writes) {
   for (const TransactionPlan::Share& share : plan.shares)
     keys_.insert(share.copied.begin(), share.copied.end());
-  latest_ = std::ranges::max(grants, {}, &LockGrant::run_time)->run_time();
+  latest_run_time_ = std::ranges::max(grants, {}, &LockGrant::run_time)->run_time();
 }
 
 CopyRun::~CopyRun() {
@@ -75,7 +75,7 @@ CopyRun::~CopyRun() {
 }
 
 Result<std::string> CopyRun::execute(RespVersion resp, std::vector<SentMessage>& messages) {
-  ceiling_ = store_.live_bytes() + room_for_writes(grants_);
+  memory_ceiling_ = store_.live_bytes() + growth_bytes_max(grants_);
   store_.set_event_queue(this);
   store_.observe(*this, kChanges | kEvents);
   BareTransaction commands(plan_.caller);
@@ -90,7 +90,7 @@ Result<std::string> CopyRun::execute(RespVersion resp, std::vector<SentMessage>&
   CommandContext context{.args = commands.arguments(),
                          .reply = reply,
                          .store = store_,
-                         .now = latest_,
+                         .now = latest_run_time_,
                          .seed = Seed(environment_.rng),
                          .clustered = true,
                          .scripts = environment_.scripts,
@@ -98,7 +98,7 @@ Result<std::string> CopyRun::execute(RespVersion resp, std::vector<SentMessage>&
                          .writes = &writes,
                          .messages = &messages,
                          .subscribers = environment_.subscribers,
-                         .bounds = {.memory_ceiling = ceiling_}};
+                         .bounds = {.memory_ceiling = memory_ceiling_}};
   run_handler(command_row(CommandId::kTransact), context);
   if (writes.is_cancelled()) return Error{writes.error()};
   if (!error_.empty()) return Error{error_};
@@ -108,12 +108,12 @@ Result<std::string> CopyRun::execute(RespVersion resp, std::vector<SentMessage>&
 // The command uses the clock of its first key, which for RENAME and COPY is the source. If the shards' times
 // still differ after shifting, the command runs at the earliest time, and sees the copies as their owners
 // would.
-CopyRun::Shifts CopyRun::prepare(const CommandRow& row, std::span<const std::uint32_t> keys,
-                                 CommandContext& context) {
+CopyRun::ClockShifts CopyRun::prepare(const CommandRow& row, std::span<const std::uint32_t> keys,
+                                      CommandContext& context) {
   const CommandArguments args = context.args;
   const bool keeps_expiry_times = !keys.empty() && has_absolute_expiry(row, args, keys);
-  Shifts shifts;
-  context.now = latest_;
+  ClockShifts shifts;
+  context.now = latest_run_time_;
   std::uint64_t value_bytes_max = limits::kStringBytesMax;
   ReleaseLevel level = kOwnLevel;
   for (const std::uint32_t at : keys) {
@@ -136,7 +136,7 @@ CopyRun::Shifts CopyRun::prepare(const CommandRow& row, std::span<const std::uin
   return shifts;
 }
 
-void CopyRun::shift_times(const Shifts& shifts, std::int64_t sign) {
+void CopyRun::shift_times(const ClockShifts& shifts, std::int64_t sign) {
   for (const auto& [key, later_ms] : shifts) {
     if (const Result<void> shifted = shift_times_of(store_, key, sign * later_ms); !shifted)
       fail("ERR a copy cannot be read, and nothing was written: " + shifted.error().message);
@@ -146,7 +146,7 @@ void CopyRun::shift_times(const Shifts& shifts, std::int64_t sign) {
 }
 
 void CopyRun::measure_changes() {
-  for (const auto& [key, bytes_before] : changed_) {
+  for (const auto& [key, bytes_before] : previous_sizes_) {
     const Entry* entry = store_.peek(store_.hash(key));
     ShareWrites& writes = writes_of(key);
     writes.growth += static_cast<std::int64_t>((entry == nullptr ? 0 : entry->bytes()) - bytes_before);
@@ -162,10 +162,10 @@ void CopyRun::run(const CommandRow& row, CommandContext& context) {
   std::vector<std::uint32_t> keys;
   if (!key_positions(row, context.args, keys)) keys.clear();
   const CommandArguments args = context.args;
-  const Shifts shifts = prepare(row, keys, context);
+  const ClockShifts shifts = prepare(row, keys, context);
   shift_times(shifts, -1);
   context.seed = Seed(static_cast<Rng&>(*this));
-  changed_.clear();
+  previous_sizes_.clear();
   events_.clear();
   has_used_rng_ = false;
   const std::size_t start = context.reply.out().size();
@@ -181,19 +181,20 @@ void CopyRun::run(const CommandRow& row, CommandContext& context) {
     const auto is_first_key = [&](std::uint32_t at) { return args[at] == args[keys.front()]; };
     const bool has_one_key = std::ranges::all_of(keys, is_first_key);
     has_one_key && !has_used_rng_ ? writes_of(args[keys.front()]).add_command(args)
-                                  : record(row, args, reply, has_one_key);
+                                  : record_command(row, args, reply, has_one_key);
   }
   check_bounds(reply);
 }
 
-void CopyRun::record(const CommandRow& row, CommandArguments args, std::string_view reply, bool has_one_key) {
+void CopyRun::record_command(const CommandRow& row, CommandArguments args, std::string_view reply,
+                             bool has_one_key) {
   if (has_one_key || reply.starts_with('-')) return record_values(row, args);
   if (row.routing == Routing::kSplit) {
     for (const auto& one : split_by_key(row, args)) writes_of(one[1]).add_command(one);
     return;
   }
-  if (pops_from_one_of_several(row) && changed_.size() == 1) {
-    const std::string& key = changed_.begin()->first;
+  if (pops_from_one_of_several(row) && previous_sizes_.size() == 1) {
+    const std::string& key = previous_sizes_.begin()->first;
     return writes_of(key).add_command(with_only_key(row, args, key));
   }
   const Result<ReplyValue> moved = row.group == CommandGroup::kList ? decode_reply(reply) : ReplyValue();
@@ -204,7 +205,7 @@ void CopyRun::record(const CommandRow& row, CommandArguments args, std::string_v
 
 void CopyRun::record_values(const CommandRow& row, CommandArguments args) {
   const bool needs_room = effects_of(row, args).needs_room;
-  for (const auto& [key, bytes_before] : changed_) {
+  for (const auto& [key, bytes_before] : previous_sizes_) {
     const Entry* entry = store_.peek(store_.hash(key));
     ShareWrites& writes = writes_of(key);
     writes.writer.add_value(key, entry, grant_of(key).run_time());
@@ -212,8 +213,8 @@ void CopyRun::record_values(const CommandRow& row, CommandArguments args) {
   }
   for (const Event& event : events_) {
     ShareWriter& writer = writes_of(event.key).writer;
-    event.of_store == KeyEvent::kNone ? writer.add_event(event.name, event.which, event.key)
-                                      : writer.add_event(event.of_store, event.key);
+    event.store_event == KeyEvent::kNone ? writer.add_event(event.name, event.which, event.key)
+                                         : writer.add_event(event.store_event, event.key);
   }
 }
 
@@ -221,8 +222,8 @@ void CopyRun::check_bounds(std::string_view reply) {
   std::size_t bytes = 0;
   for (const ShareWrites& writes : writes_) bytes += writes.writer.bytes();
   if (bytes > outcome_bytes_max()) fail(too_many_writes_error());
-  if (!is_out_of_memory(reply) && store_.live_bytes() <= ceiling_) return;
-  const bool is_by_owners = room_for_writes(grants_) < limits::kCopyBytesMax;
+  if (!is_out_of_memory(reply) && store_.live_bytes() <= memory_ceiling_) return;
+  const bool is_by_owners = growth_bytes_max(grants_) < limits::kCopyBytesMax;
   fail(is_by_owners ? std::string(no_room_error(*plan_.row)) : too_many_writes_error());
 }
 
@@ -234,7 +235,7 @@ std::uint64_t CopyRun::next() {
 void CopyRun::before_change(const HashedKey& key) {
   if (!is_in_handler_) return;
   const Entry* entry = store_.peek(key);
-  changed_.try_emplace(std::string(key.bytes), entry == nullptr ? 0 : entry->bytes());
+  previous_sizes_.try_emplace(std::string(key.bytes), entry == nullptr ? 0 : entry->bytes());
 }
 
 // Expiry and miss events are not recorded. The owners report expiries themselves, and they see no misses.

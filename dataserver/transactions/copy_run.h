@@ -60,7 +60,7 @@ class CopyRun final : public KeyCopies, private KeyEventQueue, private Rng {
  private:
   struct Event {
     // The event that the store raised, or kNone if a command raised the event by `name`.
-    KeyEvent of_store = KeyEvent::kNone;
+    KeyEvent store_event = KeyEvent::kNone;
     std::string_view name;
     KeyEventClass which = KeyEventClass::kGeneric;
     std::string key;
@@ -68,13 +68,13 @@ class CopyRun final : public KeyCopies, private KeyEventQueue, private Rng {
 
   // For each key of a command, how far its shard's clock is ahead of the command's clock. Keys with no
   // difference are omitted.
-  using Shifts = std::map<std::string_view, std::int64_t>;
+  using ClockShifts = std::map<std::string_view, std::int64_t>;
 
   // Sets the command's time, level and limits to values that are valid on all shards of its keys.
-  Shifts prepare(const CommandRow& row, std::span<const std::uint32_t> keys, CommandContext& context);
-  void shift_times(const Shifts& shifts, std::int64_t sign);
+  ClockShifts prepare(const CommandRow& row, std::span<const std::uint32_t> keys, CommandContext& context);
+  void shift_times(const ClockShifts& shifts, std::int64_t sign);
   void measure_changes();
-  void record(const CommandRow& row, CommandArguments args, std::string_view reply, bool has_one_key);
+  void record_command(const CommandRow& row, CommandArguments args, std::string_view reply, bool has_one_key);
   void record_values(const CommandRow& row, CommandArguments args);
   void check_bounds(std::string_view reply);
   const LockGrant& grant_of(std::string_view key) const { return *grants_[plan_.share_of(key)]; }
@@ -96,11 +96,11 @@ class CopyRun final : public KeyCopies, private KeyEventQueue, private Rng {
   LockGrants grants_;
   std::span<ShareWrites> writes_;
   std::set<std::string_view, std::less<>> keys_;
-  UnixMs latest_ = 0;          // The latest of the shards' run times.
-  std::uint64_t ceiling_ = 0;  // The memory usage in bytes that the store of copies must not exceed.
+  UnixMs latest_run_time_ = 0;        // The latest of the shards' run times.
+  std::uint64_t memory_ceiling_ = 0;  // The memory usage in bytes that the store of copies must not exceed.
   std::string error_;
   bool is_in_handler_ = false;
-  std::map<std::string, std::size_t> changed_;  // The changed keys, each with its previous size.
+  std::map<std::string, std::size_t> previous_sizes_;  // The changed keys, each with its previous size.
   std::vector<Event> events_;
   bool has_used_rng_ = false;
 };

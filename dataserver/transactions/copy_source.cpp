@@ -30,7 +30,7 @@ void CopySource::copy(CopyStep step, StepAnswered answered) {
 }
 
 void CopySource::drop_ended() {
-  std::erase_if(open_, [this](const auto& one) { return lock_of(one.second.request) == nullptr; });
+  std::erase_if(open_copies_, [this](const auto& one) { return lock_of(one.second.request) == nullptr; });
 }
 
 const SlotLock* CopySource::lock_of(const CopyStep& step) const {
@@ -43,17 +43,17 @@ const SlotLock* CopySource::lock_of(const CopyStep& step) const {
 // A new leader cannot continue a copy that its predecessor started, so it answers kLost.
 StepAnswer CopySource::answer_to(const CopyStep& step) {
   const SlotLock* lock = lock_of(step);
-  if (lock == nullptr || (step.page > 0 && !open_.contains(step.token))) return {StepVerdict::kLost};
-  OpenCopy& open = open_[step.token];
-  if (open.pages == 0) {
+  if (lock == nullptr || (step.page > 0 && !open_copies_.contains(step.token))) return {StepVerdict::kLost};
+  OpenCopy& open = open_copies_[step.token];
+  if (open.pages_sent == 0) {
     open.request = step;
     shard_.locks().begin_long_work(step.attempt);
   }
-  if (step.page == open.pages) {
+  if (step.page == open.pages_sent) {
     open.last_page = pack_page(open, lock->time);
-    ++open.pages;
+    ++open.pages_sent;
   }
-  if (step.page + 1 != open.pages) return {StepVerdict::kLost};
+  if (step.page + 1 != open.pages_sent) return {StepVerdict::kLost};
   return {.verdict = open.has_more() ? StepVerdict::kTaken : StepVerdict::kDone, .copies = open.last_page};
 }
 

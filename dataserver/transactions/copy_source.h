@@ -24,13 +24,13 @@ class CopySource {
   void copy(CopyStep step, StepAnswered answered);
   // Drops the state of copies whose locks have ended.
   void drop_ended();
-  bool empty() const { return open_.empty(); }
+  bool empty() const { return open_copies_.empty(); }
 
  private:
   struct OpenCopy {
     CopyStep request;  // The first request, minus the keys whose packing has started.
     KeyPacker packer;
-    std::uint64_t pages = 0;
+    std::uint64_t pages_sent = 0;
     std::string last_page;  // Kept in case the COPY is repeated.
 
     bool has_more() const { return !request.keys.empty() || !request.replaced.empty() || !packer.empty(); }
@@ -44,7 +44,7 @@ class CopySource {
   Clock& clock_;
   LocalShard& shard_;
   StepLog& log_;
-  std::map<std::uint64_t, OpenCopy> open_;  // Keyed by lock token.
+  std::map<std::uint64_t, OpenCopy> open_copies_;  // Keyed by lock token.
   Guard guard_;
 };
 

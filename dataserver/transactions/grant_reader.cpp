@@ -49,7 +49,7 @@ void GrantReader::read(const LockRequest& request, StepAnswer& grant) {
     // The reads for the first LMOVE or SMOVE are always answered, however large its element is, so that at
     // least one move can proceed.
     if (probed_bytes > grant.reply_room_bytes && grant.probe_replies.size() >= kProbesOfMoveMax) break;
-    probed_bytes += grant.probe_replies.emplace_back(probe(encoded, request.resp, grant)).size();
+    probed_bytes += grant.probe_replies.emplace_back(run_probe(encoded, request.resp, grant)).size();
   }
   if (!request.copied.empty()) add_copies(request, grant);
 }
@@ -100,12 +100,12 @@ void GrantReader::record_copy(std::string_view key, std::size_t bytes) {
   if (bytes < std::max<std::uint64_t>(limits::kCopyWarningBytes, large_copy_.bytes)) return;
   large_copy_ = {printable(key), bytes};
   large_copy_until_ = now + limits::kCopyWarningTime;
-  if (now < may_warn_at_) return;
-  may_warn_at_ = now + limits::kCopyWarningPause;
+  if (now < next_warning_at_) return;
+  next_warning_at_ = now + limits::kCopyWarningPause;
   log::warn("{}", large_copy_.warning());
 }
 
-std::string GrantReader::probe(std::string_view encoded, RespVersion resp, const StepAnswer& grant) {
+std::string GrantReader::run_probe(std::string_view encoded, RespVersion resp, const StepAnswer& grant) {
   std::vector<std::string_view> args;
   const CommandRow* row =
       decode_arguments(encoded, args) && args.size() > 1 ? find_command_row(args) : nullptr;

@@ -23,13 +23,13 @@ class GrantReader {
   void compare_watched(const std::vector<std::string>& watched, StepAnswer& grant);
   void add_copies(const LockRequest& request, StepAnswer& grant);
   void record_copy(std::string_view key, std::size_t bytes);
-  std::string probe(std::string_view encoded, RespVersion resp, const StepAnswer& grant);
+  std::string run_probe(std::string_view encoded, RespVersion resp, const StepAnswer& grant);
 
   Clock& clock_;
   LocalShard& shard_;
   CopiedKey large_copy_;
   MonoTime large_copy_until_{};
-  MonoTime may_warn_at_{};
+  MonoTime next_warning_at_{};
 };
 
 }  // namespace ringhold

@@ -32,28 +32,29 @@ GroupAttempt::GroupAttempt(TransactionHome& home, AttemptKind kind, std::vector<
           {.answered = [this](std::size_t share, const StepAnswer& answer) { on_lock_answer(share, answer); },
            .all_answered = [this](std::vector<LockGrant> grants) { on_locked(std::move(grants)); },
            .unlocked = [this] { end_if_unlocked(); }}),
-      ended_(std::move(ended)) {}
+      on_ended_(std::move(ended)) {}
 
 void GroupAttempt::begin() {
   const bool has_tried = plan_.members.size() == 1 && members_.all().front()->history().was_blocked_by_lock;
   const bool waits = kind_ != AttemptKind::kTry && (has_tried || plan_.shares.size() == 1);
   const bool is_large = members_.has_large_copies();
-  if (plan_.shares_with_copies() == 0 || (kind_ == AttemptKind::kGroup && !is_large)) return lock(waits);
+  if (plan_.shares_with_copies() == 0 || (kind_ == AttemptKind::kGroup && !is_large))
+    return acquire_locks(waits);
   (is_large ? home_.large_copies : home_.small_copies)
-      .request(until_released_.wrap([this, waits](CopyTurns::Turn turn) {
-        turn_ = std::move(turn);
-        lock(waits);
+      .request(until_released_guard_.wrap([this, waits](CopyTurns::Turn turn) {
+        copy_permit_ = std::move(turn);
+        acquire_locks(waits);
       }));
 }
 
 void GroupAttempt::check() {
-  const bool is_overdue = work_since_ && !shard_.locks().report_work(*work_since_);
+  const bool is_overdue = long_work_since_ && !shard_.locks().report_work(*long_work_since_);
   if (is_overdue && phase_ == Phase::kLocking)
     return refuse_all(
         "ERR a command on keys of several slots could not copy them in a minute, and has written nothing");
   if (phase_ != Phase::kLocking && phase_ != Phase::kReserving) return end_if_unlocked();
   const std::vector<OpenTransaction*> participants = members_.participants();
-  const bool is_void = phase_ == Phase::kReserving && !members_.is_complete(*decision_);
+  const bool is_void = phase_ == Phase::kReserving && !members_.can_commit_all(*decision_);
   if (participants.empty() || is_void || is_overdue || should_release_locks(participants))
     return release_and_finish();
   // The transactions may be waiting for a script on this shard, so watch this shard even if it has been sent
@@ -61,7 +62,7 @@ void GroupAttempt::check() {
   if (shard_.work().is_busy()) home_.watch.expect_answer(shard_.served_shard());
   // Poll all shards while waiting for a lock. Otherwise the waiting coordinators would discover an
   // unresponsive shard one after the other, each only when it gets the lock.
-  if (phase_ != Phase::kLocking || !locks_.waits()) return;
+  if (phase_ != Phase::kLocking || !locks_.may_wait_for_locks()) return;
   for (const GroupPlan::Share& share : plan_.shares) home_.watch.expect_answer(share.shard);
 }
 
@@ -69,15 +70,15 @@ void GroupAttempt::check() {
 // copies of keys, so transactions with large copies keep waiting. The timeout grows each time that the locks
 // are given up, and with the amount of work that would be lost.
 bool GroupAttempt::should_release_locks(const std::vector<OpenTransaction*>& participants) {
-  if (members_.has_large_copies() && !work_since_) return false;
+  if (members_.has_large_copies() && !long_work_since_) return false;
   const MonoTime now = home_.world.clock.turn_time();
   // Commands that wait for the locked slots are about to be refused.
-  if (!work_since_ && now - locks_.held_since().value_or(now) > shard_.locks().deadline() * 3 / 4)
+  if (!long_work_since_ && now - locks_.held_since().value_or(now) > shard_.locks().deadline() * 3 / 4)
     return true;
   MonoTime silent_since = home_.watch.silent_since(shard_.served_shard());
   for (const GroupPlan::Share& share : plan_.shares)
     silent_since = std::min(silent_since, home_.watch.silent_since(share.shard));
-  if (work_since_ && silent_since < now && now - silent_since < 2 * (silent_since - *work_since_))
+  if (long_work_since_ && silent_since < now && now - silent_since < 2 * (silent_since - *long_work_since_))
     return false;
   int silences = 0;
   for (OpenTransaction* member : participants) silences = std::max(silences, member->history().silences);
@@ -88,7 +89,7 @@ bool GroupAttempt::should_release_locks(const std::vector<OpenTransaction*>& par
 
 // --- locks ---
 
-void GroupAttempt::lock(bool waits) {
+void GroupAttempt::acquire_locks(bool waits) {
   const std::vector<TransactionPtr>& all = members_.all();
   AttemptLocks::Options options{.home_slot = all.front()->home_slot(),
                                 .is_for_group = kind_ == AttemptKind::kGroup,
@@ -105,13 +106,13 @@ std::uint64_t GroupAttempt::copy_bytes_max() const {
 }
 
 void GroupAttempt::on_lock_answer(std::size_t share, const StepAnswer& answer) {
-  if (answer.verdict == StepVerdict::kTaken) return on_slot_taken(share);
+  if (answer.verdict == StepVerdict::kTaken) return on_lock_conflict(share);
   members_.on_lock_answer(share, answer);
   if (members_.participants().empty()) release_and_finish();
 }
 
-void GroupAttempt::on_slot_taken(std::size_t share) {
-  if (kind_ != AttemptKind::kTry && !locks_.waits()) return lock(/*waits=*/true);
+void GroupAttempt::on_lock_conflict(std::size_t share) {
+  if (kind_ != AttemptKind::kTry && !locks_.may_wait_for_locks()) return acquire_locks(/*waits=*/true);
   for (OpenTransaction* member : members_.participants()) {
     if (std::exchange(member->history().was_blocked_by_lock, true))
       member->pause(home_.steps.lock_timeout_reason(plan_.shares[share].shard));
@@ -123,8 +124,8 @@ void GroupAttempt::on_locked(std::vector<LockGrant> grants) {
   const bool lacks_copies = std::ranges::any_of(grants, &LockGrant::lacks_copies);
   if (!lacks_copies && !members_.has_large_copies()) return on_copied(std::move(grants));
   CopyPlan copies = plan_fetch(plan_, grants);
-  if (has_room_for(copies))
-    return lacks_copies ? fetch(std::move(grants), std::move(copies)) : on_copied(std::move(grants));
+  if (may_hold_copies(copies))
+    return lacks_copies ? fetch_copies(std::move(grants), std::move(copies)) : on_copied(std::move(grants));
   for (std::size_t share = 0; share < grants.size(); ++share) {
     if (copies.largest_key.empty() || share == copies.share_of_largest)
       members_.on_too_large(share, printable(copies.largest_key));
@@ -136,25 +137,25 @@ void GroupAttempt::on_locked(std::vector<LockGrant> grants) {
 
 // Returns true if this server may hold these key copies in memory now. A single transaction with large copies
 // keeps its locks if it gets a permission from CopyTurns immediately.
-bool GroupAttempt::has_room_for(const CopyPlan& copies) {
+bool GroupAttempt::may_hold_copies(const CopyPlan& copies) {
   if (copies.bytes <= copy_bytes_max()) return true;
   if (copies.bytes > home_.max.copy_bytes || plan_.members.size() > 1) return false;
-  turn_ = home_.large_copies.try_take();
-  return turn_ != nullptr;
+  copy_permit_ = home_.large_copies.try_take();
+  return copy_permit_ != nullptr;
 }
 
-void GroupAttempt::fetch(std::vector<LockGrant> grants, CopyPlan copies) {
+void GroupAttempt::fetch_copies(std::vector<LockGrant> grants, CopyPlan copies) {
   for (OpenTransaction* member : members_.participants()) member->set_in_long_work(member->may_proceed());
   if (members_.participants().empty()) return release_and_finish();
-  work_since_ = home_.world.clock.turn_time();
-  fetched_ = make_store_for_copies(shard_.store().memory_limits());
-  prepare_store(*fetched_);
+  long_work_since_ = home_.world.clock.turn_time();
+  fetched_copies_ = make_store_for_copies(shard_.store().memory_limits());
+  prepare_store(*fetched_copies_);
   const auto failed = [this](std::size_t share, const StepAnswer& answer) {
     members_.on_share_failed(share, answer);
     release_and_finish();
   };
   fetch_ = std::make_unique<CopyFetch>(
-      home_, plan_, *fetched_,
+      home_, plan_, *fetched_copies_,
       CopyFetch::Hooks{.loaded = [this](std::vector<LockGrant> loaded) { on_copied(std::move(loaded)); },
                        .failed = failed,
                        .refused = [this](std::string_view error) { refuse_all(error); }});
@@ -184,12 +185,12 @@ void GroupAttempt::on_copied(std::vector<LockGrant> grants) {
 }
 
 void GroupAttempt::decide_when_possible() {
-  shard_.work().when_idle(until_released_.wrap([this] {
+  shard_.work().when_idle(until_released_guard_.wrap([this] {
     // Even a short script may write megabytes, so wait until earlier decisions have freed their memory.
     if (home_.decided_bytes < home_.max.decided_bytes &&
         shard_.state().locks().outcome_bytes() < home_.max.outcome_bytes)
       return decide();
-    home_.steps.retry_later(until_released_.wrap([this] { decide_when_possible(); }));
+    home_.steps.retry_later(until_released_guard_.wrap([this] { decide_when_possible(); }));
   }));
 }
 
@@ -197,7 +198,7 @@ void GroupAttempt::decide() {
   if (!members_.begin_decision(*decision_)) return release_and_finish();
   phase_ = Phase::kDeciding;
   if (home_.scratch == nullptr) home_.scratch = make_store_for_copies(shard_.store().memory_limits());
-  const std::shared_ptr<Store> scratch = fetched_ != nullptr ? fetched_ : home_.scratch;
+  const std::shared_ptr<Store> scratch = fetched_copies_ != nullptr ? fetched_copies_ : home_.scratch;
   const CopyRun::Environment environment{*scratch, home_.world.rng, &shard_.scripts(),
                                          &shard_.state().functions(), shard_.state().subscribers()};
   const auto work = [decision = decision_, scratch, environment, &clock = home_.world.clock] {
@@ -207,9 +208,9 @@ void GroupAttempt::decide() {
     work();
     return on_decided();
   }
-  if (fetched_ == nullptr) prepare_store(*scratch);
+  if (fetched_copies_ == nullptr) prepare_store(*scratch);
   deciding_since_ = home_.world.clock.now();
-  phase_until_ = deciding_since_ + limits::kCopyRunTimeMax;
+  phase_deadline_ = deciding_since_ + limits::kCopyRunTimeMax;
   if (shard_.work().run(work, guard_.wrap([this] { on_decided(); }))) return on_decided();
   paused_member_ = SIZE_MAX;
   script_timer_ = home_.world.scheduler.make_timer([this] { check_script(); });
@@ -223,7 +224,7 @@ void GroupAttempt::check_script() {
   script_timer_->start(limits::kMemberRunTime);
   const std::size_t member = decision_->running_member();
   const bool is_alone = plan_.members.size() == 1;
-  if (is_alone ? home_.world.clock.turn_time() < phase_until_
+  if (is_alone ? home_.world.clock.turn_time() < phase_deadline_
                : std::exchange(paused_member_, member) != member)
     return;
   decision_->stop_running_member(
@@ -234,9 +235,9 @@ void GroupAttempt::check_script() {
 
 void GroupAttempt::on_decided() {
   phase_ = Phase::kReserving;
-  turn_.reset();
-  if (!work_since_ && deciding_since_ <= home_.world.clock.now() - limits::kLongWorkAfter) {
-    work_since_ = deciding_since_;
+  copy_permit_.reset();
+  if (!long_work_since_ && deciding_since_ <= home_.world.clock.now() - limits::kLongWorkAfter) {
+    long_work_since_ = deciding_since_;
     for (const TransactionPtr& member : members_.all())
       member->set_in_long_work(member->stage() == OpenTransaction::Stage::kDeciding);
   }
@@ -244,26 +245,26 @@ void GroupAttempt::on_decided() {
   if (decision_->accepted().empty()) return release_and_finish();
   decided_bytes_ = decision_->bytes();
   home_.decided_bytes += decided_bytes_;
-  reserve_from(0);
+  reserve_memory_from(0);
 }
 
 // Shards are asked one after the other, so that two coordinators cannot deadlock on each other's memory
 // reservations.
-void GroupAttempt::reserve_from(std::size_t share) {
+void GroupAttempt::reserve_memory_from(std::size_t share) {
   while (share < plan_.shares.size() && decision_->bytes_to_reserve(share) == 0) ++share;
   if (share == plan_.shares.size()) return commit();
   const auto answered = [this, share](const StepAnswer& answer) {
-    if (answer.verdict == StepVerdict::kDone) return reserve_from(share + 1);
+    if (answer.verdict == StepVerdict::kDone) return reserve_memory_from(share + 1);
     members_.on_share_failed(share, answer);
     release_and_finish();
   };
   home_.steps.send(plan_.shares[share].shard, StepKind::kReserve,
                    encode_step(ReserveStep{locks_.id(), decision_->bytes_to_reserve(share)}),
-                   until_released_.wrap(answered));
+                   until_released_guard_.wrap(answered));
 }
 
 void GroupAttempt::commit() {
-  if (!members_.is_complete(*decision_)) return release_and_finish();
+  if (!members_.can_commit_all(*decision_)) return release_and_finish();
   phase_ = Phase::kCommitting;
   CommitStep step = members_.begin_commit(*decision_);
   // If no shard has commands to execute, the locks can be released now. The COMMIT only has to prove that
@@ -277,25 +278,25 @@ void GroupAttempt::on_committed(const StepAnswer& answer) {
   if (answer.verdict == StepVerdict::kDone || answer.verdict == StepVerdict::kUnknown)
     locks_.hand_over_to_outcome();
   members_.on_committed(committed_id_, answer);
-  home_.completions.follow(committed_id_, guard_.wrap([this] { end_if_unlocked(); }));
+  home_.completions.notify_on_unlock(committed_id_, guard_.wrap([this] { end_if_unlocked(); }));
   release_and_finish();
 }
 
 // --- the end ---
 
 void GroupAttempt::release_and_finish() {
-  until_released_.end();
+  until_released_guard_.end();
   locks_.release();
-  turn_.reset();
+  copy_permit_.reset();
   decision_.reset();
   fetch_.reset();
-  fetched_.reset();
-  work_since_.reset();
+  fetched_copies_.reset();
+  long_work_since_.reset();
   for (const TransactionPtr& member : members_.all()) member->set_in_long_work(false);
   home_.decided_bytes -= std::exchange(decided_bytes_, 0);
   for (OpenTransaction* member : members_.participants()) member->set_stage(OpenTransaction::Stage::kWaiting);
   phase_ = Phase::kUnlocking;
-  phase_until_ = home_.world.clock.turn_time() + shard_.locks().deadline() / 2;
+  phase_deadline_ = home_.world.clock.turn_time() + shard_.locks().deadline() / 2;
   end_if_unlocked();
 }
 
@@ -306,9 +307,9 @@ void GroupAttempt::end_if_unlocked() {
   const auto is_silent = [this](const Id128& shard) { return home_.watch.is_silent(shard); };
   const bool is_unlocked = std::ranges::all_of(locks_.awaited_shards(), is_silent) &&
                            std::ranges::all_of(home_.completions.awaited_shards(committed_id_), is_silent);
-  if (!is_unlocked && home_.world.clock.turn_time() < phase_until_) return;
+  if (!is_unlocked && home_.world.clock.turn_time() < phase_deadline_) return;
   phase_ = Phase::kEnded;
-  ended_();
+  on_ended_();
 }
 
 }  // namespace ringhold

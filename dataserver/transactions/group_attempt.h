@@ -32,15 +32,15 @@ class GroupAttempt {
  private:
   enum class Phase : std::uint8_t { kLocking, kDeciding, kReserving, kCommitting, kUnlocking, kEnded };
 
-  void lock(bool waits);
+  void acquire_locks(bool waits);
   std::uint64_t copy_bytes_max() const;
   void on_lock_answer(std::size_t share, const StepAnswer& answer);
-  void on_slot_taken(std::size_t share);
+  void on_lock_conflict(std::size_t share);
   void on_locked(std::vector<LockGrant> grants);
   bool should_release_locks(const std::vector<OpenTransaction*>& participants);
 
-  bool has_room_for(const CopyPlan& copies);
-  void fetch(std::vector<LockGrant> grants, CopyPlan copies);
+  bool may_hold_copies(const CopyPlan& copies);
+  void fetch_copies(std::vector<LockGrant> grants, CopyPlan copies);
   void prepare_store(Store& store) const;
   void refuse_all(std::string_view error);
 
@@ -51,7 +51,7 @@ class GroupAttempt {
   void on_decided();
   // Reserves the memory that is still needed on each shard, starting at index `share` of the plan, and then
   // commits.
-  void reserve_from(std::size_t share);
+  void reserve_memory_from(std::size_t share);
   void commit();
   void on_committed(const StepAnswer& answer);
 
@@ -65,17 +65,17 @@ class GroupAttempt {
   GroupMembers members_;
   const GroupPlan& plan_;
   AttemptLocks locks_;
-  std::function<void()> ended_;
+  std::function<void()> on_ended_;
 
   Phase phase_ = Phase::kLocking;
-  MonoTime phase_until_{};  // The time limit of kDeciding and kUnlocking.
-  CopyTurns::Turn turn_;
+  MonoTime phase_deadline_{};  // The time limit of kDeciding and kUnlocking.
+  CopyTurns::Turn copy_permit_;
   // When the transactions began to copy or write large values, if they have. See README.md#long-work.
-  std::optional<MonoTime> work_since_;
+  std::optional<MonoTime> long_work_since_;
   // When commands began to run on copies of keys, or MonoTime::max() if none are running.
   MonoTime deciding_since_ = MonoTime::max();
   // The store for fetched copies, or null if there are none. Shared for the same reason as `decision_`.
-  std::shared_ptr<Store> fetched_;
+  std::shared_ptr<Store> fetched_copies_;
   std::unique_ptr<CopyFetch> fetch_;
   // Shared with the task that runs the decision, because that task may pause in a script.
   std::shared_ptr<GroupDecision> decision_;
@@ -85,7 +85,7 @@ class GroupAttempt {
   // The number of bytes that this object has added to TransactionHome::decided_bytes.
   std::size_t decided_bytes_ = 0;
   Id128 committed_id_;
-  Guard until_released_;
+  Guard until_released_guard_;
   Guard guard_;
 };
 

@@ -15,11 +15,11 @@ GroupDecision::GroupDecision(std::shared_ptr<const GroupPlan> plan, std::vector<
     : plan_(std::move(plan)),
       grants_(std::move(grants)),
       members_(plan_->members.size()),
-      totals_(grants_.size()),
+      shard_totals_(grants_.size()),
       bytes_max_(bytes_max) {
   set_common_time(grants_);
   for (std::size_t member = 1; member < members_.size(); ++member) {
-    if (plan_->plan_of(member).reads_at_lock()) last_reader_ = member;
+    if (plan_->plan_of(member).depends_on_locked_state()) last_dependent_member_ = member;
   }
 }
 
@@ -32,7 +32,7 @@ void GroupDecision::decide(const CopyRun::Environment& environment, const Clock&
       accept_with_nil(member);
       continue;
     }
-    if (plan.runs_at_home() && !may_run(environment, clock)) continue;
+    if (plan.runs_at_home() && !may_run_on_copies(environment, clock)) continue;
     if (plan.runs_at_home() && !load_error_.empty()) {
       members_[member] = {Fate::kRefused, load_error_};
     } else {
@@ -44,7 +44,7 @@ void GroupDecision::decide(const CopyRun::Environment& environment, const Clock&
 
 // The transaction that exceeds the size limit is still accepted, so that its work is not wasted.
 bool GroupDecision::is_full() const {
-  return bytes_ >= bytes_max_ || std::ranges::any_of(totals_, [this](const Total& total) {
+  return bytes_ >= bytes_max_ || std::ranges::any_of(shard_totals_, [this](const ShardTotals& total) {
            return total.growth_bytes >= bytes_max_;
          });
 }
@@ -70,25 +70,25 @@ void GroupDecision::accept_with_nil(std::size_t member) {
   add_text_to_shape(decision.reply_shape, timeout_reply(planned.command->resp));
   decision.work.resize(planned.shares.size());
   decision.needs.resize(planned.shares.size());
-  accept(member, std::move(decision), std::vector<std::uint64_t>(planned.shares.size()));
+  accept_member(member, std::move(decision), std::vector<std::uint64_t>(planned.shares.size()));
 }
 
 // --- copies ---
 
-bool GroupDecision::may_run(const CopyRun::Environment& environment, const Clock& clock) {
-  if (runs_until_) return clock.now() < *runs_until_;
+bool GroupDecision::may_run_on_copies(const CopyRun::Environment& environment, const Clock& clock) {
+  if (copy_run_deadline_) return clock.now() < *copy_run_deadline_;
   for (const LockGrant& grant : grants_) {
     if (const Result<void> loaded = unpack_keys(grant.copies, environment.scratch, grant.lock_time); !loaded)
       load_error_ = unreadable_copies_error(loaded.error());
   }
-  runs_until_ = clock.now() + limits::kGroupRunTime;
+  copy_run_deadline_ = clock.now() + limits::kGroupRunTime;
   return true;
 }
 
 void GroupDecision::drop_copies(Store& scratch) {
   for (LockGrant& grant : grants_) std::string().swap(grant.copies);
   // If this decision loaded no copies, the store may be in use by another decision's paused script.
-  if (!runs_until_) return;
+  if (!copy_run_deadline_) return;
   for (const GroupPlan::Share& share : plan_->shares) {
     for (const std::string& key : share.copied.all()) scratch.drop_slot(slot_of(key));
   }
@@ -97,10 +97,10 @@ void GroupDecision::drop_copies(Store& scratch) {
 }
 
 void GroupDecision::stop_running_member(Fate fate, std::string_view error) {
-  if (running_ == nullptr) return;
+  if (running_copies_ == nullptr) return;
   members_[running_member_] = {fate, std::string(error)};
-  running_->fail(error);
-  runs_until_ = MonoTime::min();
+  running_copies_->fail(error);
+  copy_run_deadline_ = MonoTime::min();
 }
 
 // --- one transaction ---
@@ -115,13 +115,14 @@ void GroupDecision::decide_member(std::size_t member, const CopyRun::Environment
   for (std::size_t own = 0; own < grants.size(); ++own) grants[own] = &grants_[planned.shares[own]];
   running_member_ = member;
   Result<TransactionDecision> decision =
-      decide_transaction(plan, grants, *probe_replies, planned.command->resp, environment, running_);
-  if (decision && fits(member, *decision)) return accept(member, std::move(*decision), *reply_bytes);
+      decide_transaction(plan, grants, *probe_replies, planned.command->resp, environment, running_copies_);
+  if (decision && fits_in_group(member, *decision))
+    return accept_member(member, std::move(*decision), *reply_bytes);
   // An earlier error, for example from SCRIPT KILL, takes precedence over the error of stop_running_member().
   if (!decision && decision.error().message != members_[member].error)
     members_[member] = {Fate::kRefused, decision.error().message};
   // Writes to the key copies cannot be undone, so no later transaction may use the copies.
-  if (plan.has_copies()) runs_until_ = MonoTime::min();
+  if (plan.has_copies()) copy_run_deadline_ = MonoTime::min();
 }
 
 std::optional<std::vector<std::string_view>> GroupDecision::find_probe_replies(std::size_t member) const {
@@ -156,8 +157,8 @@ std::optional<std::vector<std::uint64_t>> GroupDecision::estimate_replies(std::s
   }
   for (std::size_t own = 0; own < bytes.size(); ++own) {
     const std::size_t share = planned.shares[own];
-    if (totals_[share].work_bytes > 0 && bytes[own] > limits::kSmallReplyBytes &&
-        totals_[share].reply_bytes + bytes[own] > grants_[share].reply_room_bytes)
+    if (shard_totals_[share].work_bytes > 0 && bytes[own] > limits::kSmallReplyBytes &&
+        shard_totals_[share].reply_bytes + bytes[own] > grants_[share].reply_room_bytes)
       return std::nullopt;
   }
   return bytes;
@@ -165,28 +166,28 @@ std::optional<std::vector<std::uint64_t>> GroupDecision::estimate_replies(std::s
 
 // Returns true if the transaction stays within the limits when it is added to those already accepted.
 // decide_transaction() has already checked the transaction on its own.
-bool GroupDecision::fits(std::size_t member, const TransactionDecision& decision) const {
+bool GroupDecision::fits_in_group(std::size_t member, const TransactionDecision& decision) const {
   if (accepted_.empty()) return true;
   for (std::size_t own = 0; own < decision.work.size(); ++own) {
     const std::size_t share = plan_->members[member].shares[own];
     ShareNeeds needs = decision.needs[own];
     needs.raise_level(kLevelOfGroups);
-    needs.bytes += totals_[share].growth_bytes;
-    const std::size_t work_bytes = totals_[share].work_bytes + decision.work[own].size();
+    needs.bytes += shard_totals_[share].growth_bytes;
+    const std::size_t work_bytes = shard_totals_[share].work_bytes + decision.work[own].size();
     if (!check_part(*plan_->plan_of(member).row, needs, work_bytes, grants_[share])) return false;
   }
   return bytes_ + decision.bytes() <= outcome_bytes_max();
 }
 
-void GroupDecision::accept(std::size_t member, TransactionDecision decision,
-                           std::span<const std::uint64_t> reply_bytes) {
+void GroupDecision::accept_member(std::size_t member, TransactionDecision decision,
+                                  std::span<const std::uint64_t> reply_bytes) {
   for (std::size_t own = 0; own < decision.work.size(); ++own) {
-    Total& total = totals_[plan_->members[member].shares[own]];
+    ShardTotals& total = shard_totals_[plan_->members[member].shares[own]];
     if (!decision.work[own].empty()) total.work_bytes += kVarintBytesMax + decision.work[own].size();
     total.growth_bytes += decision.needs[own].bytes;
     total.reply_bytes += reply_bytes[own];
   }
-  if (member < last_reader_ && decision.has_work()) writes_.add(plan_->plan_of(member));
+  if (member < last_dependent_member_ && decision.has_work()) writes_.add(plan_->plan_of(member));
   if (member + 1 < members_.size()) grow_measured_keys(member, decision);
   bytes_ += decision.bytes();
   accepted_.push_back(member);
@@ -231,7 +232,8 @@ void GroupDecision::grow_measured_keys(std::size_t member, const TransactionDeci
 // --- the COMMIT ---
 
 std::uint64_t GroupDecision::bytes_to_reserve(std::size_t share) const {
-  return totals_[share].growth_bytes > grants_[share].reserved_bytes ? totals_[share].growth_bytes : 0;
+  return shard_totals_[share].growth_bytes > grants_[share].reserved_bytes ? shard_totals_[share].growth_bytes
+                                                                           : 0;
 }
 
 CommitStep GroupDecision::take_commit() {
@@ -253,7 +255,8 @@ CommitStep GroupDecision::take_commit() {
       logged.shares.push_back({static_cast<std::size_t>(part - locked.begin()), !decision.work[own].empty()});
     }
   }
-  if (std::ranges::all_of(totals_, [](const Total& total) { return total.work_bytes == 0; })) return step;
+  if (std::ranges::all_of(shard_totals_, [](const ShardTotals& total) { return total.work_bytes == 0; }))
+    return step;
   for (const std::size_t share : locked) {
     step.not_before = std::max(step.not_before, grants_[share].archive_time);
     step.outcome.parts.push_back(take_part(share));

@@ -55,7 +55,7 @@ class GroupDecision {
 
  private:
   // What the accepted transactions together require of one shard.
-  struct Total {
+  struct ShardTotals {
     std::size_t work_bytes = 0;
     std::uint64_t growth_bytes = 0;
     std::uint64_t reply_bytes = 0;  // The estimated total size of the replies.
@@ -67,14 +67,15 @@ class GroupDecision {
   std::vector<bool> find_expired_watches() const;
   void accept_with_nil(std::size_t member);
   // Returns false if no more transactions may run on the key copies. The first call loads the copies.
-  bool may_run(const CopyRun::Environment& environment, const Clock& clock);
+  bool may_run_on_copies(const CopyRun::Environment& environment, const Clock& clock);
   void drop_copies(Store& scratch);
   void decide_member(std::size_t member, const CopyRun::Environment& environment);
   // These two functions return nullopt if the transaction has to be committed later, under new locks.
   std::optional<std::vector<std::string_view>> find_probe_replies(std::size_t member) const;
   std::optional<std::vector<std::uint64_t>> estimate_replies(std::size_t member) const;
-  bool fits(std::size_t member, const TransactionDecision& decision) const;
-  void accept(std::size_t member, TransactionDecision decision, std::span<const std::uint64_t> reply_bytes);
+  bool fits_in_group(std::size_t member, const TransactionDecision& decision) const;
+  void accept_member(std::size_t member, TransactionDecision decision,
+                     std::span<const std::uint64_t> reply_bytes);
   // Adds the transaction's writes to the key sizes in the LOCK answers, because the replies of later
   // transactions may contain those keys.
   void grow_measured_keys(std::size_t member, const TransactionDecision& decision);
@@ -84,18 +85,18 @@ class GroupDecision {
   std::shared_ptr<const GroupPlan> plan_;
   std::vector<LockGrant> grants_;
   std::vector<Member> members_;
-  std::vector<Total> totals_;
+  std::vector<ShardTotals> shard_totals_;
   std::vector<std::size_t> accepted_;
   std::size_t bytes_max_;
   std::size_t bytes_ = 0;
   GroupWrites writes_;
   // The index of the last transaction that has to be checked against `writes_`.
-  std::size_t last_reader_ = 0;
+  std::size_t last_dependent_member_ = 0;
   // The time after which no further transaction may start to run on key copies. Nullopt until the copies are
   // loaded.
-  std::optional<MonoTime> runs_until_;
+  std::optional<MonoTime> copy_run_deadline_;
   std::string load_error_;
-  KeyCopies* running_ = nullptr;
+  KeyCopies* running_copies_ = nullptr;
   std::size_t running_member_ = 0;
 };
 

@@ -34,13 +34,14 @@ GroupMembers::GroupMembers(TransactionHome& home, AttemptKind kind, std::vector<
   has_large_copies_ = oldest.copies >= (kind == AttemptKind::kGroup ? AttemptHistory::Copies::kLarge
                                                                     : AttemptHistory::Copies::kMedium);
   if (members.size() > 1 && !broken("copy-behind-part")) {
-    std::stable_partition(members.begin() + (oldest.was_deferred ? 1 : 0), members.end(),
-                          [](const PlannedTransaction& one) { return one.command->plan.reads_at_lock(); });
+    std::stable_partition(
+        members.begin() + (oldest.was_deferred ? 1 : 0), members.end(),
+        [](const PlannedTransaction& one) { return one.command->plan.depends_on_locked_state(); });
   }
   std::vector<PlannedCommandPtr> commands;
   for (PlannedTransaction& member : members) {
     member.transaction->set_stage(Stage::kInAttempt);
-    all_.push_back(std::move(member.transaction));
+    transactions_.push_back(std::move(member.transaction));
     commands.push_back(std::move(member.command));
   }
   plan_ = std::make_shared<const GroupPlan>(plan_group(commands));
@@ -48,8 +49,8 @@ GroupMembers::GroupMembers(TransactionHome& home, AttemptKind kind, std::vector<
 
 std::vector<OpenTransaction*> GroupMembers::participants() const {
   std::vector<OpenTransaction*> members;
-  for (std::size_t member = 0; member < all_.size(); ++member) {
-    if (is_participating(member)) members.push_back(all_[member].get());
+  for (std::size_t member = 0; member < transactions_.size(); ++member) {
+    if (is_participating(member)) members.push_back(transactions_[member].get());
   }
   return members;
 }
@@ -61,12 +62,12 @@ void GroupMembers::on_lock_answer(std::size_t share, const StepAnswer& answer) {
   const GroupPlan::Share& planned = plan_->shares[share];
   for (const std::uint64_t key : answer.offenders) {
     if (key < planned.watchers.size() && is_participating(planned.watchers[key]))
-      all_[planned.watchers[key]]->answer_nil();
+      transactions_[planned.watchers[key]]->answer_nil();
   }
   if (answer.verdict == StepVerdict::kDone && answer.missing.empty()) return;
   for (const std::size_t position : planned.members) {
     if (!is_participating(position)) continue;
-    OpenTransaction& member = *all_[position];
+    OpenTransaction& member = *transactions_[position];
     if (answer.verdict == StepVerdict::kDone || answer.verdict == StepVerdict::kNotServed) {
       on_slots_missing(position, planned.shard, answer);
     } else if (answer.verdict == StepVerdict::kChanged) {
@@ -88,9 +89,9 @@ void GroupMembers::on_slots_missing(std::size_t member, const Id128& shard, cons
                          [&slots](Slot slot) { return std::ranges::binary_search(slots, slot); });
     return found;
   };
-  if (!own_among(answer.stuck).empty()) return all_[member]->refuse(kSlotIsLocked);
+  if (!own_among(answer.stuck).empty()) return transactions_[member]->refuse(kSlotIsLocked);
   const std::vector<Slot> missing = own_among(answer.missing);
-  if (answer.verdict != StepVerdict::kDone || !missing.empty()) all_[member]->pause_for(missing);
+  if (answer.verdict != StepVerdict::kDone || !missing.empty()) transactions_[member]->pause_for(missing);
 }
 
 void GroupMembers::on_too_large(std::size_t share, std::string_view key) {
@@ -98,11 +99,11 @@ void GroupMembers::on_too_large(std::size_t share, std::string_view key) {
   const auto is_largest = [key](const std::string& one) { return printable(one) == key; };
   for (const std::size_t position : planned.members) {
     if (!is_participating(position)) continue;
-    OpenTransaction& member = *all_[position];
+    OpenTransaction& member = *transactions_[position];
     member.set_stage(Stage::kWaiting);
     const std::vector<std::string>& copied = plan_->share_of(position, planned.shard).copied;
     if (copied.empty() && !key.empty()) continue;
-    if (has_large_copies_ || (all_.size() > 1 && std::ranges::none_of(copied, is_largest))) {
+    if (has_large_copies_ || (transactions_.size() > 1 && std::ranges::none_of(copied, is_largest))) {
       split_or_refuse(member, too_many_copies_error(key, home_.max.copy_bytes));
     } else {
       // This transaction's writes alone would reach the size limit of a commit, so copying keys for the other
@@ -122,8 +123,8 @@ void GroupMembers::on_share_failed(std::size_t share, const StepAnswer& answer) 
   for (const std::size_t member : plan_->shares[share].members) {
     if (!is_participating(member)) continue;
     answer.verdict == StepVerdict::kTooLarge
-        ? split_or_refuse(*all_[member], no_room_error(*plan_->plan_of(member).row))
-        : on_step_failed(*all_[member], plan_->shares[share].shard, answer);
+        ? split_or_refuse(*transactions_[member], no_room_error(*plan_->plan_of(member).row))
+        : on_step_failed(*transactions_[member], plan_->shares[share].shard, answer);
   }
 }
 
@@ -136,8 +137,8 @@ void GroupMembers::on_step_failed(OpenTransaction& member, const Id128& shard, c
 }
 
 void GroupMembers::split_or_refuse(OpenTransaction& member, std::string_view error) {
-  if (all_.size() == 1) return member.refuse(error);
-  member.history().group_size_max = all_.size() / 2;
+  if (transactions_.size() == 1) return member.refuse(error);
+  member.history().group_size_max = transactions_.size() / 2;
   member.set_stage(Stage::kWaiting);
 }
 
@@ -146,9 +147,9 @@ void GroupMembers::split_or_refuse(OpenTransaction& member, std::string_view err
 // Each stamp is checked again, because a single stamp that is no longer new would fail the whole COMMIT.
 bool GroupMembers::begin_decision(GroupDecision& decision) {
   bool has_members = false;
-  for (std::size_t member = 0; member < all_.size(); ++member) {
-    const bool takes_part = is_participating(member) && all_[member]->may_proceed();
-    takes_part ? all_[member]->set_stage(Stage::kDeciding) : decision.leave_out(member);
+  for (std::size_t member = 0; member < transactions_.size(); ++member) {
+    const bool takes_part = is_participating(member) && transactions_[member]->may_proceed();
+    takes_part ? transactions_[member]->set_stage(Stage::kDeciding) : decision.leave_out(member);
     has_members = has_members || takes_part;
   }
   return has_members;
@@ -156,24 +157,24 @@ bool GroupMembers::begin_decision(GroupDecision& decision) {
 
 void GroupMembers::end_decision(GroupDecision& decision) {
   using Fate = GroupDecision::Fate;
-  for (std::size_t position = 0; position < all_.size(); ++position) {
+  for (std::size_t position = 0; position < transactions_.size(); ++position) {
     const GroupDecision::Member& decided = decision.member(position);
     if (decided.fate == Fate::kAbsent) continue;
-    OpenTransaction& member = *all_[position];
+    OpenTransaction& member = *transactions_[position];
     member.set_stage(decided.fate == Fate::kAccepted ? Stage::kInAttempt : Stage::kWaiting);
     if (decided.fate == Fate::kRefused) member.refuse(decided.error);
     if (decided.fate == Fate::kTooSlow) member.history().group_size_max = 1;
     if (decided.fate != Fate::kDeferred) continue;
     member.history().was_deferred = true;
-    ++deferred_;
+    ++deferred_count_;
   }
 }
 
 // --- COMMIT ---
 
-bool GroupMembers::is_complete(const GroupDecision& decision) const {
+bool GroupMembers::can_commit_all(const GroupDecision& decision) const {
   return std::ranges::all_of(decision.accepted(), [this](std::size_t member) {
-    return is_participating(member) && all_[member]->is_at_home();
+    return is_participating(member) && transactions_[member]->is_at_home();
   });
 }
 
@@ -181,8 +182,8 @@ CommitStep GroupMembers::begin_commit(GroupDecision& decision) {
   CommitStep step = decision.take_commit();
   for (const std::size_t member : decision.accepted()) {
     TransactionOutcome::Member& logged = step.outcome.members[committed_.size()];
-    all_[member]->begin_commit(logged, std::move(decision.member(member).decision.messages));
-    committed_.push_back({all_[member].get(), !logged.shares.empty()});
+    transactions_[member]->begin_commit(logged, std::move(decision.member(member).decision.messages));
+    committed_.push_back({transactions_[member].get(), !logged.shares.empty()});
   }
   return step;
 }

@@ -29,12 +29,12 @@ class GroupMembers {
 
   const std::shared_ptr<const GroupPlan>& plan() const { return plan_; }
   // Returns all transactions in the order of the plan, including those that have dropped out.
-  const std::vector<TransactionPtr>& all() const { return all_; }
+  const std::vector<TransactionPtr>& all() const { return transactions_; }
   // Returns the transactions that have not dropped out. Not meaningful between begin_decision() and
   // on_committed().
   std::vector<OpenTransaction*> participants() const;
   bool has_large_copies() const { return has_large_copies_; }
-  std::size_t deferred() const { return deferred_; }
+  std::size_t deferred_count() const { return deferred_count_; }
 
   // Handles any answer to a LOCK except kTaken, which means that another transaction holds the lock.
   void on_lock_answer(std::size_t share, const StepAnswer& answer);
@@ -48,18 +48,20 @@ class GroupMembers {
   bool begin_decision(GroupDecision& decision);
   void end_decision(GroupDecision& decision);
   // Returns true if all transactions that `decision` has accepted can still be committed.
-  bool is_complete(const GroupDecision& decision) const;
+  bool can_commit_all(const GroupDecision& decision) const;
   CommitStep begin_commit(GroupDecision& decision);
   void on_committed(const Id128& attempt, const StepAnswer& answer);
 
  private:
   using Stage = OpenTransaction::Stage;
-  struct Committed {
+  struct CommittedMember {
     OpenTransaction* member = nullptr;
     bool has_shares = false;
   };
 
-  bool is_participating(std::size_t member) const { return all_[member]->stage() == Stage::kInAttempt; }
+  bool is_participating(std::size_t member) const {
+    return transactions_[member]->stage() == Stage::kInAttempt;
+  }
   void on_slots_missing(std::size_t member, const Id128& shard, const StepAnswer& answer);
   void on_step_failed(OpenTransaction& member, const Id128& shard, const StepAnswer& answer);
   // Lets the transaction try again together with half as many others. If it was alone, refuses it with
@@ -68,11 +70,12 @@ class GroupMembers {
 
   TransactionHome& home_;
   const AttemptKind kind_;
-  std::vector<TransactionPtr> all_;
+  std::vector<TransactionPtr> transactions_;
   std::shared_ptr<const GroupPlan> plan_;
   bool has_large_copies_ = false;
-  std::size_t deferred_ = 0;
-  std::vector<Committed> committed_;  // The transactions in the commit record, in the order of that record.
+  std::size_t deferred_count_ = 0;
+  std::vector<CommittedMember>
+      committed_;  // The transactions in the commit record, in the order of that record.
 };
 
 }  // namespace ringhold

@@ -16,12 +16,13 @@ void GroupWrites::add(const TransactionPlan& plan) {
     ++keys_[move->source].taken;
     keys_[move->target].changes |= is_set ? kSetChanged : kPushed;
     if (!is_set) return;
-    moved_.emplace(move->source, move->element);
-    moved_.emplace(move->target, move->element);
+    moved_set_elements_.emplace(move->source, move->element);
+    moved_set_elements_.emplace(move->target, move->element);
     return;
   }
   for (const std::string_view key : plan.written_keys(/*on_copies=*/true)) keys_[key].changes |= kOnCopy;
-  for (const std::string_view key : plan.written_keys(/*on_copies=*/false)) keys_[key].changes |= kByPart;
+  for (const std::string_view key : plan.written_keys(/*on_copies=*/false))
+    keys_[key].changes |= kByShardCommand;
 }
 
 bool GroupWrites::is_changed(std::string_view key, unsigned harmless) const {
@@ -49,7 +50,7 @@ bool GroupWrites::conflicts_with(const ElementMove& move) const {
   if (is_changed(move.source, change_of_source(move))) return true;
   if (move.from != ElementMove::From::kSet)
     return is_changed(move.target, kFrontPopped | kBackPopped | kPushed);
-  return is_changed(move.target, kSetChanged) || moved_.contains({move.source, move.element});
+  return is_changed(move.target, kSetChanged) || moved_set_elements_.contains({move.source, move.element});
 }
 
 std::size_t GroupWrites::taken_before(const ElementMove& move) const {

@@ -26,13 +26,13 @@ class GroupWrites {
  private:
   enum Change : unsigned {
     kOnCopy = 1U << 0U,
-    kByPart = 1U << 1U,
+    kByShardCommand = 1U << 1U,
     kFrontPopped = 1U << 2U,
     kBackPopped = 1U << 3U,
     kPushed = 1U << 4U,
     kSetChanged = 1U << 5U,
   };
-  struct Key {
+  struct KeyChanges {
     unsigned changes = 0;
     std::size_t taken = 0;
   };
@@ -41,9 +41,9 @@ class GroupWrites {
   bool is_changed(std::string_view key, unsigned harmless) const;
   bool conflicts_with(const ElementMove& move) const;
 
-  std::map<std::string_view, Key> keys_;
+  std::map<std::string_view, KeyChanges> keys_;
   // Pairs of a set's key and an element that was moved into or out of that set.
-  std::set<std::pair<std::string_view, std::string_view>> moved_;
+  std::set<std::pair<std::string_view, std::string_view>> moved_set_elements_;
 };
 
 }  // namespace ringhold

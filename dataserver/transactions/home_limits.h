@@ -13,16 +13,16 @@ namespace ringhold {
 struct HomeLimits {
   std::size_t copy_bytes;  // The maximum total size of the key copies for one two-phase commit.
   // How many commits may hold large key copies at a time.
-  std::size_t large_copiers;
+  std::size_t large_copy_permits;
   // How many commits may hold small key copies at a time.
-  std::size_t small_copiers;
+  std::size_t small_copy_permits;
   // The maximum size of the key copies for transactions that share their locks.
   std::size_t group_copy_bytes;
   // The maximum size of transactions that share their locks.
   std::size_t group_bytes;
-  // No further script starts while uncommitted decisions use this many bytes.
+  // New decisions wait while uncommitted decisions use this many bytes.
   std::size_t decided_bytes;
-  // No further script starts while committed, unfinished decisions use this many bytes.
+  // New decisions wait while committed, unfinished decisions use this many bytes.
   std::size_t outcome_bytes;
 };
 
@@ -30,8 +30,8 @@ inline HomeLimits home_limits_for(std::size_t buffer_bytes) {
   const auto [whole, half, half_or_value] = BufferShares(buffer_bytes);
   const std::size_t copy_bytes = std::min(half_or_value, limits::kCopyBytesMax);
   return {.copy_bytes = copy_bytes,
-          .large_copiers = std::min(half_or_value / copy_bytes, limits::kLargeCopiersMax),
-          .small_copiers = std::min(whole / 4 / limits::small_copy_bytes, limits::kSmallCopiersMax),
+          .large_copy_permits = std::min(half_or_value / copy_bytes, limits::kLargeCopiersMax),
+          .small_copy_permits = std::min(whole / 4 / limits::small_copy_bytes, limits::kSmallCopiersMax),
           .group_copy_bytes = std::min(whole / 8, limits::group_copy_bytes),
           .group_bytes = std::min(whole / 16, limits::group_bytes_max),
           .decided_bytes = std::min(whole / 4, limits::kDecidedBytesMax),

@@ -15,9 +15,10 @@ void LockRecovery::tick() {
     // An older topology may not contain the coordinating shard yet, which would look as if that shard had
     // left the cluster.
     const bool knows_home = lock->claim.version <= shard_.placement().topology().version();
-    if (lock->time <= asks_until && knows_home && asked_.insert(attempt).second) old.push_back(lock);
+    if (lock->time <= asks_until && knows_home && queried_attempts_.insert(attempt).second)
+      old.push_back(lock);
   }
-  for (const auto& lock : old) ask(*lock);
+  for (const auto& lock : old) ask_coordinator(*lock);
 }
 
 MonoTime LockRecovery::granted_at(const SlotLock& lock) const {
@@ -25,13 +26,13 @@ MonoTime LockRecovery::granted_at(const SlotLock& lock) const {
          std::chrono::milliseconds(std::max<UnixMs>(shard_.log_time() - lock.time, 0));
 }
 
-void LockRecovery::ask(const SlotLock& lock) {
+void LockRecovery::ask_coordinator(const SlotLock& lock) {
   const LockClaim& claim = lock.claim;
   const auto done =
       guard_.wrap([this, attempt = claim.attempt, since = granted_at(lock)](const StepAnswer& answer) {
-        if (answer.verdict != StepVerdict::kUnknown) return void(asked_.erase(attempt));
+        if (answer.verdict != StepVerdict::kUnknown) return void(queried_attempts_.erase(attempt));
         shard_.locks().end_long_work(attempt);
-        steps_.retry_later(guard_.wrap([this, attempt] { asked_.erase(attempt); }), since);
+        steps_.retry_later(guard_.wrap([this, attempt] { queried_attempts_.erase(attempt); }), since);
       });
   const auto answered = [this, attempt = claim.attempt, home = claim.home, done](const StepAnswer& answer) {
     if (answer.verdict != StepVerdict::kDone) return done(answer);

@@ -21,7 +21,7 @@ class LockRecovery {
   void report_waits(WaitReport& waits) const;
 
  private:
-  void ask(const SlotLock& lock);
+  void ask_coordinator(const SlotLock& lock);
   MonoTime granted_at(const SlotLock& lock) const;
 
   World world_;
@@ -29,7 +29,7 @@ class LockRecovery {
   StepSender& steps_;
   Participant& participant_;
   // The ids of the locks about which a coordinator has been asked, until its answer has been acted on.
-  std::set<Id128> asked_;
+  std::set<Id128> queried_attempts_;
   Guard guard_;
 };
 

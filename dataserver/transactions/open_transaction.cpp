@@ -31,14 +31,14 @@ OpenTransaction::OpenTransaction(TransactionHome& home, const Call& call, Atomic
       slots_(named_slots(*call.row, call.args)),
       resp_(call.resp),
       stamp_(call.row->is_read_only() ? Stamp() : *call.stamp),
-      is_clients_stamp_(stamp_.sharing == StampSharing::kSame),
+      is_stamp_from_client_(stamp_.sharing == StampSharing::kSame),
       home_slot_(slot_of(call.args[1])),
       term_(shard_.serving_term()),
       arrived_at_(home.world.clock.turn_time()),
-      waited_(std::min<std::uint64_t>(sender.waited_ms, UINT32_MAX)),
-      queue_time_(arrived_at_ - waited_),
-      until_(sender.until),
-      ended_(std::move(ended)) {
+      earlier_wait_(std::min<std::uint64_t>(sender.waited_ms, UINT32_MAX)),
+      queue_time_(arrived_at_ - earlier_wait_),
+      deadline_(sender.until),
+      on_ended_(std::move(ended)) {
   stamp_.sharing = StampSharing::kNone;
   // This sender cannot resend the command with a new deadline. To make up for that, it moves ahead in the
   // queue by the most extra time that other senders can get.
@@ -47,7 +47,7 @@ OpenTransaction::OpenTransaction(TransactionHome& home, const Call& call, Atomic
 }
 
 void OpenTransaction::join(AtomicSender sender) {
-  until_ = std::max(until_, sender.until);
+  deadline_ = std::max(deadline_, sender.until);
   senders_.push_back(std::move(sender));
 }
 
@@ -107,14 +107,14 @@ OpenTransaction::Obstacle OpenTransaction::obstacle() {
 // Returns when to return the transaction to the proxy, which resends it with a new deadline. That is well
 // before the current deadline, because a committed transaction cannot be returned, and would get UNCERTAIN at
 // its deadline.
-MonoTime OpenTransaction::sent_back_at() const {
-  const MonoTime::duration time = until_ - arrived_at_;
+MonoTime OpenTransaction::send_back_time() const {
+  const MonoTime::duration time = deadline_ - arrived_at_;
   if (stage_ == Stage::kInAttempt)
-    return history_.copies == AttemptHistory::Copies::kSmall ? arrived_at_ + time / 2 : until_;
+    return history_.copies == AttemptHistory::Copies::kSmall ? arrived_at_ + time / 2 : deadline_;
   if (has_been_sent_back()) return arrived_at_ + time / 3;
   // The transaction may have used most of its deadline before it arrived.
   const auto needed = std::min<MonoTime::duration>(3 * home_.group_time, shard_.locks().deadline() / 2);
-  return std::min(arrived_at_ + time / 3, until_ - needed);
+  return std::min(arrived_at_ + time / 3, deadline_ - needed);
 }
 
 void OpenTransaction::check() {
@@ -124,21 +124,21 @@ void OpenTransaction::check() {
   const MonoTime now = home_.world.clock.turn_time();
   const Obstacle met = obstacle();
   // An obstacle that appeared late has not lasted for a whole deadline yet.
-  const bool is_recent = met.since > arrived_at_ + (until_ - arrived_at_) / 4;
+  const bool is_recent = met.since > arrived_at_ + (deadline_ - arrived_at_) / 4;
   // A shard that does not answer may only be overloaded, for example by a long batch of short scripts.
   const bool may_be_overload = now - first_arrived_at() < shard_.locks().overload_grace();
   if (senders_.back().may_be_sent_back && (is_recent || may_be_overload)) {
-    if (now >= sent_back_at()) send_back();
+    if (now >= send_back_time()) send_back();
   } else if (met.why.empty()) {
-    if (now >= until_) refuse(kSlotsWereBusy);
-  } else if (now >= until_ || now - met.since >= shard_.locks().deadline()) {
+    if (now >= deadline_) refuse(kSlotsWereBusy);
+  } else if (now >= deadline_ || now - met.since >= shard_.locks().deadline()) {
     refuse(fmt::format("CLUSTERDOWN {}; the command was not executed", met.why));
   }
 }
 
 // --- before locking ---
 
-bool OpenTransaction::joins_duplicate() {
+bool OpenTransaction::try_join_duplicate() {
   const SlotLocks& locks = shard_.state().locks();
   const TransactionOutcome* earlier = broken("commit-ignores-stamp") ? nullptr : locks.outcome_with(stamp_);
   if (earlier == nullptr || !is_at_home()) return false;
@@ -148,11 +148,11 @@ bool OpenTransaction::joins_duplicate() {
 }
 
 bool OpenTransaction::may_proceed() {
-  if (joins_duplicate()) return false;
+  if (try_join_duplicate()) return false;
   const ReplyRecords& records = shard_.state().records();
   const UnixMs now =
       is_in_long_work_ ? stamp_.deadline : std::max(shard_.log_time(), shard_.state().moves().stamps_from());
-  std::string_view why = is_clients_stamp_ ? why_stamp_is_refused(records, stamp_, now) : "";
+  std::string_view why = is_stamp_from_client_ ? why_stamp_is_refused(records, stamp_, now) : "";
   if (stamp_.session != 0 && !records.is_new(stamp_, now) && !broken("commit-ignores-stamp"))
     why = "CLUSTERDOWN the command has reached its shard too late, and was not executed";
   why.empty() ? check() : refuse(why);
@@ -188,8 +188,8 @@ void OpenTransaction::answer_nil() {
 // duplicate is not executed.
 void OpenTransaction::send_back() {
   status_ = ReplyStatus::kQueued;
-  end_without_writes(is_clients_stamp_ ? encode_error(kSlotsWereBusy) : sent_back_marker(stamp_),
-                     /*is_refusal=*/is_clients_stamp_);
+  end_without_writes(is_stamp_from_client_ ? encode_error(kSlotsWereBusy) : sent_back_marker(stamp_),
+                     /*is_refusal=*/is_stamp_from_client_);
 }
 
 void OpenTransaction::end_without_writes(std::string reply, bool is_refusal) {
@@ -210,7 +210,7 @@ void OpenTransaction::begin_commit(TransactionOutcome::Member& logged, std::vect
   if (is_in_long_work_ && stamp_.session != 0)
     logged.stamp.deadline =
         std::max(stamp_.deadline, shard_.clock().fresh() + limits::kPartReplyTime.count());
-  logged.is_clients_stamp = is_clients_stamp_;
+  logged.is_clients_stamp = is_stamp_from_client_;
   if (!logged.shares.empty()) return;
   reply_ = std::exchange(logged.reply_shape, {});
   if (stamp_.session != 0 && reply_.size() <= ReplyRecords::reply_kept_max()) logged.reply_shape = reply_;
@@ -230,7 +230,7 @@ void OpenTransaction::on_committed(const StepAnswer& answer) {
       if (!messages_.empty()) shard_.observers().notify(&ShardObserver::on_messages, messages_);
       return end(status_, reply_);
     case StepVerdict::kRepeated: {
-      const bool was_sent_back = !is_clients_stamp_ && answer.text == sent_back_marker(stamp_);
+      const bool was_sent_back = !is_stamp_from_client_ && answer.text == sent_back_marker(stamp_);
       return end(was_sent_back ? ReplyStatus::kQueued : ReplyStatus::kDone, answer.text);
     }
     case StepVerdict::kTooLate:
@@ -249,7 +249,7 @@ void OpenTransaction::end_with_redirect() {
 
 void OpenTransaction::end(ReplyStatus status, std::string_view reply) {
   stage_ = Stage::kEnded;
-  ended_();
+  on_ended_();
   for (const AtomicSender& sender : std::exchange(senders_, {})) {
     if (status != ReplyStatus::kQueued) {
       sender.done(status, reply);

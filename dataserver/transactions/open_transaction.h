@@ -54,9 +54,9 @@ class OpenTransaction {
   // Returns the time by which the queue is ordered.
   MonoTime queue_time() const { return queue_time_; }
   // Returns when the command first arrived, even if it has been returned to the proxy and resent since then.
-  MonoTime first_arrived_at() const { return arrived_at_ - waited_; }
-  bool has_been_sent_back() const { return waited_.count() > 0; }
-  MonoTime until() const { return until_; }
+  MonoTime first_arrived_at() const { return arrived_at_ - earlier_wait_; }
+  bool has_been_sent_back() const { return earlier_wait_.count() > 0; }
+  MonoTime until() const { return deadline_; }
   AttemptHistory& history() { return history_; }
   bool is_at_home() const;
   bool uses_silent_shard();
@@ -105,8 +105,8 @@ class OpenTransaction {
   };
 
   Obstacle obstacle();
-  MonoTime sent_back_at() const;
-  bool joins_duplicate();
+  MonoTime send_back_time() const;
+  bool try_join_duplicate();
   void send_back();
   void end_without_writes(std::string reply, bool is_refusal);
   void end_with_redirect();
@@ -119,15 +119,15 @@ class OpenTransaction {
   const std::vector<Slot> slots_;
   const RespVersion resp_;
   Stamp stamp_;
-  const bool is_clients_stamp_;
+  const bool is_stamp_from_client_;
   const Slot home_slot_;
   const std::uint64_t term_;
   const MonoTime arrived_at_;
-  const std::chrono::milliseconds waited_;
+  const std::chrono::milliseconds earlier_wait_;
   MonoTime queue_time_;
-  MonoTime until_;
+  MonoTime deadline_;
   std::vector<AtomicSender> senders_;
-  std::function<void()> ended_;
+  std::function<void()> on_ended_;
 
   Stage stage_ = Stage::kWaiting;
   bool is_in_long_work_ = false;

@@ -16,11 +16,12 @@ void Participant::handle(StepKind kind, std::string_view body, StepAnswered answ
   } else if (kind == StepKind::kUnlock) {
     if (const auto step = decode_step<UnlockStep>(body)) return unlock(*step, body, std::move(answered));
   } else if (kind == StepKind::kReserve) {
-    if (const auto step = decode_step<ReserveStep>(body)) return room_.reserve(*step, std::move(answered));
+    if (const auto step = decode_step<ReserveStep>(body))
+      return write_reservations_.reserve(*step, std::move(answered));
   } else if (kind == StepKind::kCopy) {
     if (auto step = decode_step<CopyStep>(body)) return copies_.copy(std::move(*step), std::move(answered));
   } else if (kind == StepKind::kAsk) {
-    if (const auto step = decode_step<AskStep>(body)) return ask(*step, std::move(answered));
+    if (const auto step = decode_step<AskStep>(body)) return answer_ask(*step, std::move(answered));
   }
   log_.answer_later(std::move(answered),
                     {.text = "ERR malformed step of a transaction", .failure = StepFailure::kPermanent});
@@ -30,10 +31,10 @@ void Participant::handle(StepKind kind, std::string_view body, StepAnswered answ
 
 void Participant::lock(LockRequest request, StepAnswered answered) {
   const Id128 attempt = request.step.claim.attempt;
-  const auto [place, is_new] = open_.try_emplace(attempt);
+  const auto [place, is_new] = pending_locks_.try_emplace(attempt);
   place->second.senders.push_back(std::move(answered));
   if (!is_new) return;
-  OpenLock& open = place->second;
+  PendingLock& open = place->second;
   open.arrived_at = world_.clock.now();
   open.request = std::move(request);
   open.slots = open.request.step.claim.slots;
@@ -43,15 +44,15 @@ void Participant::lock(LockRequest request, StepAnswered answered) {
     return submit_lock(attempt);
   // Waiting LOCKs may fill an eighth of --buffer-memory. Beyond that, their coordinators have to try again
   // later.
-  if (open.request.wait_ms == 0 || counted_bytes_ > world_.network.memory().limit() / 8)
+  if (open.request.wait_ms == 0 || waiting_lock_bytes_ > world_.network.memory().limit() / 8)
     return end_lock(attempt, {StepVerdict::kTaken});
   wait_in_line(open);
 }
 
-void Participant::wait_in_line(OpenLock& open) {
+void Participant::wait_in_line(PendingLock& open) {
   const LockRequest& request = open.request;
-  open.counted_bytes = encode_step(request).size() + LockGate::kWaiterBytes;
-  reserved_.resize(counted_bytes_ += open.counted_bytes);
+  open.charged_bytes = encode_step(request).size() + LockGate::kWaiterBytes;
+  reserved_memory_.resize(waiting_lock_bytes_ += open.charged_bytes);
   const auto go = [this, attempt = request.step.claim.attempt,
                    is_for_group = request.is_for_group](bool is_late) {
     if (!is_late || !shard_.leads()) return submit_lock(attempt);
@@ -66,7 +67,7 @@ void Participant::wait_in_line(OpenLock& open) {
                                     .go = guard_.wrap(go)});
 }
 
-bool Participant::leave_out_slots(OpenLock& open) {
+bool Participant::leave_out_slots(PendingLock& open) {
   SlotSet abandoned;
   for (const auto& [attempt, held] : shard_.state().locks().locks()) {
     const LockClaim& claim = held->claim;
@@ -83,7 +84,7 @@ bool Participant::leave_out_slots(OpenLock& open) {
 // overtake them.
 void Participant::tick() {
   bool has_waiting_group = false;
-  for (auto& [attempt, open] : open_) {
+  for (auto& [attempt, open] : pending_locks_) {
     if (open.is_submitted || !open.request.is_for_group) continue;
     has_waiting_group = true;
     if (leave_out_slots(open)) shard_.locks().narrow(open.ticket, open.slots);
@@ -91,25 +92,25 @@ void Participant::tick() {
   if (has_waiting_group) {
     for (const auto& [attempt, held] : shard_.state().locks().locks()) watch_.expect_answer(held->claim.home);
   }
-  room_.tick();
+  write_reservations_.tick();
   copies_.drop_ended();
 }
 
 void Participant::return_waiting_locks(const Id128& home) {
-  for (auto next = open_.begin(); next != open_.end();) {
+  for (auto next = pending_locks_.begin(); next != pending_locks_.end();) {
     const auto& [attempt, open] = *next++;
-    if (open.request.step.claim.home == home) return_if_waiting(attempt);
+    if (open.request.step.claim.home == home) reject_if_waiting(attempt);
   }
 }
 
-void Participant::return_if_waiting(Id128 attempt) {
-  const auto found = open_.find(attempt);
-  if (found == open_.end() || found->second.is_submitted) return;
+void Participant::reject_if_waiting(Id128 attempt) {
+  const auto found = pending_locks_.find(attempt);
+  if (found == pending_locks_.end() || found->second.is_submitted) return;
   shard_.locks().remove(found->second.ticket);
   end_lock(attempt, {StepVerdict::kTaken});
 }
 
-std::string_view Participant::why_refused(const LockStep& step) {
+std::string_view Participant::refusal_reason(const LockStep& step) {
   if (shard_.state().level() < kLevelOfLocks) return kCrossSlotUntilUpgrade;
   if (const std::string_view why = why_disk_refuses(shard_.disk_room(), !step.only_reads); !why.empty())
     return why;
@@ -120,7 +121,7 @@ std::string_view Participant::why_refused(const LockStep& step) {
 }
 
 void Participant::submit_lock(const Id128& attempt) {
-  OpenLock& open = open_.at(attempt);
+  PendingLock& open = pending_locks_.at(attempt);
   if (shard_.serving_term() == 0) return end_lock(attempt, {});
   const bool is_for_group = open.request.is_for_group;
   // At an earlier level, the answer has no fields for missing slots and changed keys.
@@ -133,7 +134,7 @@ void Participant::submit_lock(const Id128& attempt) {
     add_missing_slots(open.request, {}, answer);
     return end_lock(attempt, std::move(answer));
   }
-  if (const std::string_view why = why_refused(open.request.step); !why.empty())
+  if (const std::string_view why = refusal_reason(open.request.step); !why.empty())
     return end_lock(attempt, {.verdict = StepVerdict::kRefused, .text = std::string(why)});
   open.is_submitted = true;
   LockStep step = open.request.step;
@@ -145,7 +146,7 @@ void Participant::submit_lock(const Id128& attempt) {
   // between two locks.
   if (is_for_group && !shard_.work().is_busy() && shard_.memory().needs_eviction()) shard_.evict();
   log_.submit(StepKind::kLock, encode_step(step), 0, guard_.wrap([this, attempt](StepAnswer answer) {
-    const OpenLock& logged = open_.at(attempt);
+    const PendingLock& logged = pending_locks_.at(attempt);
     shard_.locks().end_lock(logged.slots);
     if (answer.verdict == StepVerdict::kDone) add_to_grant(logged.request, answer);
     add_times(logged, answer);
@@ -155,8 +156,8 @@ void Participant::submit_lock(const Id128& attempt) {
 
 void Participant::end_lock(const Id128& attempt, StepAnswer answer) {
   answer.level = shard_.state().level();
-  reserved_.resize(counted_bytes_ -= open_.at(attempt).counted_bytes);
-  std::vector<StepAnswered> senders = std::move(open_.extract(attempt).mapped().senders);
+  reserved_memory_.resize(waiting_lock_bytes_ -= pending_locks_.at(attempt).charged_bytes);
+  std::vector<StepAnswered> senders = std::move(pending_locks_.extract(attempt).mapped().senders);
   // Only the most recent sender is still waiting for the answer.
   log_.answer_later(std::move(senders.back()), std::move(answer));
   senders.pop_back();
@@ -184,7 +185,7 @@ void Participant::add_to_grant(const LockRequest& request, StepAnswer& grant) {
   const bool will_evict = request.is_for_group && shard_.memory().needs_eviction();
   const std::uint64_t used = will_evict ? shard_.memory().bytes_max() : shard_.store().live_bytes();
   grant.room_bytes = ceiling == 0 ? UINT64_MAX : ceiling - std::min(ceiling, used);
-  grant.reserved_bytes = room_.room_of_new_lock();
+  grant.reserved_bytes = write_reservations_.bytes_granted_to_new_lock();
   grant.step_bytes_max = world_.network.memory().message_bytes_max();
   // A lock that several transactions share gets only a fraction of the memory for replies, because other
   // locks need memory too, and the coordinator can only estimate the size of the replies.
@@ -194,7 +195,7 @@ void Participant::add_to_grant(const LockRequest& request, StepAnswer& grant) {
   reader_.read(request, grant);
 }
 
-void Participant::add_times(const OpenLock& lock, StepAnswer& grant) {
+void Participant::add_times(const PendingLock& lock, StepAnswer& grant) {
   const MonoTime now = world_.clock.now();
   const auto ms_since = [now](MonoTime time) {
     return std::chrono::floor<std::chrono::milliseconds>(now - time).count();
@@ -208,10 +209,10 @@ void Participant::add_times(const OpenLock& lock, StepAnswer& grant) {
 // --- UNLOCK ---
 
 void Participant::unlock(const UnlockStep& step, std::string_view body, StepAnswered answered) {
-  return_if_waiting(step.attempt);
+  reject_if_waiting(step.attempt);
   log_.submit(StepKind::kUnlock, std::string(body), step.not_before,
               guard_.wrap([this, attempt = step.attempt, answered = std::move(answered)](StepAnswer answer) {
-                room_.release(attempt);
+                write_reservations_.release(attempt);
                 copies_.drop_ended();
                 if (answered) answered(std::move(answer));
               }));
@@ -222,11 +223,11 @@ void Participant::unlock(const UnlockStep& step, std::string_view body, StepAnsw
 // Answers whether a two-phase commit is over. If it is not running on this server, it will never submit a
 // COMMIT. Logging the question reveals whether a COMMIT was submitted earlier, and proves that this server is
 // still the leader.
-void Participant::ask(const AskStep& step, StepAnswered answered) {
+void Participant::answer_ask(const AskStep& step, StepAnswered answered) {
   if (step.attempt.is_none()) return log_.answer_later(std::move(answered), answer_to_poll());
   const bool has_outcome =
       shard_.state().locks().outcomes().contains(step.attempt) && !broken("ask-overlooks-outcome");
-  if (running_.contains(step.attempt) || has_outcome)
+  if (running_attempts_.contains(step.attempt) || has_outcome)
     return log_.answer_later(std::move(answered), {StepVerdict::kTaken});
   log_.submit(StepKind::kAsk, encode_step(step), 0, std::move(answered));
 }

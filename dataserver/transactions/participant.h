@@ -22,7 +22,7 @@ class Participant {
   // `running` holds the ids of the two-phase commits that this server coordinates and that may still commit.
   Participant(const World& world, LocalShard& shard, StepLog& log, ShardWatch& watch,
               const std::set<Id128>& running)
-      : world_(world), shard_(shard), log_(log), watch_(watch), running_(running) {}
+      : world_(world), shard_(shard), log_(log), watch_(watch), running_attempts_(running) {}
 
   // `answered` may be empty.
   void handle(StepKind kind, std::string_view body, StepAnswered answered);
@@ -31,48 +31,48 @@ class Participant {
   void return_waiting_locks(const Id128& home);
   // Call this at regular intervals, and when a shard has stopped answering.
   void tick();
-  bool is_idle() const { return open_.empty() && room_.empty() && copies_.empty(); }
-  const ReservedRoom& room() const { return room_; }
+  bool is_idle() const { return pending_locks_.empty() && write_reservations_.empty() && copies_.empty(); }
+  const ReservedRoom& room() const { return write_reservations_; }
   CopiedKey large_copy() const { return reader_.large_copy(); }
 
  private:
   // A LOCK that is waiting for its slots or is in the log. The same LOCK may arrive again in the meantime.
-  struct OpenLock {
+  struct PendingLock {
     LockRequest request;
     std::vector<Slot> slots;  // The slots of the request that will actually be locked.
     std::vector<StepAnswered> senders;
     MonoTime arrived_at{};
     LockGate::Ticket ticket = 0;
     // The memory that is charged for this LOCK while it waits, or 0 if it has not had to wait.
-    std::size_t counted_bytes = 0;
+    std::size_t charged_bytes = 0;
     bool is_submitted = false;
   };
 
   void lock(LockRequest request, StepAnswered answered);
-  void wait_in_line(OpenLock& open);
+  void wait_in_line(PendingLock& open);
   // Removes from a LOCK for several transactions the slots that are migrating, and the slots whose current
   // lock will not end soon. Returns true if the shard has such an abandoned lock.
-  bool leave_out_slots(OpenLock& open);
-  void return_if_waiting(Id128 attempt);
-  std::string_view why_refused(const LockStep& step);
+  bool leave_out_slots(PendingLock& open);
+  void reject_if_waiting(Id128 attempt);
+  std::string_view refusal_reason(const LockStep& step);
   void submit_lock(const Id128& attempt);
   void end_lock(const Id128& attempt, StepAnswer answer);
   void add_to_grant(const LockRequest& request, StepAnswer& grant);
-  void add_times(const OpenLock& lock, StepAnswer& grant);
+  void add_times(const PendingLock& lock, StepAnswer& grant);
   void add_missing_slots(const LockRequest& request, std::span<const Slot> locked, StepAnswer& answer);
   void unlock(const UnlockStep& step, std::string_view body, StepAnswered answered);
-  void ask(const AskStep& step, StepAnswered answered);
+  void answer_ask(const AskStep& step, StepAnswered answered);
   StepAnswer answer_to_poll();
 
   World world_;
   LocalShard& shard_;
   StepLog& log_;
   ShardWatch& watch_;
-  const std::set<Id128>& running_;
-  std::map<Id128, OpenLock> open_;  // Keyed by attempt id.
-  ReservedRoom room_{world_.clock, shard_, log_};
-  std::size_t counted_bytes_ = 0;
-  BufferMemory::Reservation reserved_{world_.network.memory()};
+  const std::set<Id128>& running_attempts_;
+  std::map<Id128, PendingLock> pending_locks_;  // Keyed by attempt id.
+  ReservedRoom write_reservations_{world_.clock, shard_, log_};
+  std::size_t waiting_lock_bytes_ = 0;
+  BufferMemory::Reservation reserved_memory_{world_.network.memory()};
   CopySource copies_{world_.clock, shard_, log_};
   GrantReader reader_{world_.clock, shard_};
   Guard guard_;

@@ -13,53 +13,54 @@ std::uint64_t ReservedRoom::margin_bytes() const {
 
 // Returns the memory that locks have received automatically. Once that is half of margin_bytes(), further
 // locks get none.
-std::uint64_t ReservedRoom::room_of_all_locks() const {
+std::uint64_t ReservedRoom::bytes_granted_to_locks() const {
   return std::min(shard_.state().locks().locks().size() * limits::kRoomOfLockBytes, margin_bytes() / 2);
 }
 
-bool ReservedRoom::fits(std::uint64_t bytes) const {
+bool ReservedRoom::fits_in_memory(std::uint64_t bytes) const {
   return !shard_.memory().bound().is_above_ceiling(shard_.store(),
-                                                   room_of_all_locks() + reserved_bytes_ + bytes);
+                                                   bytes_granted_to_locks() + reserved_bytes_ + bytes);
 }
 
-std::uint64_t ReservedRoom::room_of_new_lock() const {
+std::uint64_t ReservedRoom::bytes_granted_to_new_lock() const {
   if (shard_.memory().bytes_max() == 0) return UINT64_MAX;
-  return room_of_all_locks() < margin_bytes() / 2 && fits(0) ? limits::kRoomOfLockBytes : 0;
+  return bytes_granted_to_locks() < margin_bytes() / 2 && fits_in_memory(0) ? limits::kRoomOfLockBytes : 0;
 }
 
 void ReservedRoom::reserve(const ReserveStep& step, StepAnswered answered) {
   if (!is_locked(step.attempt)) return log_.answer_later(std::move(answered), {StepVerdict::kLost});
-  if (reserved_.contains(step.attempt)) return log_.answer_later(std::move(answered), {StepVerdict::kDone});
+  if (reservations_.contains(step.attempt))
+    return log_.answer_later(std::move(answered), {StepVerdict::kDone});
   const auto earlier =
       std::ranges::find(waiting_, step.attempt, [](const Request& one) { return one.step.attempt; });
   if (earlier != waiting_.end())
     return log_.answer_later(std::exchange(earlier->answered, std::move(answered)), {});
   waiting_.push_back({step, clock_.turn_time(), std::move(answered)});
-  serve();
+  serve_waiting_requests();
 }
 
 void ReservedRoom::release(const Id128& attempt) {
   if (empty() || is_locked(attempt)) return;
-  if (const auto ended = reserved_.extract(attempt)) reserved_bytes_ -= ended.mapped().bytes;
-  serve();
+  if (const auto ended = reservations_.extract(attempt)) reserved_bytes_ -= ended.mapped().bytes;
+  serve_waiting_requests();
 }
 
 // Drops the reservations of locks that have ended, possibly under another leader.
 void ReservedRoom::tick() {
-  std::erase_if(reserved_, [this](const auto& one) { return !is_locked(one.first); });
+  std::erase_if(reservations_, [this](const auto& one) { return !is_locked(one.first); });
   reserved_bytes_ = 0;
-  for (const auto& [attempt, reservation] : reserved_) reserved_bytes_ += reservation.bytes;
-  serve();
+  for (const auto& [attempt, reservation] : reservations_) reserved_bytes_ += reservation.bytes;
+  serve_waiting_requests();
 }
 
-void ReservedRoom::serve() {
+void ReservedRoom::serve_waiting_requests() {
   for (; !waiting_.empty(); waiting_.pop_front()) {
     Request& request = waiting_.front();
     const std::optional<StepVerdict> verdict = verdict_on(request);
     if (!verdict) return;
     if (*verdict == StepVerdict::kDone) {
       last_reserved_at_ = clock_.turn_time();
-      reserved_[request.step.attempt] = {request.step.bytes, last_reserved_at_};
+      reservations_[request.step.attempt] = {request.step.bytes, last_reserved_at_};
       reserved_bytes_ += request.step.bytes;
     }
     log_.answer_later(std::move(request.answered), {*verdict});
@@ -71,10 +72,11 @@ std::optional<StepVerdict> ReservedRoom::verdict_on(const Request& request) cons
   const std::uint64_t bytes = request.step.bytes;
   const MonoTime stuck_since = clock_.turn_time() - limits::kReserveTimeout;
   std::uint64_t ending_soon = 0;
-  for (const auto& [attempt, other] : reserved_) ending_soon += other.since > stuck_since ? other.bytes : 0;
+  for (const auto& [attempt, other] : reservations_)
+    ending_soon += other.since > stuck_since ? other.bytes : 0;
   // Ordinary writes ignore reservations, and may meanwhile use up everything except margin_bytes().
-  const bool is_in_margin = room_of_all_locks() + ending_soon + bytes <= margin_bytes();
-  if (fits(bytes) && (is_in_margin || ending_soon == 0)) return StepVerdict::kDone;
+  const bool is_in_margin = bytes_granted_to_locks() + ending_soon + bytes <= margin_bytes();
+  if (fits_in_memory(bytes) && (is_in_margin || ending_soon == 0)) return StepVerdict::kDone;
   const bool awaits_eviction =
       shard_.memory().needs_eviction() && std::max(request.since, last_reserved_at_) > stuck_since;
   return ending_soon > 0 || awaits_eviction ? std::nullopt : std::optional(StepVerdict::kTooLarge);

@@ -18,13 +18,13 @@ class ReservedRoom {
   ReservedRoom(Clock& clock, LocalShard& shard, StepLog& log) : clock_(clock), shard_(shard), log_(log) {}
 
   // Returns how many bytes the holder of the newest lock may write without reserving more memory.
-  std::uint64_t room_of_new_lock() const;
+  std::uint64_t bytes_granted_to_new_lock() const;
   // Requests are answered in order of arrival. Each lock has at most one waiting request.
   void reserve(const ReserveStep& step, StepAnswered answered);
   // Drops the reservation of a lock. Call this when the lock's UNLOCK has finished.
   void release(const Id128& attempt);
   void tick();
-  bool empty() const { return reserved_.empty() && waiting_.empty(); }
+  bool empty() const { return reservations_.empty() && waiting_.empty(); }
   void report_waits(WaitReport& waits) const;
 
  private:
@@ -38,20 +38,20 @@ class ReservedRoom {
     StepAnswered answered;
   };
 
-  void serve();
+  void serve_waiting_requests();
   // Returns nullopt if the request has to wait.
   std::optional<StepVerdict> verdict_on(const Request& request) const;
   bool is_locked(const Id128& attempt) const { return shard_.state().locks().locks().contains(attempt); }
   // Returns the number of bytes between --max-memory and the hard memory limit above it.
   std::uint64_t margin_bytes() const;
-  std::uint64_t room_of_all_locks() const;
+  std::uint64_t bytes_granted_to_locks() const;
   // Returns true if `bytes` fit below the hard memory limit, in addition to the keys and all reservations.
-  bool fits(std::uint64_t bytes) const;
+  bool fits_in_memory(std::uint64_t bytes) const;
 
   Clock& clock_;
   LocalShard& shard_;
   StepLog& log_;
-  std::map<Id128, Reservation> reserved_;  // Keyed by attempt id.
+  std::map<Id128, Reservation> reservations_;  // Keyed by attempt id.
   std::uint64_t reserved_bytes_ = 0;
   std::deque<Request> waiting_;
   MonoTime last_reserved_at_{};

@@ -7,7 +7,7 @@
 namespace ringhold {
 
 StepAnswered ShardWatch::track(const Id128& shard, StepAnswered answered) {
-  ++shards_[shard].open_steps;
+  ++shards_[shard].unanswered_steps;
   expect_answer(shard);
   return [this, shard, sent_at = world_.clock.listening_time(),
           answered = std::move(answered)](StepAnswer answer) {
@@ -17,33 +17,33 @@ StepAnswered ShardWatch::track(const Id128& shard, StepAnswered answered) {
 }
 
 void ShardWatch::expect_answer(const Id128& shard) {
-  Watched& watched = shards_[shard];
+  WatchedShard& watched = shards_[shard];
   if (!watched.quiet_since) watched.quiet_since = world_.clock.listening_time();
-  if (timer_ == nullptr) timer_ = world_.scheduler.make_timer([this] { tick(); });
-  if (!timer_->active()) timer_->start(limits::kPollTick);
+  if (poll_timer_ == nullptr) poll_timer_ = world_.scheduler.make_timer([this] { tick(); });
+  if (!poll_timer_->active()) poll_timer_->start(limits::kPollTick);
 }
 
 void ShardWatch::on_answer(const Id128& shard, const StepAnswer& answer, MonoTime sent_at) {
-  Watched& watched = shards_.at(shard);
-  --watched.open_steps;
+  WatchedShard& watched = shards_.at(shard);
+  --watched.unanswered_steps;
   if (answer.verdict == StepVerdict::kUnknown && answer.failure == StepFailure::kTransient) return;
   // The estimate falls immediately but rises slowly, so that one stall does not hide the next.
   watched.round_trip =
       std::min<MonoTime::duration>({world_.clock.listening_time() - sent_at,
                                     watched.round_trip + limits::kPollTick, limits::kPollRoundTripMax});
   mark_responsive(shard, watched);
-  if (watched.open_steps > 0) expect_answer(shard);
+  if (watched.unanswered_steps > 0) expect_answer(shard);
 }
 
-void ShardWatch::mark_responsive(const Id128& shard, Watched& watched) {
+void ShardWatch::mark_responsive(const Id128& shard, WatchedShard& watched) {
   watched.quiet_since.reset();
   watched.first_polled_at.reset();
-  if (silent_.erase(shard) > 0) hooks_.changed();
+  if (silent_since_.erase(shard) > 0) hooks_.changed();
 }
 
 MonoTime ShardWatch::silent_since(const Id128& shard) const {
-  const auto found = silent_.find(shard);
-  return found == silent_.end() ? MonoTime::max() : found->second;
+  const auto found = silent_since_.find(shard);
+  return found == silent_since_.end() ? MonoTime::max() : found->second;
 }
 
 void ShardWatch::tick() {
@@ -57,23 +57,23 @@ void ShardWatch::tick() {
       continue;
     }
     mark_responsive(shard, watched);
-    if (watched.open_steps == 0) shards_.erase(place);
+    if (watched.unanswered_steps == 0) shards_.erase(place);
   }
 }
 
-void ShardWatch::check(const Id128& shard, Watched& watched) {
-  if (!timer_->active()) timer_->start(limits::kPollTick);
+void ShardWatch::check(const Id128& shard, WatchedShard& watched) {
+  if (!poll_timer_->active()) poll_timer_->start(limits::kPollTick);
   const MonoTime now = world_.clock.listening_time();
   if (now - *watched.quiet_since < limits::kPollAfter) return;
   if (!watched.first_polled_at) watched.first_polled_at = now;
   if (now - *watched.first_polled_at >= limits::kPollTimeout + 2 * watched.round_trip &&
-      silent_.try_emplace(shard, world_.clock.turn_time()).second)
+      silent_since_.try_emplace(shard, world_.clock.turn_time()).second)
     hooks_.changed();
-  if (watched.has_open_poll || now - watched.polled_at < limits::kPollAfter) return;
-  watched.has_open_poll = true;
+  if (watched.has_unanswered_poll || now - watched.polled_at < limits::kPollAfter) return;
+  watched.has_unanswered_poll = true;
   watched.polled_at = now;
   hooks_.poll(shard, [this, shard](const StepAnswer& answer) {
-    shards_.at(shard).has_open_poll = false;
+    shards_.at(shard).has_unanswered_poll = false;
     record_level(shard, answer);
   });
 }

@@ -30,8 +30,8 @@ class ShardWatch {
   StepAnswered track(const Id128& shard, StepAnswered answered);
   // Causes the shard to be polled unless it answers some request soon.
   void expect_answer(const Id128& shard);
-  bool has_silent() const { return !silent_.empty(); }
-  bool is_silent(const Id128& shard) const { return silent_.contains(shard); }
+  bool has_silent() const { return !silent_since_.empty(); }
+  bool is_silent(const Id128& shard) const { return silent_since_.contains(shard); }
   // Returns when the shard was found to have stopped answering, or MonoTime::max() if it answers.
   MonoTime silent_since(const Id128& shard) const;
 
@@ -43,28 +43,28 @@ class ShardWatch {
 
  private:
   // All times are measured with Clock::listening_time().
-  struct Watched {
-    std::size_t open_steps = 0;
+  struct WatchedShard {
+    std::size_t unanswered_steps = 0;
     // Since when the shard has owed an answer, or nullopt if it owes none.
     std::optional<MonoTime> quiet_since;
     std::optional<MonoTime> first_polled_at;  // The time of the first poll after `quiet_since`.
     MonoTime polled_at{};
-    bool has_open_poll = false;
+    bool has_unanswered_poll = false;
     MonoTime::duration round_trip{};
     std::optional<bool> supports_groups;
   };
 
   void on_answer(const Id128& shard, const StepAnswer& answer, MonoTime sent_at);
-  void mark_responsive(const Id128& shard, Watched& watched);
+  void mark_responsive(const Id128& shard, WatchedShard& watched);
   void tick();
-  void check(const Id128& shard, Watched& watched);
+  void check(const Id128& shard, WatchedShard& watched);
 
   World world_;
   LocalShard& shard_;
   const Hooks hooks_;
-  std::map<Id128, Watched> shards_;
-  std::map<Id128, MonoTime> silent_;
-  std::unique_ptr<Timer> timer_;  // Created on first use.
+  std::map<Id128, WatchedShard> shards_;
+  std::map<Id128, MonoTime> silent_since_;
+  std::unique_ptr<Timer> poll_timer_;  // Created on first use.
 };
 
 }  // namespace ringhold

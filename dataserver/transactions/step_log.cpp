@@ -57,8 +57,9 @@ void StepLog::answer_later(StepAnswered answered, StepAnswer answer) {
 // shard's clock. It logs an ArchiveAck that names no archive, because that entry has no other effect, and
 // archivers of earlier releases understand it.
 void StepLog::raise_archive_time(UnixMs time) {
-  if (time <= std::max(shard_.archive_time(), raised_to_) || time <= shard_.clock().fresh()) return;
-  raised_to_ = time;
+  if (time <= std::max(shard_.archive_time(), proposed_archive_time_) || time <= shard_.clock().fresh())
+    return;
+  proposed_archive_time_ = time;
   shard_.propose(encode_payload(ArchiveAck{.time = time, .kind = ArchiveAck::Kind::kRenew}),
                  /*is_barrier=*/true, [](bool /*is_applied*/) {});
 }
@@ -68,7 +69,7 @@ void StepLog::on_end(std::uint64_t tag, CommandEnd end, std::string_view text, c
   StepAnswer answer = end == CommandEnd::kDone ? typed_answer(classify_reply(text)) : StepAnswer{};
   answer.archive_time = shard_.archive_time();
   if (end == CommandEnd::kUnknown) shard_.locks().record_unknown_outcome();
-  if (answer.verdict == StepVerdict::kEarly) raised_to_ = 0;
+  if (answer.verdict == StepVerdict::kEarly) proposed_archive_time_ = 0;
   shard_.locks().release_soon();
   if (answered) answered(std::move(answer));
 }

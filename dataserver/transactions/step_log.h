@@ -35,7 +35,7 @@ class StepLog final : private ReplicaClient {
   bool is_stalled() const;
 
  private:
-  struct Submitted {
+  struct SubmittedStep {
     StepAnswered answered;
     MonoTime since{};
   };
@@ -46,9 +46,10 @@ class StepLog final : private ReplicaClient {
 
   World world_;
   LocalShard& shard_;
-  std::map<std::uint64_t, Submitted> submitted_;
+  std::map<std::uint64_t, SubmittedStep> submitted_;
   std::uint64_t next_tag_ = 0;
-  UnixMs raised_to_ = 0;  // The timestamp of the last log entry that raise_archive_time() proposed.
+  UnixMs proposed_archive_time_ =
+      0;  // The timestamp of the last log entry that raise_archive_time() proposed.
   Guard guard_;
 };
 

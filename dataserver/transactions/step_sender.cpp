@@ -18,7 +18,7 @@ void StepSender::send(const Id128& shard, StepKind kind, std::string_view body, 
   if (sender_ == nullptr) sender_ = std::make_unique<Sender>(router_, /*client=*/0);
   const std::string id = shard.hex();
   const auto args = step_arguments(kind, id, body);
-  sent_[++next_tag_] = [this, shard, answered = std::move(answered)](StepAnswer answer) {
+  answer_callbacks_[++next_tag_] = [this, shard, answered = std::move(answered)](StepAnswer answer) {
     if (answer.verdict == StepVerdict::kUnknown && !answer.text.empty()) log_failure(shard, answer);
     answered(std::move(answer));
   };
@@ -27,7 +27,7 @@ void StepSender::send(const Id128& shard, StepKind kind, std::string_view body, 
 
 // The answer is deferred, because the router calls this function in the middle of its own work.
 void StepSender::on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view /*arguments*/) {
-  StepAnswered answered = std::move(sent_.extract(tag).mapped());
+  StepAnswered answered = std::move(answer_callbacks_.extract(tag).mapped());
   world_.scheduler.defer(
       [life = guard_.watch(), answered = std::move(answered), answer = typed_answer(reply)]() mutable {
         if (!life.expired()) answered(std::move(answer));
@@ -55,8 +55,8 @@ std::string StepSender::lock_timeout_reason(const Id128& shard) const {
 
 void StepSender::log_failure(const Id128& shard, const StepAnswer& answer) {
   constexpr auto kWarningPause = std::chrono::seconds(10);
-  if (world_.clock.turn_time() < may_warn_at_) return;
-  may_warn_at_ = world_.clock.turn_time() + kWarningPause;
+  if (world_.clock.turn_time() < next_warning_at_) return;
+  next_warning_at_ = world_.clock.turn_time() + kWarningPause;
   log::warn("a step of a transaction has failed at shard '{}': {}", name_of(shard), step_error(answer));
 }
 

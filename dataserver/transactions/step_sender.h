@@ -48,10 +48,10 @@ class StepSender final : private ReplySink {
   Router& router_;
   Participant& participant_;
   ShardWatch& watch_;
-  std::map<std::uint64_t, StepAnswered> sent_;
+  std::map<std::uint64_t, StepAnswered> answer_callbacks_;
   std::uint64_t next_tag_ = 0;
   std::multimap<MonoTime, std::function<void()>> retries_;
-  MonoTime may_warn_at_{};
+  MonoTime next_warning_at_{};
   // These two members are created on first use.
   std::unique_ptr<Timer> retry_timer_;
   std::unique_ptr<Sender> sender_;

@@ -21,8 +21,8 @@ struct TransactionHome {
   ShardWatch& watch;
   std::set<Id128>& running;  // The ids of the GroupAttempts that may still commit.
   HomeLimits max = home_limits_for(world.network.memory().limit());
-  CopyTurns small_copies{world.scheduler, max.small_copiers};
-  CopyTurns large_copies{world.scheduler, max.large_copiers};
+  CopyTurns small_copies{world.scheduler, max.small_copy_permits};
+  CopyTurns large_copies{world.scheduler, max.large_copy_permits};
   std::size_t decided_bytes = 0;    // The size of all decisions that are not committed yet.
   MonoTime::duration group_time{};  // How long the last group of transactions from the queue took.
   // The store for copies of keys, created on first use. A paused script keeps it alive.

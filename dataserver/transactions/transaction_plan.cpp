@@ -183,7 +183,7 @@ bool TransactionPlan::runs_at_home() const {
   return !move && std::ranges::any_of(commands, &Command::runs_at_home);
 }
 
-bool TransactionPlan::reads_at_lock() const {
+bool TransactionPlan::depends_on_locked_state() const {
   return move || has_copies() ||
          std::ranges::any_of(shares, [](const Share& share) { return !share.watched.empty(); });
 }

@@ -66,7 +66,7 @@ struct TransactionPlan {
   bool runs_at_home() const;
   // Returns true if the result depends on keys as they were at the LOCK, through copies, reads of elements or
   // WATCH.
-  bool reads_at_lock() const;
+  bool depends_on_locked_state() const;
 };
 
 // `command` is the client's command, without the ATOMIC wrapper. On failure, the error's message is the reply

@@ -61,15 +61,17 @@ class TransactionQueue::NextGroup {
 // --- into the queue ---
 
 void TransactionQueue::add(const TransactionPtr& transaction) {
-  slot_users_.resize(kSlotCount);
+  transactions_per_slot_.resize(kSlotCount);
   bool must_queue = transaction->has_been_sent_back() || transaction->uses_silent_shard();
-  for (const Slot slot : transaction->slots()) must_queue = slot_users_[slot.value]++ > 0 || must_queue;
+  for (const Slot slot : transaction->slots())
+    must_queue = transactions_per_slot_[slot.value]++ > 0 || must_queue;
   if (must_queue) {
     transaction
         ->may_proceed();  // A command that was executed before gets its recorded reply without queueing.
   } else if (PlannedCommandPtr command = transaction->prepare()) {
-    for (const Slot slot : transaction->slots()) tried_alone_.set(slot.value);
-    return start(AttemptKind::kTry, {PlannedTransaction{transaction, std::move(command)}}, Holds::kItsSlots);
+    for (const Slot slot : transaction->slots()) slots_tried_alone_.set(slot.value);
+    return start(AttemptKind::kTry, {PlannedTransaction{transaction, std::move(command)}},
+                 QueueBlocking::kItsSlots);
   }
   enqueue(transaction, /*goes_first=*/false);
   start_group_soon();
@@ -77,22 +79,22 @@ void TransactionQueue::add(const TransactionPtr& transaction) {
 
 // If `goes_first` is true, the transaction goes ahead of others that arrived in the same event-loop turn.
 void TransactionQueue::enqueue(const TransactionPtr& transaction, bool goes_first) {
-  if (transaction->is_open() && !transaction->history().was_queued) count_or_refuse(*transaction);
+  if (transaction->is_open() && !transaction->history().was_queued) charge_memory_or_refuse(*transaction);
   if (!transaction->is_open()) return forget(*transaction);
-  const MonoTime place = transaction->queue_time();
-  waiting_.emplace_hint(goes_first ? waiting_.lower_bound(place) : waiting_.upper_bound(place), place,
-                        transaction);
+  const MonoTime position = transaction->queue_time();
+  waiting_.emplace_hint(goes_first ? waiting_.lower_bound(position) : waiting_.upper_bound(position),
+                        position, transaction);
   resume_later(transaction);
 }
 
 // The queue may use three eighths of --buffer-memory. New large transactions may not use the last eighth.
-void TransactionQueue::count_or_refuse(OpenTransaction& transaction) {
+void TransactionQueue::charge_memory_or_refuse(OpenTransaction& transaction) {
   const bool is_preferred =
       transaction.has_been_sent_back() || transaction.bytes() < limits::kSmallTransactionBytes;
   if (queued_bytes_ >= home_.world.network.memory().limit() / 8 * (is_preferred ? 3U : 2U))
     return transaction.refuse(text_of_error(kNoBufferMemory));
   transaction.history().was_queued = true;
-  reserved_.resize(queued_bytes_ += bytes_in_queue(transaction));
+  reserved_memory_.resize(queued_bytes_ += bytes_in_queue(transaction));
 }
 
 void TransactionQueue::resume_later(const TransactionPtr& transaction) {
@@ -106,20 +108,21 @@ void TransactionQueue::resume_later(const TransactionPtr& transaction) {
 }
 
 void TransactionQueue::forget(OpenTransaction& transaction) {
-  if (transaction.history().was_queued) reserved_.resize(queued_bytes_ -= bytes_in_queue(transaction));
-  for (const Slot slot : transaction.slots()) --slot_users_[slot.value];
+  if (transaction.history().was_queued) reserved_memory_.resize(queued_bytes_ -= bytes_in_queue(transaction));
+  for (const Slot slot : transaction.slots()) --transactions_per_slot_[slot.value];
 }
 
-void TransactionQueue::remove(Waiting::iterator place) {
-  if (!place->second->is_open()) forget(*place->second);
-  waiting_.erase(place);
+void TransactionQueue::remove(WaitingTransactions::iterator position) {
+  if (!position->second->is_open()) forget(*position->second);
+  waiting_.erase(position);
 }
 
 // --- out of the queue ---
 
 bool TransactionQueue::is_ready(OpenTransaction& transaction) const {
   return transaction.stage() == OpenTransaction::Stage::kWaiting && !transaction.uses_silent_shard() &&
-         std::ranges::none_of(transaction.slots(), [this](Slot slot) { return tried_alone_[slot.value]; });
+         std::ranges::none_of(transaction.slots(),
+                              [this](Slot slot) { return slots_tried_alone_[slot.value]; });
 }
 
 std::optional<bool> TransactionQueue::may_join_group(OpenTransaction& transaction) const {
@@ -132,10 +135,10 @@ std::optional<bool> TransactionQueue::may_join_group(OpenTransaction& transactio
   return all_know;
 }
 
-std::optional<PlannedTransaction> TransactionQueue::take(Waiting::iterator place) {
-  PlannedTransaction taken{place->second, place->second->prepare()};
+std::optional<PlannedTransaction> TransactionQueue::dequeue_and_plan(WaitingTransactions::iterator position) {
+  PlannedTransaction taken{position->second, position->second->prepare()};
   taken.transaction->stage() == OpenTransaction::Stage::kPaused ? resume_later(taken.transaction)
-                                                                : remove(place);
+                                                                : remove(position);
   if (taken.command == nullptr) return std::nullopt;
   return taken;
 }
@@ -143,9 +146,9 @@ std::optional<PlannedTransaction> TransactionQueue::take(Waiting::iterator place
 // The next transactions start in a later event-loop turn, so that the clients and commands that waited for
 // the previous locks go first.
 void TransactionQueue::start_group_soon() {
-  if (group_since_ || waiting_.empty() || std::exchange(starts_soon_, true)) return;
+  if (group_started_at_ || waiting_.empty() || std::exchange(is_start_scheduled_, true)) return;
   home_.world.scheduler.post(guard_.wrap([this] {
-    starts_soon_ = false;
+    is_start_scheduled_ = false;
     start_group();
   }));
 }
@@ -154,42 +157,43 @@ void TransactionQueue::start_group() {
   NextGroup group(home_.shard.store(), home_.max, limits::group_members_max);
   std::size_t contenders = 0;
   for (auto next = waiting_.begin(); next != waiting_.end() && !group.is_full();) {
-    const auto place = next++;
-    OpenTransaction& transaction = *place->second;
-    const bool contends =
-        std::ranges::any_of(transaction.slots(), [this](Slot slot) { return contended_.test(slot.value); });
+    const auto position = next++;
+    OpenTransaction& transaction = *position->second;
+    const bool contends = std::ranges::any_of(
+        transaction.slots(), [this](Slot slot) { return contended_slots_.test(slot.value); });
     if ((contends && contenders >= contenders_max_) || !group.accepts(transaction) || !is_ready(transaction))
       continue;
     const std::optional<bool> may_join = may_join_group(transaction);
     if (!may_join.has_value() && !group.empty()) continue;
-    std::optional<PlannedTransaction> taken = take(place);
+    std::optional<PlannedTransaction> taken = dequeue_and_plan(position);
     if (!taken) continue;
     if (contends && may_join.value_or(false)) ++contenders;
     // A shard's level is unknown, so run this transaction alone. The answers to its LOCKs reveal the levels.
-    if (!may_join.has_value()) return start(AttemptKind::kTry, {*taken}, Holds::kAll);
+    if (!may_join.has_value()) return start(AttemptKind::kTry, {*taken}, QueueBlocking::kAll);
     const AttemptKind alone =
         transaction.history().was_blocked_by_lock ? AttemptKind::kInOrder : AttemptKind::kTry;
-    *may_join ? group.add(std::move(*taken)) : start(alone, {*taken}, Holds::kNobody);
+    *may_join ? group.add(std::move(*taken)) : start(alone, {*taken}, QueueBlocking::kNobody);
   }
-  if (!group.empty()) start(AttemptKind::kGroup, group.take(), Holds::kAll);
+  if (!group.empty()) start(AttemptKind::kGroup, group.take(), QueueBlocking::kAll);
 }
 
-void TransactionQueue::start(AttemptKind kind, std::vector<PlannedTransaction> members, Holds holds) {
-  if (holds == Holds::kAll) group_since_ = home_.world.clock.turn_time();
-  const std::uint64_t number = ++last_attempt_;
-  const auto ended = [this, number, holds] { on_attempt_ended(number, holds); };
+void TransactionQueue::start(AttemptKind kind, std::vector<PlannedTransaction> members,
+                             QueueBlocking blocking) {
+  if (blocking == QueueBlocking::kAll) group_started_at_ = home_.world.clock.turn_time();
+  const std::uint64_t number = ++last_attempt_number_;
+  const auto ended = [this, number, blocking] { on_attempt_ended(number, blocking); };
   (attempts_[number] = std::make_unique<GroupAttempt>(home_, kind, std::move(members), ended))->begin();
 }
 
-void TransactionQueue::on_attempt_ended(std::uint64_t number, Holds holds) {
+void TransactionQueue::on_attempt_ended(std::uint64_t number, QueueBlocking blocking) {
   const GroupMembers& members = attempts_.at(number)->members();
   home_.world.scheduler.defer(guard_.wrap([this, number] { attempts_.erase(number); }));
   for (auto member = members.all().rbegin(); member != members.all().rend(); ++member)
     enqueue(*member, /*goes_first=*/true);
-  if (holds == Holds::kItsSlots) {
-    for (const Slot slot : members.all().front()->slots()) tried_alone_.reset(slot.value);
-  } else if (holds == Holds::kAll) {
-    home_.group_time = home_.world.clock.turn_time() - *std::exchange(group_since_, std::nullopt);
+  if (blocking == QueueBlocking::kItsSlots) {
+    for (const Slot slot : members.all().front()->slots()) slots_tried_alone_.reset(slot.value);
+  } else if (blocking == QueueBlocking::kAll) {
+    home_.group_time = home_.world.clock.turn_time() - *std::exchange(group_started_at_, std::nullopt);
     limit_contenders(members);
   }
   start_group_soon();
@@ -198,21 +202,21 @@ void TransactionQueue::on_attempt_ended(std::uint64_t number, Holds holds) {
 // Limits how many transactions on contended slots start together. If only a few get through each time,
 // planning and locking for all the others again would take quadratic time.
 void TransactionQueue::limit_contenders(const GroupMembers& members) {
-  const std::size_t settled = members.all().size() - members.deferred();
-  const std::size_t wanted = members.deferred() > 0 ? 2 * settled : 4 * contenders_max_;
+  const std::size_t settled = members.all().size() - members.deferred_count();
+  const std::size_t wanted = members.deferred_count() > 0 ? 2 * settled : 4 * contenders_max_;
   contenders_max_ = std::min(std::max(wanted, limits::kGroupMembersMin), limits::group_members_max);
-  if (contenders_max_ == limits::group_members_max) contended_.reset();
+  if (contenders_max_ == limits::group_members_max) contended_slots_.reset();
   for (const TransactionPtr& member : members.all()) {
     if (!member->is_open() || !member->history().was_deferred) continue;
-    for (const Slot slot : member->slots()) contended_.set(slot.value);
+    for (const Slot slot : member->slots()) contended_slots_.set(slot.value);
   }
 }
 
 void TransactionQueue::tick() {
   for (const auto& [number, attempt] : attempts_) attempt->check();
   for (auto next = waiting_.begin(); next != waiting_.end();) {
-    const auto place = next++;
-    if (!place->second->is_open()) remove(place);
+    const auto position = next++;
+    if (!position->second->is_open()) remove(position);
   }
   start_group_soon();
 }

@@ -24,16 +24,17 @@ class TransactionQueue {
   void report_waits(WaitReport& waits) const;
 
  private:
-  using Waiting = std::multimap<MonoTime, TransactionPtr>;  // Keyed by OpenTransaction::queue_time().
+  using WaitingTransactions =
+      std::multimap<MonoTime, TransactionPtr>;  // Keyed by OpenTransaction::queue_time().
   // Says which queued transactions have to wait while a GroupAttempt is running.
-  enum class Holds : std::uint8_t { kNobody, kItsSlots, kAll };
+  enum class QueueBlocking : std::uint8_t { kNobody, kItsSlots, kAll };
   class NextGroup;
 
   void enqueue(const TransactionPtr& transaction, bool goes_first);
   void forget(OpenTransaction& transaction);
-  void count_or_refuse(OpenTransaction& transaction);
+  void charge_memory_or_refuse(OpenTransaction& transaction);
   void resume_later(const TransactionPtr& transaction);
-  void remove(Waiting::iterator place);
+  void remove(WaitingTransactions::iterator position);
 
   bool is_ready(OpenTransaction& transaction) const;
   // Returns whether all shards of the transaction let it share its locks with other transactions, or nullopt
@@ -41,30 +42,30 @@ class TransactionQueue {
   std::optional<bool> may_join_group(OpenTransaction& transaction) const;
   // Removes the transaction from the queue and plans it. Returns nullopt if the transaction has ended or
   // paused instead.
-  std::optional<PlannedTransaction> take(Waiting::iterator place);
+  std::optional<PlannedTransaction> dequeue_and_plan(WaitingTransactions::iterator position);
   void start_group_soon();
   void start_group();
-  void start(AttemptKind kind, std::vector<PlannedTransaction> members, Holds holds);
-  void on_attempt_ended(std::uint64_t number, Holds holds);
+  void start(AttemptKind kind, std::vector<PlannedTransaction> members, QueueBlocking blocking);
+  void on_attempt_ended(std::uint64_t number, QueueBlocking blocking);
   void limit_contenders(const GroupMembers& members);
 
   TransactionHome& home_;
-  Waiting waiting_;
+  WaitingTransactions waiting_;
   // The total size of the queued transactions, including those that have left the queue and are running.
   std::size_t queued_bytes_ = 0;
-  BufferMemory::Reservation reserved_{home_.world.network.memory()};
+  BufferMemory::Reservation reserved_memory_{home_.world.network.memory()};
   std::map<std::uint64_t, std::unique_ptr<GroupAttempt>> attempts_;
-  std::uint64_t last_attempt_ = 0;
+  std::uint64_t last_attempt_number_ = 0;
   // For each slot, the number of queued or running transactions that use it. Allocated on first use.
-  std::vector<std::uint32_t> slot_users_;
-  SlotSet tried_alone_;
+  std::vector<std::uint32_t> transactions_per_slot_;
+  SlotSet slots_tried_alone_;
   // The slots of transactions that recently had to be deferred because of a conflict or a size limit.
-  SlotSet contended_;
-  // How many of the transactions that start together next may use `contended_`.
+  SlotSet contended_slots_;
+  // How many of the transactions that start together next may use `contended_slots_`.
   std::size_t contenders_max_ = limits::group_members_max;
   // When the running group of transactions started, or nullopt if no group is running.
-  std::optional<MonoTime> group_since_;
-  bool starts_soon_ = false;
+  std::optional<MonoTime> group_started_at_;
+  bool is_start_scheduled_ = false;
   Guard guard_;
 };
 

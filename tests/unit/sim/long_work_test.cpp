@@ -114,11 +114,11 @@ TEST_CASE("long work: a value that is too large to be written is refused before 
 TEST_CASE("long work: a home's copies stay within its --buffer-memory") {
   for (std::size_t bytes = 32 * limits::kMiB; bytes <= limits::kBufferBytesTotal; bytes += bytes / 2) {
     const HomeLimits max = home_limits_for(bytes);
-    CHECK(max.large_copiers * max.copy_bytes + max.small_copiers * limits::small_copy_bytes +
+    CHECK(max.large_copy_permits * max.copy_bytes + max.small_copy_permits * limits::small_copy_bytes +
               max.group_copy_bytes <=
           bytes);
     CHECK(max.decided_bytes + max.outcome_bytes <= bytes);
-    CHECK(max.large_copiers > 0);
+    CHECK(max.large_copy_permits > 0);
   }
 }
 
