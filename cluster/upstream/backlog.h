@@ -1,5 +1,5 @@
-// Backlog holds one sender's unanswered requests, and counts them by kind and by RequestPlace. It makes no
-// decisions.
+// Backlog holds one Sender's unanswered requests, and counts them by kind and by state (RequestPlace). It
+// makes no decisions.
 #pragma once
 
 #include <algorithm>
@@ -12,9 +12,11 @@
 namespace ringhold {
 
 struct Backlog {
-  UpstreamRequest* first = nullptr;     // An unordered linked list of all requests.
-  std::vector<UpstreamRequest*> queue;  // The requests that are held or wait for a retry, unordered.
+  UpstreamRequest* first = nullptr;  // The head of an unordered linked list of all requests.
+  // The requests that wait for earlier commands or for a retry, in no particular order.
+  std::vector<UpstreamRequest*> queue;
   std::uint64_t next_ticket = 0;
+  // The number of all requests, followed by the numbers of requests of each kind.
   std::size_t requests = 0;
   std::size_t reads = 0;
   std::size_t barriers = 0;
@@ -26,8 +28,10 @@ struct Backlog {
   std::size_t argument_bytes = 0;
   // The value of RouteState::changes when the outstanding requests were sent.
   std::uint64_t route_changes = 0;
-  bool has_sent_chain = false;  // True if a chain was sent since the last time that nothing was outstanding.
-  bool is_routing = false;      // True while requests are being routed further up the call stack.
+  // True if commands that depend on each other (rule 5 of order.h) were sent since the last time that nothing
+  // was outstanding.
+  bool has_sent_chain = false;
+  bool is_routing = false;  // True while requests are being routed further up the call stack.
 
   bool has_chain() const { return has_sent_chain && outstanding > 0; }
   template <typename Test>
@@ -37,7 +41,7 @@ struct Backlog {
     return request != nullptr;
   }
 
-  // Precondition: the request's place is kNew.
+  // Precondition: the request's state is RequestPlace::kNew.
   void add(UpstreamRequest& request) {
     request.previous = nullptr;
     request.next = std::exchange(first, &request);
@@ -76,10 +80,10 @@ struct Backlog {
     request.queue_ticket = next_ticket++;
     queue.push_back(&request);
   }
-  // Empties the queue. Returns its requests in the client's order, and sets their place to kRouting.
+  // Empties the queue. Returns its requests in the client's order, and marks them as RequestPlace::kRouting.
   std::vector<UpstreamRequest*> take_queue() {
     std::vector<UpstreamRequest*> taken = std::exchange(queue, {});
-    // Among the parts of one command, retries go first.
+    // If a command was split into several requests, the requests that are retries go first.
     const auto order = [](const UpstreamRequest* request) {
       return std::tuple(request->origin.order, request->place == RequestPlace::kHeld, request->queue_ticket);
     };

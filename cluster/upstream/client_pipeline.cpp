@@ -25,7 +25,7 @@ template <typename Append>
   ShardUpstream* upstream = router_.upstream_of(command.slot);
   UpstreamRequest* run = upstream == nullptr ? nullptr : upstream->open_run(lane_, *command.row);
   if (run == nullptr || run->origin.sender != this || run->origin.sink != &sink) return false;
-  // Messages have separate runs, because other commands may overtake them.
+  // PUBLISH commands do not share a request with other commands, because those may overtake them.
   if (run->row->has(kPubSub) != command.row->has(kPubSub)) return false;
   if (broken("run-ignores-database")) context.database = run->context.database;
   const std::size_t start = run->arguments.size();
@@ -45,7 +45,7 @@ template <typename Append>
   return true;
 }
 
-// This is the hot path: nearly all commands of a pipeline join a run here.
+// This is the hot path: nearly all commands of a pipeline are appended to an existing request here.
 [[gnu::flatten]] void ClientPipeline::submit_to_slot(const ClientCommand& command, Slot slot, ReplySink& sink,
                                                      std::uint64_t tag) {
   if (command.row.id == CommandId::kSendMessage) may_have_messages_ = true;
@@ -96,7 +96,7 @@ template <typename Append>
   return may_have_messages_ && backlog_.any_of(is_ahead) && may_publish(request, router_.scripts());
 }
 
-// --- waves ---
+// --- sending the held commands ---
 
 void ClientPipeline::send_wave(std::span<UpstreamRequest* const> requests) {
   Wave wave;
@@ -109,7 +109,8 @@ void ClientPipeline::send_wave(std::span<UpstreamRequest* const> requests) {
   }
   std::vector<bool> is_kept;
   if (route_.retries_writes && !backlog_.has_chain()) {
-    // A chain needs consecutive stamps.
+    // Chained commands need consecutive stamps, so drop the stamps of commands that certainly were not
+    // executed.
     for (UpstreamRequest* request : requests) {
       if (request->stamps != nullptr && !request->delivery.may_have_run) request->forget_stamp();
     }
@@ -124,7 +125,8 @@ void ClientPipeline::send_wave(std::span<UpstreamRequest* const> requests) {
     chain_commands_max_ = std::min(2 * chain_commands_max_, limits::in_flight_commands_max);
   }
   if (wave.has_sent_keys && gathered_waves_ > 0) --gathered_waves_;
-  // A single read is not worth gathering: waiting for it costs no more than keeping its reply.
+  // Holding new commands back does not pay for a single read: waiting for its reply costs no more than
+  // storing that reply.
   if (wave.kept_reads > 1) gathered_waves_ = limits::kGatheredWaves;
 }
 
@@ -142,8 +144,8 @@ void ClientPipeline::send_or_hold(UpstreamRequest& request, bool is_kept) {
     if (backlog_.outcome_checks > 0) wave_->has_ended = true;
     return;
   }
-  // A message or push that is set aside does not fail as overdue. It holds up no other shard, and is sent
-  // when the writes before it have ended.
+  // A PUBLISH or a list push that only waits for earlier writes does not fail as overdue. It holds up no
+  // other shard, and is sent when those writes have ended.
   const bool only_follows_writes =
       verdict == Order::Verdict::kSetAside && (request.is_message() || is_push(*request.row));
   if (!only_follows_writes && fail_if_overdue(request)) return;
@@ -213,11 +215,11 @@ bool ClientPipeline::fail_if_overdue(UpstreamRequest& request) {
   return true;
 }
 
-// --- chains ---
+// --- chains: commands that are executed only if the previous reply was stored ---
 
-// A read's reply is kept if a write or another kept read of the same slot follows it. But no new chain starts
-// before a command that is being retried with its stamp. That command could not join the chain, and its
-// deadline is running.
+// The shard stores a read's reply if a write or another stored read of the same slot follows it. But no reply
+// is stored ahead of a command that is being retried with its stamp. That command would have to wait for the
+// stored replies, and its deadline is running.
 std::vector<bool> ClientPipeline::choose_kept_reads(std::span<UpstreamRequest* const> requests,
                                                     bool keeps_wide_reads) const {
   std::vector<bool> is_kept(requests.size());
@@ -227,8 +229,9 @@ std::vector<bool> ClientPipeline::choose_kept_reads(std::span<UpstreamRequest* c
     if (request.row->is_read_only()) {
       const bool is_wanted = later.intersects(request) || (keeps_wide_reads && request.target.many_slots);
       if (!is_wanted || !may_be_chained(request)) continue;
-      // There will be a chain, so start again and also keep all multi-slot reads. Such a read may have to
-      // join the chain because of one slot, and would then wait for the unkept reads of its other slots.
+      // Some reply will be stored, so start again and also store the replies of all multi-slot reads. Such a
+      // read may have to be chained because of one slot, and would then wait for the ordinary reads of its
+      // other slots.
       if (!keeps_wide_reads) return choose_kept_reads(requests, /*keeps_wide_reads=*/true);
       is_kept[i] = true;
     }
@@ -239,13 +242,14 @@ std::vector<bool> ClientPipeline::choose_kept_reads(std::span<UpstreamRequest* c
 
 bool ClientPipeline::may_be_chained(const UpstreamRequest& request) const {
   if (!request.is_plain() || (request.is_stamped() && request.stamps == nullptr)) return false;
-  // A write whose slots now have several owners needs an OutcomeCheck, which sends its command outside any
-  // wave.
+  // A write whose slots now have several owners needs an OutcomeCheck, which sends its own command later and
+  // so cannot be chained.
   if (request.is_in_doubt()) return !router_.has_several_owners(request);
   return !request.row->is_read_only() || router_.keeps_reads(request);
 }
 
-// Appends a chained command, or one part of a split command, to the chain at its shard.
+// Links a chained command to the previous chained command at its shard. For a command that was split by
+// shard, this is called for each piece.
 bool ClientPipeline::on_routed(UpstreamRequest& request, ShardUpstream& upstream) {
   if (wave_ == nullptr || wave_->last_chained != request.origin.order) return true;
   const auto end =
@@ -255,7 +259,8 @@ bool ClientPipeline::on_routed(UpstreamRequest& request, ShardUpstream& upstream
     request.attempt.chain = StampSharing::kNone;  // No earlier command of the chain is at this shard.
     return true;
   }
-  // A kept reply proves that all earlier replies were kept only if the command was chained in every attempt.
+  // A stored reply proves that all earlier replies were stored only if the command was chained each time that
+  // it was sent.
   const bool may_follow = !request.is_stamped() || request.attempt.chain == StampSharing::kChained;
   const Stamp stamp = request.is_stamped() ? request.stamp : upstream.upcoming_stamp();
   if (!is_first &&

@@ -1,6 +1,9 @@
 // ClientPipeline is a Sender whose commands take effect in the order in which they were submitted. It asks
-// Order about each command, and acts on the verdict. It sends the command alone, in a run or in a chain, or
-// holds the command for a later wave. README.md explains runs, chains and waves.
+// the class Order whether each command may be sent now or must be held. README.md explains these terms:
+// - A run is several commands for one shard that travel as a single request.
+// - A wave is one pass that sends the held commands.
+// - A chain is a sequence of commands of which each is executed only if the shard has stored the reply to the
+//   previous command.
 #pragma once
 
 #include "cluster/upstream/order.h"
@@ -19,14 +22,14 @@ class ClientPipeline final : public Sender {
     return backlog_.argument_bytes > limits::kInFlightBytesMax || backlog_.parked > 0 ||
            (!backlog_.queue.empty() && !order().is_route_settled());
   }
-  // If this returns true, a command that takes another path to its shard cannot overtake any command of this
-  // pipeline.
+  // Returns true if all commands have been sent and none is expected to be retried. A command that takes
+  // another path to its shard then cannot overtake any command of this pipeline.
   bool settled() const { return order().is_settled(); }
 
  private:
   Order order() const { return {backlog_, route_}; }
-  // Returns true if a new command that fits into a run may overtake held messages immediately. If chains are
-  // possible, it is better to leave the command to the next wave.
+  // Returns true if a new command on keys may overtake held PUBLISH commands immediately. If writes can be
+  // retried, it is better to send the command later, together with the held commands.
   bool may_overtake_messages_now() const { return !route_.retries_writes; }
   bool holds(UpstreamRequest& request) override;
   bool awaits_replies() const override { return backlog_.outstanding > 0; }
@@ -35,17 +38,18 @@ class ClientPipeline final : public Sender {
   bool on_routed(UpstreamRequest& request, ShardUpstream& upstream) override;
   void on_chain_broken() override;
 
-  // Adds a command to the run that this client has just begun for the command's shard. Returns false if there
-  // is no suitable run. `append` writes the command's arguments, of about `bytes` bytes, to the buffer that
-  // it is given.
+  // Adds a command to the multi-command request (run.h) that this client has just begun for the command's
+  // shard. Returns false if there is no suitable request. `append` writes the command's arguments, of about
+  // `bytes` bytes, to the buffer that it is given.
   template <typename Append>
   bool join_run(RunCommand command, ClientContext context, const ReplySink& sink, std::size_t bytes,
                 const Append& append);
-  // Returns, for each request, whether the shard should keep its reply.
+  // Returns, for each request, whether it is a read whose reply the shard should store, so that a retry gets
+  // the same reply.
   std::vector<bool> choose_kept_reads(std::span<UpstreamRequest* const> requests,
                                       bool keeps_wide_reads) const;
   bool may_be_chained(const UpstreamRequest& request) const;
-  // See Order::Command.
+  // Returns true if the request may publish a message while an earlier PUBLISH is in flight.
   bool may_overtake_message(const UpstreamRequest& request);
   void send_or_hold(UpstreamRequest& request, bool is_kept);
   void send(UpstreamRequest& request, bool is_chained);
@@ -55,11 +59,13 @@ class ClientPipeline final : public Sender {
 
   const RouteState& route_;
   bool may_have_messages_ = false;  // False if no PUBLISH is unanswered.
-  Wave* wave_ = nullptr;            // Non-null while a wave is being sent.
-  std::size_t last_run_bytes_ = 0;  // The size of the last run, which is preallocated for the next run.
+  Wave* wave_ = nullptr;            // Non-null while send_wave() is sending the held commands.
+  // The size of the last multi-command request. This much is preallocated for the next.
+  std::size_t last_run_bytes_ = 0;
   std::size_t chain_commands_max_ = limits::in_flight_commands_max;
-  // For this many more waves, new commands are held until the session has submitted everything that it has
-  // parsed. That lets the first reads of a pipeline join a chain, too.
+  // While this is positive, new commands are held until the session has submitted everything that it has
+  // parsed. That lets the shard store the replies to the first reads of a pipeline too, so that later writes
+  // need not wait. It counts down each time that the held commands are sent.
   int gathered_waves_ = 0;
 };
 

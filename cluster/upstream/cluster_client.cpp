@@ -34,8 +34,8 @@ bool has_run_scripts(std::string_view arguments) {
   return name.starts_with("call_script") || name == "transact_scripts" || name == "atomic_scripts";
 }
 
-// Invalidates the keys that an ATOMIC or a SpreadWait has read. The owners of those keys do not know the
-// client's link, so they would never report a change.
+// Sends the client an invalidation for the keys that a command on several slots has read. The owners of those
+// keys do not know the client's link, so they would never report a change.
 void invalidate_reads(TrackedKeys& tracked, const CommandRow& row, Args args) {
   ByteBuffer keys;
   for_each_read_key(row, args, [&keys](std::string_view key) { append_invalidation(keys, {{}, key, 0}); });
@@ -86,7 +86,8 @@ void ClusterClient::submit(const CommandRow& row, Args args, const Stamp& stamp,
   if (!chooses_among_keys(row) || !spread(command, ticket)) pipeline().submit(command, *this, ticket);
 }
 
-// A stamp from the client covers exactly one write, so a command with such a stamp becomes an ATOMIC instead.
+// A stamp from the client covers exactly one write, so a command with such a stamp runs as a transaction
+// across shards instead.
 bool ClusterClient::spread(const ClientCommand& command, Ticket ticket) {
   const CommandRow& row = command.row;
   const bool is_one_shard =

@@ -18,18 +18,18 @@ class ScriptTexts;
 
 class ClusterClient : public Upstream, private ReplySink {
  public:
-  // `scripts` receives the scripts that the client sends. It is null in a data server.
+  // The scripts that the client sends are remembered in `scripts`, which is null in a data server.
   ClusterClient(Scheduler& scheduler, Router& router, const ClientState& client, ReplyStream& replies,
                 ScriptTexts* scripts = nullptr)
       : scheduler_(scheduler), router_(router), client_(client), replies_(replies), scripts_(scripts) {}
 
-  // Created on first use.
+  // Returns the client's pipeline, which is created on first use.
   ClientPipeline& pipeline() {
     if (pipeline_ == nullptr) make_pipeline();
     pipeline_->set_tenant(client_.tenant_id);
     return *pipeline_;
   }
-  // See ClientPipeline. The command uses the client's current protocol version, role and database.
+  // Submits a command to pipeline(), with the client's current protocol version, role and database.
   void submit(const CommandRow& row, Args args, const Stamp& stamp, Ticket ticket);
   void submit_to_shard(const CommandRow& row, Args args, const Stamp& stamp, const std::string& shard,
                        Ticket ticket);
@@ -40,7 +40,7 @@ class ClusterClient : public Upstream, private ReplySink {
   bool settled() const { return pipeline_ == nullptr || pipeline_->settled(); }
   bool overloaded() const { return pipeline_ != nullptr && pipeline_->overloaded(); }
   bool has_unsent() const { return pipeline_ != nullptr && pipeline_->has_unsent(); }
-  // Returns true if the session must not start this command yet. Commands on keys and messages may queue
+  // Returns true if the session must not start this command yet. Commands on keys and PUBLISH may queue
   // behind unsent commands. Other commands must wait, because they act on the connection or the process, or
   // could close the connection while earlier commands are unsent.
   bool must_wait(const CommandRow& row) const { return !may_follow_unsent(row) && has_unsent(); }
@@ -93,7 +93,7 @@ class ClusterClient : public Upstream, private ReplySink {
   void begin_spread(const ClientCommand& command, Ticket ticket);
   // Hands the blocked command to AbandonedWaits.
   void abandon();
-  // Called before WAIT or a feed uses the router.
+  // Called before WAIT, or a subscription to a feed such as MONITOR, uses the router.
   virtual void prepare_route() {}
   void remember_scripts(const CommandRow& row, Args args);
   void forget_unused_scripts(const TypedReply& reply, std::string_view arguments);
@@ -114,7 +114,7 @@ class ClusterClient : public Upstream, private ReplySink {
   std::unique_ptr<RemoteSubscriptions> subscriptions_;  // Null until the first subscription.
   std::unique_ptr<CountedSubscriptions> counted_;       // Null until is_counted() is true for a subscription.
   std::map<ChannelKind, RemoteSubscriptions> feeds_;
-  bool was_spread_ = false;  // True if the last blocking command used a SpreadWait.
+  bool was_spread_ = false;  // True if the last blocking command had keys in several slots.
 };
 
 }  // namespace ringhold

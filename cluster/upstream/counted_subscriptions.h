@@ -5,7 +5,7 @@
 // although the channel may belong to another shard. So each channel is registered a second time, under the
 // database's number. That registration is only counted, and never receives a message.
 //
-// Part of a ClusterClient.
+// Owned by a ClusterClient.
 #pragma once
 
 #include <cstddef>
@@ -25,14 +25,14 @@ namespace ringhold {
 
 class CountedSubscriptions final : private ReplySink {
  public:
-  // Called once, possibly immediately, when the shard has answered or has been silent for a short time. The
-  // wait is short because the subscription itself needs only its channel's shard.
+  // Called once, possibly immediately, when the shard has answered or a short timeout has passed. The timeout
+  // is short because the subscription itself needs only its channel's shard.
   using Done = std::function<void()>;
 
   // `router` outlives this object.
   CountedSubscriptions(Router& router, std::uint64_t client);
 
-  // `name.home` is the database that the client has selected.
+  // Registers a subscription. `name.home` is the database that the client has selected.
   void begin(std::uint64_t id, const ChannelName& name, TenantId tenant, Done done);
   void end(std::uint64_t id, Done done);
   std::size_t held_bytes() const;

@@ -1,5 +1,5 @@
-// Delivery records what is known about a request's attempts, and how much time the request has left. See
-// next_step.cpp.
+// Delivery records what is known about the times that a request has been sent, called attempts, and how much
+// time the request has left. See next_step.cpp.
 #pragma once
 
 #include <cstdint>
@@ -10,14 +10,14 @@
 
 namespace ringhold {
 
-// Where a request is. A request that is routing, parked or in flight is called outstanding.
+// The state of a request. A request that is routing, parked or in flight is called outstanding.
 enum class RequestPlace : std::uint8_t {
   kNew,
-  kHeld,      // In its sender's queue, behind an earlier command.
+  kHeld,      // In its Sender's queue, behind an earlier command.
   kRetry,     // In its sender's queue, waiting to be retried.
-  kRouting,   // Being assigned to a link during the current call.
-  kParked,    // Waiting for its link, or for the first topology.
-  kInFlight,  // Written to a link.
+  kRouting,   // Being assigned to a connection during the current call.
+  kParked,    // Waiting for its connection, or for the first topology.
+  kInFlight,  // Written to a connection.
   kBlocked,   // Accepted by its shard, which answers when there is an element.
 };
 
@@ -33,10 +33,12 @@ struct Delivery {
   std::uint64_t reply_keeper = 0;  // See ShardUpstream::reply_keeper().
   ScriptAttempts script = {};
   int retries = 0;
-  std::uint32_t queued_ms = 0;      // How long a transaction has waited. 0 unless its home has sent it back.
-  std::uint32_t late_ms = 0;        // The duration of the last attempt that queueing made too late.
-  std::uint32_t total_late_ms = 0;  // The total duration of all late attempts. 0 unless the request is large.
-  bool may_have_run = false;        // True if some attempt may have been executed.
+  // How long a transaction has waited in its coordinator's queue. 0 unless the coordinator has returned it.
+  std::uint32_t queued_ms = 0;
+  std::uint32_t late_ms = 0;  // The duration of the last attempt that missed its deadline in a queue.
+  // The total duration of all attempts that missed their deadline. 0 unless the request is large.
+  std::uint32_t total_late_ms = 0;
+  bool may_have_run = false;  // True if the shard may have executed the request already.
   // True if the request only waits for earlier commands, so that its deadline does not run.
   bool is_paused = false;
   bool is_ending = false;       // True if the client has stopped blocking.

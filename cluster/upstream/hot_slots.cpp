@@ -7,8 +7,8 @@
 
 namespace ringhold {
 
-// A script keeps its home, because the home's hash seed determines the order of its scans. A cache is never
-// chosen in place of a durable shard.
+// A script keeps its usual coordinator, because that shard's hash seed determines the order of the script's
+// scans. A cache is never chosen in place of a durable shard.
 std::optional<std::string_view> HotSlots::choose_home_key(const KnownCommand& command, std::uint64_t client,
                                                           const Topology& topology, MonoTime now) {
   std::vector<std::uint32_t> keys;

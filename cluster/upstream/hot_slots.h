@@ -1,6 +1,6 @@
 // HotSlots finds the slots that the transactions of many clients use, and sends those transactions to the
-// same home. Otherwise the groups of different homes would have to take turns for such a slot. Any home is
-// correct for a new command that has no stamp yet. There is one object per Router.
+// same coordinating shard, called their home. Otherwise several coordinators would have to take turns locking
+// such a slot. Any shard may coordinate a new command that has no stamp yet. There is one object per Router.
 #pragma once
 
 #include <optional>
@@ -15,9 +15,9 @@ namespace ringhold {
 
 class HotSlots {
  public:
-  // Records the slots of the command inside an ATOMIC. If some of them are hot, returns the hot key whose
-  // shard comes first in the topology. Otherwise returns nullopt, and the command's first key decides the
-  // home.
+  // Records the slots of a transaction across shards. If many clients use some of them, returns the key in
+  // those slots whose shard comes first in the topology. That shard should coordinate the transaction.
+  // Otherwise returns nullopt, and the command's first key decides.
   std::optional<std::string_view> choose_home_key(const KnownCommand& command, std::uint64_t client,
                                                   const Topology& topology, MonoTime now);
 
@@ -28,7 +28,7 @@ class HotSlots {
     std::uint32_t changes = 0;
   };
 
-  // Returns whether the slot is hot.
+  // Records a use of the slot, and returns whether many clients are using it.
   bool record(Slot slot, std::uint32_t client, MonoTime now);
 
   std::vector<SlotUse> uses_;  // Indexed by slot. Empty until the first transaction.

@@ -1,9 +1,9 @@
-// Inquiry asks a shard what it has taken for a blocking command whose reply did not arrive.
+// Inquiry asks a shard which elements it has popped for a blocking command whose reply did not arrive.
 //
-// It sends a BLPOP with an invalid timeout, under the original command's stamp and on its lane. If the shard
-// has kept a reply under that stamp, it repeats the reply. Otherwise the BLPOP fails, so the inquiry itself
-// never takes an element. The question is repeated for as long as the shard would remember a take. After
-// that, the inquiry reports that the outcome is unknown.
+// It sends a BLPOP with an invalid timeout, under the original command's stamp and over the same connection.
+// If the shard has kept a reply under that stamp, it repeats the reply. Otherwise the BLPOP fails, so the
+// inquiry itself never pops an element. The question is repeated for as long as the shard would remember a
+// pop. After that, the inquiry reports that the outcome is unknown.
 //
 // Owned by AbandonedWaits.
 #pragma once

@@ -25,7 +25,7 @@ class LaggingShards {
   void record(std::string_view shard, MonoTime now) {
     lagged_at_[index_of(shard)].store(now, std::memory_order_relaxed);
   }
-  // Returns MonoTime::min() if no link has lagged yet.
+  // Returns when a link to the shard last lagged, or MonoTime::min() if none has.
   MonoTime lagged_at(std::string_view shard) const {
     return lagged_at_[index_of(shard)].load(std::memory_order_relaxed);
   }

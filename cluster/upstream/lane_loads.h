@@ -1,5 +1,6 @@
-// LaneLoads counts, for each lane of an event loop, the clients that have commands in flight. It uses these
-// counts to choose a lane for a client.
+// An event loop has several parallel links to each shard, and a lane is the number that selects one of them.
+// LaneLoads counts, for each lane, the clients that have commands in flight. It uses these counts to choose a
+// lane for a client.
 //
 // Clients on the same link share its writes and reads, so using few lanes is cheaper than using many. Idle
 // connections, blocked clients and subscribers are not counted. Owned by the Router.
@@ -17,8 +18,8 @@ class LaneLoads {
  public:
   explicit LaneLoads(std::uint32_t lanes) : loads_(lanes) {}
 
-  // Returns the first lane that has room for another client and has no parked requests. If there is none,
-  // returns the lane with the fewest clients.
+  // Returns the first lane (set of connections) that can take another client, and on which no request is
+  // waiting to be written. If there is none, returns the lane with the fewest clients.
   std::uint32_t choose() const {
     auto chosen = loads_.begin();
     while (chosen != loads_.end() && (chosen->busy >= limits::busy_clients_per_link || chosen->parked > 0))
@@ -36,8 +37,8 @@ class LaneLoads {
 
  private:
   struct Load {
-    std::size_t busy = 0;    // The number of clients.
-    std::size_t parked = 0;  // The number of requests.
+    std::size_t busy = 0;    // The number of clients with commands in flight.
+    std::size_t parked = 0;  // The number of requests that are waiting to be written.
   };
   std::vector<Load> loads_;
 };

@@ -51,7 +51,7 @@ bool LeaderClient::has_shown_topology() const {
 }
 
 void LeaderClient::ask_all() {
-  // ask_at() may add links.
+  // The loop uses an index, because ask_at() may add links.
   for (std::size_t i = 0; i < links_.size(); ++i) ask_at(*links_[i]);
 }
 

@@ -30,7 +30,8 @@ class LeaderClient final : private PeerLinkHandler {
   struct Request {
     EditAsk ask = EditAsk::kHandOver;
     TopologyVersion version;
-    // Called for each attempt, because the payload may contain the time.
+    // Builds the request's payload. Called each time that the request is sent, because the payload may
+    // contain the time.
     std::function<std::string()> payload;
   };
   // Called once, in a later callback.
@@ -38,7 +39,7 @@ class LeaderClient final : private PeerLinkHandler {
   // Precondition: the previous request was answered.
   void ask(Request request, Done done);
 
-  // Sets scripts to be sent to the leader before each attempt of the next request.
+  // Sets scripts to be sent to the leader ahead of the next request, and ahead of each of its retries.
   void send_scripts(std::vector<ScriptText> texts) { scripts_ = std::move(texts); }
 
   // Returns true if the shard has a known leader.
@@ -73,7 +74,7 @@ class LeaderClient final : private PeerLinkHandler {
   std::vector<ScriptText> scripts_;
   std::string why_unanswered_;
   std::uint64_t next_request_ = 1;
-  std::uint64_t first_request_ = 1;  // The request number of the current request's first attempt.
+  std::uint64_t first_request_ = 1;  // The request number under which the current request was first sent.
   std::vector<std::unique_ptr<PeerLink>> links_;
   std::unique_ptr<Timer> timer_;  // Schedules the next attempt.
   Guard guard_;

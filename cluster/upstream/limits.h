@@ -19,35 +19,40 @@ inline constinit Knob busy_clients_per_link = 64;
 inline constexpr std::uint32_t kHotSlotClients = 6;
 inline constexpr std::chrono::milliseconds kHotSlotGap{100};
 inline constexpr std::chrono::milliseconds kHotSlotTime{1000};
-// Transactions with more keys are ignored. They would make all slots hot, and send all work to one home.
+// Transactions with more keys than this are ignored when hot slots are detected. They would make all slots
+// hot, and send all transactions to one coordinating shard.
 inline constexpr std::size_t kHotSlotKeysMax = 64;
-// After a chain has broken, the next chain has only one read and one write. Each successful chain doubles the
-// allowed length.
+// The minimum limit on the length of a chain of pipelined commands (rule 5 of order.h). After a chain has had
+// to be retried, the next chain has only one read and one write. Each successful chain doubles the limit.
 inline constexpr std::size_t kChainCommandsMin = 2;
-// A chain's reads are written to the log. So after a shard has reported a full disk, it gets no chains for
-// this time.
+// The reads in a chain of pipelined commands are written to the log. So after a shard has reported a full
+// disk, it gets no chains for this time.
 inline constexpr std::chrono::seconds kChainPauseForFullDisk{10};
-// After a client's pipeline has needed a chain, it is expected to need chains for this many further waves.
+// After a client's pipeline has had a read followed by a write of the same slot, this many further batches of
+// its commands are collected before they are sent.
 inline constexpr int kGatheredWaves = 4;
-// An overdue held command fails once an earlier command has used its deadline divided by this number. A
-// healthy shard answers sooner, so the command fails only if it is held behind a shard that is not answering.
+// While a client's commands keep timing out, a command that waits behind an earlier command fails once that
+// command has used its deadline divided by this number. A healthy shard answers sooner, so the command fails
+// only if it waits behind a shard that is not answering.
 inline constexpr int kOverdueDeadlineDivisor = 4;
 // The smallest SendWindow. With ten links, commands that take 20 ms each still meet the default deadline.
 inline constexpr std::size_t kSendWindowMin = 8;
 // The initial window is small, because clients switch to an unused link when theirs has a backlog, and bring
 // all their commands at once.
 inline constexpr std::size_t kSendWindowInitial = 32;
-// The replies to wake-ups are acknowledged after this time, or as soon as they add up to this size. A busy
-// client's next wake-up acknowledges the previous reply earlier, at no cost.
+// The replies to blocking commands that had to wait are acknowledged after this time, or as soon as they add
+// up to this size. A busy client's next blocking command acknowledges the previous reply earlier, at no cost.
 inline constexpr auto kAcknowledgeAfter = std::chrono::seconds(1);
 inline constinit Knob unacknowledged_bytes_max = kMiB;
 // The most keys of one BLPOP, XREAD or similar command, if the keys are in several slots. Each key may need
 // its own request.
 inline constexpr std::size_t kSpreadKeysMax = 10'000;
-// Up to this size, such a command sends one request for all its keys at each shard. The first of those
-// requests contains the keys twice, and must not exceed a limit that the command itself meets.
+// Up to this size, a BLPOP or similar command with keys in several slots sends one request for all its keys
+// at each shard. The first of those requests contains the keys twice, and must not exceed a limit that the
+// command itself meets.
 inline constexpr std::size_t kShardOfferBytesMax = 256 * kKiB;
-// How often such a command checks whether to skip a key whose shard has not answered.
+// How often a BLPOP or similar command with keys in several slots checks whether to skip a key whose shard
+// has not answered.
 inline constexpr auto kSilentKeyPause = std::chrono::milliseconds(50);
 
 // A large request that cannot cross its link in time would fill the link with each retry. So it fails once
@@ -60,25 +65,27 @@ inline constexpr int kLateDeadlinesMax = 60;
 // 16 MB at 1.5 Mbit/s.
 inline constexpr std::chrono::milliseconds kLargeRetryTimeMax{100'000};
 
-// A refused PutBack is retried with doubling pauses for an hour, so an operator can make room on a full
-// shard.
+// If a shard refuses to take back elements that were popped for a disconnected client, the push is retried
+// with doubling pauses for an hour. That gives an operator time to free memory on a full shard.
 inline constexpr std::chrono::milliseconds kPutBackPauseMin{100};
 inline constexpr std::chrono::milliseconds kPutBackPauseMax{30'000};
 inline constexpr int kPutBackRetriesMax = 128;
-// Each event loop may hold this much for retried put-backs, outside --buffer-memory. That is enough for the
-// small jobs of 15,000 workers.
+// Each event loop may hold this many bytes of popped elements that are waiting to be pushed back, outside
+// --buffer-memory. That is enough for the small jobs of 15,000 workers.
 inline constexpr std::size_t kPutBackBytesMax = 64 * kMiB;
 inline constexpr std::size_t kPutBackOverheadBytes = 4 * kKiB;
-// Larger put-backs are sent as plain pushes, which are not subject to the limits of scripts.
+// Popped elements beyond these limits are returned with plain pushes, which are not subject to the limits of
+// scripts.
 inline constexpr std::size_t kPutBackScriptItemsMax = 2000;
 inline constexpr std::size_t kPutBackScriptBytesMax = kMiB;
-// A shard keeps the reply to a put-back for as long as it keeps the reply to the pop.
+// A shard keeps the reply to the command that returns popped elements for as long as it keeps the reply to
+// the pop.
 inline constexpr auto kPutBackKnownFor = kTurnKnownFor;
 // Repeated log lines about lost elements are summarised after this time, since all clients that one outage
 // affects get their errors within a few seconds. Each remembered line has about 300 bytes.
 inline constexpr std::chrono::seconds kLossRepeatsAfter{10};
 inline constexpr std::size_t kLossLinesMax = 1024;
-// The pause between two attempts to learn the outcome of a pop or a put-back.
+// The pause between two attempts to learn whether a pop, or the push that undoes it, was executed.
 inline constexpr std::chrono::milliseconds kInquiryPause{250};
 
 }  // namespace ringhold::limits

@@ -53,9 +53,9 @@ class LinkLag {
   static constexpr std::chrono::milliseconds kSlowFrameTime{100};
 
   std::uint32_t unanswered_pings_ = 0;
-  // A round ends with the pong to a ping that was sent during that round. After the first round, the server
-  // has read a request. The second round leaves time for the commit. After the third round, the reply has
-  // arrived.
+  // The start times of the last four ping rounds, oldest first. A round ends with the pong to a ping that was
+  // sent during that round. After the first round, the server has read a request. The second round leaves
+  // time for the commit. After the third round, the reply has arrived.
   std::array<MonoTime, 4> rounds_began_{MonoTime::min(), MonoTime::min(), MonoTime::min(), MonoTime::min()};
   std::uint32_t pongs_left_in_round_ = 1;
   std::optional<MonoTime> receiving_since_;

@@ -20,8 +20,9 @@
 namespace ringhold {
 
 // Returns true if a command may be retried without a stamp. Blocking commands may be retried, because a cache
-// keeps their last reply, and otherwise the router reports the loss. TAKE_TURN is excluded, because it also
-// carries non-blocking pops such as LMPOP.
+// keeps their last reply, and otherwise the router reports the loss. The internal command TAKE_TURN, which
+// pops for a client with keys in several slots, is excluded, because it also carries non-blocking pops such
+// as LMPOP.
 bool is_repeatable(const CommandRow& row) {
   return row.is_read_only() || (row.has(kBlocking) && row.id != CommandId::kTakeTurn) ||
          broken("retry-non-idempotent");
@@ -79,7 +80,8 @@ NextStep on_link_ended(Delivery& delivery, const RequestFacts& facts, bool may_h
   return count_retry(delivery, facts);
 }
 
-// A late first attempt proves nothing, because it may have waited behind a burst or a script.
+// Returns true if the request keeps missing its deadline because of its size. Missing it once proves nothing,
+// because the request may have waited behind a burst or a script.
 bool is_too_large_for_link(const Delivery& delivery, const RequestFacts& facts) {
   return delivery.retries > 0 &&
          std::chrono::milliseconds(delivery.total_late_ms) > limits::kLateDeadlinesMax * facts.timeout;
@@ -102,8 +104,8 @@ NextStep on_too_late(Delivery& delivery, const RequestFacts& facts) {
   return count_retry(delivery, facts, NextStep::kRetryWithNewStamp);
 }
 
-// No later command can have overtaken the request. It gets a full deadline once the rest of its series has
-// come back.
+// The shard is also sending back all later commands of the client, so none can have overtaken the request.
+// The request gets a full deadline once they have all come back.
 NextStep on_late_ends_series(Delivery& delivery, const RequestFacts& facts) {
   const NextStep step = on_too_late(delivery, facts);
   delivery.was_late = false;
@@ -118,8 +120,8 @@ NextStep on_series_ended(Delivery& delivery, const RequestFacts& facts) {
   return count_retry(delivery, facts, NextStep::kRetryWithNewStamp);
 }
 
-// If the stamp came from the router, the home's log has used it up. So no attempt with that stamp was
-// executed, or ever will be.
+// If the stamp came from the router, the coordinating shard has recorded it as used. So the transaction was
+// not executed under that stamp, and never will be.
 NextStep on_queued(Delivery& delivery, const RequestFacts& facts) {
   const bool is_used_up = facts.stamp == StampOwner::kRouter;
   if (is_used_up) delivery.may_have_run = false;
@@ -182,12 +184,13 @@ NextStep next_step(Delivery& delivery, DeliveryEvent event, const RequestFacts& 
     case DeliveryEvent::kRefused:
       return delivery.may_have_run ? give_up(delivery, facts) : NextStep::kPassError;
     case DeliveryEvent::kNotOwner:
-      delivery.script = {};  // The recorded terms are meaningless at another shard.
+      // The Raft terms that were recorded for the script are meaningless at another shard.
+      delivery.script = {};
       // A shard ends a wait in this way only if it has taken nothing for the client.
       if (facts.place == RequestPlace::kBlocked && delivery.takes_elements) delivery.may_have_run = false;
       return count_retry(delivery, facts);
     case DeliveryEvent::kNotLeader:
-      // The next leader may still commit this attempt.
+      // The next leader may still commit the write.
       if (facts.stamp != StampOwner::kNobody) delivery.may_have_run = true;
       if (delivery.takes_elements) delivery.record_missed_reply(facts.now);
       return count_retry(delivery, facts);
@@ -217,12 +220,12 @@ NextStep next_step(Delivery& delivery, DeliveryEvent event, const RequestFacts& 
       return std::exchange(delivery.was_late, false) && facts.was_overtaken ? give_up(delivery, facts)
                                                                             : NextStep::kContinue;
     case DeliveryEvent::kSeveralOwners:
-      // The router would give new stamps to the parts, so they could be executed twice. A client's stamp is
-      // shared by all parts.
+      // If the command were split by shard, the router would give new stamps to the pieces, so they could be
+      // executed twice. A client's stamp is shared by all pieces.
       return delivery.may_have_run && facts.stamp == StampOwner::kRouter ? NextStep::kAskOutcome
                                                                          : NextStep::kSplit;
     case DeliveryEvent::kSuspectScript:
-      // Even for a read-only script, because clients would retry after CLUSTERDOWN.
+      // Reply with UNCERTAIN even for a read-only script, because clients would retry after CLUSTERDOWN.
       return NextStep::kFailUnknown;
     case DeliveryEvent::kForbidden:
       // Only the shard knows whether it has taken an element, and that element must not be lost.

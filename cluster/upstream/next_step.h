@@ -1,4 +1,5 @@
-// The events in the life of a request, and the steps that can follow. The rules are in next_step.cpp.
+// The events in the life of a request, and the actions with which the router can respond. The rules are in
+// next_step.cpp.
 #pragma once
 
 #include "cluster/upstream/delivery.h"
@@ -8,20 +9,22 @@ namespace ringhold {
 
 // Everything that can happen to a request, except for an ordinary reply, which simply ends the request.
 enum class DeliveryEvent : std::uint8_t {
-  // --- The shard has answered without executing this attempt. ---
+  // --- The shard has answered without executing the request this time. ---
   kRefused,         // The shard returned an error, such as OOM, before it looked at the stamp.
   kNoBuffer,        // The shard had no memory for the request, and did not look at the stamp.
   kNotOwner,        // The slot has moved, or the users have changed.
   kNotLeader,       // Another replica is the leader.
   kTooLate,         // The deadline in the request has passed.
   kLateEndsSeries,  // Like kTooLate, and the shard also sends back the client's later commands.
-  kSeriesEnded,     // The request is one of the later commands after a kLateEndsSeries.
-  kChainBroken,     // The previous command in the chain has no kept reply, so no attempt was executed.
-  kQueued,          // A transaction needs more time in its home's queue. See ReplyStatus.
-  kBlocks,          // The shard has no element yet, and will answer later.
+  kSeriesEnded,  // The shard has sent the request back because an earlier command of the client was too late.
+  // The request depends on a stored reply to the previous command, which is missing. So it was never
+  // executed.
+  kChainBroken,
+  kQueued,  // A transaction needs more time in its coordinator's queue. See ReplyStatus.
+  kBlocks,  // The shard has no element yet, and will answer later.
   // --- The link has closed before the answer arrived. ---
-  kGoodbye,   // The server has answered everything that it executed.
-  kLinkLost,  // The attempt may or may not have been executed.
+  kGoodbye,   // The server closed in an orderly way, and has answered everything that it executed.
+  kLinkLost,  // The request may or may not have been executed.
   // --- The request is about to be sent. ---
   kRetryDue,       // The request is being retried after kTooLate.
   kSeveralOwners,  // The request's keys belong to several shards.
@@ -41,9 +44,9 @@ enum class NextStep : std::uint8_t {
   kEndWait,            // Tell the shard to answer now.
   kRetry,              // Retry at the current owner. The request keeps its stamp if it may have run.
   kRetryWithNewStamp,  // Retry with a new stamp, because a stamp's deadline is fixed.
-  kStartOver,          // Hold the request like a new command.
-  kSplit,              // Send a part to each owner.
-  kAskOutcome,         // Ask the shard that got the earlier attempt. See OutcomeCheck.
+  kStartOver,          // Queue the request like a new command.
+  kSplit,              // Split the command by key, and send each owner its keys.
+  kAskOutcome,         // Ask the previous shard whether it executed the request. See OutcomeCheck.
   kPassError,          // Give the event's error to the client.
   kReplyNil,
   kFailNotExecuted,  // Reply with CLUSTERDOWN.
@@ -59,7 +62,8 @@ struct RequestFacts {
   StampOwner stamp;
   MonoTime now;
   std::chrono::milliseconds timeout;  // The value of --deadline.
-  MonoTime client_deadline;           // See NextStep::kExtendClient.
+  // The extended deadline of the earlier command that this request waits for. See NextStep::kExtendClient.
+  MonoTime client_deadline;
   bool is_being_served = false;  // True if the shard reports that it is busy, or if replies are arriving.
   // True if a later command of the client may have taken effect on the same slot.
   bool was_overtaken = false;

@@ -50,23 +50,26 @@ class Order {
     Slot slot;
     // Null if the command has no request yet. In that case `slot` is its only slot.
     const UpstreamRequest* request = nullptr;
-    bool may_pass_messages = false;  // True if the command works on keys, and cannot publish.
+    // True if the command may be sent ahead of a held PUBLISH, because it works on keys and cannot publish.
+    bool may_pass_messages = false;
+    // True for a read whose reply the shard stores, so that a retry gets the same reply.
     bool is_kept_read = false;
     // True if the command may publish while an earlier PUBLISH is in flight.
     bool may_overtake_message = false;
-    bool fits_chain = false;  // True if the command can be added to the wave's chain.
+    // True if the command can be appended to the chained commands that are being sent (rule 5).
+    bool fits_chain = false;
 
     SlotSpan slots() const { return request != nullptr ? request->slots() : SlotSpan(&slot, 1); }
   };
 
-  // `wave` is null for a new command.
+  // `wave` describes the pass that is sending the held commands. It is null for a new command.
   Order(const Backlog& backlog, const RouteState& route, const Wave* wave = nullptr)
       : backlog_(backlog), route_(route), wave_(wave) {}
 
   [[gnu::always_inline]] Verdict judge(const Command& command) const {
     if (wave_ == nullptr && !is_settled(backlog_.held_messages)) return Verdict::kHold;  // Rules 1 and 2.
     if (waits_for_barrier(command)) return Verdict::kHold;                               // Rule 3.
-    // Rule 4. Messages also stay in order among themselves.
+    // Rule 4: a PUBLISH waits for earlier writes, and for earlier PUBLISH commands.
     const bool follows_message = wave_ != nullptr ? wave_->has_message_aside : backlog_.held_messages > 0;
     if (command.row.id == CommandId::kSendMessage)
       return follows_message || waits_for_write(command) ? Verdict::kSetAside : Verdict::kSend;
@@ -81,29 +84,31 @@ class Order {
         return command.request->is_plain() ? Verdict::kSetAside : Verdict::kHold;
     }
     if (is_ordered_push(command.row) && push_waits(command)) return Verdict::kSetAside;
-    // Rule 5. A chained read also waits, because its kept reply must not be older than the retry of an
-    // earlier read.
+    // Rule 5: a write waits for earlier reads of its slot. A read whose reply is stored also waits, because
+    // that reply must not be older than the retry of an earlier read.
     const bool is_chained = needs_chain(command);
     if ((is_chained || !command.row.is_read_only()) && waits_for_read(command)) return Verdict::kHold;
-    // Rule 6.
+    // Rule 6: while chained commands are in flight, a command that cannot join them waits.
     if (backlog_.has_chain() || (is_chained && !command.fits_chain)) return Verdict::kHold;
     return is_chained ? Verdict::kSendInChain : Verdict::kSend;
   }
 
-  // Rule 1.
+  // Returns true if the held commands may be sent. After a change of route, the commands in flight must
+  // return first (rule 1).
   bool may_begin_wave() const { return backlog_.outstanding == 0 || is_route_settled(); }
   bool is_route_settled() const {
     return backlog_.retries == 0 && backlog_.outcome_checks == 0 &&
            (backlog_.outstanding == 0 || backlog_.route_changes == route_.changes);
   }
-  // Returns true if all commands except `held` many have been sent by the current route, and none is expected
-  // to come back.
+  // Returns true if exactly `held` commands are queued, all others have been sent by the current route, and
+  // none is expected to come back.
   bool is_settled(std::size_t held = 0) const {
     return !backlog_.is_routing && backlog_.queue.size() == held && !backlog_.has_chain() &&
            is_route_settled();
   }
 
-  // These functions return true, unless the simulator has switched on a canary bug.
+  // These functions return true, unless the simulator has deliberately disabled a rule to check that its
+  // tests notice.
   static bool has_barriers();
   static bool orders_transactions();
   static bool orders_messages();
@@ -116,9 +121,9 @@ class Order {
              conflicts(other, command);
     });
   }
-  // Returns true if rule 5 applies.
+  // Returns true if writes have to wait for earlier reads of their slot (rule 5).
   bool protects_reads() const { return route_.retries_writes && orders_reads(); }
-  // Returns true if rule 7 applies.
+  // Returns true if the command is a push that has to wait for earlier writes to other slots (rule 7).
   bool is_ordered_push(const CommandRow& row) const { return !route_.has_one_shard && is_push(row); }
 
  private:
@@ -143,8 +148,8 @@ class Order {
         [](const UpstreamRequest& other) { return other.has_left() && other.has_writes(); });
   }
 
-  // A new push is held without examining the slots of the earlier writes. The next wave makes the exact
-  // decision.
+  // A new push is held without examining the slots of the earlier writes. The exact decision is made when the
+  // held commands are sent.
   [[gnu::noinline]] bool push_waits(const Command& command) const {
     if (!orders_pushes()) return false;
     if (wave_ != nullptr) return wave_->awaited_writes.has_one_before(command.order, command.slot);
@@ -162,8 +167,9 @@ class Order {
     });
   }
 
-  // All later writes join a chain, and so do reads of the chain's slots. Otherwise they would overtake the
-  // chain if it broke.
+  // Returns true if the command must be chained to the previous commands (rule 5). Once a chain has begun,
+  // all later writes join it, and so do reads of its slots. Otherwise they would overtake the chain if it had
+  // to be retried.
   bool needs_chain(const Command& command) const {
     if (wave_ == nullptr) return false;
     if (!command.row.is_read_only()) return wave_->has_chain();

@@ -1,10 +1,10 @@
 // OutcomeCheck finds out whether a multi-slot write took effect. This is needed if the write has to be
 // retried, but its slots have different owners by now.
 //
-// The parts of the split write would be new commands, and could take effect a second time. So the original
-// shard is first sent a command that has no effect but carries the write's stamp. If the write was executed,
-// the shard returns the write's reply. Otherwise that command uses up the stamp. The write can then no longer
-// be executed, even if it is still in transit, so it is safe to split.
+// Splitting the write by shard would create new commands, which could take effect a second time. So the
+// original shard is first sent a command that has no effect but carries the write's stamp. If the write was
+// executed, the shard returns the write's reply. Otherwise that command uses up the stamp. The write can then
+// no longer be executed, even if it is still in transit, so it is safe to split.
 //
 // Owned by the client's pipeline, which sends nothing else in the meantime, and destroys the check when it
 // has finished.

@@ -6,7 +6,7 @@
 // answered a probe on the link that carries its messages. That takes one round trip, and at most one
 // deadline. Messages from the old owner that arrive even later are dropped.
 //
-// Part of a RemoteSubscriptions.
+// Owned by a RemoteSubscriptions.
 #pragma once
 
 #include <cstddef>
@@ -51,8 +51,10 @@ class PatternOrder final : private ReplySink {
   Router& router_;
   Sender& sender_;
   SubscriptionHandler& handler_;
-  TopologyPtr drained_;  // No messages from the owners in earlier topologies are still in transit.
-  TopologyPtr asked_;    // Becomes `drained_` once the missing answers have arrived.
+  // The newest topology for which no messages from earlier owners are still in transit.
+  TopologyPtr drained_;
+  // The topology for which the shards are being probed. It replaces `drained_` once they have all answered.
+  TopologyPtr asked_;
   std::size_t missing_ = 0;
   std::set<std::string> unanswered_;  // The shards whose older messages may still be in transit.
   std::deque<Held> held_;

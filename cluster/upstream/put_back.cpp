@@ -30,7 +30,7 @@ bool is_temporary_refusal(const TypedReply& reply) {
   }
 }
 
-// What a command has taken, in the terms of put_back_script.h.
+// The elements that a command has popped, in the form that the script in put_back_script.h expects.
 struct Taken {
   std::vector<std::string> keys;
   std::string side;

@@ -23,12 +23,12 @@ namespace ringhold {
 
 struct ReplyValue;
 
-// The client for which elements were taken.
+// Identifies the client for which elements were popped.
 struct PoppingClient {
   std::uint64_t client = 0;
   TenantId tenant = kNoTenant;
   Database database;
-  std::uint64_t session = 0;  // The session in the stamp of the client's blocking command.
+  std::uint64_t session = 0;  // The session id in the stamp of the client's blocking command.
 
   static PoppingClient of(const Sender& sender, Database database) {
     return {sender.client(), sender.tenant(), database, sender.wait_session()};
@@ -39,7 +39,8 @@ class PutBack final : private ReplySink {
  public:
   using AfterAttempt = std::function<void(bool is_last)>;
 
-  // `retried_bytes` is the total size of this event loop's put-backs that were refused and are being retried.
+  // `retried_bytes` is the total size of this event loop's PutBack commands that were refused and are being
+  // retried.
   PutBack(Router& router, std::size_t& retried_bytes, const PoppingClient& popping_client,
           std::vector<std::string> command);
   ~PutBack() override;
@@ -55,7 +56,7 @@ class PutBack final : private ReplySink {
   void on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view arguments) override;
   void restore_expiry();
   bool may_retry(const TypedReply& reply);
-  // Returns false if a limit is reached.
+  // Returns false if the limit on retries or on `retried_bytes_` is reached.
   bool schedule_retry();
   void report_loss(std::string_view why) const;
 
@@ -68,7 +69,7 @@ class PutBack final : private ReplySink {
   // True once the elements are back. `command_` then only restores the key's expiry.
   bool are_elements_restored_ = false;
   AfterAttempt after_attempt_;
-  std::unique_ptr<Timer> timer_;  // Null once the put-back has ended.
+  std::unique_ptr<Timer> timer_;  // Null once the elements are back or have been given up.
   Stamp stamp_;
   bool is_stamped_ = false;  // True if the last attempt had a stamp.
   MonoTime sent_at_{};

@@ -1,6 +1,6 @@
-// RecentEffects records the commands of one client that may have taken effect, with their slots. A command
-// that came back as too late without ending its series is retried only if none of these commands has
-// overtaken it.
+// RecentEffects records the commands of one client that may have taken effect, with their slots. A shard may
+// send back a command that missed its deadline, and still execute the client's later commands. The late
+// command is retried only if none of the recorded commands has overtaken it.
 #pragma once
 
 #include <algorithm>
@@ -26,8 +26,8 @@ class RecentEffects {
     if (commands_.size() >= 2 * limits::in_flight_commands_max) forget(commands_.size() / 2);
     commands_.push_back(command);
   }
-  // Call this when the client has no unanswered commands. All its commands so far must have an order below
-  // `end`.
+  // Call this when the client has no unanswered commands. `end` must be greater than the sequence number
+  // (`order`) of every command so far.
   void forget_all(std::uint64_t end) {
     forgotten_ = end - 1;
     commands_.clear();
@@ -56,7 +56,8 @@ class RecentEffects {
   }
 
   std::vector<Command> commands_;
-  std::uint64_t forgotten_ = 0;  // The highest order whose slot is no longer known.
+  // The highest sequence number of any command that has been dropped from `commands_`.
+  std::uint64_t forgotten_ = 0;
 };
 
 }  // namespace ringhold

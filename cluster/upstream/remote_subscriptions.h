@@ -25,7 +25,8 @@ class RemoteSubscriptions final : private ReplySink {
   RemoteSubscriptions(Router& router, std::uint64_t client, SubscriptionHandler& handler)
       : router_(router), sender_(router, client), handler_(handler) {}
 
-  // See ChannelName for `home`. It must be the same for all subscriptions that exist at the same time.
+  // Registers a subscription. `home` is the client's database, as in ChannelName. It must be the same for all
+  // subscriptions that exist at the same time.
   void begin(std::uint64_t id, ChannelKind kind, std::string_view name, TenantId tenant, Database home);
   void end(std::uint64_t id);
   // Registers subscriptions at new shards.

@@ -1,4 +1,4 @@
-// A Run holds the commands that one client has sent to one shard in one loop turn, and that travel as a
+// A Run holds the commands that one client has sent to one shard in one event-loop turn, and that travel as a
 // single request.
 //
 // A run is sent only once, and never retried as a whole. Its commands have consecutive numbers on the link.
@@ -18,8 +18,8 @@
 
 namespace ringhold {
 
-// Returns true if the command has exactly one reply, goes to the owner of its keys, and needs no state
-// besides its stamp.
+// Returns true if the command can share a request with other commands. It must have exactly one reply, go to
+// the owner of its keys, and need no state besides its stamp.
 inline bool fits_into_run(const CommandRow& row) {
   return ((row.flags & (kInternal | kBlocking | kPubSub | kNotOnKeys)) == 0 && !row.keys.patterns) ||
          row.id == CommandId::kSendMessage;
@@ -36,7 +36,7 @@ struct RunCommand {
 
 class Run {
  public:
-  // Empty if the request has only one command.
+  // Returns the commands of the request, or an empty span if the request has only one command.
   std::span<const RunCommand> commands() const { return commands_; }
   std::size_t unanswered() const { return unanswered_; }
   bool has_reads() const { return has_reads_; }

@@ -18,18 +18,19 @@ namespace ringhold {
 class SendWindow {
  public:
   struct Replies {
-    std::uint64_t end;  // The number after that of the last reply.
+    std::uint64_t end;  // One more than the number of the last command that was answered.
+    // The value of head() when the commands were sent.
     std::uint64_t head_when_sent;
     std::chrono::microseconds latency;
   };
 
-  // Returns the first command in the server's queue. Earlier commands are answered, or are waiting for a
-  // lock.
+  // Returns the number of the first command in the server's queue. Earlier commands are answered, or are
+  // waiting for a lock.
   std::uint64_t head() const { return head_; }
   void advance_to(std::uint64_t number) { head_ = std::max(head_, number); }
   bool admits(std::uint64_t number) const { return number < head_ + size_; }
 
-  // Call this before advancing the head past these replies.
+  // Adjusts the window to the latency of these replies. Call this before advancing head() past them.
   void record(const Replies& replies) {
     if (replies.end <= head_) return;
     const auto queued = static_cast<std::int64_t>(replies.end - replies.head_when_sent);

@@ -77,7 +77,8 @@ void Sender::submit_on_keys(const ClientCommand& command, ReplySink& sink, std::
   start(request);
 }
 
-// A command with a stamp from its client may have been sent before, so it must go to the same home again.
+// A command with a stamp from its client may have been sent before, so it must go to the same coordinating
+// shard again.
 void Sender::submit_atomic(const ClientCommand& command, std::string_view key, ReplySink& sink,
                            std::uint64_t tag) {
   std::vector<std::string_view> args =
@@ -129,8 +130,8 @@ void Sender::submit_to_shard(const ClientCommand& command, const std::string& sh
   return request;
 }
 
-// Blocking commands have their own session. If they used the router's session, the shard would have to keep
-// all later replies for as long as a command blocks.
+// The stamps of blocking commands have their own session id. If they used the router's, the shard would have
+// to keep all later replies for as long as a command blocks.
 [[gnu::noinline]] void Sender::begin_wait(UpstreamRequest& request, const ClientCommand& command) {
   if (wait_stamp_.session == 0) wait_stamp_.session = router_.random_session();
   wait_stamp_.acknowledged_below = ++wait_stamp_.sequence;
@@ -150,7 +151,8 @@ void Sender::submit_to_shard(const ClientCommand& command, const std::string& sh
   delivery.began_at = command.waits_since.value_or(delivery.began_at);
 }
 
-// This acknowledges the previous flush, which has ended because a flush is a barrier.
+// The new stamp acknowledges the previous flush. That flush has ended, because later commands always wait for
+// a flush.
 Stamp Sender::next_flush_stamp() {
   if (flush_stamp_.session == 0) flush_stamp_.session = router_.random_session();
   return {flush_stamp_.session, 0, flush_stamp_.sequence + 1, 0, StampSharing::kNumbered};
@@ -168,8 +170,9 @@ Stamp Sender::next_flush_stamp() {
   if (idle()) become_idle();
 }
 
-// In an unsharded database, and without a topology, a script may use any key. A transaction across shards
-// needs only its home slot recorded: it is a barrier on its other slots, so nothing is reordered there.
+// Returns the shard and slot that the request may have changed. In an unsharded database, and without a
+// topology, a script may use any key. A transaction across shards needs only the slot that routes it
+// recorded, because commands on its other slots wait for it and cannot be reordered.
 RecentEffects::Command Sender::scope_of(const UpstreamRequest& request) const {
   const bool is_sharded = !router_.is_alone() && !request.context.database.is_whole();
   const bool has_one_slot =
@@ -298,7 +301,8 @@ void Sender::route_all(std::span<UpstreamRequest* const> requests) {
   release_if_clear();
 }
 
-// More replies may be in the same input, so the release is deferred and one wave follows them all.
+// More replies may be in the same input, so sending the queued commands is deferred until all of those have
+// been handled.
 void Sender::release_now_or_soon() {
   if (backlog_.queue.empty() && broken("held-command-forgotten")) return;
   releases_again_ = true;
@@ -318,7 +322,7 @@ bool Sender::may_release() const {
 }
 
 // Routing may fail a request immediately, and its reply may cause new commands. Those are sent in a further
-// wave, together with the commands that this wave held behind the failed request.
+// pass, together with the commands that were held behind the failed request.
 void Sender::release() {
   releases_soon_ = false;
   if (backlog_.is_routing || !may_release()) return;

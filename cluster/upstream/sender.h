@@ -1,8 +1,8 @@
 // Sender turns commands into requests for the router, and queues the requests that come back for a retry.
 //
 // No request waits for the reply to another request, so a shard that is down does not delay other shards.
-// That suits subscriptions, offers and the steps of transactions. A client's own commands must stay in order,
-// and need a ClientPipeline instead.
+// That suits subscriptions, waits on keys of several slots, and the internal requests of transactions. A
+// client's own commands must stay in order, and need a ClientPipeline instead.
 //
 // Destroying a Sender cancels all its commands. It runs on the router's event loop.
 #pragma once
@@ -30,8 +30,10 @@ struct ClientCommand {
   Role role = Role::kClient;
   Stamp stamp = {};  // Set by the client with CLIENT STAMP.
   Database database = {};
-  std::uint8_t tracking = 0;    // A combination of TrackingFlags.
-  bool may_join_run = false;    // True if the sink implements on_run_replies().
+  std::uint8_t tracking = 0;  // A combination of TrackingFlags.
+  // True if the command may share a request with other commands. The sink must then implement
+  // on_run_replies().
+  bool may_join_run = false;
   bool keeps_retrying = false;  // True if a subscription must not fail while its shard is unreachable.
   // True if a blocking command should fail at the usual deadline when its shard is unreachable.
   bool fails_if_unreachable = false;
@@ -69,7 +71,8 @@ class Sender {
   void end_wait(std::uint64_t tag);
   // Like end_wait(), for a client that has disconnected. A pop or move is not sent or retried any more.
   void leave_wait(std::uint64_t tag);
-  // Drops a blocking command that takes no elements. No reply follows. Must not be called from a sink.
+  // Drops a blocking command that pops no elements. No reply follows. Must not be called from a ReplySink
+  // callback.
   void cancel_wait(std::uint64_t tag);
   // Redirects the replies of all blocking commands to `sink`, and returns their tags. If there are any, all
   // other commands are cancelled.
@@ -85,11 +88,12 @@ class Sender {
   std::uint64_t client() const { return client_; }
   TenantId tenant() const { return tenant_; }
   bool has_waits() const { return !waits_.empty(); }
-  // Returns the session in the stamps of this sender's blocking commands.
+  // Returns the session id in the stamps of this sender's blocking commands.
   std::uint64_t wait_session() const { return wait_stamp_.session; }
   const Backlog& backlog() const { return backlog_; }
   bool idle() const { return backlog_.requests == 0; }
-  // Returns true if some commands are held, or may be held again because their chain breaks.
+  // Returns true if some commands have not been sent yet, or were sent on a condition that may fail (rule 6
+  // of order.h).
   bool has_unsent() const { return backlog_.queue.size() > backlog_.retries || backlog_.has_chain(); }
   std::size_t held_bytes() const {
     return backlog_.argument_bytes + gathered_bytes_ + effects_.held_bytes() +
@@ -100,15 +104,16 @@ class Sender {
   Backlog& backlog() { return backlog_; }
   void move(UpstreamRequest& request, RequestPlace to) { backlog_.move(request, to); }
   void remove(UpstreamRequest& request);
-  // If `arguments` is not empty, it replaces the request's arguments. See ReplyStatus::kWaits.
+  // Called when the shard reports that the request blocks. If `arguments` is not empty, it replaces the
+  // request's arguments. See ReplyStatus::kWaits.
   void on_blocked(UpstreamRequest& request, std::string_view arguments);
   // Called when the request has been routed to `upstream`. Returns false if the request is held again
   // instead.
   virtual bool on_routed(UpstreamRequest& /*request*/, ShardUpstream& /*upstream*/) { return true; }
   virtual void on_chain_broken() {}
-  // Sends the queued commands that no longer need to wait. release_if_clear() may defer this until later in
-  // the loop turn. If it is called during a wave, it causes a further wave, even though the current wave has
-  // emptied the queue.
+  // These functions send the queued commands that no longer need to wait. release_if_clear() may defer this
+  // until later in the event-loop turn. If it is called while the queue is being sent, the queue is examined
+  // again afterwards, even though it is empty at that moment.
   void release_if_clear() {
     if (!backlog_.queue.empty() || backlog_.is_routing) release_now_or_soon();
   }
@@ -117,23 +122,24 @@ class Sender {
   void release_soon();
   // Called when a command that was sent has failed at its deadline.
   void record_timeout();
-  // Returns false if the sender is already waiting for allow_retry().
+  // Starts the pause before a retry. Returns false if the sender is already waiting for allow_retry().
   bool begin_retry_pause() { return !std::exchange(is_in_retry_pause_, true); }
   // Allows retries to be sent even though the route has not changed.
   void allow_retry() {
     may_retry_ = true;
     is_in_retry_pause_ = false;
   }
-  // Called when a command has ended without its shard's reply. The link may still hold that command, so the
-  // sender must stay on the same lane.
+  // Makes the sender keep using the same links. Called when a command has ended without its shard's reply,
+  // because the link may still hold that command, and later commands must not overtake it.
   void keep_lane() { keeps_lane_ = true; }
-  // Starts a new session for blocking commands. Call this if the reply to the last blocking command is still
-  // needed, because the next command would acknowledge it.
+  // Gives later blocking commands a new session id in their stamps. Call this if the reply to the last
+  // blocking command is still needed, because the next command of the same session would let the shard drop
+  // that reply.
   void end_wait_session() { wait_stamp_ = {}; }
   // Fails the request and returns true if the check from recheck_rights() refuses it. Returns false if the
   // request may be routed.
   bool fail_if_forbidden(UpstreamRequest& request);
-  // Records that the request, or these commands of its run, may have taken effect.
+  // These functions record that the request, or the given commands within it, may have taken effect.
   void record_effect(const UpstreamRequest& request) { effects_.add(scope_of(request)); }
   void record_effects(const UpstreamRequest& request, std::span<const RunCommand> commands,
                       bool is_first_on_link) {
@@ -143,13 +149,14 @@ class Sender {
     for (const RunCommand& one : commands) effects_.add({one.order, request.attempt.shard_index, one.slot});
   }
   bool was_overtaken(const UpstreamRequest& request) const;
-  // Returns the number of the current series (README.md#late-commands), or 0 if this sender's commands are
+  // Returns the number that tags the sender's current commands, so that a shard which sends one back as too
+  // late can also send back the rest (README.md#late-commands). Returns 0 if this sender's commands are
   // unordered.
   std::uint32_t series() const { return series_; }
-  // Called when a shard is sending back the rest of the series. The next series starts when all its commands
-  // have come back.
+  // Called when a shard is sending back all remaining commands with the current series() number. The number
+  // changes once all of them have come back.
   void end_series() { has_series_ended_ = true; }
-  // See NextStep::kExtendClient.
+  // Returns the deadline for commands that wait behind a command whose own deadline was extended.
   MonoTime extended_deadline() const { return extended_deadline_; }
   void extend_deadline(MonoTime until) { extended_deadline_ = std::max(extended_deadline_, until); }
 
@@ -163,8 +170,8 @@ class Sender {
   void remove_stand_in(const ReplySink& stand_in);
   bool reserve(std::size_t bytes) const { return !reserve_ || reserve_(bytes); }
   void count_gathered(std::size_t before, std::size_t now) { gathered_bytes_ += now - before; }
-  // next_flush_stamp() returns the stamp for a new flush, without a sequence number. next_flush_part()
-  // returns the sequence number for the flush's next part.
+  // next_flush_stamp() returns the stamp for a new FLUSHDB or FLUSHALL, without a sequence number.
+  // next_flush_part() returns the sequence number for the flush's next request to a shard.
   Stamp next_flush_stamp();
   std::uint64_t next_flush_part() { return ++flush_stamp_.sequence; }
 
@@ -179,8 +186,7 @@ class Sender {
   std::uint64_t next_order_ = 0;
   std::uint32_t lane_ = 0;
   std::uint32_t series_ = 0;
-  // True if a command was set aside since the sender was last idle, so that commands may have been sent out
-  // of order.
+  // True if later commands were allowed to overtake a held command since the sender was last idle.
   bool has_set_aside_ = false;
 
  private:
@@ -190,7 +196,8 @@ class Sender {
   virtual bool may_begin_wave() const { return true; }
   virtual void send_wave(std::span<UpstreamRequest* const> requests);
 
-  // Wraps `command` in an ATOMIC unless it already is one. `key` is the command's first key.
+  // Submits `command` as a transaction across shards, by wrapping it in the internal command ATOMIC unless it
+  // is wrapped already. `key` is the command's first key.
   void submit_atomic(const ClientCommand& command, std::string_view key, ReplySink& sink, std::uint64_t tag);
   void submit_on_keys(const ClientCommand& command, ReplySink& sink, std::uint64_t tag);
   void begin_wait(UpstreamRequest& request, const ClientCommand& command);
@@ -203,24 +210,26 @@ class Sender {
 
   std::uint64_t client_;
   TenantId tenant_ = kNoTenant;
-  bool is_busy_ = false;  // True while the router counts this sender on its lane.
+  bool is_busy_ = false;  // True while LaneLoads counts this sender as having commands in flight.
   bool keeps_lane_ = false;
   bool has_series_ended_ = false;
   bool may_retry_ = false;
   bool is_in_retry_pause_ = false;
-  bool releases_soon_ = false;      // True if the router is going to call release().
-  bool releases_again_ = false;     // True if commands have arrived or ended during the current wave.
-  std::size_t gathered_bytes_ = 0;  // The bytes that this sender's Scatters hold.
+  bool releases_soon_ = false;   // True if the router is going to call release().
+  bool releases_again_ = false;  // True if commands have arrived or ended while the queue was being sent.
+  // The total size of the replies collected so far for commands that went to several shards.
+  std::size_t gathered_bytes_ = 0;
   std::unordered_map<std::uint64_t, UpstreamRequest*> waits_;  // The blocking commands, keyed by tag.
   Stamp wait_stamp_;                                           // The stamp of the last blocking command.
-  Stamp flush_stamp_;                                          // The stamp of the last part of a flush.
+  Stamp flush_stamp_;  // The stamp of the last request that a FLUSHDB or FLUSHALL sent to a shard.
   std::function<void()> on_sent_;
   std::function<bool(std::size_t)> reserve_;
   RightsCheck rights_check_;
-  std::uint64_t checks_below_ = 0;  // `rights_check_` applies to commands with a lower order than this.
+  // `rights_check_` applies to commands with a lower sequence number than this.
+  std::uint64_t checks_below_ = 0;
   RecentEffects effects_;
   MonoTime extended_deadline_{};
-  MonoTime first_timeout_at_{};  // The first of the current consecutive timeouts.
+  MonoTime first_timeout_at_{};  // When the first of the current consecutive timeouts happened.
   MonoTime last_timeout_at_{};
   std::vector<std::uint32_t> key_positions_;  // Scratch space.
   std::vector<std::unique_ptr<ReplySink>> stand_ins_;

@@ -9,14 +9,15 @@ UpstreamRequest* ShardUpstream::open_run(std::uint32_t lane_number, const Comman
   const Lane& lane = lanes_[lane_number];
   if (lane.in_flight.empty() || !lane.parked.empty() || !lane.link->up() || !lane.was_open) return nullptr;
   UpstreamRequest* request = lane.in_flight.back();
-  // The time is checked because a frame stays in the output beyond its loop turn if the server is not
-  // reading.
+  // The time is checked because a frame stays in the output buffer beyond its event-loop turn if the server
+  // is not reading.
   if (request == nullptr || !lane.last_frame.can_grow(lane.link->output()) ||
       request->attempt.sent_at != world_.clock.turn_time() || request->commands() >= limits::run_commands_max)
     return nullptr;
   if (!lane.window.admits(lane.next_number()) && lane.link->was_busy_lately()) return nullptr;
   if (request->stamps == nullptr) return row.is_read_only() || !lane.needs_stamps ? request : nullptr;
-  // Other lanes take their stamps from the same sequence, so the next stamp may not be consecutive.
+  // Other connections to the shard take their stamps from the same sequence, so the next stamp may not be
+  // consecutive.
   return request->stamps->upcoming() == request->stamp.sequence + request->commands() ? request : nullptr;
 }
 

@@ -113,7 +113,7 @@ void SpreadWait::on_reply(std::uint64_t tag, const TypedReply& reply, std::strin
   proceed();
 }
 
-// Taken elements exist nowhere else, so they are kept regardless of their size.
+// Popped elements exist nowhere else, so the reply is kept regardless of its size.
 void SpreadWait::keep_reply(Key& key, const TypedReply& answer) {
   std::string_view reply = answer.bytes;
   const bool is_counted = reply.size() > limits::kSmallReplyBytes && row_.group == CommandGroup::kStream;
@@ -155,8 +155,9 @@ void SpreadWait::serve_first_key() {
   continue_waiting();
 }
 
-// Asks again about the empty keys before the offered key. A transaction may have pushed to several keys, and
-// its shards need not execute it at the same moment. A new OFFER waits for the transaction's lock.
+// Asks again about the empty keys that come before the first key with an element. A transaction may have
+// pushed to several keys, and its shards need not execute it at the same moment. The new request waits for
+// the transaction's lock.
 void SpreadWait::ask_earlier_keys() {
   const auto offered = std::ranges::find(keys_, State::kOffered, &Key::state);
   for (auto key = keys_.begin(); key != offered && offered != keys_.end(); ++key) {
@@ -164,16 +165,17 @@ void SpreadWait::ask_earlier_keys() {
     if (key->shard_offer == 0) {
       ask_again(static_cast<std::size_t>(key - keys_.begin()));
     } else if (shard_offers_.at(key->shard_offer).is_over) {
-      release_key(*key, key->shard_offer, /*is_left_out=*/false);  // The shared OFFER keeps its claim.
+      // The shared request stays open, so that its element remains reserved for this client.
+      release_key(*key, key->shard_offer, /*is_left_out=*/false);
     } else {
       release_keys(key->shard_offer, /*are_left_out=*/false);
     }
   }
 }
 
-// An XREAD may name the same stream twice, and the replies to the two OFFERs need not arrive together. An
-// OFFER that reads from "$" has also been woken, so its reply is awaited. An OFFER that reads from an ID may
-// be waiting for a later entry, so it is sent again.
+// An XREAD may name the same stream twice. Each mention has its own request, and the two replies need not
+// arrive together. A request that reads from "$" has also been woken, so its reply is awaited. A request that
+// reads from an ID may be waiting for a later entry, so it is sent again.
 void SpreadWait::await_duplicate_streams() {
   std::set<std::string_view> woken;
   for (std::size_t index = 0; index < keys_.size(); ++index) {
@@ -186,8 +188,8 @@ void SpreadWait::await_duplicate_streams() {
   }
 }
 
-// The takes run one after the other, because the stamp of each take acknowledges the reply to the previous
-// take.
+// The streams are read one after the other, because the stamp of each read acknowledges the reply to the
+// previous read.
 void SpreadWait::serve_all_streams() {
   if (!row_.is_write() && blocks()) await_duplicate_streams();
   const std::optional<std::size_t> taken = std::exchange(taking_, std::nullopt);
@@ -215,8 +217,8 @@ void SpreadWait::continue_waiting() {
   hooks_.waits();
 }
 
-// While one shard is down, the other keys are still served. But a failover is waited for, to preserve the
-// priority of the keys. The OFFER of a non-blocking command has a deadline instead.
+// While one shard is down, the other keys are still served. But the command waits for a failover, to preserve
+// the priority of the keys. For a non-blocking command, the request's deadline limits the wait instead.
 bool SpreadWait::awaits(std::size_t index) {
   if (!blocks()) return true;
   const auto waited = router_.world().clock.turn_time() - keys_[index].asked_at;
@@ -272,7 +274,8 @@ void SpreadWait::take(std::size_t index) {
   command.fails_if_unreachable = !blocks();
   sender_.submit(command, *this, take_tag(index));
   if (is_ending_ && blocks()) sender_.end_wait(take_tag(index));
-  // A TAKE_TURN claims its element itself. An ATOMIC does not, so the OFFER's claim has to stay.
+  // A pop reserves its element itself. A move runs as a transaction, which does not. So for a move, the
+  // request that has reserved the element stays open.
   if (!moves) sender_.cancel_wait(index);
   decline_shard_offers();
 }

@@ -1,11 +1,9 @@
 // SpreadWait carries out one BLPOP, BLMOVE, LMPOP, XREAD or similar command whose keys are in several slots.
 // It needs no locks. See README.md#waiting-on-several-keys.
 //
-//   OFFER for each key ─▶ each says "empty" or "offered" ─▶ take from the first that offers ─▶ reply
-//          ▲                                                      │ found nothing
-//          └──────────────────────────────────────────────────────┘
-//
-// Where possible, the keys of one shard share one OFFER. See spread_wait_shards.cpp.
+// For each key it sends an OFFER, an internal command that asks the key's shard to report when an element is
+// available, without popping it. It then pops from the first key that has an element. If another client was
+// faster, it asks again. Where possible, the keys of one shard share one OFFER. See spread_wait_shards.cpp.
 //
 // The ReplySink callbacks only record what arrives. All actions happen in a separate, deferred callback,
 // because they end requests that the router may be iterating over.
@@ -33,7 +31,7 @@ class SpreadWait final : private ReplySink {
     // call proceed() when that may have changed.
     std::function<bool()> may_begin;
     std::function<bool(std::size_t bytes)> reserve;
-    // Called when no key has anything yet.
+    // Called when all keys are empty, so that the client blocks.
     std::function<void()> waits;
     // Returns true if the client has closed its connection. Called just before an element is taken.
     std::function<bool()> is_client_gone;
@@ -52,25 +50,25 @@ class SpreadWait final : private ReplySink {
   void proceed();
   // Ends the wait as soon as every key has been checked once.
   void end();
-  // Like end(), but no further element is taken.
+  // Like end(), but no further element is popped.
   void leave();
   // Like leave(), for a client whose session is being destroyed. `done` replaces all hooks.
   void leave_to(std::function<void(std::string_view reply)> done);
-  // Stops taking elements. The reply is `error`, unless something has already been taken.
+  // Stops popping elements. The reply is `error`, unless something has already been popped.
   void refuse(std::string_view error);
-  // Cancels all OFFERs. A take in progress stays in the sender, which must then get another sink or be
-  // destroyed.
+  // Stops watching all keys. A pop in progress stays in the sender, which must then get another ReplySink or
+  // be destroyed.
   void withdraw();
 
  private:
   enum class State : std::uint8_t {
-    kUnanswered,    // The key's OFFER has not been answered yet.
-    kEmpty,         // The key is empty, and its OFFER is waiting.
-    kOffered,       // An element was offered. This stays valid even if the OFFER has ended.
-    kTaking,        // A take is in progress.
-    kFoundNothing,  // The take found nothing, and the key has no OFFER.
+    kUnanswered,    // The shard has not said yet whether the key has an element.
+    kEmpty,         // The key is empty, and the shard will report the next element.
+    kOffered,       // The shard has reported an element. This stays valid even if the request has ended.
+    kTaking,        // A pop is in progress.
+    kFoundNothing,  // The pop found nothing, and the key is not being watched.
     kAnswered,      // The key was answered with an error or with elements.
-    kUnasked,       // The key needs an OFFER.
+    kUnasked,       // The shard still has to be asked about the key.
   };
   struct Key {
     State state = State::kUnasked;
@@ -80,12 +78,14 @@ class SpreadWait final : private ReplySink {
     bool was_woken = false;
     // True if a shard has checked the key, after which a wrong type is no longer an error.
     bool was_seen = false;
-    bool is_left_out = false;       // True if the key needs a separate OFFER.
-    std::uint64_t shard_offer = 0;  // The tag of the shared OFFER that covers this key, or 0.
+    bool is_left_out = false;       // True if the key cannot share a request with other keys.
+    std::uint64_t shard_offer = 0;  // The tag of the multi-key request that watches this key, or 0.
     MonoTime asked_at{};
   };
+  // One request that watches several keys of the same shard for elements.
   struct ShardOffer {
-    std::vector<std::size_t> indexes;  // The indexes of the offer's keys. Empty once they have been released.
+    // Indexes into `keys_`. Empty once the request no longer covers any key.
+    std::vector<std::size_t> indexes;
     bool has_answered = false;
     bool is_over = false;  // If true, further events and the reply are ignored.
   };
@@ -105,7 +105,8 @@ class SpreadWait final : private ReplySink {
   bool awaits(std::size_t index);
   void ask(std::size_t index);
   void mark_asked(Key& key, std::uint64_t shard_offer);
-  // `args` is the command inside the OFFER, and `index` is the index of its first key.
+  // Asks a shard to report when the command `args` would find an element. `index` is the index of the
+  // command's first key.
   void send_offer(std::size_t index, OfferMode mode, std::vector<std::string_view> args, std::uint64_t tag);
   void ask_again(std::size_t index);
   void ask_earlier_keys();
@@ -122,7 +123,7 @@ class SpreadWait final : private ReplySink {
   void ask_shard(std::vector<std::size_t> indexes);
   void on_shard_event(std::uint64_t tag, std::string_view event, std::string_view text);
   void on_shard_reply(std::uint64_t tag, const TypedReply& reply);
-  // These two functions reset keys that share the OFFER to kUnasked.
+  // These two functions reset keys that are watched by the request `tag` to kUnasked.
   static void release_key(Key& key, std::uint64_t tag, bool is_left_out);
   void release_keys(std::uint64_t tag, bool are_left_out);
   void end_released_offers();
@@ -141,16 +142,18 @@ class SpreadWait final : private ReplySink {
   std::map<std::uint64_t, ShardOffer> shard_offers_;  // Keyed by tag.
   std::uint64_t shard_offers_sent_ = 0;
   std::size_t reply_bytes_ = 0;
-  MonoTime began_at_{};                // Determines the client's position in the shards' queues.
-  std::optional<std::size_t> taking_;  // The key of the last take, until advance() has seen its reply.
+  // When the client began to wait, which determines its position in the shards' queues.
+  MonoTime began_at_{};
+  // The index of the key that was last popped from, until advance() has seen the reply.
+  std::optional<std::size_t> taking_;
   std::string refusal_;
   std::unique_ptr<Timer> timer_;  // Runs while an unanswered key is being waited for.
   bool has_begun_ = false;
   bool is_shown_ = false;   // True once the command has been reported to MONITOR.
-  bool has_taken_ = false;  // True once elements have been taken.
+  bool has_taken_ = false;  // True once elements have been popped or read for the client.
   bool is_ending_ = false;
   bool advances_soon_ = false;
-  bool has_late_offer_ = false;  // True if a key that was empty has been offered since.
+  bool has_late_offer_ = false;  // True if a key that was empty at first has got an element since.
   Guard guard_;
 };
 

@@ -1,5 +1,5 @@
-// The part of SpreadWait that lets the keys of one shard share an OFFER (OfferMode::kShard). The events of a
-// shared OFFER put the keys into the same states as separate OFFERs would.
+// The part of SpreadWait that watches several keys of one shard with a single request (OfferMode::kShard).
+// The events of that request put the keys into the same states as separate requests would.
 #include <algorithm>
 #include <utility>
 
@@ -12,7 +12,7 @@
 
 namespace ringhold {
 
-// The keys after an offered key do not matter, unless its take finds nothing.
+// The keys after a key with an element do not matter, unless the pop from that key finds nothing.
 void SpreadWait::ask_unasked_keys() {
   using ShardKeys = std::pair<const ShardUpstream*, std::vector<std::size_t>>;
   const bool may_share =
@@ -49,8 +49,8 @@ void SpreadWait::ask_shard(std::vector<std::size_t> indexes) {
   send_offer(first, OfferMode::kShard, std::move(args), tag);
 }
 
-// After a change of leader the OFFER is resent unchanged, so its events may refer to keys that no longer
-// share it.
+// After a change of leader the request is resent unchanged, so its events may refer to keys that it no longer
+// covers.
 void SpreadWait::on_shard_event(std::uint64_t tag, std::string_view event, std::string_view text) {
   ShardOffer& offer = shard_offers_.at(tag);
   if (offer.is_over) return;
@@ -72,8 +72,8 @@ void SpreadWait::on_shard_event(std::uint64_t tag, std::string_view event, std::
   key.was_seen = offer.is_over = true;
 }
 
-// A nil reply means that one of the keys has moved. A new leader of an older release rejects the OFFER as
-// malformed.
+// A nil reply means that one of the keys has moved. An error may come from a new leader of an older release,
+// which rejects a request for several keys as malformed.
 void SpreadWait::on_shard_reply(std::uint64_t tag, const TypedReply& reply) {
   ShardOffer& offer = shard_offers_.at(tag);
   if (offer.is_over) return;
@@ -108,9 +108,9 @@ void SpreadWait::end_released_offers() {
   }
 }
 
-// A take nearly always succeeds, so the other offered elements are released to other clients without waiting
-// for its commit. A shard that has not answered keeps its OFFER, because a new OFFER would have to be waited
-// for again.
+// Releases the elements that other shards have reserved for this client. A pop nearly always succeeds, so
+// this does not wait for its commit. The request to a shard that has not answered stays open, because a new
+// request would have to be waited for again.
 void SpreadWait::decline_shard_offers() {
   for (const auto& [tag, offer] : shard_offers_) {
     if (offer.has_answered) release_keys(tag, /*are_left_out=*/false);

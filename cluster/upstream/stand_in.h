@@ -15,7 +15,8 @@ class StandIn : public ReplySink {
         original_(static_cast<const RequestState&>(request)) {}
 
  protected:
-  // Makes a request that inherits the context, order, attempts and deadline of the replaced request.
+  // Makes a request that inherits the client context, sequence number, retry state and deadline of the
+  // replaced request.
   UpstreamRequest& make_request(const CommandRow& row, std::span<const std::string_view> args,
                                 const Stamp& stamp, ReplySink& sink, std::uint64_t tag) {
     UpstreamRequest& request = sender_.make_request({.row = row, .args = args, .stamp = stamp}, sink, tag);

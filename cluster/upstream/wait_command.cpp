@@ -32,8 +32,9 @@ void WaitCommand::end() {
   for (std::uint64_t tag = 1; tag <= asked_.size(); ++tag) pipeline_.end_wait(tag);
 }
 
-// A shard that does not answer counts as having no copies. But a shard that has left the cluster has handed
-// its keys to the other shards, possibly after those answered. So they are all asked again.
+// A shard that does not answer counts as having no follower with the writes. But a shard that has left the
+// cluster has handed its keys to the other shards, possibly after those answered. So they are all asked
+// again.
 void WaitCommand::on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view /*arguments*/) {
   const bool is_number = reply.bytes.starts_with(':') && reply.bytes.ends_with("\r\n");
   const auto copies = is_number ? parse_uint64(reply.bytes.substr(1, reply.bytes.size() - 3)) : std::nullopt;

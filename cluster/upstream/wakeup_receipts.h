@@ -1,10 +1,10 @@
-// WakeupReceipts tells the shards that the replies to wake-ups have arrived, so that the shards can stop
-// keeping those replies.
+// WakeupReceipts tells the shards that the replies to blocking commands have arrived, so that the shards can
+// stop keeping those replies.
 //
-// A blocking command uses a stamp session of its own client, and a shard keeps that session's reply for
-// limits::kTurnKnownFor. Normally only the client's next wake-up acknowledges the reply, but a client that is
-// idle or has disconnected has no next wake-up. A receipt is a command whose stamp acknowledges its own
-// sequence number, so no shard executes it. Losing a receipt does no harm.
+// The stamps of a client's blocking commands have their own session id, and a shard keeps that session's last
+// reply for limits::kTurnKnownFor. Normally only the client's next blocking command acknowledges the reply,
+// but a client that is idle or has disconnected sends no such command. A receipt is a command whose stamp
+// acknowledges its own sequence number, so no shard executes it. Losing a receipt does no harm.
 //
 // Owned by the Router.
 #pragma once

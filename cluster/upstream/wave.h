@@ -12,8 +12,8 @@
 
 namespace ringhold {
 
-// A set of slots. Slots of different databases may share a bit. At worst, that keeps a read's reply or holds
-// a write unnecessarily.
+// A set of slots. Slots of different databases may share a bit. At worst, that makes a shard store a read's
+// reply, or delays a write, unnecessarily.
 class SlotMask {
  public:
   void add(SlotSpan slots) {
@@ -33,8 +33,8 @@ class SlotMask {
   bool has_any_ = false;
 };
 
-// Returns the unit (common/base/slot.h) that contains all keys of the request, or nullopt if there may be
-// several. Must not be called for a run.
+// Returns the index (see unit_of()) of the slot or unsharded database that contains all keys of the request,
+// or nullopt if there may be several. Must not be called for a request with several commands.
 inline std::optional<std::uint32_t> only_unit_of(const UpstreamRequest& request) {
   if (request.row->routing == Routing::kScatter) return std::nullopt;
   if (request.context.database.is_whole()) return unit_of(request.context.database);
@@ -42,7 +42,7 @@ inline std::optional<std::uint32_t> only_unit_of(const UpstreamRequest& request)
   return unit_of(request.target.slot);
 }
 
-// The set of units that some requests use.
+// The set of slots and unsharded databases that some requests use.
 class UnitSet {
  public:
   bool empty() const { return has_unit_.empty(); }
@@ -63,8 +63,9 @@ class UnitSet {
   std::vector<bool> has_unit_;
 };
 
-// The unanswered writes that a push waits for. A push stays in order with the writes of its own unit anyway.
-// So it is enough to know the oldest write, and the oldest write outside that write's unit.
+// The unanswered writes that a push has to wait for. A push stays in order with the writes to its own slot or
+// unsharded database anyway. So it is enough to know the oldest write, and the oldest write that goes
+// elsewhere.
 class AwaitedWrites {
  public:
   void add(const UpstreamRequest& request) {
@@ -88,22 +89,24 @@ class AwaitedWrites {
   }
 
   std::uint64_t oldest_ = UINT64_MAX;
-  std::optional<std::uint32_t> unit_;  // The unit of the oldest write.
+  std::optional<std::uint32_t> unit_;  // The slot or unsharded database of the oldest write.
   std::uint64_t oldest_elsewhere_ = UINT64_MAX;
 };
 
 struct Wave {
-  std::uint64_t oldest_write = UINT64_MAX;  // The order of the oldest unanswered write.
-  AwaitedWrites awaited_writes;             // Empty unless the wave has a push.
-  UnitSet set_aside_units;  // The units of the pushes that were set aside, and of the commands behind them.
+  std::uint64_t oldest_write = UINT64_MAX;  // The sequence number of the oldest unanswered write.
+  AwaitedWrites awaited_writes;             // Empty unless a push is among the commands being sent.
+  // The slots and unsharded databases of the pushes that stay held, and of the commands behind those pushes.
+  UnitSet set_aside_units;
+  // The slots of the unanswered reads whose replies the shards do not store.
   SlotMask unkept_reads;
   SlotMask chained_slots;
-  // The last stamp of the chain at each shard.
+  // For each shard, the stamp of the last chained command (rule 5 of order.h).
   std::vector<std::pair<const ShardUpstream*, Stamp>> chain_ends;
-  std::optional<std::uint64_t> last_chained;  // The order of the chain's last command.
+  std::optional<std::uint64_t> last_chained;  // The sequence number of the last chained command.
   std::size_t chained = 0;
   std::size_t kept_reads = 0;
-  bool has_sent_keys = false;  // True if the wave has sent anything other than messages.
+  bool has_sent_keys = false;  // True if any command other than PUBLISH has been sent in this pass.
   bool has_push = false;
   bool has_message_aside = false;
   bool has_ended = false;
