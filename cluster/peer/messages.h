@@ -181,7 +181,7 @@ struct GoodbyeMessage {
 };
 
 // "Alive, and busy": from a server that computes, or waits for replicas that do. The receiver keeps the
-// connection and postpones deadlines. To callers and replicas of kLevelOfBusy.
+// connection and postpones deadlines.
 struct BusyMessage {};
 // The same as a frame, for Stream::set_busy_signal.
 std::string busy_frame();

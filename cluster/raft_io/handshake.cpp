@@ -131,6 +131,7 @@ Result<void> check_hello(const RaftIdentity& own, const RaftHello& hello) {
 }
 
 Result<void> check_level(const RaftIdentity& own, raft::ReplicaId other, ReleaseLevel level) {
+  if (level < kOldestPeerLevel) return Error{fmt::format("replica {} {}", other.value.hex(), kPeerIsTooOld)};
   if (level >= own.log_level) return {};
   return Error{
       fmt::format("replica {} runs a release that does not understand this shard's log (its level is {}, the "

@@ -86,7 +86,7 @@ bool IncomingLink::handle_hello(const Frame& frame) {
   parser_ =
       FrameParser(hello_.channel == Channel::kSmall ? limits::kRaftSmallFrameBytesMax : frame_bytes_max_);
   write_message(stream_->output(), RaftWelcome{kRaftProtocolVersion, hello_.to, host_->identity().level});
-  if (hello_.level >= kLevelOfBusy) stream_->set_busy_signal(busy_frame());
+  stream_->set_busy_signal(busy_frame());
   timer_->start(limits::kPeerSilenceMax);
   return true;
 }

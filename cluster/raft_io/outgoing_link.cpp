@@ -112,7 +112,7 @@ void OutgoingLink::renew_busy_signal() {
   const auto sign = options_.channel == Channel::kSmall ? host_->sign_of_life(options_.to) : std::nullopt;
   if (sign) {
     write_message(signal, *sign);
-  } else if (level_ >= kLevelOfBusy) {
+  } else {
     ringhold::write_message(signal, BusyMessage{});
   }
   stream_->set_busy_signal(signal.view());

@@ -72,7 +72,6 @@ inline constexpr ReleaseLevel kLevelOfDigests = 7;
 inline constexpr ReleaseLevel kLevelOfNumberedPings = 7;
 inline constexpr ReleaseLevel kLevelOfSharedStamps = 7;
 inline constexpr ReleaseLevel kLevelOfBounds = 7;
-inline constexpr ReleaseLevel kLevelOfBusy = 7;
 inline constexpr ReleaseLevel kLevelOfLoads = 8;
 inline constexpr ReleaseLevel kLevelOfArchives = 8;
 inline constexpr ReleaseLevel kLevelOfAllDumps = 8;
@@ -117,7 +116,18 @@ inline constexpr ReleaseLevel kLevelOfCommonTime = 16;
 inline constexpr ReleaseLevel kLevelOfIdleWrites = 16;
 // A late command ends its client's series, whose later commands are sent back with it.
 inline constexpr ReleaseLevel kLevelOfSeries = 16;
+// COPY refuses another database with a new error text. A script can store that text, so older logs must replay
+// with the older text.
+inline constexpr ReleaseLevel kLevelOfCopyRefusal = 16;
+// Slots that have arrived completely are kept until their hand-over is settled.
+inline constexpr ReleaseLevel kLevelOfKeptArrivals = 16;
 
 inline constexpr ReleaseLevel kOwnLevel = 16;
+
+// The level of release 0.1.0, the first one in packaging/releases.txt. Handshakes refuse older peers. Logs and
+// snapshots of every level are still read, and the log of a new shard begins at kFirstLevel.
+inline constexpr ReleaseLevel kOldestPeerLevel = 10;
+inline constexpr const char* kPeerIsTooOld =
+    "runs a version older than release 0.1.0, which this release cannot work with: upgrade it";
 
 }  // namespace ringhold

@@ -38,9 +38,6 @@ void rename_key(CommandContext& context, IfTaken if_taken) {
   context.reply.integer(1);
 }
 
-// A script can store the text of an error, so older logs must replay with the older text.
-constexpr ReleaseLevel kLevelOfCopyRefusal = 16;
-
 // The error of a COPY that names another database than the selected one.
 std::string_view copy_refusal(const CommandContext& context, std::int64_t database) {
   if (database != static_cast<std::int32_t>(database)) return errors::kNotInt32;

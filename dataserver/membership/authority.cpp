@@ -121,30 +121,18 @@ void Authority::decide_next() {
 
 void Authority::decide_edit(Edit edit) {
   edit.message.servers = edit.text;
-  // Every proxy and server that is connected is sent the topology, so all of them must understand it.
-  edit.message.know_databases =
-      edit.message.know_databases && hooks_.find_older_peer(kLevelOfDatabases).empty();
   const control::Decision decision = decide(decider(), edit.message, world_.rng);
   if (const auto* answer = std::get_if<control::Answer>(&decision))
     return edit.reply(answer->status, answer->message);
   const auto* first = std::get_if<control::Found>(&decision);
   const Topology& next = first != nullptr ? first->topology : std::get<control::Succeed>(decision).next;
-  const bool gets_revision = next.revision != 0 && (first != nullptr || topology_.current()->revision == 0);
-  if (const std::string old = gets_revision ? hooks_.find_older_peer(kLevelOfRevisions) : ""; !old.empty()) {
-    return edit.reply(EditStatus::kNotAuthority,
-                      fmt::format("the release of {} does not support \"revision\": upgrade it", old));
-  }
+  // Every connected proxy and server is sent the topology, so all of them must be able to read it.
   if (const std::string old = places_one_redis(next.shards) ? hooks_.find_older_peer(kLevelOfBalance) : "";
       !old.empty()) {
     return edit.reply(EditStatus::kNotAuthority,
                       fmt::format("the release of {} cannot place \"one-redis\": upgrade it", old));
   }
   if (first != nullptr) return bootstrap(next, edit.reply);
-  const std::string old = next.wanted.empty() ? std::string() : hooks_.find_older_peer(kLevelOfMoves);
-  if (!old.empty()) {
-    return edit.reply(EditStatus::kNotAuthority,
-                      fmt::format("the release of {} cannot move slots with their keys: upgrade it", old));
-  }
   log_difference(*topology_.current(), next);
   commit(next, [this, edit = std::move(edit)](EditStatus status, const std::string& text) {
     if (status != EditStatus::kConflict) return edit.reply(status, text);

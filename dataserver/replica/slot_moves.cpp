@@ -20,8 +20,6 @@ namespace {
 // Two clocks whose difference is no more than what a message may take are as good as equal. Leaders compare
 // them by limits::kSameClockMax, but entries of earlier releases are applied by this, so it never changes.
 constexpr UnixMs kSameClockMs = 40;
-// From this level on, slots that have wholly arrived are kept until their hand-over is settled.
-constexpr ReleaseLevel kLevelOfKeptArrivals = 16;
 // Flags of an attempt in a snapshot.
 constexpr std::uint8_t kArrivedWhole = 1;
 constexpr std::uint8_t kArrivedAhead = 2;  // replies and functions follow; of kLevelOfRepliesAhead

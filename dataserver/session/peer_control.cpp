@@ -119,6 +119,7 @@ bool PeerControl::handle(PeerConnection& peer, const Frame& frame) {
 }
 
 void PeerControl::on_message(PeerConnection& peer, const HelloMessage& hello) {
+  if (hello.level < kOldestPeerLevel) return peer.refuse(fmt::format("the caller {}", kPeerIsTooOld));
   const bool is_remembered = topology_.remembered() != nullptr;
   if (!topology_.compatible(hello.cluster)) {
     return peer.refuse(fmt::format("this server belongs to cluster {}{}, the caller to cluster {}",
@@ -126,7 +127,7 @@ void PeerControl::on_message(PeerConnection& peer, const HelloMessage& hello) {
                                    is_remembered ? " (according to its backup)" : "", hello.cluster.hex()));
   }
   if (topology_.newest() != nullptr && hello.level < acl::level_of_users(topology_.newest()->users))
-    return peer.refuse("this cluster has users, which the caller's release would not check: upgrade it");
+    return peer.refuse("this cluster has more users than the caller's release can read: upgrade it");
   if (topology_.newest() != nullptr && hello.level < kLevelOfBalance &&
       places_one_redis(topology_.newest()->shards))
     return peer.refuse(
@@ -150,7 +151,7 @@ void PeerControl::on_message(PeerConnection& peer, const HelloMessage& hello) {
   write_message(peer.stream->output(),
                 WelcomeMessage{shard_.placement().shard_name(), topology_.cluster(), topology_.version(),
                                shard_.log_time(), leadership(), options_.level, self.text()});
-  if (peer.level >= kLevelOfBusy) peer.stream->set_busy_signal(busy_frame());
+  peer.stream->set_busy_signal(busy_frame());
   send_newer_topology(peer);
   if (is_remembered) write_message(peer.stream->output(), topology_.remembered_message());
 }
@@ -297,7 +298,7 @@ void PeerControl::tick() {
   const bool is_busy = is_saturated || is_log_busy || shard_.work().is_busy();
   if (is_busy) shard_.locks().record_overload();
   for (const auto& [id, peer] : peers_) {
-    if (!peer->has_greeted || !peer->is_open() || peer->level < kLevelOfBusy) continue;
+    if (!peer->has_greeted || !peer->is_open()) continue;
     Stream& stream = *peer->stream;
     peer->load.record_tick(
         {.has_input = !stream.input().empty(), .awaits_memory = process_.links.holds_up_links()});
@@ -352,14 +353,8 @@ void PeerControl::write_pong(PeerConnection& peer, std::uint64_t ping) {
                    shard_.log_level(),
                    migrator_.why_waiting(),
                    store.whole_figures()};
-  if (peer.level >= kLevelOfDatabases) {
-    pong.max_memory = shard_.memory().configured_bytes();
-    EvictionPolicy policy = shard_.memory().eviction();
-    // Older proxies would show a policy that they do not know as noeviction.
-    if (peer.level < kLevelOfRedis74 && policy != EvictionPolicy::kNone)
-      policy = evicts_any_key(policy) ? EvictionPolicy::kAllKeysLru : EvictionPolicy::kVolatileLru;
-    pong.eviction = name_of(policy);
-  }
+  pong.max_memory = shard_.memory().configured_bytes();
+  pong.eviction = name_of(shard_.memory().eviction());
   pong.is_busy = shard_.work().is_busy() || shard_.locks().has_long_work();
   pong.refuses_keys = shard_.work().is_long();
   pong.refuses_data = shard_.memory().is_full();
@@ -369,7 +364,7 @@ void PeerControl::write_pong(PeerConnection& peer, std::uint64_t ping) {
     pong.flushes = replica()->flush_figures();
   }
   pong.transfers = info_.transfers();
-  if (peer.level >= kLevelOfTransfers) pong.site = site(peer.level, /*with_disk=*/ping != 0);
+  pong.site = site(peer.level, /*with_disk=*/ping != 0);
   pong.long_waits = process_.waits.waits();
   if (peer.level >= kLevelOfEvents) pong.usage = process_.usage.usage();
   pong.timed_hashes = store.expiring_hashes();

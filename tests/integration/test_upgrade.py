@@ -142,25 +142,25 @@ def slots_move_once_all_servers_know_how():
 
 
 @case(timeout=2400, full_only=True)
-def servers_one_after_the_other():
-    """No client notices: neither that old and new ones are replicas of one shard, nor that an old proxy speaks to new servers."""
-    previous = previous_programs(BEFORE_MOVES)
+def a_version_before_the_first_release_is_refused_but_its_data_opens():
     made = ReplicatedCluster()
-    with with_programs(made, previous, [*made.servers.values(), made.proxy]) as cluster:
-        with Counting(cluster.proxy) as load:
-            for server in [*cluster.followers(), cluster.leader()]:
-                server.stop()
-                server.command[0] = str(workspace.DATASERVER)
-                server.start()
-                cluster.wait_whole()
-                load.flows()
-            note(f"slowest three requests of a client: {load.slowest:.2f} s")
-        load.check(cluster.proxy)
+    nodes = [*made.servers.values(), made.proxy]
+    with with_programs(made, previous_programs(BEFORE_MOVES), nodes) as cluster:
+        pairs = cluster.fill(5000)
+        follower = cluster.followers()[0]
+        follower.stop()
+        with_programs(cluster, workspace.BIN, [follower])
+        follower.start(wait=False)
+        follower.wait_log("replica .* older than release 0.1.0")
         cluster.proxy.stop()
-        cluster.proxy.command[0] = str(workspace.PROXY)
-        cluster.proxy.start()
+        for server in cluster.servers.values():
+            server.kill()
+        with_programs(cluster, workspace.BIN, nodes)
+        for node in nodes:
+            node.start()
         cluster.wait_whole()
-        load.check(cluster.proxy)
+        with cluster.proxy.redis() as client:
+            assert client.mget(list(pairs)) == list(pairs.values())
 
 
 @case(timeout=2400, full_only=True)

@@ -470,10 +470,16 @@ TEST_CASE("raft handshake: each id that differs is named with the one that was e
     refused_with("this host has", "same kind of processor");
   }
   SUBCASE("level") {
-    own.log_level = 3;
-    hello.level = 2;
+    own.log_level = 13;
+    hello.level = 12;
     refused_with(hello.from.value.hex(), "upgrade that server");
-    hello.level = 3;
+    hello.level = 13;
+    CHECK(check_hello(own, hello).ok());
+  }
+  SUBCASE("a version before the first release") {
+    hello.level = kOldestPeerLevel - 1;
+    refused_with(hello.from.value.hex(), "older than release 0.1.0");
+    hello.level = kOldestPeerLevel;
     CHECK(check_hello(own, hello).ok());
   }
   SUBCASE("version") {

@@ -126,6 +126,24 @@ TEST_CASE("upgrade: an older server cannot join any more, until it is upgraded")
   CHECK(w.sim.violations().empty());
 }
 
+TEST_CASE("upgrade: a data server refuses a caller that is older than the first release") {
+  ClusterWorld w(Plan{.servers = 1, .replicas = 1, .spares = 0});
+  REQUIRE(is_complete_within(w, seconds(5)));
+  for (const ReleaseLevel level : {kFirstLevel, ReleaseLevel{kOldestPeerLevel - 1}, kOldestPeerLevel}) {
+    CAPTURE(level);
+    RespClient& peer = w.connect(w.server(0).address, Role::kNode, Protocol::kPeer);
+    w.sim.run_for(milliseconds(50));
+    w.sim.run_on(*w.loops.back(), [&] {
+      write_message(peer.stream->output(), HelloMessage{level, 1, "caller", {}, {}, level});
+      peer.stream->flush();
+    });
+    w.sim.run_for(milliseconds(50));
+    const bool is_too_old = level < kOldestPeerLevel;
+    CHECK((peer.stream->input().view().find(kPeerIsTooOld) != std::string_view::npos) == is_too_old);
+    CHECK(peer.closed.empty() != is_too_old);
+  }
+}
+
 // The first replies may say that there is no cluster yet.
 std::string first_answer(ClusterWorld& w, RespClient& client,
                          const std::vector<std::vector<std::string>>& commands) {
