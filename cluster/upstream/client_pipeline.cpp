@@ -19,9 +19,9 @@ ClientPipeline::ClientPipeline(Router& router, std::uint64_t client)
 // --- new commands ---
 
 template <typename Append>
-[[gnu::always_inline]] inline bool ClientPipeline::join_run(RunCommand command, ClientContext context,
-                                                            const ReplySink& sink, std::size_t bytes,
-                                                            const Append& append) {
+[[gnu::always_inline]] inline bool ClientPipeline::try_join_run(RunCommand command, ClientContext context,
+                                                                const ReplySink& sink, std::size_t bytes,
+                                                                const Append& append) {
   ShardUpstream* upstream = router_.upstream_of(command.slot);
   UpstreamRequest* run = upstream == nullptr ? nullptr : upstream->open_run(lane_, *command.row);
   if (run == nullptr || run->origin.sender != this || run->origin.sink != &sink) return false;
@@ -51,7 +51,7 @@ template <typename Append>
   if (command.row.id == CommandId::kSendMessage) may_have_messages_ = true;
   const bool fits = command.may_join_run && command.stamp.session == 0 && fits_into_run(command.row);
   const auto may_leave = [&] {
-    return backlog_.barriers == 0 && gathered_waves_ == 0 &&
+    return backlog_.barriers == 0 && waves_left_to_gather_ == 0 &&
            order().judge({command.row, next_order_, slot, nullptr, may_overtake_messages_now()}) ==
                Order::Verdict::kSend;
   };
@@ -59,7 +59,7 @@ template <typename Append>
     std::size_t bytes = command.args.size();
     for (const std::string_view argument : command.args) bytes += argument.size();
     const auto append = [&command](ByteBuffer& out) { encode_arguments(out, command.args); };
-    if (join_run({&command.row, tag, next_order_, 0, slot}, command.context(), sink, bytes, append)) {
+    if (try_join_run({&command.row, tag, next_order_, 0, slot}, command.context(), sink, bytes, append)) {
       ++next_order_;
       return;
     }
@@ -76,7 +76,7 @@ template <typename Append>
   Order::Command command{*request.row, request.origin.order, request.target.slot, &request,
                          request.may_begin_run && may_overtake_messages_now()};
   command.may_overtake_message = may_have_messages_ && may_overtake_message(request);
-  if (gathered_waves_ == 0 && order().judge(command) == Order::Verdict::kSend) return false;
+  if (waves_left_to_gather_ == 0 && order().judge(command) == Order::Verdict::kSend) return false;
   request.delivery.is_paused = order().is_route_settled() || order().waits_for_barrier(command);
   return true;
 }
@@ -124,16 +124,16 @@ void ClientPipeline::send_wave(std::span<UpstreamRequest* const> requests) {
     backlog_.has_sent_chain = true;
     chain_commands_max_ = std::min(2 * chain_commands_max_, limits::in_flight_commands_max);
   }
-  if (wave.has_sent_keys && gathered_waves_ > 0) --gathered_waves_;
+  if (wave.has_sent_keys && waves_left_to_gather_ > 0) --waves_left_to_gather_;
   // Holding new commands back does not pay for a single read: waiting for its reply costs no more than
   // storing that reply.
-  if (wave.kept_reads > 1) gathered_waves_ = limits::kGatheredWaves;
+  if (wave.kept_reads > 1) waves_left_to_gather_ = limits::kGatheredWaves;
 }
 
 void ClientPipeline::send_or_hold(UpstreamRequest& request, bool is_kept) {
   Order::Command command{*request.row, request.origin.order, request.target.slot, &request};
-  command.may_pass_messages =
-      wave_->has_message_aside && request.is_plain() && !may_publish(request, router_.scripts());
+  command.may_pass_held_messages =
+      wave_->has_held_message && request.is_plain() && !may_publish(request, router_.scripts());
   command.may_overtake_message = may_have_messages_ && may_overtake_message(request);
   command.is_kept_read = is_kept || request.is_in_doubt();
   command.fits_chain =
@@ -152,7 +152,7 @@ void ClientPipeline::send_or_hold(UpstreamRequest& request, bool is_kept) {
   if (verdict == Order::Verdict::kHold) {
     wave_->has_ended = true;
   } else if (request.is_message()) {
-    wave_->has_message_aside = true;
+    wave_->has_held_message = true;
   } else {
     has_set_aside_ = true;
     wave_->set_aside_units.add(request);
@@ -179,7 +179,7 @@ void ClientPipeline::send(UpstreamRequest& request, bool is_chained) {
     const auto append = [&request](ByteBuffer& out) { out.append(request.arguments.view()); };
     if (request.delivery.is_paused && request.may_begin_run && !request.is_stamped() &&
         backlog_.barriers == 0 &&
-        join_run(command, request.context, *request.origin.sink, request.arguments.size(), append))
+        try_join_run(command, request.context, *request.origin.sink, request.arguments.size(), append))
       return router_.replace(request);
   }
   router_.route(request);

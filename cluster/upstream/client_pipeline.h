@@ -42,8 +42,8 @@ class ClientPipeline final : public Sender {
   // shard. Returns false if there is no suitable request. `append` writes the command's arguments, of about
   // `bytes` bytes, to the buffer that it is given.
   template <typename Append>
-  bool join_run(RunCommand command, ClientContext context, const ReplySink& sink, std::size_t bytes,
-                const Append& append);
+  bool try_join_run(RunCommand command, ClientContext context, const ReplySink& sink, std::size_t bytes,
+                    const Append& append);
   // Returns, for each request, whether it is a read whose reply the shard should store, so that a retry gets
   // the same reply.
   std::vector<bool> choose_kept_reads(std::span<UpstreamRequest* const> requests,
@@ -66,7 +66,7 @@ class ClientPipeline final : public Sender {
   // While this is positive, new commands are held until the session has submitted everything that it has
   // parsed. That lets the shard store the replies to the first reads of a pipeline too, so that later writes
   // need not wait. It counts down each time that the held commands are sent.
-  int gathered_waves_ = 0;
+  int waves_left_to_gather_ = 0;
 };
 
 }  // namespace ringhold

@@ -22,7 +22,7 @@ namespace ringhold {
 namespace {
 
 // Returns the command's name. See ReplySink for the format of `arguments`.
-std::string_view name_in(std::string_view arguments) {
+std::string_view command_name_in(std::string_view arguments) {
   WireReader in(arguments);
   in.varint();
   return in.bytes();
@@ -30,7 +30,7 @@ std::string_view name_in(std::string_view arguments) {
 
 // Equivalent to runs_scripts(row), but avoids looking up the row for every reply.
 bool has_run_scripts(std::string_view arguments) {
-  const std::string_view name = name_in(arguments);
+  const std::string_view name = command_name_in(arguments);
   return name.starts_with("call_script") || name == "transact_scripts" || name == "atomic_scripts";
 }
 
@@ -74,21 +74,22 @@ void ClusterClient::submit(const CommandRow& row, Args args, const Stamp& stamp,
   if (keys.first == 1 && keys.last == 1 && keys.numkeys_at == 0 && keys.store_flags == 0 &&
       fits_into_run(row)) [[likely]]
     return pipeline().submit_to_slot(command, slot_of(args[1], command.database), *this, ticket);
-  submit_other(command, ticket);
+  submit_uncommon(command, ticket);
 }
 
-[[gnu::noinline]] void ClusterClient::submit_other(const ClientCommand& command, Ticket ticket) {
+[[gnu::noinline]] void ClusterClient::submit_uncommon(const ClientCommand& command, Ticket ticket) {
   const CommandRow& row = command.row;
   const bool has_scripts =
       runs_scripts(row) || row.id == CommandId::kScriptLoad || row.id == CommandId::kScriptFlush;
   if (has_scripts && scripts_ != nullptr) remember_scripts(row, command.args);
-  if (row.has(kBlocking)) was_spread_ = false;
-  if (!chooses_among_keys(row) || !spread(command, ticket)) pipeline().submit(command, *this, ticket);
+  if (row.has(kBlocking)) was_last_wait_spread_ = false;
+  if (!chooses_among_keys(row) || !try_spread_wait(command, ticket))
+    pipeline().submit(command, *this, ticket);
 }
 
 // A stamp from the client covers exactly one write, so a command with such a stamp runs as a transaction
 // across shards instead.
-bool ClusterClient::spread(const ClientCommand& command, Ticket ticket) {
+bool ClusterClient::try_spread_wait(const ClientCommand& command, Ticket ticket) {
   const CommandRow& row = command.row;
   const bool is_one_shard =
       command.database.is_whole() || (router_.is_alone() && router_.topology() != nullptr);
@@ -114,24 +115,25 @@ bool ClusterClient::spread(const ClientCommand& command, Ticket ticket) {
              bytes >= limits::kCountedStepBytes && !replies_.reserve_held(bytes)) {
     refuse(text_of_error(kNoBufferMemory));
   } else {
-    begin_spread(command, ticket);
+    begin_spread_wait(command, ticket);
   }
   return true;
 }
 
-void ClusterClient::begin_spread(const ClientCommand& command, Ticket ticket) {
-  if (offers_ == nullptr) offers_ = std::make_unique<Sender>(router_, client_.id);
-  offers_->set_tenant(client_.tenant_id);
-  was_spread_ = true;
+void ClusterClient::begin_spread_wait(const ClientCommand& command, Ticket ticket) {
+  if (spread_wait_sender_ == nullptr) spread_wait_sender_ = std::make_unique<Sender>(router_, client_.id);
+  spread_wait_sender_->set_tenant(client_.tenant_id);
+  was_last_wait_spread_ = true;
   const auto done = [this, ticket](std::string_view reply) {
-    if (client_.tracking != 0) invalidate_reads(router_.tracked_keys(), spread_->row(), spread_->args());
-    scheduler_.destroy_later(std::move(spread_));
+    if (client_.tracking != 0)
+      invalidate_reads(router_.tracked_keys(), spread_wait_->row(), spread_wait_->args());
+    scheduler_.destroy_later(std::move(spread_wait_));
     replies_.release(/*resume=*/false);
     replies_.complete(ticket, reply);
   };
   replies_.hold();
-  spread_ = std::make_unique<SpreadWait>(
-      router_, *offers_, command,
+  spread_wait_ = std::make_unique<SpreadWait>(
+      router_, *spread_wait_sender_, command,
       SpreadWait::Hooks{.may_begin = [this] { return idle(); },
                         .reserve = [this](std::size_t bytes) { return replies_.reserve_held(bytes); },
                         .waits = [this, ticket] { replies_.on_waiting(ticket); },
@@ -157,11 +159,11 @@ void ClusterClient::on_reply(std::uint64_t tag, const TypedReply& reply, std::st
     if (const auto text = loaded_script(reply.bytes, arguments))
       scripts_->keep_loaded(client_.tenant_id, *text);
   }
-  if (client_.tracking != 0 && name_in(arguments).starts_with("atomic")) {
+  if (client_.tracking != 0 && command_name_in(arguments).starts_with("atomic")) {
     const std::vector<std::string_view> args = sink_arguments(arguments);
     invalidate_reads(router_.tracked_keys(), *find_command_row(args), args);
   }
-  if (spread_ != nullptr) spread_->proceed();
+  if (spread_wait_ != nullptr) spread_wait_->proceed();
   replies_.complete(tag, reply.bytes);
 }
 
@@ -172,7 +174,7 @@ void ClusterClient::on_run_replies(const UpstreamRequest& request, std::size_t f
   for (std::size_t i = 0; i < commands.size() && replies_.was_slow(commands[i].tag); ++i)
     replies_.record_slow(commands[i].tag,
                          sink_arguments(request.run.arguments_of(first + i, request.arguments.view())));
-  if (spread_ != nullptr) spread_->proceed();
+  if (spread_wait_ != nullptr) spread_wait_->proceed();
   replies_.complete_all(replies, [commands](std::size_t i) { return commands[i].tag; });
 }
 
@@ -210,39 +212,39 @@ void ClusterClient::wait(const CommandRow& row, Args args, bool is_durable_alone
   const std::string head =
       row.id == CommandId::kWaitaof ? fmt::format("*2\r\n:{}\r\n", is_durable ? 1 : 0) : "";
   const auto answer = [this, head, ticket = replies_.defer()](std::uint64_t copies) {
-    scheduler_.destroy_later(std::move(wait_));
+    scheduler_.destroy_later(std::move(wait_command_));
     replies_.complete(ticket, fmt::format("{}:{}\r\n", head, copies));
   };
-  wait_ = std::make_unique<WaitCommand>(router_, client_.id, answer);
-  wait_->start(wanted->followers);
+  wait_command_ = std::make_unique<WaitCommand>(router_, client_.id, answer);
+  wait_command_->start(wanted->followers);
 }
 
 void ClusterClient::end_wait(Ticket ticket) {
-  if (wait_ != nullptr) return wait_->end();
-  if (spread_ != nullptr) return spread_->end();
+  if (wait_command_ != nullptr) return wait_command_->end();
+  if (spread_wait_ != nullptr) return spread_wait_->end();
   if (pipeline_ != nullptr) pipeline_->end_wait(ticket);
 }
 
 void ClusterClient::leave_wait(Ticket ticket) {
-  if (spread_ != nullptr) return spread_->leave();
-  wait_ == nullptr&& pipeline_ != nullptr ? pipeline_->leave_wait(ticket) : end_wait(ticket);
+  if (spread_wait_ != nullptr) return spread_wait_->leave();
+  wait_command_ == nullptr&& pipeline_ != nullptr ? pipeline_->leave_wait(ticket) : end_wait(ticket);
 }
 
 bool ClusterClient::put_back(Args command, std::string_view reply, const std::function<void()>& done) {
-  const Sender* sender = was_spread_ ? offers_.get() : pipeline_.get();
+  const Sender* sender = was_last_wait_spread_ ? spread_wait_sender_.get() : pipeline_.get();
   return sender != nullptr && router_.abandoned_waits().put_back(PoppingClient::of(*sender, client_.database),
                                                                  command, reply, done);
 }
 
-void ClusterClient::abandon() {
+void ClusterClient::abandon_blocked_command() {
   AbandonedWaits& abandoned = router_.abandoned_waits();
-  if (spread_ == nullptr) return abandoned.take(std::move(pipeline_), client_.database);
+  if (spread_wait_ == nullptr) return abandoned.take(std::move(pipeline_), client_.database);
   pipeline_.reset();
-  if (spread_->row().group != CommandGroup::kStream)
-    return abandoned.take(std::move(offers_), std::move(spread_));
-  spread_->withdraw();
-  scheduler_.destroy_later(std::move(spread_));
-  abandoned.take(std::move(offers_), client_.database);
+  if (spread_wait_->row().group != CommandGroup::kStream)
+    return abandoned.take(std::move(spread_wait_sender_), std::move(spread_wait_));
+  spread_wait_->withdraw();
+  scheduler_.destroy_later(std::move(spread_wait_));
+  abandoned.take(std::move(spread_wait_sender_), client_.database);
 }
 
 void ClusterClient::subscribe(std::uint64_t id, ChannelKind kind, std::string_view name,
@@ -253,8 +255,9 @@ void ClusterClient::subscribe(std::uint64_t id, ChannelKind kind, std::string_vi
     subscriptions_->begin(id, kind, name, client_.tenant_id, client_.channel_database());
   };
   if (!is_counted(kind, name)) return begin();
-  if (counted_ == nullptr) counted_ = std::make_unique<CountedSubscriptions>(router_, client_.id);
-  counted_->begin(id, {kind, client_.database, std::string(name)}, client_.tenant_id, begin);
+  if (counted_subscriptions_ == nullptr)
+    counted_subscriptions_ = std::make_unique<CountedSubscriptions>(router_, client_.id);
+  counted_subscriptions_->begin(id, {kind, client_.database, std::string(name)}, client_.tenant_id, begin);
 }
 
 bool ClusterClient::is_counted(ChannelKind kind, std::string_view name) const {
@@ -264,7 +267,8 @@ bool ClusterClient::is_counted(ChannelKind kind, std::string_view name) const {
 
 void ClusterClient::unsubscribe(std::uint64_t id, SubscriptionHandler& handler) {
   if (subscriptions_ == nullptr) return handler.on_subscription_changed(id, {});
-  counted_ != nullptr ? counted_->end(id, [this, id] { subscriptions_->end(id); }) : subscriptions_->end(id);
+  counted_subscriptions_ != nullptr ? counted_subscriptions_->end(id, [this, id] { subscriptions_->end(id); })
+                                    : subscriptions_->end(id);
 }
 
 void ClusterClient::open_feed(std::uint64_t id, ChannelKind kind, std::string_view name,
@@ -296,7 +300,7 @@ std::size_t ClusterClient::bytes_to_subscribe(ChannelKind kind, Args names) cons
 
 std::size_t ClusterClient::subscribed_bytes() const {
   std::size_t bytes = subscriptions_ != nullptr ? subscriptions_->held_bytes() : 0;
-  if (counted_ != nullptr) bytes += counted_->held_bytes();
+  if (counted_subscriptions_ != nullptr) bytes += counted_subscriptions_->held_bytes();
   for (const auto& [kind, feed] : feeds_) bytes += feed.held_bytes();
   return bytes;
 }
@@ -310,9 +314,10 @@ void ClusterClient::on_topology_changed() {
 // The check captures a copy of the client's state, because AbandonedWaits may keep the pipeline after the
 // client is gone.
 void ClusterClient::on_rights_lost() {
-  if (spread_ != nullptr && !spread_->row().has(kBlocking)) {
-    const std::string why = why_no_longer_allowed(client_, spread_->row(), spread_->args(), Database());
-    if (!why.empty()) spread_->refuse(why);
+  if (spread_wait_ != nullptr && !spread_wait_->row().has(kBlocking)) {
+    const std::string why =
+        why_no_longer_allowed(client_, spread_wait_->row(), spread_wait_->args(), Database());
+    if (!why.empty()) spread_wait_->refuse(why);
   }
   if (pipeline_ == nullptr) return;
   pipeline_->recheck_rights([client = client_](const UpstreamRequest& request) {
@@ -322,11 +327,11 @@ void ClusterClient::on_rights_lost() {
 }
 
 void ClusterClient::close() {
-  wait_.reset();
-  counted_.reset();
+  wait_command_.reset();
+  counted_subscriptions_.reset();
   subscriptions_.reset();
   feeds_.clear();
-  abandon();
+  abandon_blocked_command();
 }
 
 }  // namespace ringhold

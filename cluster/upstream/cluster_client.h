@@ -46,7 +46,7 @@ class ClusterClient : public Upstream, private ReplySink {
   bool must_wait(const CommandRow& row) const { return !may_follow_unsent(row) && has_unsent(); }
   std::size_t bytes_in_flight() const {
     return (pipeline_ == nullptr ? 0 : pipeline_->held_bytes()) +
-           (spread_ == nullptr ? 0 : spread_->held_bytes() + offers_->held_bytes());
+           (spread_wait_ == nullptr ? 0 : spread_wait_->held_bytes() + spread_wait_sender_->held_bytes());
   }
 
   // Executes WAIT or WAITAOF. `is_durable_alone` says whether this process has a log, and is used only if
@@ -86,13 +86,13 @@ class ClusterClient : public Upstream, private ReplySink {
   }
   void make_pipeline();
   // Handles everything except plain single-key commands.
-  void submit_other(const ClientCommand& command, Ticket ticket);
+  void submit_uncommon(const ClientCommand& command, Ticket ticket);
   // Handles a command that chooses among keys of several slots. Returns false if the command should go to the
   // pipeline instead. Precondition: chooses_among_keys().
-  bool spread(const ClientCommand& command, Ticket ticket);
-  void begin_spread(const ClientCommand& command, Ticket ticket);
+  bool try_spread_wait(const ClientCommand& command, Ticket ticket);
+  void begin_spread_wait(const ClientCommand& command, Ticket ticket);
   // Hands the blocked command to AbandonedWaits.
-  void abandon();
+  void abandon_blocked_command();
   // Called before WAIT, or a subscription to a feed such as MONITOR, uses the router.
   virtual void prepare_route() {}
   void remember_scripts(const CommandRow& row, Args args);
@@ -108,13 +108,14 @@ class ClusterClient : public Upstream, private ReplySink {
   ReplyStream& replies_;
   ScriptTexts* scripts_;
   std::unique_ptr<ClientPipeline> pipeline_;
-  std::unique_ptr<Sender> offers_;      // The sender for all SpreadWaits. Created on first use.
-  std::unique_ptr<SpreadWait> spread_;  // The current SpreadWait, if any.
-  std::unique_ptr<WaitCommand> wait_;   // The current WAIT, if any.
+  std::unique_ptr<Sender> spread_wait_sender_;  // The sender for all SpreadWaits. Created on first use.
+  std::unique_ptr<SpreadWait> spread_wait_;     // The current SpreadWait, if any.
+  std::unique_ptr<WaitCommand> wait_command_;   // The current WAIT, if any.
   std::unique_ptr<RemoteSubscriptions> subscriptions_;  // Null until the first subscription.
-  std::unique_ptr<CountedSubscriptions> counted_;       // Null until is_counted() is true for a subscription.
+  std::unique_ptr<CountedSubscriptions>
+      counted_subscriptions_;  // Null until is_counted() is true for a subscription.
   std::map<ChannelKind, RemoteSubscriptions> feeds_;
-  bool was_spread_ = false;  // True if the last blocking command had keys in several slots.
+  bool was_last_wait_spread_ = false;  // True if the last blocking command had keys in several slots.
 };
 
 }  // namespace ringhold

@@ -15,10 +15,11 @@ constexpr std::chrono::milliseconds kCountedSubscriptionWait{250};
 }  // namespace
 
 CountedSubscriptions::CountedSubscriptions(Router& router, std::uint64_t client)
-    : sender_(router, client), timer_(router.world().scheduler.make_timer([this] { stop_awaiting_all(); })) {}
+    : sender_(router, client),
+      answer_timer_(router.world().scheduler.make_timer([this] { stop_awaiting_all(); })) {}
 
 void CountedSubscriptions::begin(std::uint64_t id, const ChannelName& name, TenantId tenant, Done done) {
-  active_.insert(id);
+  active_ids_.insert(id);
   await_answer(id, std::move(done));
   const char kind[] = {static_cast<char>(name.kind), '\0'};
   const CommandRow& row = command_row(CommandId::kListen);
@@ -28,7 +29,7 @@ void CountedSubscriptions::begin(std::uint64_t id, const ChannelName& name, Tena
 }
 
 void CountedSubscriptions::end(std::uint64_t id, Done done) {
-  if (active_.erase(id) == 0) return done();
+  if (active_ids_.erase(id) == 0) return done();
   await_answer(id, std::move(done));
   sender_.end_wait(id);
 }
@@ -38,28 +39,28 @@ std::size_t CountedSubscriptions::held_bytes() const {
 }
 
 void CountedSubscriptions::await_answer(std::uint64_t id, Done done) {
-  if (awaited_.empty()) timer_->start(kCountedSubscriptionWait);
-  awaited_[id] = std::move(done);
+  if (pending_callbacks_.empty()) answer_timer_->start(kCountedSubscriptionWait);
+  pending_callbacks_[id] = std::move(done);
 }
 
 void CountedSubscriptions::stop_awaiting(std::uint64_t id) {
-  if (const auto awaited = awaited_.extract(id)) awaited.mapped()();
+  if (const auto awaited = pending_callbacks_.extract(id)) awaited.mapped()();
 }
 
 void CountedSubscriptions::stop_awaiting_all() {
   const Guard::Watch life = guard_.watch();
-  for (const auto& [id, done] : std::exchange(awaited_, {})) {
+  for (const auto& [id, done] : std::exchange(pending_callbacks_, {})) {
     if (!life.expired()) done();
   }
 }
 
 void CountedSubscriptions::on_waiting(std::uint64_t id) {
-  if (active_.contains(id)) stop_awaiting(id);
+  if (active_ids_.contains(id)) stop_awaiting(id);
 }
 
 void CountedSubscriptions::on_reply(std::uint64_t id, const TypedReply& /*reply*/,
                                     std::string_view /*arguments*/) {
-  active_.erase(id);
+  active_ids_.erase(id);
   stop_awaiting(id);
 }
 

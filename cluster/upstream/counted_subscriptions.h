@@ -45,9 +45,9 @@ class CountedSubscriptions final : private ReplySink {
   void on_reply(std::uint64_t id, const TypedReply& reply, std::string_view arguments) override;
 
   Sender sender_;
-  std::set<std::uint64_t> active_;
-  std::map<std::uint64_t, Done> awaited_;
-  std::unique_ptr<Timer> timer_;
+  std::set<std::uint64_t> active_ids_;
+  std::map<std::uint64_t, Done> pending_callbacks_;
+  std::unique_ptr<Timer> answer_timer_;
   Guard guard_;
 };
 

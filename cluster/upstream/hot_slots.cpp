@@ -19,25 +19,27 @@ std::optional<std::string_view> HotSlots::choose_home_key(const KnownCommand& co
   const bool needs_log = topology.owner(slot_of(command.args[keys.front()])).is_durable();
   std::optional<std::string_view> chosen;
   std::size_t chosen_shard = SIZE_MAX;
-  for (const std::uint32_t at : keys) {
-    const Slot slot = slot_of(command.args[at]);
-    if (!record(slot, static_cast<std::uint32_t>(client), now) || topology.owner_index(slot) >= chosen_shard)
+  for (const std::uint32_t client_changed_at : keys) {
+    const Slot slot = slot_of(command.args[client_changed_at]);
+    if (!record_use(slot, static_cast<std::uint32_t>(client), now) ||
+        topology.owner_index(slot) >= chosen_shard)
       continue;
     if (needs_log && !topology.owner(slot).is_durable()) continue;
-    chosen = command.args[at];
+    chosen = command.args[client_changed_at];
     chosen_shard = topology.owner_index(slot);
   }
   return chosen;
 }
 
-bool HotSlots::record(Slot slot, std::uint32_t client, MonoTime now) {
+bool HotSlots::record_use(Slot slot, std::uint32_t client, MonoTime now) {
   uses_.resize(kSlotCount);
   SlotUse& use = uses_[slot.value];
-  const bool was_hot = use.changes == limits::kHotSlotClients;
-  if (now - use.at > (was_hot ? limits::kHotSlotTime : limits::kHotSlotGap)) use.changes = 0;
-  if (use.changes == 0 || use.client != client)
-    use = {now, client, std::min(use.changes + 1, limits::kHotSlotClients)};
-  return use.changes == limits::kHotSlotClients;
+  const bool was_hot = use.client_changes == limits::kHotSlotClients;
+  if (now - use.client_changed_at > (was_hot ? limits::kHotSlotTime : limits::kHotSlotGap))
+    use.client_changes = 0;
+  if (use.client_changes == 0 || use.client != client)
+    use = {now, client, std::min(use.client_changes + 1, limits::kHotSlotClients)};
+  return use.client_changes == limits::kHotSlotClients;
 }
 
 }  // namespace ringhold

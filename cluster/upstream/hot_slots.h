@@ -23,13 +23,13 @@ class HotSlots {
 
  private:
   struct SlotUse {
-    MonoTime at{};             // When a different client last used the slot.
-    std::uint32_t client = 0;  // The low bits of the last client's id.
-    std::uint32_t changes = 0;
+    MonoTime client_changed_at{};  // When a different client last used the slot.
+    std::uint32_t client = 0;      // The low bits of the last client's id.
+    std::uint32_t client_changes = 0;
   };
 
   // Records a use of the slot, and returns whether many clients are using it.
-  bool record(Slot slot, std::uint32_t client, MonoTime now);
+  bool record_use(Slot slot, std::uint32_t client, MonoTime now);
 
   std::vector<SlotUse> uses_;  // Indexed by slot. Empty until the first transaction.
 };

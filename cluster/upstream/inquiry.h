@@ -37,17 +37,17 @@ class Inquiry final : private ReplySink {
   std::vector<std::string_view> command() const { return sink_arguments(arguments_); }
 
  private:
-  void ask();
+  void send_inquiry();
   void on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view arguments) override;
   void finish(std::string_view reply);
 
   Router& router_;
   PoppingClient popping_client_;
-  RequestState original_;  // A copy of the original request's state. Its pointers are not used.
+  RequestState original_state_;  // A copy of the original request's state. Its pointers are not used.
   std::string arguments_;
   std::string key_;
   Sender sender_;
-  std::unique_ptr<Timer> timer_;  // Null once the inquiry has ended.
+  std::unique_ptr<Timer> retry_timer_;  // Null once the inquiry has ended.
   Done done_;
 };
 

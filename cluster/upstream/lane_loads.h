@@ -22,23 +22,24 @@ class LaneLoads {
   // waiting to be written. If there is none, returns the lane with the fewest clients.
   std::uint32_t choose() const {
     auto chosen = loads_.begin();
-    while (chosen != loads_.end() && (chosen->busy >= limits::busy_clients_per_link || chosen->parked > 0))
+    while (chosen != loads_.end() &&
+           (chosen->busy_clients >= limits::busy_clients_per_link || chosen->parked_requests > 0))
       ++chosen;
     if (chosen == loads_.end()) {
       chosen = std::min_element(loads_.begin(), loads_.end(),
-                                [](const Load& a, const Load& b) { return a.busy < b.busy; });
+                                [](const Load& a, const Load& b) { return a.busy_clients < b.busy_clients; });
     }
     return static_cast<std::uint32_t>(chosen - loads_.begin());
   }
-  void add_busy(std::uint32_t lane) { ++loads_[lane].busy; }
-  void remove_busy(std::uint32_t lane) { --loads_[lane].busy; }
-  void add_parked(std::uint32_t lane) { ++loads_[lane].parked; }
-  void remove_parked(std::uint32_t lane) { --loads_[lane].parked; }
+  void add_busy(std::uint32_t lane) { ++loads_[lane].busy_clients; }
+  void remove_busy(std::uint32_t lane) { --loads_[lane].busy_clients; }
+  void add_parked(std::uint32_t lane) { ++loads_[lane].parked_requests; }
+  void remove_parked(std::uint32_t lane) { --loads_[lane].parked_requests; }
 
  private:
   struct Load {
-    std::size_t busy = 0;    // The number of clients with commands in flight.
-    std::size_t parked = 0;  // The number of requests that are waiting to be written.
+    std::size_t busy_clients = 0;     // The number of clients with commands in flight.
+    std::size_t parked_requests = 0;  // The number of requests that are waiting to be written.
   };
   std::vector<Load> loads_;
 };

@@ -15,10 +15,10 @@ LeaderClient::LeaderClient(const World& world, TopologyHolder& topology, const S
     : world_(world),
       topology_(topology),
       shard_(shard.is_durable() ? shard.id : Id128{}),
-      name_(shard.name),
+      shard_name_(shard.name),
       replicas_(shard.replicas),
       why_unanswered_(fmt::format("shard '{}' has no leader", shard.name)),
-      timer_(world.scheduler.make_timer([this] { ask_all(); })) {
+      retry_timer_(world.scheduler.make_timer([this] { send_to_leader(); })) {
   for (const Address& address : replicas_) connect(address, spread);
 }
 
@@ -26,8 +26,8 @@ void LeaderClient::ask(Request request, Done done) {
   INVARIANT(!done_);
   request_ = std::move(request);
   done_ = std::move(done);
-  first_request_ = next_request_;
-  ask_all();
+  first_request_number_ = next_request_number_;
+  send_to_leader();
 }
 
 bool LeaderClient::matches(const Shard& shard) const {
@@ -50,9 +50,9 @@ bool LeaderClient::has_shown_topology() const {
   });
 }
 
-void LeaderClient::ask_all() {
-  // The loop uses an index, because ask_at() may add links.
-  for (std::size_t i = 0; i < links_.size(); ++i) ask_at(*links_[i]);
+void LeaderClient::send_to_leader() {
+  // The loop uses an index, because send_if_leader() may add links.
+  for (std::size_t i = 0; i < links_.size(); ++i) send_if_leader(*links_[i]);
 }
 
 void LeaderClient::connect(const Address& address, std::chrono::milliseconds spread) {
@@ -65,7 +65,7 @@ void LeaderClient::connect(const Address& address, std::chrono::milliseconds spr
 }
 
 // A follower knows the leader's address, even if the topology has a wrong one.
-void LeaderClient::ask_at(PeerLink& link) {
+void LeaderClient::send_if_leader(PeerLink& link) {
   if (!link.up() || link.leadership().shard != shard_) return;
   if (!link.leads()) {
     if (const auto leader = parse_address(link.leadership().leader); leader.ok()) connect(*leader);
@@ -73,7 +73,7 @@ void LeaderClient::ask_at(PeerLink& link) {
   }
   if (!done_) return;
   EditMessage message;
-  message.request = next_request_++;
+  message.request = next_request_number_++;
   message.expected = request_.version;
   message.ask = request_.ask;
   const std::string payload = request_.payload();
@@ -88,19 +88,19 @@ void LeaderClient::ask_at(PeerLink& link) {
 }
 
 void LeaderClient::record_link_failure(const PeerLink& link) {
-  why_unanswered_ = fmt::format("shard '{}' does not answer: {}", name_, link.down_reason());
+  why_unanswered_ = fmt::format("shard '{}' does not answer: {}", shard_name_, link.down_reason());
 }
 
 void LeaderClient::on_link_edit_result(PeerLink& link, const EditResultMessage& result) {
-  if (!done_ || result.request < first_request_) return;
+  if (!done_ || result.request < first_request_number_) return;
   if (result.ask != request_.ask || result.status == EditStatus::kNotReady) {
     const bool is_old = result.ask != request_.ask;
     why_unanswered_ = fmt::format("{}: {}", link.address().text(),
                                   is_old ? "its release is too old: upgrade it" : result.message);
-    timer_->start(limits::kRetryPause);
+    retry_timer_->start(limits::kRetryPause);
     return;
   }
-  timer_->stop();
+  retry_timer_->stop();
   scripts_.clear();
   world_.scheduler.defer(guard_.wrap([result, done = std::exchange(done_, nullptr)] { done(result); }));
 }

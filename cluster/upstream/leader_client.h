@@ -54,29 +54,30 @@ class LeaderClient final : private PeerLinkHandler {
   bool has_shown_topology() const;
 
  private:
-  void on_link_up(PeerLink& link) override { ask_at(link); }
-  void on_link_leader(PeerLink& link) override { ask_at(link); }
+  void on_link_up(PeerLink& link) override { send_if_leader(link); }
+  void on_link_leader(PeerLink& link) override { send_if_leader(link); }
   void on_link_down(PeerLink& link) override { record_link_failure(link); }
   void on_link_failed(PeerLink& link) override { record_link_failure(link); }
   void on_link_edit_result(PeerLink& link, const EditResultMessage& result) override;
   void record_link_failure(const PeerLink& link);
-  void ask_all();
+  void send_to_leader();
   void connect(const Address& address, std::chrono::milliseconds spread = {});
-  void ask_at(PeerLink& link);
+  void send_if_leader(PeerLink& link);
 
   World world_;
   TopologyHolder& topology_;
   Id128 shard_;
-  std::string name_;
+  std::string shard_name_;
   std::vector<Address> replicas_;
   Request request_;
   Done done_;
   std::vector<ScriptText> scripts_;
   std::string why_unanswered_;
-  std::uint64_t next_request_ = 1;
-  std::uint64_t first_request_ = 1;  // The request number under which the current request was first sent.
+  std::uint64_t next_request_number_ = 1;
+  std::uint64_t first_request_number_ =
+      1;  // The request number under which the current request was first sent.
   std::vector<std::unique_ptr<PeerLink>> links_;
-  std::unique_ptr<Timer> timer_;  // Schedules the next attempt.
+  std::unique_ptr<Timer> retry_timer_;  // Schedules the next attempt.
   Guard guard_;
 };
 

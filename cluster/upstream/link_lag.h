@@ -24,8 +24,8 @@ class LinkLag {
     if (unanswered_pings_ == 0) return;
     --unanswered_pings_;
     if (--pongs_left_in_round_ > 0) return;
-    std::shift_left(rounds_began_.begin(), rounds_began_.end(), 1);
-    rounds_began_.back() = now;
+    std::shift_left(round_start_times_.begin(), round_start_times_.end(), 1);
+    round_start_times_.back() = now;
     pongs_left_in_round_ = unanswered_pings_ + 1;
   }
   // Called when bytes of a reply or a message have arrived.
@@ -44,7 +44,7 @@ class LinkLag {
   MonoTime lagged_at() const { return lagged_at_; }
   bool is_lagging(MonoTime now) const { return now < lagged_at_ + limits::kTransferPatience; }
   // Returns true if the reply to a request that was sent at `sent_at` may still be queued on the link.
-  bool may_hold_reply(MonoTime sent_at) const { return sent_at >= rounds_began_.front(); }
+  bool may_hold_reply(MonoTime sent_at) const { return sent_at >= round_start_times_.front(); }
   // Returns an upper bound on how long the next pong has been on its way.
   std::chrono::milliseconds pong_delay_max() const { return unanswered_pings_ * limits::kPingInterval; }
 
@@ -56,7 +56,8 @@ class LinkLag {
   // The start times of the last four ping rounds, oldest first. A round ends with the pong to a ping that was
   // sent during that round. After the first round, the server has read a request. The second round leaves
   // time for the commit. After the third round, the reply has arrived.
-  std::array<MonoTime, 4> rounds_began_{MonoTime::min(), MonoTime::min(), MonoTime::min(), MonoTime::min()};
+  std::array<MonoTime, 4> round_start_times_{MonoTime::min(), MonoTime::min(), MonoTime::min(),
+                                             MonoTime::min()};
   std::uint32_t pongs_left_in_round_ = 1;
   std::optional<MonoTime> receiving_since_;
   MonoTime lagged_at_ = MonoTime::min();

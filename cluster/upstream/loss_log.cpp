@@ -11,23 +11,23 @@
 namespace ringhold {
 
 LossLog::LossLog(Scheduler& scheduler, Write write)
-    : write_(std::move(write)), timer_(scheduler.make_timer([this] { write_repeats(); })) {
+    : write_(std::move(write)), summary_timer_(scheduler.make_timer([this] { write_repeats(); })) {
   if (!write_) write_ = [](const std::string& line) { log::error("{}", line); };
 }
 
 void LossLog::add(std::string_view key, std::string_view why) {
   std::string line = fmt::format("elements of '{}' may be lost: {}", printable(key), why);
-  if (const auto known = repeats_.find(line); known != repeats_.end()) {
+  if (const auto known = repeat_counts_.find(line); known != repeat_counts_.end()) {
     ++known->second;
     return;
   }
   write_(line);
-  if (repeats_.size() < limits::kLossLinesMax) repeats_.emplace(std::move(line), 0);
-  if (!timer_->active()) timer_->start(limits::kLossRepeatsAfter);
+  if (repeat_counts_.size() < limits::kLossLinesMax) repeat_counts_.emplace(std::move(line), 0);
+  if (!summary_timer_->active()) summary_timer_->start(limits::kLossRepeatsAfter);
 }
 
 void LossLog::write_repeats() {
-  for (const auto& [line, repeats] : std::exchange(repeats_, {})) {
+  for (const auto& [line, repeats] : std::exchange(repeat_counts_, {})) {
     if (repeats > 0) write_(fmt::format("{} (repeats of this line: {})", line, repeats));
   }
 }

@@ -32,8 +32,8 @@ class LossLog {
   void write_repeats();
 
   Write write_;
-  std::unique_ptr<Timer> timer_;
-  std::map<std::string, std::uint64_t> repeats_;  // The number of repeats of each line.
+  std::unique_ptr<Timer> summary_timer_;
+  std::map<std::string, std::uint64_t> repeat_counts_;  // The number of repeats of each line.
 };
 
 }  // namespace ringhold

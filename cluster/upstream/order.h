@@ -51,7 +51,7 @@ class Order {
     // Null if the command has no request yet. In that case `slot` is its only slot.
     const UpstreamRequest* request = nullptr;
     // True if the command may be sent ahead of a held PUBLISH, because it works on keys and cannot publish.
-    bool may_pass_messages = false;
+    bool may_pass_held_messages = false;
     // True for a read whose reply the shard stores, so that a retry gets the same reply.
     bool is_kept_read = false;
     // True if the command may publish while an earlier PUBLISH is in flight.
@@ -70,10 +70,10 @@ class Order {
     if (wave_ == nullptr && !is_settled(backlog_.held_messages)) return Verdict::kHold;  // Rules 1 and 2.
     if (waits_for_barrier(command)) return Verdict::kHold;                               // Rule 3.
     // Rule 4: a PUBLISH waits for earlier writes, and for earlier PUBLISH commands.
-    const bool follows_message = wave_ != nullptr ? wave_->has_message_aside : backlog_.held_messages > 0;
+    const bool follows_message = wave_ != nullptr ? wave_->has_held_message : backlog_.held_messages > 0;
     if (command.row.id == CommandId::kSendMessage)
       return follows_message || waits_for_write(command) ? Verdict::kSetAside : Verdict::kSend;
-    if ((follows_message && !command.may_pass_messages) || command.may_overtake_message)
+    if ((follows_message && !command.may_pass_held_messages) || command.may_overtake_message)
       return Verdict::kHold;
     // XREAD … $ also waits for earlier writes, because it must not return its own client's earlier entries.
     if (command.row.id == CommandId::kXreadWait && waits_for_write(command)) return Verdict::kHold;
@@ -152,7 +152,8 @@ class Order {
   // held commands are sent.
   [[gnu::noinline]] bool push_waits(const Command& command) const {
     if (!orders_pushes()) return false;
-    if (wave_ != nullptr) return wave_->awaited_writes.has_one_before(command.order, command.slot);
+    if (wave_ != nullptr)
+      return wave_->awaited_writes.has_write_elsewhere_before(command.order, command.slot);
     return backlog_.any_of([database = database_of(command.slot)](const UpstreamRequest& other) {
       return other.has_left() && other.holds_back_pushes() &&
              !(database.is_whole() && other.context.database == database);

@@ -28,38 +28,38 @@ class PatternOrder final : private ReplySink {
   // `sender` is the sender of the subscriptions. All three references must outlive this object.
   PatternOrder(Router& router, Sender& sender, SubscriptionHandler& handler);
 
-  // Returns false if no slot has moved, so that messages need not go through take().
+  // Returns false if no slot has moved, so that messages need not go through on_message().
   bool is_needed() const;
   // Delivers a message from `shard` for the subscription `id` to the handler, now or later.
-  void take(std::uint64_t id, const std::string& shard, Slot slot, std::string_view channel,
-            std::string_view text);
+  void on_message(std::uint64_t id, const std::string& shard, Slot slot, std::string_view channel,
+                  std::string_view text);
 
  private:
-  struct Held {
+  struct HeldMessage {
     std::uint64_t id;
     std::string shard;
     Slot slot;
     std::string channel;
     std::string text;
     TopologyVersion version;  // The topology version when the message arrived.
-    std::size_t bytes() const { return sizeof(Held) + channel.size() + text.size(); }
+    std::size_t bytes() const { return sizeof(HeldMessage) + channel.size() + text.size(); }
   };
-  void ask_shards();
+  void probe_shards();
   void on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view arguments) override;
-  void release(TopologyVersion up_to);
+  void deliver_held(TopologyVersion up_to);
 
   Router& router_;
   Sender& sender_;
   SubscriptionHandler& handler_;
   // The newest topology for which no messages from earlier owners are still in transit.
-  TopologyPtr drained_;
-  // The topology for which the shards are being probed. It replaces `drained_` once they have all answered.
-  TopologyPtr asked_;
-  std::size_t missing_ = 0;
-  std::set<std::string> unanswered_;  // The shards whose older messages may still be in transit.
-  std::deque<Held> held_;
-  std::size_t bytes_ = 0;
-  BufferMemory::Reservation reserved_;
+  TopologyPtr drained_topology_;
+  // The topology for which the shards are being probed. It replaces `drained_topology_` once they have all answered.
+  TopologyPtr probed_topology_;
+  std::size_t missing_answers_ = 0;
+  std::set<std::string> unanswered_shards_;  // The shards whose older messages may still be in transit.
+  std::deque<HeldMessage> held_messages_;
+  std::size_t held_bytes_ = 0;
+  BufferMemory::Reservation reserved_memory_;
 };
 
 }  // namespace ringhold

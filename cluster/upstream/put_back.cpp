@@ -31,7 +31,7 @@ bool is_temporary_refusal(const TypedReply& reply) {
 }
 
 // The elements that a command has popped, in the form that the script in put_back_script.h expects.
-struct Taken {
+struct PoppedElements {
   std::vector<std::string> keys;
   std::string side;
   std::string rank = "1";
@@ -42,22 +42,22 @@ std::string side_name(bool is_front) {
   return is_front ? "LEFT" : "RIGHT";
 }
 
-std::optional<Taken> moved_by(const CommandRow& row, std::span<const std::string_view> args,
-                              const ReplyValue& reply) {
+std::optional<PoppedElements> moved_by(const CommandRow& row, std::span<const std::string_view> args,
+                                       const ReplyValue& reply) {
   const Result<PopOptions> pop = parse_pop(row, args);
   if (!pop || broken("move-not-undone")) return std::nullopt;
-  return Taken{{std::string(args[1]), std::string(args[2])},
-               side_name(pop->from_front),
-               pop->to_front ? "1" : "-1",
-               {reply.text}};
+  return PoppedElements{{std::string(args[1]), std::string(args[2])},
+                        side_name(pop->from_front),
+                        pop->to_front ? "1" : "-1",
+                        {reply.text}};
 }
 
-std::optional<Taken> popped_by(const CommandRow& row, std::span<const std::string_view> args,
-                               const ReplyValue& reply) {
+std::optional<PoppedElements> popped_by(const CommandRow& row, std::span<const std::string_view> args,
+                                        const ReplyValue& reply) {
   const std::vector<ReplyValue>& parts = reply.elements;
   if (parts.size() < 2) return std::nullopt;
   const bool is_counted = row.keys.numkeys_at > 0;
-  Taken taken{{parts[0].text}, "ZSET"};
+  PoppedElements taken{{parts[0].text}, "ZSET"};
   if (row.group == CommandGroup::kSortedSet) {
     if (!is_counted) taken.items = {parts[2].text, parts[1].text};
     for (const ReplyValue& member : parts[1].elements)
@@ -72,14 +72,14 @@ std::optional<Taken> popped_by(const CommandRow& row, std::span<const std::strin
   return taken;
 }
 
-bool suits_script(const Taken& taken) {
+bool suits_script(const PoppedElements& taken) {
   std::size_t bytes = 0;
   for (const std::string& item : taken.items) bytes += item.size();
   return taken.items.size() <= limits::kPutBackScriptItemsMax && bytes <= limits::kPutBackScriptBytesMax;
 }
 
 // ZADD uses NX, so that a member which was added again in the meantime keeps its new score.
-std::vector<std::string> plain_push(Taken taken) {
+std::vector<std::string> plain_push(PoppedElements taken) {
   std::vector<std::string> command = {taken.side == "LEFT" ? "LPUSH" : "RPUSH", taken.keys.front()};
   if (taken.side == "ZSET") {
     command = {"ZADD", taken.keys.front(), "NX"};
@@ -90,7 +90,7 @@ std::vector<std::string> plain_push(Taken taken) {
   return command;
 }
 
-std::vector<std::string> script_call(Taken taken, std::uint64_t session) {
+std::vector<std::string> script_call(PoppedElements taken, std::uint64_t session) {
   std::vector<std::string> command = {std::string(command_row(CommandId::kCallScript).name),
                                       taken.keys.front(), "EVAL", std::string(kPutBackScript),
                                       std::to_string(taken.keys.size())};
@@ -117,7 +117,7 @@ std::vector<std::string> command_to_put_back(std::span<const std::string_view> a
   if (row == nullptr || reply.is_error() || reply.is_null()) return {};
   if (row->group != CommandGroup::kList && row->group != CommandGroup::kSortedSet) return {};
   const bool moves = row->keys.second_flags != 0;
-  std::optional<Taken> taken = moves ? moved_by(*row, args, reply) : popped_by(*row, args, reply);
+  std::optional<PoppedElements> taken = moves ? moved_by(*row, args, reply) : popped_by(*row, args, reply);
   if (!taken) return {};
   return moves || suits_script(*taken) ? script_call(std::move(*taken), session)
                                        : plain_push(std::move(*taken));
@@ -131,13 +131,13 @@ PutBack::PutBack(Router& router, std::size_t& retried_bytes, const PoppingClient
       database_(popping_client.database),
       session_(popping_client.session),
       command_(std::move(command)),
-      timer_(router.world().scheduler.make_timer([this] { send(); })),
+      retry_timer_(router.world().scheduler.make_timer([this] { send(); })),
       stamp_{.session = router.random_session(), .deadline = kDeadlineSetByLink} {
   sender_.set_tenant(popping_client.tenant);
 }
 
 PutBack::~PutBack() {
-  if (timer_ != nullptr && !are_elements_restored_) report_loss("this process is stopping");
+  if (retry_timer_ != nullptr && !are_elements_restored_) report_loss("this process is stopping");
 }
 
 void PutBack::start(AfterAttempt after_attempt) {
@@ -160,14 +160,14 @@ void PutBack::send() {
 void PutBack::on_reply(std::uint64_t /*tag*/, const TypedReply& reply, std::string_view /*arguments*/) {
   if (!are_elements_restored_) {
     if (may_retry(reply) && schedule_retry()) return after_attempt_(/*is_last=*/false);
-    retried_bytes_ -= bytes_;
+    retried_bytes_ -= charged_bytes_;
     if (reply.is_error()) {
       report_loss(text_of_error(reply.bytes));
     } else if (command_.front() != command_row(CommandId::kCallScript).name) {
       return restore_expiry();
     }
   }
-  timer_.reset();
+  retry_timer_.reset();
   after_attempt_(/*is_last=*/true);
 }
 
@@ -176,7 +176,7 @@ void PutBack::restore_expiry() {
   are_elements_restored_ = true;
   command_ = expiry_after(command_, session_);
   recognised_until_.reset();
-  timer_->start(std::chrono::milliseconds(0));
+  retry_timer_->start(std::chrono::milliseconds(0));
 }
 
 bool PutBack::may_retry(const TypedReply& reply) {
@@ -184,21 +184,21 @@ bool PutBack::may_retry(const TypedReply& reply) {
   if (is_unknown ? !is_stamped_ : !is_temporary_refusal(reply)) return false;
   if (is_unknown && !recognised_until_) recognised_until_ = sent_at_ + limits::kPutBackKnownFor;
   if (!recognised_until_) return true;
-  pause_ = limits::kInquiryPause;
-  return router_.world().clock.turn_time() + pause_ + router_.deadline() < *recognised_until_;
+  retry_pause_ = limits::kInquiryPause;
+  return router_.world().clock.turn_time() + retry_pause_ + router_.deadline() < *recognised_until_;
 }
 
 bool PutBack::schedule_retry() {
   if (retries_ == 0) {
-    bytes_ = limits::kPutBackOverheadBytes;
-    for (const std::string& word : command_) bytes_ += sizeof(std::string) + word.size();
-    retried_bytes_ += bytes_;
+    charged_bytes_ = limits::kPutBackOverheadBytes;
+    for (const std::string& word : command_) charged_bytes_ += sizeof(std::string) + word.size();
+    retried_bytes_ += charged_bytes_;
   }
   if ((++retries_ > limits::kPutBackRetriesMax && !recognised_until_) ||
       retried_bytes_ > limits::kPutBackBytesMax)
     return false;
-  timer_->start(pause_);
-  pause_ = std::min(2 * pause_, limits::kPutBackPauseMax);
+  retry_timer_->start(retry_pause_);
+  retry_pause_ = std::min(2 * retry_pause_, limits::kPutBackPauseMax);
   return true;
 }
 

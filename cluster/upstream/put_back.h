@@ -69,15 +69,15 @@ class PutBack final : private ReplySink {
   // True once the elements are back. `command_` then only restores the key's expiry.
   bool are_elements_restored_ = false;
   AfterAttempt after_attempt_;
-  std::unique_ptr<Timer> timer_;  // Null once the elements are back or have been given up.
+  std::unique_ptr<Timer> retry_timer_;  // Null once the elements are back or have been given up.
   Stamp stamp_;
   bool is_stamped_ = false;  // True if the last attempt had a stamp.
   MonoTime sent_at_{};
   // Set while an attempt may have been executed. The shard recognises a retry until this time.
   std::optional<MonoTime> recognised_until_;
-  std::chrono::milliseconds pause_ = limits::kPutBackPauseMin;
+  std::chrono::milliseconds retry_pause_ = limits::kPutBackPauseMin;
   int retries_ = 0;
-  std::size_t bytes_ = 0;  // This object's contribution to `retried_bytes_`.
+  std::size_t charged_bytes_ = 0;  // This object's contribution to `retried_bytes_`.
 };
 
 // Returns the command that undoes the pop or move in `args`, or an empty vector if `reply` shows that nothing

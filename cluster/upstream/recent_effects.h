@@ -23,41 +23,43 @@ class RecentEffects {
   };
 
   void add(const Command& command) {
-    if (commands_.size() >= 2 * limits::in_flight_commands_max) forget(commands_.size() / 2);
+    if (commands_.size() >= 2 * limits::in_flight_commands_max) forget_oldest(commands_.size() / 2);
     commands_.push_back(command);
   }
   // Call this when the client has no unanswered commands. `end` must be greater than the sequence number
   // (`order`) of every command so far.
   void forget_all(std::uint64_t end) {
-    forgotten_ = end - 1;
+    highest_forgotten_order_ = end - 1;
     commands_.clear();
-    if (commands_.capacity() > kCommandsKept) commands_.shrink_to_fit();
+    if (commands_.capacity() > kIdleCapacityMax) commands_.shrink_to_fit();
   }
 
   // The small buffer that an idle client keeps counts as part of its connection, so it is not included.
   std::size_t held_bytes() const {
-    return commands_.capacity() > kCommandsKept ? commands_.capacity() * sizeof(Command) : 0;
+    return commands_.capacity() > kIdleCapacityMax ? commands_.capacity() * sizeof(Command) : 0;
   }
 
   bool may_have_overtaken(const Command& late) const {
-    return forgotten_ > late.order || std::ranges::any_of(commands_, [&late](const Command& one) {
+    return highest_forgotten_order_ > late.order ||
+           std::ranges::any_of(commands_, [&late](const Command& one) {
              return one.order > late.order &&
                     (one.slot && late.slot ? one.slot == late.slot : one.shard_index == late.shard_index);
            });
   }
 
  private:
-  static constexpr std::size_t kCommandsKept = 64;
+  static constexpr std::size_t kIdleCapacityMax = 64;
 
-  [[gnu::noinline]] void forget(std::size_t count) {
+  [[gnu::noinline]] void forget_oldest(std::size_t count) {
     const auto end = commands_.begin() + static_cast<std::ptrdiff_t>(count);
-    for (auto one = commands_.begin(); one != end; ++one) forgotten_ = std::max(forgotten_, one->order);
+    for (auto one = commands_.begin(); one != end; ++one)
+      highest_forgotten_order_ = std::max(highest_forgotten_order_, one->order);
     commands_.erase(commands_.begin(), end);
   }
 
   std::vector<Command> commands_;
   // The highest sequence number of any command that has been dropped from `commands_`.
-  std::uint64_t forgotten_ = 0;
+  std::uint64_t highest_forgotten_order_ = 0;
 };
 
 }  // namespace ringhold

@@ -55,11 +55,12 @@ class RemoteSubscriptions final : private ReplySink {
     bool is_confirmed = false;  // True once the handler has been notified.
     // The request tag for each shard. A subscription at a single shard uses the name "".
     std::map<std::string, std::uint64_t> tags;
-    std::set<std::uint64_t> missing;  // The tags that have not been answered yet.
+    std::set<std::uint64_t> unanswered_tags;  // The tags that have not been answered yet.
   };
 
-  void ask(std::uint64_t id, Subscription& subscription, const std::string& shard, bool keeps_retrying);
-  void ask_everywhere(std::uint64_t id, Subscription& subscription);
+  void subscribe_at(std::uint64_t id, Subscription& subscription, const std::string& shard,
+                    bool keeps_retrying);
+  void subscribe_everywhere(std::uint64_t id, Subscription& subscription);
   void record_answer(std::uint64_t id, Subscription& subscription, std::uint64_t tag, std::string_view error);
   void record_end(std::uint64_t tag);
   void on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view arguments) override;
@@ -72,13 +73,14 @@ class RemoteSubscriptions final : private ReplySink {
   // A separate sender, so that the client's commands do not wait for a shard that is down.
   Sender sender_;
   SubscriptionHandler& handler_;
-  Database home_;
+  Database database_;
   std::unique_ptr<PatternOrder> pattern_order_;  // Null until the first pattern.
-  std::map<std::uint64_t, Subscription> all_;
-  std::unordered_map<std::uint64_t, std::uint64_t> by_tag_;
-  std::unordered_map<std::uint64_t, std::uint64_t> ending_;  // Like `by_tag_`, for subscriptions after end().
+  std::map<std::uint64_t, Subscription> subscriptions_;
+  std::unordered_map<std::uint64_t, std::uint64_t> id_by_tag_;
+  std::unordered_map<std::uint64_t, std::uint64_t>
+      ending_id_by_tag_;  // Like `id_by_tag_`, for subscriptions after end().
   // For each ending subscription, the number of missing answers.
-  std::unordered_map<std::uint64_t, std::size_t> ends_missing_;
+  std::unordered_map<std::uint64_t, std::size_t> missing_end_answers_;
   std::uint64_t next_tag_ = 0;
 };
 

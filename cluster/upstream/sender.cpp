@@ -136,7 +136,7 @@ void Sender::submit_to_shard(const ClientCommand& command, const std::string& sh
   if (wait_stamp_.session == 0) wait_stamp_.session = router_.random_session();
   wait_stamp_.acknowledged_below = ++wait_stamp_.sequence;
   request.stamp = wait_stamp_;
-  waits_[request.origin.tag] = &request;
+  blocking_requests_[request.origin.tag] = &request;
   Delivery& delivery = request.delivery;
   const CommandRow* own = command.row.id == CommandId::kTakeTurn
                               ? find_command_row(only_command_in(command.row, command.args))
@@ -161,12 +161,12 @@ Stamp Sender::next_flush_stamp() {
 [[gnu::flatten]] void Sender::remove(UpstreamRequest& request) {
   const bool is_last = request.is_alone() && stand_ins_.empty();
   if (is_last) {
-    effects_.forget_all(next_order_);
+    recent_effects_.forget_all(next_order_);
   } else if (request.place == RequestPlace::kInFlight && !request.is_run()) {
     record_effect(request);
   }
   backlog_.remove(request);
-  if (request.may_wait()) waits_.erase(request.origin.tag);
+  if (request.may_wait()) blocking_requests_.erase(request.origin.tag);
   if (idle()) become_idle();
 }
 
@@ -182,7 +182,7 @@ RecentEffects::Command Sender::scope_of(const UpstreamRequest& request) const {
 }
 
 bool Sender::was_overtaken(const UpstreamRequest& request) const {
-  return effects_.may_have_overtaken(scope_of(request)) && !broken("overtaken-command-retried");
+  return recent_effects_.may_have_overtaken(scope_of(request)) && !broken("overtaken-command-retried");
 }
 
 void Sender::begin_series_if_due() {
@@ -202,7 +202,7 @@ void Sender::remove_stand_in(const ReplySink& stand_in) {
 }
 
 bool Sender::fail_if_forbidden(UpstreamRequest& request) {
-  if (request.origin.order >= checks_below_) return false;
+  if (request.origin.order >= rights_check_below_order_) return false;
   const std::string why = rights_check_(request);
   if (why.empty()) return false;
   const NextStep step = router_.handle(request, DeliveryEvent::kForbidden, "this connection has lost rights");
@@ -236,28 +236,29 @@ void Sender::on_blocked(UpstreamRequest& request, std::string_view arguments) {
 }
 
 void Sender::end_wait(std::uint64_t tag) {
-  if (const auto found = waits_.find(tag); found != waits_.end())
+  if (const auto found = blocking_requests_.find(tag); found != blocking_requests_.end())
     router_.handle(*found->second, DeliveryEvent::kClientTimeout);
 }
 
 void Sender::leave_wait(std::uint64_t tag) {
-  const auto found = waits_.find(tag);
-  if (found == waits_.end()) return;
+  const auto found = blocking_requests_.find(tag);
+  if (found == blocking_requests_.end()) return;
   found->second->delivery.is_client_gone = found->second->delivery.takes_elements;
   router_.handle(*found->second, DeliveryEvent::kClientTimeout, "the client has closed its connection");
 }
 
 void Sender::cancel_wait(std::uint64_t tag) {
-  if (const auto found = waits_.find(tag); found != waits_.end()) router_.cancel(*found->second);
+  if (const auto found = blocking_requests_.find(tag); found != blocking_requests_.end())
+    router_.cancel(*found->second);
 }
 
 std::vector<std::uint64_t> Sender::leave_waits_to(ReplySink& sink) {
   on_sent_ = nullptr;
-  reserve_ = nullptr;
+  reserve_memory_ = nullptr;
   std::vector<std::uint64_t> tags;
-  if (waits_.empty()) return tags;
-  if (backlog_.requests != waits_.size() || !stand_ins_.empty()) cancel_all_but_waits();
-  for (const auto& [tag, request] : waits_) {
+  if (blocking_requests_.empty()) return tags;
+  if (backlog_.requests != blocking_requests_.size() || !stand_ins_.empty()) cancel_all_but_waits();
+  for (const auto& [tag, request] : blocking_requests_) {
     request->origin.sink = &sink;
     request->delivery.first_check_until = {};
     tags.push_back(tag);
@@ -282,7 +283,7 @@ void Sender::cancel_all_but_waits() {
   if (holds(request)) {
     request.names_unknown_script = names_unknown_script(request, router_.scripts());
     move(request, RequestPlace::kHeld);
-    releases_again_ = true;
+    needs_another_release_ = true;
     if (!backlog_.is_routing) release_soon();
     return;
   }
@@ -305,13 +306,13 @@ void Sender::route_all(std::span<UpstreamRequest* const> requests) {
 // been handled.
 void Sender::release_now_or_soon() {
   if (backlog_.queue.empty() && broken("held-command-forgotten")) return;
-  releases_again_ = true;
+  needs_another_release_ = true;
   if (backlog_.is_routing) return;
   awaits_replies() ? release_soon() : release();
 }
 
 void Sender::release_soon() {
-  if (!std::exchange(releases_soon_, true)) router_.release_soon(*this);
+  if (!std::exchange(is_release_scheduled_, true)) router_.release_soon(*this);
 }
 
 // A retry over an unchanged route waits for limits::kRetryPause.
@@ -324,17 +325,17 @@ bool Sender::may_release() const {
 // Routing may fail a request immediately, and its reply may cause new commands. Those are sent in a further
 // pass, together with the commands that were held behind the failed request.
 void Sender::release() {
-  releases_soon_ = false;
+  is_release_scheduled_ = false;
   if (backlog_.is_routing || !may_release()) return;
   do {
-    releases_again_ = may_retry_ = false;
+    needs_another_release_ = may_retry_ = false;
     begin_series_if_due();
     backlog_.has_sent_chain = backlog_.has_chain();
     backlog_.route_changes = router_.route_state().changes;
     backlog_.is_routing = true;
     send_wave(backlog_.take_queue());
     backlog_.is_routing = false;
-  } while (releases_again_ && may_release());
+  } while (needs_another_release_ && may_release());
   if (on_sent_ && !has_unsent()) on_sent_();
 }
 

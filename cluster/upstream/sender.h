@@ -57,7 +57,7 @@ class Sender {
   void set_on_sent(std::function<void()> on_sent) { on_sent_ = std::move(on_sent); }
   // `reserve` is asked for memory before a command is copied for many shards, and before their replies are
   // gathered.
-  void set_reserve(std::function<bool(std::size_t bytes)> reserve) { reserve_ = std::move(reserve); }
+  void set_reserve(std::function<bool(std::size_t bytes)> reserve) { reserve_memory_ = std::move(reserve); }
 
   // Sends a command for which is_for_shards() is true. `args` is copied. The sink gets exactly one
   // on_reply(), possibly before this function returns.
@@ -82,12 +82,12 @@ class Sender {
   using RightsCheck = std::function<std::string(const UpstreamRequest&)>;
   void recheck_rights(RightsCheck check) {
     rights_check_ = std::move(check);
-    checks_below_ = next_order_;
+    rights_check_below_order_ = next_order_;
   }
 
   std::uint64_t client() const { return client_; }
   TenantId tenant() const { return tenant_; }
-  bool has_waits() const { return !waits_.empty(); }
+  bool has_waits() const { return !blocking_requests_.empty(); }
   // Returns the session id in the stamps of this sender's blocking commands.
   std::uint64_t wait_session() const { return wait_stamp_.session; }
   const Backlog& backlog() const { return backlog_; }
@@ -96,7 +96,7 @@ class Sender {
   // of order.h).
   bool has_unsent() const { return backlog_.queue.size() > backlog_.retries || backlog_.has_chain(); }
   std::size_t held_bytes() const {
-    return backlog_.argument_bytes + gathered_bytes_ + effects_.held_bytes() +
+    return backlog_.argument_bytes + gathered_bytes_ + recent_effects_.held_bytes() +
            backlog_.requests * limits::kUpstreamRequestBytes;
   }
 
@@ -140,13 +140,14 @@ class Sender {
   // request may be routed.
   bool fail_if_forbidden(UpstreamRequest& request);
   // These functions record that the request, or the given commands within it, may have taken effect.
-  void record_effect(const UpstreamRequest& request) { effects_.add(scope_of(request)); }
+  void record_effect(const UpstreamRequest& request) { recent_effects_.add(scope_of(request)); }
   void record_effects(const UpstreamRequest& request, std::span<const RunCommand> commands,
                       bool is_first_on_link) {
     // If there is no earlier command left to overtake, the individual slots need not be recorded.
     if (is_first_on_link && backlog_.retries == 0 && !has_set_aside_)
-      return effects_.add({commands.back().order, request.attempt.shard_index, std::nullopt});
-    for (const RunCommand& one : commands) effects_.add({one.order, request.attempt.shard_index, one.slot});
+      return recent_effects_.add({commands.back().order, request.attempt.shard_index, std::nullopt});
+    for (const RunCommand& one : commands)
+      recent_effects_.add({one.order, request.attempt.shard_index, one.slot});
   }
   bool was_overtaken(const UpstreamRequest& request) const;
   // Returns the number that tags the sender's current commands, so that a shard which sends one back as too
@@ -168,7 +169,7 @@ class Sender {
     return static_cast<Kind&>(*stand_ins_.emplace_back(std::make_unique<Kind>(router_, request)));
   }
   void remove_stand_in(const ReplySink& stand_in);
-  bool reserve(std::size_t bytes) const { return !reserve_ || reserve_(bytes); }
+  bool reserve(std::size_t bytes) const { return !reserve_memory_ || reserve_memory_(bytes); }
   void count_gathered(std::size_t before, std::size_t now) { gathered_bytes_ += now - before; }
   // next_flush_stamp() returns the stamp for a new FLUSHDB or FLUSHALL, without a sequence number.
   // next_flush_part() returns the sequence number for the flush's next request to a shard.
@@ -215,19 +216,21 @@ class Sender {
   bool has_series_ended_ = false;
   bool may_retry_ = false;
   bool is_in_retry_pause_ = false;
-  bool releases_soon_ = false;   // True if the router is going to call release().
-  bool releases_again_ = false;  // True if commands have arrived or ended while the queue was being sent.
+  bool is_release_scheduled_ = false;  // True if the router is going to call release().
+  bool needs_another_release_ =
+      false;  // True if commands have arrived or ended while the queue was being sent.
   // The total size of the replies collected so far for commands that went to several shards.
   std::size_t gathered_bytes_ = 0;
-  std::unordered_map<std::uint64_t, UpstreamRequest*> waits_;  // The blocking commands, keyed by tag.
-  Stamp wait_stamp_;                                           // The stamp of the last blocking command.
-  Stamp flush_stamp_;  // The stamp of the last request that a FLUSHDB or FLUSHALL sent to a shard.
+  std::unordered_map<std::uint64_t, UpstreamRequest*>
+      blocking_requests_;  // The blocking commands, keyed by tag.
+  Stamp wait_stamp_;       // The stamp of the last blocking command.
+  Stamp flush_stamp_;      // The stamp of the last request that a FLUSHDB or FLUSHALL sent to a shard.
   std::function<void()> on_sent_;
-  std::function<bool(std::size_t)> reserve_;
+  std::function<bool(std::size_t)> reserve_memory_;
   RightsCheck rights_check_;
   // `rights_check_` applies to commands with a lower sequence number than this.
-  std::uint64_t checks_below_ = 0;
-  RecentEffects effects_;
+  std::uint64_t rights_check_below_order_ = 0;
+  RecentEffects recent_effects_;
   MonoTime extended_deadline_{};
   MonoTime first_timeout_at_{};  // When the first of the current consecutive timeouts happened.
   MonoTime last_timeout_at_{};

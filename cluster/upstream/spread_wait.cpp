@@ -41,22 +41,22 @@ void SpreadWait::begin() {
 }
 
 void SpreadWait::proceed() {
-  if (std::exchange(advances_soon_, true)) return;
+  if (std::exchange(is_advance_scheduled_, true)) return;
   router_.world().scheduler.defer(guard_.wrap([this] {
-    advances_soon_ = false;
+    is_advance_scheduled_ = false;
     advance();
   }));
 }
 
 void SpreadWait::end() {
   is_ending_ = true;
-  if (taking_) sender_.end_wait(take_tag(*taking_));
+  if (taking_index_) sender_.end_wait(take_tag(*taking_index_));
   proceed();
 }
 
 void SpreadWait::leave() {
-  if (row_.is_write()) refusal_ = timeout_reply(resp_);
-  if (taking_) sender_.leave_wait(take_tag(*taking_));
+  if (row_.is_write()) refusal_error_ = timeout_reply(resp_);
+  if (taking_index_) sender_.leave_wait(take_tag(*taking_index_));
   end();
 }
 
@@ -70,13 +70,13 @@ void SpreadWait::leave_to(std::function<void(std::string_view reply)> done) {
 }
 
 void SpreadWait::refuse(std::string_view error) {
-  refusal_ = fmt::format("-{}\r\n", error);
+  refusal_error_ = fmt::format("-{}\r\n", error);
   proceed();
 }
 
 void SpreadWait::withdraw() {
   guard_.end();
-  if (timer_ != nullptr) timer_->stop();
+  if (silent_key_timer_ != nullptr) silent_key_timer_->stop();
   for (std::size_t index = 0; index < keys_.size(); ++index) sender_.cancel_wait(index);
   for (const auto& [tag, offer] : shard_offers_) sender_.cancel_wait(tag);
 }
@@ -100,7 +100,7 @@ void SpreadWait::on_reply(std::uint64_t tag, const TypedReply& reply, std::strin
     return proceed();
   }
   const bool is_of_take = tag >= keys_.size();
-  Key& key = keys_[tag % keys_.size()];
+  KeyWait& key = keys_[tag % keys_.size()];
   if (!is_of_take && key.state > State::kEmpty) return;
   if (is_nothing(reply.bytes)) {
     key.state = State::kFoundNothing;
@@ -114,13 +114,13 @@ void SpreadWait::on_reply(std::uint64_t tag, const TypedReply& reply, std::strin
 }
 
 // Popped elements exist nowhere else, so the reply is kept regardless of its size.
-void SpreadWait::keep_reply(Key& key, const TypedReply& answer) {
+void SpreadWait::keep_reply(KeyWait& key, const TypedReply& answer) {
   std::string_view reply = answer.bytes;
   const bool is_counted = reply.size() > limits::kSmallReplyBytes && row_.group == CommandGroup::kStream;
   const std::size_t bytes_max =
       std::min(limits::kGatherBytesMax, router_.world().network.memory().message_bytes_max());
   if (is_counted && (reply_bytes_ + reply.size() > bytes_max || !hooks_.reserve(reply.size())))
-    row_.is_write() ? void(refusal_ = kNoBufferMemory) : void(reply = reply_too_large(true));
+    row_.is_write() ? void(refusal_error_ = kNoBufferMemory) : void(reply = reply_too_large(true));
   const bool is_unknown = answer.error == ErrorKind::kUnknownCommand;
   key = {State::kAnswered, is_unknown ? fmt::format("-{}\r\n", kCrossSlotUntilUpgrade) : std::string(reply),
          answer.outcome};
@@ -131,26 +131,27 @@ void SpreadWait::keep_reply(Key& key, const TypedReply& answer) {
 
 void SpreadWait::advance() {
   if (!has_begun_) {
-    if (hooks_.may_begin()) refusal_.empty() ? begin() : finish(refusal_);
+    if (hooks_.may_begin()) refusal_error_.empty() ? begin() : finish(refusal_error_);
     return;
   }
-  if (taking_ && keys_[*taking_].state == State::kTaking && !broken("two-offers-accepted")) return;
+  if (taking_index_ && keys_[*taking_index_].state == State::kTaking && !broken("two-offers-accepted"))
+    return;
   row_.group == CommandGroup::kStream ? serve_all_streams() : serve_first_key();
 }
 
 void SpreadWait::serve_first_key() {
-  const std::optional<std::size_t> taken = std::exchange(taking_, std::nullopt);
+  const std::optional<std::size_t> taken = std::exchange(taking_index_, std::nullopt);
   if (taken && keys_[*taken].state == State::kAnswered) return finish(keys_[*taken].reply);
-  if (!refusal_.empty()) return finish(refusal_);
+  if (!refusal_error_.empty()) return finish(refusal_error_);
   if (std::exchange(has_late_offer_, false)) ask_earlier_keys();
   end_released_offers();
   ask_unasked_keys();
   for (std::size_t index = 0; index < keys_.size(); ++index) {
-    const Key& key = keys_[index];
+    const KeyWait& key = keys_[index];
     if (key.state == State::kAnswered) return finish(key.reply);
     if (key.state == State::kOffered)
-      return blocks() && hooks_.is_client_gone() ? finish(timeout_reply(resp_)) : take(index);
-    if (key.state == State::kUnanswered && awaits(index)) return;
+      return blocks() && hooks_.is_client_gone() ? finish(timeout_reply(resp_)) : take_from_key(index);
+    if (key.state == State::kUnanswered && is_worth_awaiting(index)) return;
   }
   continue_waiting();
 }
@@ -159,16 +160,16 @@ void SpreadWait::serve_first_key() {
 // pushed to several keys, and its shards need not execute it at the same moment. The new request waits for
 // the transaction's lock.
 void SpreadWait::ask_earlier_keys() {
-  const auto offered = std::ranges::find(keys_, State::kOffered, &Key::state);
+  const auto offered = std::ranges::find(keys_, State::kOffered, &KeyWait::state);
   for (auto key = keys_.begin(); key != offered && offered != keys_.end(); ++key) {
     if (key->state != State::kEmpty) continue;
     if (key->shard_offer == 0) {
       ask_again(static_cast<std::size_t>(key - keys_.begin()));
     } else if (shard_offers_.at(key->shard_offer).is_over) {
       // The shared request stays open, so that its element remains reserved for this client.
-      release_key(*key, key->shard_offer, /*is_left_out=*/false);
+      release_key(*key, key->shard_offer, /*needs_own_offer=*/false);
     } else {
-      release_keys(key->shard_offer, /*are_left_out=*/false);
+      release_keys(key->shard_offer, /*need_own_offers=*/false);
     }
   }
 }
@@ -192,7 +193,7 @@ void SpreadWait::await_duplicate_streams() {
 // previous read.
 void SpreadWait::serve_all_streams() {
   if (!row_.is_write() && blocks()) await_duplicate_streams();
-  const std::optional<std::size_t> taken = std::exchange(taking_, std::nullopt);
+  const std::optional<std::size_t> taken = std::exchange(taking_index_, std::nullopt);
   if (taken && keys_[*taken].outcome == CommandOutcome::kUnknown) {
     // With NOACK, the entries already taken would be lost, so they are returned. Without NOACK they stay
     // pending, and the error tells the client that there may be more.
@@ -201,11 +202,11 @@ void SpreadWait::serve_all_streams() {
   }
   for (std::size_t index = 0; index < keys_.size() && !has_taken_; ++index) {
     if (keys_[index].reply.starts_with('-')) return finish(keys_[index].reply);
-    if (keys_[index].state == State::kUnanswered && awaits(index)) return;
+    if (keys_[index].state == State::kUnanswered && is_worth_awaiting(index)) return;
   }
-  if (!refusal_.empty()) return finish(has_taken_ ? merged_streams() : refusal_);
-  const auto offered = std::ranges::find(keys_, State::kOffered, &Key::state);
-  if (offered != keys_.end()) return take(static_cast<std::size_t>(offered - keys_.begin()));
+  if (!refusal_error_.empty()) return finish(has_taken_ ? merged_streams() : refusal_error_);
+  const auto offered = std::ranges::find(keys_, State::kOffered, &KeyWait::state);
+  if (offered != keys_.end()) return take_from_key(static_cast<std::size_t>(offered - keys_.begin()));
   reply_bytes_ > 0 ? finish(merged_streams()) : continue_waiting();
 }
 
@@ -219,25 +220,26 @@ void SpreadWait::continue_waiting() {
 
 // While one shard is down, the other keys are still served. But the command waits for a failover, to preserve
 // the priority of the keys. For a non-blocking command, the request's deadline limits the wait instead.
-bool SpreadWait::awaits(std::size_t index) {
+bool SpreadWait::is_worth_awaiting(std::size_t index) {
   if (!blocks()) return true;
   const auto waited = router_.world().clock.turn_time() - keys_[index].asked_at;
   const ShardUpstream* upstream = router_.upstream_of(slot_of(commands_.key(index)));
   if (waited >= limits::kFirstLookTime || (upstream != nullptr && upstream->is_down())) return false;
-  if (timer_ == nullptr) timer_ = router_.world().scheduler.make_timer([this] { proceed(); });
-  if (!timer_->active()) timer_->start(limits::kSilentKeyPause);
+  if (silent_key_timer_ == nullptr)
+    silent_key_timer_ = router_.world().scheduler.make_timer([this] { proceed(); });
+  if (!silent_key_timer_->active()) silent_key_timer_->start(limits::kSilentKeyPause);
   return true;
 }
 
-void SpreadWait::ask(std::size_t index) {
-  const OfferMode mode = keys_[index].was_seen ? OfferMode::kAgain : OfferMode::kFirst;
+void SpreadWait::ask_about_key(std::size_t index) {
+  const OfferMode mode = keys_[index].was_checked ? OfferMode::kAgain : OfferMode::kFirst;
   std::vector<std::string_view> args;
   commands_.append_command(index, args);
   mark_asked(keys_[index], 0);
   send_offer(index, blocks() ? mode : OfferMode::kLook, std::move(args), index);
 }
 
-void SpreadWait::mark_asked(Key& key, std::uint64_t shard_offer) {
+void SpreadWait::mark_asked(KeyWait& key, std::uint64_t shard_offer) {
   key.state = State::kUnanswered;
   key.shard_offer = shard_offer;
   key.asked_at = router_.world().clock.turn_time();
@@ -247,7 +249,8 @@ void SpreadWait::send_offer(std::size_t index, OfferMode mode, std::vector<std::
                             std::uint64_t tag) {
   const CommandRow& row = command_row(CommandId::kOffer);
   const char letter = static_cast<char>(mode);
-  const std::string_view shown = index == 0 && !std::exchange(is_shown_, true) ? arguments_.view() : "";
+  const std::string_view shown =
+      index == 0 && !std::exchange(is_reported_to_monitor_, true) ? arguments_.view() : "";
   args.insert(args.begin(), {row.name, commands_.key(index), {&letter, 1}, shown});
   ClientCommand command{row, args, resp_, role_};
   command.waits_since = began_at_;
@@ -257,19 +260,19 @@ void SpreadWait::send_offer(std::size_t index, OfferMode mode, std::vector<std::
 
 void SpreadWait::ask_again(std::size_t index) {
   sender_.cancel_wait(index);
-  keys_[index].was_seen = true;
-  ask(index);
+  keys_[index].was_checked = true;
+  ask_about_key(index);
   proceed();
 }
 
-void SpreadWait::take(std::size_t index) {
+void SpreadWait::take_from_key(std::size_t index) {
   const bool moves = row_.keys.second_flags != 0;
   const CommandRow& row = command_row(moves ? CommandId::kAtomic : CommandId::kTakeTurn);
   std::vector<std::string_view> args = {row.name, commands_.key(index)};
   commands_.append_command(index, args);
   keys_[index].state = State::kTaking;
   keys_[index].shard_offer = 0;
-  taking_ = index;
+  taking_index_ = index;
   ClientCommand command{row, args, resp_, role_};
   command.fails_if_unreachable = !blocks();
   sender_.submit(command, *this, take_tag(index));
@@ -283,10 +286,12 @@ void SpreadWait::take(std::size_t index) {
 // Each reply is an array, or in RESP3 a map, with exactly one stream.
 std::string SpreadWait::merged_streams() const {
   constexpr std::size_t kHeadBytes = 4;
-  const auto has_entries = [](const Key& key) { return !key.reply.empty() && !key.reply.starts_with('-'); };
+  const auto has_entries = [](const KeyWait& key) {
+    return !key.reply.empty() && !key.reply.starts_with('-');
+  };
   std::string reply = fmt::format("{}{}\r\n", resp_ == RespVersion::k3 ? '%' : '*',
                                   std::ranges::count_if(keys_, has_entries));
-  for (const Key& key : keys_) {
+  for (const KeyWait& key : keys_) {
     if (has_entries(key)) reply.append(key.reply, std::min(kHeadBytes, key.reply.size()));
   }
   return reply;

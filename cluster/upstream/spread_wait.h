@@ -45,7 +45,7 @@ class SpreadWait final : private ReplySink {
 
   const CommandRow& row() const { return row_; }
   std::span<const std::string_view> args() const { return args_; }
-  std::size_t held_bytes() const { return arguments_.size() + reply_bytes_ + keys_.size() * sizeof(Key); }
+  std::size_t held_bytes() const { return arguments_.size() + reply_bytes_ + keys_.size() * sizeof(KeyWait); }
 
   void proceed();
   // Ends the wait as soon as every key has been checked once.
@@ -70,15 +70,15 @@ class SpreadWait final : private ReplySink {
     kAnswered,      // The key was answered with an error or with elements.
     kUnasked,       // The shard still has to be asked about the key.
   };
-  struct Key {
+  struct KeyWait {
     State state = State::kUnasked;
     std::string reply;
     CommandOutcome outcome = CommandOutcome::kExecuted;
     // True if the key was empty before its reply, and await_duplicate_streams() has not handled that yet.
     bool was_woken = false;
     // True if a shard has checked the key, after which a wrong type is no longer an error.
-    bool was_seen = false;
-    bool is_left_out = false;       // True if the key cannot share a request with other keys.
+    bool was_checked = false;
+    bool needs_own_offer = false;   // True if the key cannot share a request with other keys.
     std::uint64_t shard_offer = 0;  // The tag of the multi-key request that watches this key, or 0.
     MonoTime asked_at{};
   };
@@ -93,7 +93,7 @@ class SpreadWait final : private ReplySink {
   void on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view arguments) override;
   void on_event(std::uint64_t tag, std::string_view channel, std::string_view text) override;
   void on_event_skipped(std::uint64_t tag) override { on_event(tag, kKeyIsOffered, {}); }
-  void keep_reply(Key& key, const TypedReply& answer);
+  void keep_reply(KeyWait& key, const TypedReply& answer);
 
   void begin();
   void advance();
@@ -102,16 +102,16 @@ class SpreadWait final : private ReplySink {
   // Continues or ends the wait when no key has anything.
   void continue_waiting();
   // Returns true if the answer for this unanswered key is still worth waiting for.
-  bool awaits(std::size_t index);
-  void ask(std::size_t index);
-  void mark_asked(Key& key, std::uint64_t shard_offer);
+  bool is_worth_awaiting(std::size_t index);
+  void ask_about_key(std::size_t index);
+  void mark_asked(KeyWait& key, std::uint64_t shard_offer);
   // Asks a shard to report when the command `args` would find an element. `index` is the index of the
   // command's first key.
   void send_offer(std::size_t index, OfferMode mode, std::vector<std::string_view> args, std::uint64_t tag);
   void ask_again(std::size_t index);
   void ask_earlier_keys();
   void await_duplicate_streams();
-  void take(std::size_t index);
+  void take_from_key(std::size_t index);
   std::string merged_streams() const;
   void finish(std::string_view reply);
   std::uint64_t take_tag(std::size_t index) const { return keys_.size() + index; }
@@ -124,8 +124,8 @@ class SpreadWait final : private ReplySink {
   void on_shard_event(std::uint64_t tag, std::string_view event, std::string_view text);
   void on_shard_reply(std::uint64_t tag, const TypedReply& reply);
   // These two functions reset keys that are watched by the request `tag` to kUnasked.
-  static void release_key(Key& key, std::uint64_t tag, bool is_left_out);
-  void release_keys(std::uint64_t tag, bool are_left_out);
+  static void release_key(KeyWait& key, std::uint64_t tag, bool needs_own_offer);
+  void release_keys(std::uint64_t tag, bool need_own_offers);
   void end_released_offers();
   void decline_shard_offers();
 
@@ -138,21 +138,21 @@ class SpreadWait final : private ReplySink {
   ByteBuffer arguments_;
   std::vector<std::string_view> args_;
   KeyByKey commands_;
-  std::vector<Key> keys_;
+  std::vector<KeyWait> keys_;
   std::map<std::uint64_t, ShardOffer> shard_offers_;  // Keyed by tag.
   std::uint64_t shard_offers_sent_ = 0;
   std::size_t reply_bytes_ = 0;
   // When the client began to wait, which determines its position in the shards' queues.
   MonoTime began_at_{};
   // The index of the key that was last popped from, until advance() has seen the reply.
-  std::optional<std::size_t> taking_;
-  std::string refusal_;
-  std::unique_ptr<Timer> timer_;  // Runs while an unanswered key is being waited for.
+  std::optional<std::size_t> taking_index_;
+  std::string refusal_error_;
+  std::unique_ptr<Timer> silent_key_timer_;  // Runs while an unanswered key is being waited for.
   bool has_begun_ = false;
-  bool is_shown_ = false;   // True once the command has been reported to MONITOR.
-  bool has_taken_ = false;  // True once elements have been popped or read for the client.
+  bool is_reported_to_monitor_ = false;  // True once the command has been reported to MONITOR.
+  bool has_taken_ = false;               // True once elements have been popped or read for the client.
   bool is_ending_ = false;
-  bool advances_soon_ = false;
+  bool is_advance_scheduled_ = false;
   bool has_late_offer_ = false;  // True if a key that was empty at first has got an element since.
   Guard guard_;
 };

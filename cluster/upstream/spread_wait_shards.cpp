@@ -21,9 +21,9 @@ void SpreadWait::ask_unasked_keys() {
   for (std::size_t index = 0; index < keys_.size() && keys_[index].state != State::kOffered; ++index) {
     if (keys_[index].state != State::kUnasked) continue;
     const ShardUpstream* upstream = router_.upstream_of(slot_of(commands_.key(index)));
-    if (!may_share || keys_[index].is_left_out || upstream == nullptr ||
+    if (!may_share || keys_[index].needs_own_offer || upstream == nullptr ||
         !upstream->leader_has_level(kLevelOfShardOffers)) {
-      ask(index);
+      ask_about_key(index);
       continue;
     }
     auto shard = std::ranges::find(shards, upstream, &ShardKeys::first);
@@ -31,7 +31,7 @@ void SpreadWait::ask_unasked_keys() {
     shard->second.push_back(index);
   }
   for (ShardKeys& shard : shards)
-    shard.second.size() == 1 ? ask(shard.second.front()) : ask_shard(std::move(shard.second));
+    shard.second.size() == 1 ? ask_about_key(shard.second.front()) : ask_shard(std::move(shard.second));
 }
 
 // The shard needs only the keys and their type, so the simplest pop is sent in place of the client's command.
@@ -57,19 +57,19 @@ void SpreadWait::on_shard_event(std::uint64_t tag, std::string_view event, std::
   offer.has_answered = true;
   const std::size_t at = parse_uint64(text).value_or(SIZE_MAX);
   if (at >= offer.indexes.size() + (event == kKeyIsEmpty ? 1 : 0))
-    return release_keys(tag, /*are_left_out=*/true);
-  if (event == kKeyIsLeftOut) return release_key(keys_[offer.indexes[at]], tag, /*is_left_out=*/true);
+    return release_keys(tag, /*need_own_offers=*/true);
+  if (event == kKeyIsLeftOut) return release_key(keys_[offer.indexes[at]], tag, /*needs_own_offer=*/true);
   for (const std::size_t index : std::span(offer.indexes).first(at)) {
     if (keys_[index].shard_offer != tag) continue;
     keys_[index].state = State::kEmpty;
-    keys_[index].was_seen = true;
+    keys_[index].was_checked = true;
   }
   if (event == kKeyIsEmpty) return;
-  Key& key = keys_[offer.indexes[at]];
-  if (key.shard_offer != tag) return release_keys(tag, /*are_left_out=*/false);
+  KeyWait& key = keys_[offer.indexes[at]];
+  if (key.shard_offer != tag) return release_keys(tag, /*need_own_offers=*/false);
   has_late_offer_ = has_late_offer_ || (key.state == State::kEmpty && event == kKeyIsOffered);
   key.state = State::kOffered;
-  key.was_seen = offer.is_over = true;
+  key.was_checked = offer.is_over = true;
 }
 
 // A nil reply means that one of the keys has moved. An error may come from a new leader of an older release,
@@ -78,25 +78,25 @@ void SpreadWait::on_shard_reply(std::uint64_t tag, const TypedReply& reply) {
   ShardOffer& offer = shard_offers_.at(tag);
   if (offer.is_over) return;
   if (!reply.is_error() || text_of_error(reply.bytes) == kMalformedTurn)
-    return release_keys(tag, /*are_left_out=*/reply.is_error());
+    return release_keys(tag, /*need_own_offers=*/reply.is_error());
   offer.is_over = true;
   // The command ends at this key at the latest, so the later keys need no answer.
-  const auto first = std::ranges::find(keys_, tag, &Key::shard_offer);
+  const auto first = std::ranges::find(keys_, tag, &KeyWait::shard_offer);
   if (first != keys_.end()) keep_reply(*first, reply);
 }
 
-void SpreadWait::release_key(Key& key, std::uint64_t tag, bool is_left_out) {
+void SpreadWait::release_key(KeyWait& key, std::uint64_t tag, bool needs_own_offer) {
   if (key.shard_offer != tag) return;
   key.state = State::kUnasked;
   key.shard_offer = 0;
-  key.is_left_out = is_left_out;
+  key.needs_own_offer = needs_own_offer;
 }
 
-void SpreadWait::release_keys(std::uint64_t tag, bool are_left_out) {
+void SpreadWait::release_keys(std::uint64_t tag, bool need_own_offers) {
   ShardOffer& offer = shard_offers_.at(tag);
   offer.is_over = true;
   for (const std::size_t index : std::exchange(offer.indexes, {}))
-    release_key(keys_[index], tag, are_left_out);
+    release_key(keys_[index], tag, need_own_offers);
 }
 
 void SpreadWait::end_released_offers() {
@@ -113,7 +113,7 @@ void SpreadWait::end_released_offers() {
 // request would have to be waited for again.
 void SpreadWait::decline_shard_offers() {
   for (const auto& [tag, offer] : shard_offers_) {
-    if (offer.has_answered) release_keys(tag, /*are_left_out=*/false);
+    if (offer.has_answered) release_keys(tag, /*need_own_offers=*/false);
   }
   end_released_offers();
 }

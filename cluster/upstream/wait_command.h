@@ -34,11 +34,11 @@ class WaitCommand final : private ReplySink {
   Router& router_;
   ClientPipeline pipeline_;
   Done done_;
-  std::uint64_t wanted_ = 0;
+  std::uint64_t followers_wanted_ = 0;
   bool is_ending_ = false;
-  std::vector<std::string> asked_;  // The shard of each request, indexed by the request's tag minus 1.
-  std::uint64_t answers_ = 0;
-  std::uint64_t least_ = UINT64_MAX;
+  std::vector<std::string> asked_shards_;  // The shard of each request, indexed by the request's tag minus 1.
+  std::uint64_t answer_count_ = 0;
+  std::uint64_t fewest_followers_ = UINT64_MAX;
 };
 
 }  // namespace ringhold

@@ -9,7 +9,8 @@
 namespace ringhold {
 
 WakeupReceipts::WakeupReceipts(Router& router)
-    : sender_(router, /*client=*/0), timer_(router.world().scheduler.make_timer([this] { send(); })) {}
+    : sender_(router, /*client=*/0),
+      send_timer_(router.world().scheduler.make_timer([this] { send_receipts(); })) {}
 
 void WakeupReceipts::add(const UpstreamRequest& request, std::size_t reply_bytes) {
   if (broken("wakeup-not-acknowledged")) return;
@@ -22,11 +23,12 @@ void WakeupReceipts::add(const UpstreamRequest& request, std::size_t reply_bytes
   reply_bytes_ += reply_bytes - receipt.reply_bytes;
   receipt = {request.stamp.sequence, std::string(args[keys.front()]), request.context.database,
              request.origin.tenant, reply_bytes};
-  if (reply_bytes_ >= limits::unacknowledged_bytes_max) return timer_->start(std::chrono::microseconds(0));
-  if (!timer_->active()) timer_->start(limits::kAcknowledgeAfter);
+  if (reply_bytes_ >= limits::unacknowledged_bytes_max)
+    return send_timer_->start(std::chrono::microseconds(0));
+  if (!send_timer_->active()) send_timer_->start(limits::kAcknowledgeAfter);
 }
 
-void WakeupReceipts::send() {
+void WakeupReceipts::send_receipts() {
   const CommandRow& row = command_row(CommandId::kScriptWrites);
   reply_bytes_ = 0;
   for (const auto& [origin, receipt] : std::exchange(receipts_, {})) {

@@ -36,12 +36,12 @@ class WakeupReceipts final : private ReplySink {
     std::size_t reply_bytes = 0;
   };
 
-  void send();
+  void send_receipts();
   void on_reply(std::uint64_t /*tag*/, const TypedReply& /*reply*/, std::string_view /*arguments*/) override {
   }
 
   Sender sender_;
-  std::unique_ptr<Timer> timer_;
+  std::unique_ptr<Timer> send_timer_;
   std::map<std::pair<std::uint64_t, std::uint16_t>, Receipt> receipts_;  // Keyed by session and shard.
   std::size_t reply_bytes_ = 0;                                          // The sum over `receipts_`.
 };

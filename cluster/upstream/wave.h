@@ -76,21 +76,22 @@ class AwaitedWrites {
         add(command.order, unit_of(command.slot));
     }
   }
-  bool has_one_before(std::uint64_t order, Slot slot) const {
-    return (unit_ == unit_of(slot) ? oldest_elsewhere_ : oldest_) < order;
+  bool has_write_elsewhere_before(std::uint64_t order, Slot slot) const {
+    return (unit_of_oldest_ == unit_of(slot) ? oldest_order_elsewhere_ : oldest_order_) < order;
   }
 
  private:
   void add(std::uint64_t order, std::optional<std::uint32_t> unit) {
-    if (unit != unit_) oldest_elsewhere_ = std::min(oldest_elsewhere_, std::max(order, oldest_));
-    if (order >= oldest_) return;
-    oldest_ = order;
-    unit_ = unit;
+    if (unit != unit_of_oldest_)
+      oldest_order_elsewhere_ = std::min(oldest_order_elsewhere_, std::max(order, oldest_order_));
+    if (order >= oldest_order_) return;
+    oldest_order_ = order;
+    unit_of_oldest_ = unit;
   }
 
-  std::uint64_t oldest_ = UINT64_MAX;
-  std::optional<std::uint32_t> unit_;  // The slot or unsharded database of the oldest write.
-  std::uint64_t oldest_elsewhere_ = UINT64_MAX;
+  std::uint64_t oldest_order_ = UINT64_MAX;
+  std::optional<std::uint32_t> unit_of_oldest_;  // The slot or unsharded database of the oldest write.
+  std::uint64_t oldest_order_elsewhere_ = UINT64_MAX;
 };
 
 struct Wave {
@@ -108,7 +109,7 @@ struct Wave {
   std::size_t kept_reads = 0;
   bool has_sent_keys = false;  // True if any command other than PUBLISH has been sent in this pass.
   bool has_push = false;
-  bool has_message_aside = false;
+  bool has_held_message = false;
   bool has_ended = false;
 
   bool has_chain() const { return !chain_ends.empty(); }
