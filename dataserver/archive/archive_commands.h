@@ -29,13 +29,13 @@ class ArchiveCommands {
   void answer(const Call& call, const Done& done);
   // Call this every limits::kHousekeepingInterval.
   void tick();
-  // Returns how much of their snapshots the archivers have read, or nullopt if none has read recently.
+  // Returns how much of their snapshots the backup processes have read, or nullopt if none has read recently.
   std::optional<CopyProgress> progress() const;
   void release_all() { readers_.clear(); }
 
  private:
   struct Reader {
-    std::string snapshot;  // The name that the archiver chose for the snapshot.
+    std::string snapshot;  // The name that the backup process chose for the snapshot.
     std::unique_ptr<ServedSnapshot> served;
     MonoTime used_at{};
     CopyProgress progress = {};
@@ -53,7 +53,7 @@ class ArchiveCommands {
   World world_;
   LocalShard& shard_;
   DurableShard* durable_;
-  // Keyed by the name that each archiver chose for itself.
+  // Keyed by the name that each backup process chose for itself.
   std::map<std::string, Reader, std::less<>> readers_;
   Guard guard_;
 };

@@ -24,7 +24,7 @@ struct ShardInfo {
   ReleaseLevel level = kFirstLevel;  // The level that all replicas of the shard support.
   Id128 shard;                       // None for a cache without a topology.
   std::uint64_t life = 0;            // For a cache, a number that changes with each restart.
-  UnixMs time = 0;                   // The archive time that a new entry would get now.
+  UnixMs time = 0;                   // The timestamp that a new log entry would get in an archive now.
   raft::LogIndex first_entry;
   raft::LogIndex applied;
   std::uint64_t value_bytes_max = 0;
@@ -49,9 +49,9 @@ std::optional<LogRange> decode_log_range(std::string_view bytes);
 void write_log_entry(WireWriter& out, const raft::Entry& entry);
 std::optional<raft::Entry> read_log_entry(WireReader& in);
 
-// Information about an archive that an archiver reports to operators. The note follows the acknowledgement in
-// the argument of ACK, where earlier releases ignore it. It is turned into an event, and is never written to
-// a log.
+// Information about an archive that `ringhold backup` reports to operators. The note follows the
+// acknowledgement in the argument of ARCHIVE ACK, where earlier releases ignore it. It is turned into a
+// cluster event, and is never written to a shard's log.
 struct ArchiveNote {
   std::string location;
   // The archive can restore every point in time from this time on, by the archiver's clock. 0 means that it
@@ -62,12 +62,12 @@ std::string encode_archive_note(const ArchiveNote& note);
 // Returns an empty note if the bytes are missing or malformed.
 ArchiveNote decode_archive_note(std::string_view bytes);
 
-// The error codes of ARCHIVE that an archiver reacts to.
+// The error codes of ARCHIVE that `ringhold backup` reacts to.
 // GAP: the log does not continue after the requested entry.
 inline constexpr std::string_view kArchiveGap = "GAP";
-// NOSNAPSHOT: the snapshot is gone or has failed, so the archiver should ask for a new one.
+// NOSNAPSHOT: the snapshot is gone or has failed, so the backup process should ask for a new one.
 inline constexpr std::string_view kArchiveNoSnapshot = "NOSNAPSHOT";
-// DISPLACED: the claim does not belong to this token, or no longer does.
+// DISPLACED: the token does not identify the backup process for which the shard currently keeps its log.
 inline constexpr std::string_view kArchiveDisplaced = "DISPLACED";
 
 }  // namespace ringhold

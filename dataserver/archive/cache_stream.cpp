@@ -41,7 +41,7 @@ class CacheStream final : public ServedSnapshot {
   }
 
  private:
-  // The file that the backup job writes to. The job only ever appends.
+  // An in-memory buffer that takes the place of the backup file. The backup only ever appends to it.
   class StreamFile final : public WritableFile {
    public:
     explicit StreamFile(CacheStream& stream) : stream_(stream) {}
@@ -61,8 +61,8 @@ class CacheStream final : public ServedSnapshot {
     CacheStream& stream_;
   };
 
-  // Completes the job's pending append if the buffer has room. So the job produces the next bytes while the
-  // archiver reads the previous ones.
+  // Completes the pending append if the buffer has room. So the next bytes of the backup are produced while
+  // the previous bytes are being read.
   void make_room() {
     if (appended_ && bytes_.size() <= limits::kBackupAppendBytes)
       scheduler_.post([done = std::exchange(appended_, nullptr)] { done({}); });
@@ -70,7 +70,7 @@ class CacheStream final : public ServedSnapshot {
 
   Scheduler& scheduler_;
   ByteBuffer bytes_;
-  std::uint64_t offset_ = 0;  // The offset of `bytes_` in the backup.
+  std::uint64_t offset_ = 0;  // The offset of `bytes_` in the backup file.
   DiskDone appended_;
   bool is_written_ = false;
   std::unique_ptr<BackupJob> job_;

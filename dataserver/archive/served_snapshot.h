@@ -1,5 +1,6 @@
-// ServedSnapshot is a snapshot that one archiver is reading: either a replica's snapshot file, or a stream of
-// a cache's keys. Destroying the object releases its resources, and no callback is called afterwards.
+// ServedSnapshot is a snapshot that one backup process is reading: either a replica's snapshot file, or a
+// stream of a cache's keys. Destroying the object releases its resources, and no callback is called
+// afterwards.
 #pragma once
 
 #include <cstdint>

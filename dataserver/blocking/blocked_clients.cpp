@@ -28,7 +28,8 @@ namespace {
 constexpr std::string_view kReplyNotKept =
     "-UNCERTAIN an element was taken for this client, but the reply was lost and is too large to be kept\r\n";
 
-// The tag of a wake-up in the log consists of its client's id and that client's round.
+// When a woken client's command is submitted to the log, its tag consists of the client's id and
+// Client::round.
 constexpr int kRoundBits = 16;
 std::uint64_t wakeup_tag(WaitQueues::Id id, std::uint16_t round) {
   return id << kRoundBits | round;
@@ -71,7 +72,8 @@ void BlockedClients::add(const HeldRequest& held, HeldRequestHandler& handler, s
   std::vector<std::string_view> received;
   INVARIANT(decode_arguments(held.encoded, received));
   const WaitingCommand command = unwrap_waiting(*find_command(received).row, received);
-  // The level is checked because the next leader must also understand a TAKE_TURN that arrives on a link.
+  // Waiting on keys of several slots depends on the level, because the next leader must also understand the
+  // internal pop command that follows.
   if (command.row == nullptr || (command.offer && shard_.state().level() < kLevelOfLocks)) {
     const std::string_view error = command.row == nullptr ? kMalformedTurn : kCrossSlotUntilUpgrade;
     outcomes_.push_back({&handler, request, ReplyStatus::kDone, encode_error(error)});
@@ -200,8 +202,8 @@ std::string BlockedClients::error_instead_of_wait(Id id, const CommandRow& row,
   return std::string(no_room_error(row));
 }
 
-// A retry starts with a wake-up. That wake-up follows the earlier one in the log and has the same stamp, so
-// it gets the same reply.
+// A retry is executed at once. It follows the earlier execution in the log and has the same stamp, so it gets
+// the same reply.
 bool BlockedClients::may_be_retry(const Stamp& stamp) {
   if (stamp.session == 0) return false;
   if (!shard_.deduplicates()) return takes_.reply_to(stamp).has_value();
@@ -220,7 +222,7 @@ void BlockedClients::announce(Client& client) {
   notify_soon();
 }
 
-// Records that a wake-up is in flight whose result this server will not deliver to the client.
+// Records that a pop is in flight whose result this server will not deliver to the client.
 void BlockedClients::record_lost_wakeup(const Stamp& stamp) {
   if (stamp.session == 0 || broken("pending-turn-overlooked")) return;
   const MonoTime now = world_.clock.turn_time();
@@ -291,9 +293,9 @@ void BlockedClients::serve_queue(const QueueName& name) {
   name.kind == QueueKind::kStream ? serve_readers(name) : queues_.wake_for(name, count_elements(name));
 }
 
-// An offer may be declined. So a claimed element must not make the key look empty to a client that is first
-// in the queue. Unlike an OFFER, that client cannot wait for the claim to end, because it may time out at any
-// moment.
+// An element may be reserved for a client with keys in several slots, which may never pop it. So a reserved
+// element must not make the key look empty to an ordinary client that is first in the queue. That client
+// cannot wait for the reservation to end, because it may time out at any moment.
 void BlockedClients::serve_new_client(const QueueName& name) {
   const std::size_t claims = offers_->claims_on(name);
   if (claims == 0 || queues_.waiting(name).size() != 1) return serve_queue(name);
@@ -389,7 +391,7 @@ void BlockedClients::wake_readers() {
 
 // --- wake-ups ---
 
-// One wake-up may cause another, for example with BLMOVE.
+// This is a loop, because serving one client may wake another, for example with BLMOVE.
 void BlockedClients::run_wakeups() {
   if (std::exchange(is_running_, true)) return;
   // Each reader gets its own copy of a large entry. To bound memory, the remaining wake-ups run after those
@@ -522,8 +524,8 @@ void BlockedClients::end_execution(Client& client) {
   observe_store();
 }
 
-// The end of a wake-up from an earlier round is ignored, because on_ran_ahead() has already seen that it
-// takes nothing.
+// The result of an earlier execution of the command is ignored, because on_ran_ahead() has already seen that
+// it pops nothing.
 void BlockedClients::on_end(std::uint64_t tag, CommandEnd end, std::string_view text,
                             const Stamp& /*stamp*/) {
   const auto found = clients_.find(client_of(tag));
@@ -613,8 +615,8 @@ void BlockedClients::on_ownership_changed() {
   }));
 }
 
-// Returns the commands whose keys this server no longer serves to their senders. Woken clients get the
-// outcome of their wake-up instead.
+// Sends back the blocked commands whose keys this server no longer serves. A client whose command is already
+// being executed gets the outcome of that execution instead.
 void BlockedClients::return_unserved() {
   const bool leads = shard_.leads();
   for (auto next = clients_.begin(); next != clients_.end();) {

@@ -15,7 +15,11 @@
 // elements to (effects.h), the wake-ups directly follow the command in the log, so that no other client sees
 // the elements. The same is true for a script: its wake-ups are inserted into its batch after it has run.
 //
-// A client whose keys are in several slots waits with OFFER commands, which offers.h handles.
+// A wake-up is the execution of a client's command once an element is available. It is logged inside the
+// internal command TAKE_TURN.
+//
+// A client whose keys are in several slots waits with the internal command OFFER, which only reports that an
+// element is available. See offers.h.
 #pragma once
 
 #include <cstdint>
@@ -62,7 +66,7 @@ class BlockedClients final : public HeldRequests,
   // Returns true if the command may be a retry, for which an element has already been taken. A lock must not
   // delay such a retry.
   bool may_be_retry(const Stamp& stamp);
-  // Like may_be_retry(), but also true if the earlier attempt is still here and its wake-up is in the log.
+  // Like may_be_retry(), but also true if the original command is still held here and its pop is in the log.
   bool may_have_taken(const Stamp& stamp);
   RecentTakes& recent_takes() { return takes_; }
 
@@ -70,7 +74,7 @@ class BlockedClients final : public HeldRequests,
     return !incoming_entries_.empty() && may_remove_entries(call, incoming_entries_);
   }
   void wake_readers() override;
-  // Submits the wake-ups for the elements that the command adds, directly after the command.
+  // Submits the pops of blocked clients for the elements that the command adds, directly after the command.
   void on_submitted(const Call& call) override {
     if (!call.row->is_read_only()) wake_after(*call.row, call.args, call.database);
   }
@@ -85,7 +89,8 @@ class BlockedClients final : public HeldRequests,
   class Offers;
   using Id = WaitQueues::Id;
   struct Client {
-    HeldRequestHandler* handler = nullptr;  // Null if the connection has closed while a wake-up is in flight.
+    // Null if the connection has closed while the client's command is being executed.
+    HeldRequestHandler* handler = nullptr;
     std::uint64_t request = 0;
     std::string arguments;  // The command, encoded by encode_arguments().
     RespVersion resp = RespVersion::k2;
@@ -94,33 +99,40 @@ class BlockedClients final : public HeldRequests,
     std::uint64_t sender = 0;
     // For each stream queue, the ID after which the client reads. See reads_after().
     std::vector<StreamId> after;
-    // True if the next wake-up runs the command itself instead of a TAKE_TURN, because the command only reads
-    // or will fail.
+    // True if the command will be executed unchanged, without its internal wrapper, because it only reads or
+    // will fail.
     bool runs_as_sent = false;
-    // True if the next wake-up is an XREAD that has to follow the new entry through the log.
+    // True if the command is an XREAD that has to follow the new entry through the log.
     bool reads_by_log = false;
     bool is_unannounced = false;  // See HeldRequest.
     bool is_cancelled = false;
-    bool is_one_shot = false;  // True if the command ends after its first wake-up.
-    std::uint64_t wakeup = 0;  // The number of the wake-up that is being executed, or 0 if there is none.
-    // True if the current wake-up only fetches the reply to an earlier wake-up, and so need not wait for a
-    // lock.
+    bool is_one_shot = false;  // True if the command checks its keys only once, and does not block.
+    // The number of the command's current execution, or 0 if it is not being executed.
+    std::uint64_t wakeup = 0;
+    // True if the current execution only fetches the reply to an earlier execution, and so need not wait for
+    // a lock.
     bool bypasses_lock = false;
-    bool has_no_reply = false;  // True if the last wake-up that bypassed a lock found no recorded reply.
-    std::uint16_t round = 0;    // Counts the wake-ups that ran ahead of the log and found nothing.
-    // The remaining fields belong to Offers.
-    bool is_offer = false;  // False for the OFFER of an XREAD, which is executed directly.
+    bool has_no_reply = false;  // True if the last execution that bypassed a lock found no recorded reply.
+    // The number of times that the command was executed before its commit and found nothing.
+    std::uint16_t round = 0;
+    // The remaining fields are used by Offers, for clients whose keys are in several slots.
+    // True if the client is only told about an element, and pops it later. False for XREAD, which is executed
+    // directly.
+    bool is_offer = false;
     bool owes_first_answer = false;
-    // True for BLMOVE and similar commands, whose take would fail on a key of another type.
+    // True for BLMOVE and similar commands, whose pop would fail on a key of another type.
     bool moves = false;
+    // True if an element is reserved for the client, which has been told about it.
     bool has_claim = false;
+    // True if one request watches all of the client's keys on this shard.
     bool is_shard_offer = false;
-    std::size_t next_key = 0;  // For a shard offer, the first key that has not been examined yet.
+    // If `is_shard_offer` is true, the index of the first key that has not been examined yet.
+    std::size_t next_key = 0;
     // For each of the client's queues, the index of its key in the command.
     std::vector<std::size_t> key_indexes = {};
   };
-  // The wake-ups that wait for a locked slot. The keys are kept even if the clients leave, because other
-  // clients may be waiting on those keys.
+  // The clients that were woken but have to wait for a locked slot. The keys are kept even if the clients
+  // leave, because other clients may be waiting on those keys.
   struct DeferredWakeups {
     std::set<Id> clients;
     std::set<NamedKey> keys;
@@ -165,11 +177,11 @@ class BlockedClients final : public HeldRequests,
   bool defer_if_locked(Id id);
   void execute(Id id, const std::vector<std::string_view>& args);
   void end_execution(Client& client);
-  // Answers the woken client, or lets it wait again, according to the outcome of its wake-up.
+  // Answers the woken client, or lets it wait again, according to the outcome of its command.
   void finish_wakeup(Id id, CommandEnd end, std::string_view text);
   void announce(Client& client);
   void record_take(Id id, std::string_view reply);
-  // Returns true if an element may be being taken for the client, which then has to wait for the outcome.
+  // Returns true if a pop for the client may be in progress, so that the client has to wait for the outcome.
   bool has_pending_take(Id id) const { return queues_.is_woken(id) && !clients_.at(id).has_claim; }
   void return_unserved();
   void finish(Id id, ReplyStatus status, std::string_view reply);
@@ -182,20 +194,21 @@ class BlockedClients final : public HeldRequests,
   Dispatcher& dispatcher_;
   WaitQueues queues_;
   RecentTakes takes_;
-  std::size_t executing_ = 0;  // The number of wake-ups that are being executed.
-  // The expiry times of keys with waiting clients, as last seen during a wake-up.
+  std::size_t executing_ = 0;  // The number of woken clients whose commands are being executed.
+  // The expiry times of keys with waiting clients, as last seen while a woken client's command was executed.
   std::map<NamedKey, UnixMs> expiries_;
   std::map<Id, Client> clients_;  // Ids ascend in order of arrival.
   Id next_id_ = 1;
   std::map<std::pair<const HeldRequestHandler*, std::uint64_t>, Id> by_request_;
-  std::map<std::uint64_t, Id> by_session_;  // Keyed by the session of the client's stamp.
+  std::map<std::uint64_t, Id> by_session_;  // Keyed by the session id in the client's stamp.
   std::vector<NamedKey> ready_keys_;        // Keys that have waiting clients and new elements.
   IncomingEntries incoming_entries_;
-  std::map<Slot, DeferredWakeups> deferred_;  // See defer_if_locked().
-  std::deque<Outcome> outcomes_;              // The outcomes that have not been reported yet.
-  std::size_t outcome_bytes_ = 0;             // An upper bound on the size of the replies in `outcomes_`.
-  // Wake-ups that the log may still apply, although nobody is waiting for their replies. A wake-up is
-  // identified by the session and sequence of its stamp. The set is for look-ups, and the deque removes each
+  // The woken clients and the keys that wait for each locked slot.
+  std::map<Slot, DeferredWakeups> deferred_;
+  std::deque<Outcome> outcomes_;   // The outcomes that have not been reported yet.
+  std::size_t outcome_bytes_ = 0;  // An upper bound on the size of the replies in `outcomes_`.
+  // The pops that the log may still apply, although nobody is waiting for their replies. A pop is identified
+  // by the session id and sequence number of its stamp. The set is for look-ups, and the deque removes each
   // entry after limits::kTurnKnownFor.
   using WakeupName = std::pair<std::uint64_t, std::uint64_t>;
   std::multiset<WakeupName> lost_wakeups_;

@@ -30,8 +30,8 @@ void BlockedClients::Offers::begin(Id id, const WaitingCommand& command) {
   client.is_shard_offer = command.offer == OfferMode::kShard;
   if (client.is_shard_offer) return check_keys(id, command);
   const QueueName& name = queues_.queues_of(id).front();
-  // A non-blocking command ignores claims. If the store is ahead of the log, only the take itself can tell
-  // whether there is an element.
+  // A non-blocking command ignores elements that are reserved for other clients. If the store contains
+  // uncommitted writes, only the pop itself can tell whether there is an element.
   const bool may_find =
       client.is_one_shot && (blocked_.count_elements(name) > 0 || shard_.batch_ahead() != 0);
   if (may_find || blocked_.reads_history(id) || blocked_.ms_until_idle(id) == 0) return queues_.wake(id);
@@ -86,8 +86,8 @@ void BlockedClients::Offers::end_claim(Id id) {
     blocked_.on_ready(blocked_.store_.hash(name.key.name, name.key.database));
 }
 
-// The offer remains valid at the client's process, which may still take the element unless another client is
-// faster.
+// Ends the reservations that have timed out. The client's proxy or server may still pop the element, unless
+// another client is faster.
 void BlockedClients::Offers::end_old_claims() {
   const MonoTime now = blocked_.world_.clock.turn_time();
   for (; !claims_.empty() && claims_.front().first <= now; claims_.pop_front()) {
@@ -98,7 +98,7 @@ void BlockedClients::Offers::end_old_claims() {
   if (!claims_.empty()) claims_timer_->start(claims_.front().first - now);
 }
 
-// --- shard offers ---
+// --- one request for several keys of this shard ---
 
 void BlockedClients::Offers::check_keys(Id id, const WaitingCommand& command) {
   Client& client = clients_.at(id);
@@ -130,8 +130,8 @@ bool BlockedClients::Offers::check_key(Id id, Client& client, const QueueName& n
   if (!place) return true;
   blocked_.serve_queue(name);
   if (queues_.is_woken(id)) return false;
-  // An outstanding offer may be declined. That matters only if too few other clients are waiting for the
-  // claimed elements.
+  // A client for which an element is reserved may never pop it. That matters only if too few other clients
+  // are waiting for the reserved elements.
   const auto claims = claimed_.find(name);
   if (claims == claimed_.end() || queues_.waiting(name).size() > claims->second.count) return true;
   claims->second.undecided.push_back(id);

@@ -1,7 +1,8 @@
-// Offers serves the OFFER commands (common/command/offers.h), with which a client waits for keys in several
-// slots. BlockedClients owns it, and holds these clients in the same queues as all others.
+// Offers serves the internal command OFFER (common/command/offers.h), with which a client waits for keys in
+// several slots. BlockedClients owns it, and holds these clients in the same queues as all others.
 //
-// The wake-up of an OFFER takes nothing. It notifies the client, and claims the element until the OFFER ends.
+// An OFFER pops nothing. When an element arrives, the shard notifies the client, and reserves the element
+// until the OFFER ends. That reservation is called a claim.
 //
 // A shard offer (OfferMode::kShard) is a single OFFER for all keys that a client waits for on this shard. The
 // client joins the queues in the order of its keys, up to the first key that has an element for the client. A
@@ -18,35 +19,38 @@ class BlockedClients::Offers {
  public:
   explicit Offers(BlockedClients& blocked);
 
-  // Starts the OFFER of a client that has just been enqueued.
+  // Starts watching the keys of a client that has just been enqueued.
   void begin(Id id, const WaitingCommand& command);
-  // Offers an element to a woken client, and claims that element.
+  // Tells a woken client that an element is available, and reserves that element for the client.
   void make(Id id);
   void end_claim(Id id);
-  // Returns how many of the queue's elements are claimed.
+  // Returns how many of the queue's elements are reserved for clients that have not popped them yet.
   std::size_t claims_on(const QueueName& name) const;
   // Tells the client that its key is empty, unless the client has had its first answer.
   void report_empty(Id id);
-  // Answers the OFFERs that waited for a claim to end. Call it after the ready keys have been served.
+  // Gives their first answer to the clients that waited for another client's reservation to end. Call this
+  // after the keys with new elements have been served.
   void answer_decided();
-  // Call it when a step of a transaction across shards has released its locks.
+  // Call this when a transaction across shards has released its locks.
   void on_unlocked() { first_id_after_locks_ = blocked_.next_id_; }
 
-  // These two are only for shard offers.
+  // These two functions are only for clients that watch several keys with one request (OfferMode::kShard).
   void serve_unlocked_keys(Id id);
   bool owns_queues_of(Id id) const;
 
  private:
-  // The outstanding offers of one queue's elements.
+  // The reservations of one queue's elements.
   struct Claims {
     std::size_t count = 0;
-    std::vector<Id> undecided;  // The OFFERs that get their first answer when one of these claims ends.
+    // The clients that get their first answer when one of these reservations ends.
+    std::vector<Id> undecided;
   };
 
   void send_event(const Client& client, std::string_view event, std::string text = {});
   void end_old_claims();
   void check_keys(Id id, const WaitingCommand& command);
-  // Returns false if the key has an element for the client, or may have an element when a claim ends.
+  // Returns false if the key has an element for the client, or may have one when another client's reservation
+  // ends.
   bool check_key(Id id, Client& client, const QueueName& name, std::size_t index);
   void check_later_keys(Id id);
   void offer_chosen_key(Id id);
@@ -55,11 +59,13 @@ class BlockedClients::Offers {
   LocalShard& shard_;
   WaitQueues& queues_;
   std::map<Id, Client>& clients_;
-  std::deque<std::pair<MonoTime, Id>> claims_;  // The claims with their end times, in ascending order.
+  // The end time and the client of each reservation of an element, in ascending order.
+  std::deque<std::pair<MonoTime, Id>> claims_;
   std::map<QueueName, Claims> claimed_;
-  std::vector<Id> decided_;  // The OFFERs that get their first answer once the ready keys have been served.
+  // The clients that get their first answer once the keys with new elements have been served.
+  std::vector<Id> decided_;
   std::unique_ptr<Timer> claims_timer_;
-  // Clients with a lower id were already waiting during some step of a transaction across shards.
+  // Clients with a lower id were already waiting when a transaction across shards last released its locks.
   Id first_id_after_locks_ = 0;
 };
 

@@ -18,7 +18,7 @@ std::size_t bytes_of(const Texts& texts) {
   return bytes;
 }
 
-// The End is stored twice: in its take, and as the key of `returned_`.
+// Returns the memory for a key and side, which are stored twice: in `takes_`, and as the key of `returned_`.
 std::size_t end_bytes(const std::pair<NamedKey, std::string>& end) {
   return 2 * (end.first.name.size() + end.second.size());
 }

@@ -1,4 +1,4 @@
-// RecentTakes remembers the last elements that a leader has taken for each blocked client, for
+// RecentTakes remembers the last elements that a leader has popped for each blocked client (a "take"), for
 // limits::kTurnKnownFor. It serves two purposes:
 //
 // - If the elements are put back, they return to their original order, and the key regains its expiry time.
@@ -37,21 +37,22 @@ class RecentTakes {
 
   explicit RecentTakes(const World& world);
 
-  // Returns the number for a wake-up that is being submitted. These numbers order takes and put-backs.
+  // Returns the number for a blocked client's pop that is being submitted. These numbers order pops and the
+  // pushes that undo them.
   std::uint64_t next_number() { return ++last_number_; }
-  // Records a take, replacing the session's previous take. `expiries` has the expiry times of those of the
-  // client's keys that have one. `reply` is empty if the log keeps the reply.
+  // Records a pop, replacing the previous pop with the same session id in its stamp. `expiries` has the
+  // expiry times of those of the client's keys that have one. `reply` is empty if the log keeps the reply.
   void add(const Stamp& stamp, std::uint64_t number, Expiries expiries, std::string_view reply);
   // Returns the reply that was passed to add(), or nullopt if there was none. The result is empty if there
   // was no room to keep the reply.
   std::optional<std::string_view> reply_to(const Stamp& stamp) const;
-  // If the CALL_SCRIPT in `args` puts back a known take, returns the arguments to append to it. Otherwise
-  // returns no arguments. See put_back_script.h.
+  // If the script call in `args` puts back the elements of a known pop, returns the arguments to append to
+  // the call. Otherwise returns no arguments. See put_back_script.h.
   std::vector<std::string> extra_put_back_arguments(std::span<const std::string_view> args,
                                                     Database database);
 
  private:
-  // A key, and the side of the key from which elements were taken.
+  // A key, and the side of the key from which elements were popped.
   using End = std::pair<NamedKey, std::string>;
   struct Take {
     Stamp stamp;
@@ -59,12 +60,12 @@ class RecentTakes {
     MonoTime at{};
     Expiries expiries;
     std::optional<std::string> reply;
-    std::optional<End> returned_to;  // Set if this take owns an entry of `returned_`.
+    std::optional<End> returned_to;  // Set if this pop owns an entry of `returned_`.
     bool is_returned = false;
   };
   struct Returned {
     std::vector<std::string> elements;
-    std::uint64_t after = 0;  // The number of the last wake-up before the elements were put back.
+    std::uint64_t after = 0;  // The number of the last pop before the elements were put back.
   };
   using Takes = std::list<Take>;
 
@@ -77,7 +78,7 @@ class RecentTakes {
   std::unique_ptr<Timer> timer_;
   Takes takes_;  // Oldest first.
   std::unordered_map<std::uint64_t, Takes::iterator> by_session_;
-  // The elements that have been put back, keyed by list end and then by the number of their take.
+  // The elements that have been put back, keyed by list end and then by the number of their pop.
   std::map<End, std::map<std::uint64_t, Returned>> returned_;
   std::uint64_t last_number_ = 0;
   std::size_t reply_bytes_ = 0;

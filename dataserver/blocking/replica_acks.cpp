@@ -15,8 +15,8 @@ constexpr auto kAckPollInterval = std::chrono::milliseconds(2);
 ReplicaAcks::ReplicaAcks(Scheduler& scheduler, const LocalShard& shard)
     : shard_(shard), timer_(scheduler.make_timer([this] { poll(); })) {}
 
-// Waits for the end of the log, not for the commit index. All acknowledged writes are in the leader's log,
-// but a new leader may not know yet that they are committed.
+// The client waits for followers to reach the end of the log, not the commit index. All acknowledged writes
+// are in the leader's log, but a new leader may not know yet that they are committed.
 void ReplicaAcks::add(const HeldRequest& held, HeldRequestHandler& handler, std::uint64_t request) {
   waits_[{&handler, request}] = {shard_.log_end(), parse_uint64(held.args[1]).value_or(0), false};
   timer_->start(std::chrono::milliseconds(0));
@@ -33,7 +33,7 @@ void ReplicaAcks::forget(HeldRequestHandler& handler) {
   std::erase_if(waits_, [&handler](const auto& entry) { return entry.first.first == &handler; });
 }
 
-// A callback may add or remove requests.
+// A callback may add or remove requests while this function iterates over them.
 void ReplicaAcks::poll() {
   const bool leads = shard_.leads();
   for (auto next = waits_.begin(); next != waits_.end();) {

@@ -23,8 +23,8 @@ const StreamValue* stream_at(Store& store, const HashedKey& key, UnixMs now) {
              : nullptr;
 }
 
-// Returns true if the command cannot remove entries. A field that is named like a trimming option gives a
-// harmless false result: the readers' wake-ups merely go through the log.
+// Returns true if the command cannot remove entries. A field that is named like a trimming option wrongly
+// gives false. That is harmless, because the blocked readers then merely read through the log.
 bool keeps_entries(const CommandRow& row, std::span<const std::string_view> args) {
   const auto trims = [](std::string_view word) {
     return equals_ignore_case(word, "maxlen") || equals_ignore_case(word, "minid");

@@ -56,22 +56,25 @@ class WaitQueues {
   // Precondition of join(), remove() and wake(): !is_woken(id).
   bool join(Id id, const QueueName& name);
   void remove(Id id);
-  void wake(Id id);  // Must not be called for a chooser.
+  void wake(Id id);  // Wakes the client. Must not be called for a client that was added with add_chooser().
   // Wakes the first `count` waiting clients of the queue, or all if there are fewer.
   void wake_first(const QueueName& name, std::size_t count);
-  // Wakes clients until each of the queue's `elements` is claimed.
+  // Wakes clients until there is one woken client for each of the queue's `elements`.
   void wake_for(const QueueName& name, std::size_t elements);
   // Returns each woken client once, in the order of their wake-ups.
   std::optional<Id> next_woken();
   bool has_next_woken() const { return !woken_.empty(); }
-  // Releases the claims of a woken client, which stays woken. Must not be called for a chooser.
+  // Makes the elements that are reserved for a woken client available to others. The client stays woken. Must
+  // not be called for a client that was added with add_chooser().
   void release_claims(Id id);
-  // Ends a wake-up, and returns the client to its old places. Precondition: next_woken() has returned the id.
+  // Returns a woken client to its old positions in its queues. Precondition: next_woken() has returned the
+  // id.
   void requeue(Id id);
-  // For a woken chooser, returns the index in queues_of(id) of the chosen queue. For other woken clients,
-  // returns 0.
+  // For a woken client that was added with add_chooser(), returns the index in queues_of(id) of the queue
+  // that woke it. For other woken clients, returns 0.
   std::size_t chosen(Id id) const { return clients_.at(id).waits_in; }
-  // Makes a woken chooser leave its other queues.
+  // Removes a woken client from all its queues except chosen(id). Only for clients that were added with
+  // add_chooser().
   void keep_only_chosen(Id id);
 
   bool empty() const { return queues_.empty(); }
@@ -107,8 +110,8 @@ class WaitQueues {
   bool enter(Id id, Client& client, const QueueName& name);
   void leave(const Membership& membership);
   static void stop_waiting_from(Client& client, std::size_t index);
-  // Wakes the first client. If that client is a chooser that gives up its claim in another queue, returns the
-  // other queue. Otherwise returns null.
+  // Wakes the first client. If that client gives up an element of another queue because it prefers this
+  // queue, returns the other queue. Otherwise returns null.
   Queue* wake_front(Queue& queue);
 
   std::unordered_map<Id, Client> clients_;

@@ -50,9 +50,9 @@ struct Verdict {
 struct AdmissionFacts {
   // True if a script has been running for too long, and the command would have to wait for the script.
   bool is_busy = false;
-  // See LocalShard::deduplicates.
+  // True if the shard recognises retries by their stamps. See LocalShard::deduplicates.
   bool deduplicates = false;
-  // See LocalShard::needs_log. The fields below matter only if this field is true.
+  // True if the command has to go through the log. The fields below matter only if this field is true.
   bool needs_log = false;
   ReleaseLevel level = kOwnLevel;
   // True if there is enough memory, or if the command needs none because it was executed before.
@@ -64,7 +64,7 @@ struct AdmissionFacts {
 
 // Returns true if the command has more arguments than a replica of `level` can decode from the log.
 inline bool has_too_many_words(const Call& call, ReleaseLevel level) {
-  // A wake-up puts this many words in front of a blocking command.
+  // When a blocking command is logged, this many words are put in front of it.
   constexpr std::size_t kWordsOfWakeup = 2;
   return level < kLevelOfBounds &&
          call.args.size() + (call.row->has(kBlocking) ? kWordsOfWakeup : 0) > limits::arguments_max;
@@ -79,11 +79,12 @@ inline std::string_view why_disk_refuses(raft::DiskRoom room, bool may_add_data)
 // Returns why the log cannot accept the command, or an empty string if the log can accept it.
 std::string why_not_logged(const Call& call, const AdmissionFacts& facts);
 
-// This function has no side effects. Precondition: `call.encoded` is set if the command needs the log.
+// Returns what to do with the command. Has no side effects. Precondition: `call.encoded` is set if the
+// command needs the log.
 [[gnu::always_inline]] inline Verdict admit(const Call& call, const AdmissionFacts& facts) {
   const CommandRow& row = *call.row;
   if (facts.is_busy) return {Action::kRefuse, std::string(is_transaction(row) ? kTransactionBusy : kBusy)};
-  // Every shard deduplicates blocking commands, and the numbered parts of a flush.
+  // Even a cache deduplicates blocking commands, and the requests into which a FLUSHDB or FLUSHALL was split.
   if (call.stamp->session != 0 && !facts.deduplicates && !row.is_read_only() && !row.has(kBlocking) &&
       call.stamp->sharing != StampSharing::kNumbered)
     return {Action::kRefuse, std::string(kNoStamps)};

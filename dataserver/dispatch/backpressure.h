@@ -35,7 +35,7 @@ class Backpressure final : public ShardObserver {
   bool awaits_hand_over() { return record(shard_.placement().is_handing_over()); }
 
   // Resumes all sessions of a map whose keys are session ids, starting at the id `first`. The first sessions
-  // may use up the capacity, so `first` is advanced to let the next round start after them.
+  // may fill the shard up again, so `first` is advanced to let the next call start after them.
   template <typename Sessions>
   void resume_in_turn(const Sessions& sessions, std::uint64_t& first) {
     const auto resume = [this, &first](auto from, auto to) {
@@ -58,7 +58,8 @@ class Backpressure final : public ShardObserver {
   void on_log_capacity() override { resume(); }
   void on_leader_changed() override { resume(); }
 
-  // Reports why connections are paused. Waits for scripts and fences are reported by their own classes.
+  // Reports why connections are paused. Other classes report the time spent waiting for scripts and for slot
+  // hand-overs.
   void report_waits(WaitReport& waits) const {
     const std::string_view why = somebody_waits_ ? shard_.why_stalled() : "";
     if (!why.empty())

@@ -135,7 +135,8 @@ void Dispatcher::submit(const Call& call, ReplicaClient& client, std::uint64_t t
     command.command.session_kind = SessionKind::kClient;
     if (may_stamp_be_refused(shard_.state().records(), *call.stamp)) command.runs_ahead = true;
   }
-  // Log a stamp as shared only if the sharing matters for this command and all replicas support it.
+  // Several commands may carry the same stamp. Log that fact only if it matters for this command and all
+  // replicas support it.
   if (StampSharing& sharing = command.command.stamp.sharing; sharing != StampSharing::kNone && !is_chained) {
     const bool is_off = sharing == StampSharing::kSame && broken("parts-share-record");
     if (is_off || shard_.log_level() < kLevelOfSharedStamps || !is_recorded_by_slot(row, call.database))

@@ -67,7 +67,7 @@ class Dispatcher {
         [[unlikely]]
       return admit_possible_flush(call, facts);
     if (!has_log_ || facts.is_busy) return ringhold::admit(call, facts);
-    // A blocking read may enter the log when it is woken: see may_run_now.
+    // A blocking read may enter the log later, when an element arrives for it. See may_run_now().
     const bool is_judged_later = call.row->has(kBlocking) && call.row->is_read_only();
     if (is_judged_later && has_too_many_words(call, shard_.state().level()))
       return {Action::kRefuse, std::string(kTooManyWords)};
@@ -98,9 +98,9 @@ class Dispatcher {
   // Carries out Action::kLog. The outcome is passed to `client` in a later callback.
   void submit(const Call& call, ReplicaClient& client, std::uint64_t tag);
 
-  // When a held command (Action::kWait) is woken, the caller executes it if may_run_now() is true, and
-  // otherwise calls submit_wakeup(). The sender's later reads do not wait for a submitted wake-up, and the
-  // CommandObserver is not notified of it.
+  // When an element arrives for a blocked command (Action::kWait), the caller executes the command if
+  // may_run_now() is true, and otherwise submits it to the log with submit_wakeup(). Unlike with submit(),
+  // the sender's later reads do not wait for the command, and the CommandObserver is not notified.
   bool may_run_now(const Call& call);
   void submit_wakeup(const Call& call, ReplicaClient& client, std::uint64_t tag);
 
@@ -121,7 +121,7 @@ class Dispatcher {
   ArchiveCommands& archive_;
   // Null unless the shard is a cache with a backup file.
   CacheJournal* const journal_;
-  // True if the shard is durable. The copy spares a cache several virtual calls for each command.
+  // True if the shard is durable. Caching this fact saves several virtual calls for each command.
   const bool has_log_;
   std::vector<std::uint32_t> positions_;  // The storage behind Call::keys.
   ByteBuffer encoded_;                    // The storage behind Call::encoded.

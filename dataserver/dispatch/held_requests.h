@@ -34,7 +34,7 @@ class HeldRequestHandler {
   virtual bool is_data_server() const = 0;
 };
 
-// The views in this struct are valid only during HeldRequests::add.
+// A request that is about to be held. The views in this struct are valid only during HeldRequests::add.
 struct HeldRequest {
   // The arguments as they were received.
   std::span<const std::string_view> args;
@@ -46,7 +46,7 @@ struct HeldRequest {
   std::uint64_t sender = 0;
   UnixMs since = 0;  // When the client began to wait, here or at an earlier leader.
   // True if the sender has not been told yet that the request waits. on_waiting() is called once it is
-  // certain that no earlier attempt has taken an element.
+  // certain that the request is not a retry for which an element has already been popped.
   bool is_unannounced = false;
 };
 

@@ -21,8 +21,8 @@ class IdleWrites {
 
   // Returns the reply, which is valid until the next call. Returns an empty string if the command has to be
   // submitted to the log. `fresh_now` must have been read from the clock after the command arrived.
-  // Preconditions: the verdict is Action::kLog, the keys are not locked, and no other attempt of this command
-  // has been sent.
+  // Preconditions: admit() has returned Action::kLog, the keys are not locked, and the command is not a
+  // retry.
   std::string_view answer(const Call& call, MonoTime fresh_now);
 
  private:

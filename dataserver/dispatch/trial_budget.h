@@ -1,6 +1,7 @@
-// TrialBudget limits the work that is wasted on failed trials (see IdleWrites). A failed trial costs several
-// times as much as a write, so each kind of command has a credit. A failure reduces the credit, and a success
-// restores a part of it. If the credit is used up, the next trial is allowed after kPeriod.
+// TrialBudget limits the work that is wasted on failed trials. A trial runs a write to see whether it changes
+// nothing (see IdleWrites). A failed trial costs several times as much as a write, so each kind of command
+// has a credit. A failure reduces the credit, and a success restores some of it. If the credit is used up,
+// the next trial is allowed after kPeriod.
 #pragma once
 
 #include <algorithm>

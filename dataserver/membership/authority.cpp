@@ -32,8 +32,8 @@ void log_difference(const Topology& current, const Topology& next) {
   }
 }
 
-// The pause between two topologies that settle hand-overs, once there have been a few within a second. This
-// limits them to ten per second.
+// The pause between two topologies that record slot hand-overs, once there have been a few within a second.
+// This limits them to ten per second.
 constexpr std::chrono::milliseconds kSettlingPause{150};
 
 constexpr const char* kNewLeader = "the authority has changed its leader";
@@ -209,7 +209,7 @@ void Authority::settle_hand_overs() {
     return reply(EditStatus::kNotReady,
                  shard_.placement().self().text() + " is not the leader of the authority");
   const std::optional<Topology> next = ringhold::settle_hand_overs(*topology_.current(), all);
-  if (!next) return reply(EditStatus::kApplied, {});  // They were settled earlier.
+  if (!next) return reply(EditStatus::kApplied, {});  // An earlier topology already records these hand-overs.
   std::rotate(settled_at_.begin(), settled_at_.begin() + 1, settled_at_.end());
   settled_at_.back() = world_.clock.turn_time();
   commit(*next, reply);
@@ -250,7 +250,8 @@ void Authority::commit_by_log(const Topology& next, const Reply& reply) {
   if (replica.topology_version() < before) replica.propose_topology({}, topology_.message().payload, {});
   is_deciding_ = true;
   replica.propose_topology(before, encode_topology(next), [this, reply, before, next] {
-    // The server adopts the log's topology in a deferred task, which runs before this one.
+    // Check the result in a deferred task, because the server adopts the log's topology in a deferred task
+    // that runs first.
     world_.scheduler.defer([this, reply, before, next] {
       is_deciding_ = false;
       // An earlier leader may have had another edit with the same version in flight.

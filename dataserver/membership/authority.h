@@ -29,7 +29,8 @@ namespace ringhold {
 class Authority {
  public:
   struct Hooks {
-    // See Joiner::bootstrap_cluster(). Called only on a durable shard.
+    // Writes a new cluster's first topology to the log. See Joiner::bootstrap_cluster(). Called only on a
+    // durable shard.
     std::function<void(Topology topology, std::function<void(bool is_created)> done)> bootstrap_cluster;
     // Returns the name of a connected proxy or server that does not support `level`, or an empty string if
     // all support it.
@@ -53,8 +54,9 @@ class Authority {
  private:
   using Reply = std::function<void(EditStatus status, const std::string& message)>;
   struct Edit {
-    EditMessage message;  // Its `servers` and `payload` are views that are no longer valid.
-    std::string text;     // A copy of the message's `servers` or `payload`.
+    // The request. Its `servers` and `payload` are dangling views, so use `text` instead.
+    EditMessage message;
+    std::string text;  // A copy of the message's `servers` or `payload`.
     Reply reply;
   };
 
@@ -76,9 +78,10 @@ class Authority {
   DurableShard* const durable_;
   TopologyHolder& topology_;
   Hooks hooks_;
-  std::deque<Edit> edits_;                              // Edits that wait for the current change.
-  std::vector<std::pair<HandOver, Reply>> hand_overs_;  // Hand-overs that wait for the current change.
-  std::unique_ptr<Timer> settle_timer_;                 // Delays `hand_overs_` if they are rate-limited.
+  std::deque<Edit> edits_;  // The edits that are queued behind the change that is being committed.
+  // The slot hand-overs that are queued behind the change that is being committed.
+  std::vector<std::pair<HandOver, Reply>> hand_overs_;
+  std::unique_ptr<Timer> settle_timer_;  // Delays `hand_overs_` if they are rate-limited.
   // When the last topologies with hand-overs were made, in ascending order.
   std::array<MonoTime, 4> settled_at_{};
   bool is_deciding_ = false;

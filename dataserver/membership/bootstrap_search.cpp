@@ -44,7 +44,8 @@ std::vector<ShardSpec> BootstrapSearch::shards_without_bootstrap() {
 void BootstrapSearch::sync_links(const std::vector<ShardSpec>& shards) {
   std::set<Address> wanted;
   for (const ShardSpec& shard : shards) wanted.insert(shard.replicas.begin(), shard.replicas.end());
-  // A bootstrap replica must still receive the topology that names it.
+  // Keep the link to a server that was chosen to create its shard until that server has received the topology
+  // which names it.
   std::erase_if(servers_, [&](const auto& item) {
     const PeerLink& link = *item.second.link;
     return !wanted.contains(item.first) && (!link.up() || link.peer_version() >= version_);

@@ -12,8 +12,8 @@ namespace ringhold {
 
 class Invitation final : private PeerLinkHandler {
  public:
-  // `done` is called once, in a later callback. The invitation message is sent at the end of that loop turn,
-  // and the object may be destroyed afterwards.
+  // `done` is called once, in a later callback. The invitation message is sent at the end of that event-loop
+  // turn, and the object may be destroyed afterwards.
   using Done = std::function<void(const Result<void>&)>;
   Invitation(const World& world, Placement& placement, const Address& invitee,
              std::chrono::milliseconds timeout, Done done);

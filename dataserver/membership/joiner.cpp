@@ -378,7 +378,7 @@ void Joiner::connect_to_members() {
     const bool is_there = std::any_of(join_links_.begin(), join_links_.end(),
                                       [&address](const auto& link) { return link->address() == address; });
     if (is_there) continue;
-    // Any replica of the shard will do, so --join may name a load balancer.
+    // Any replica of the shard can answer the request, so --join may name a load balancer.
     const auto is_of_shard = [this](const WelcomeMessage& server, bool is_alias) {
       if (!identity_.shard.is_none()) return server.leadership.shard == identity_.shard;
       const bool has_name = !options_.name.empty() && server.shard_name == options_.name;
@@ -402,7 +402,7 @@ void Joiner::ask_to_join() {
   }
 }
 
-// With --join, the first pong names the shard.
+// With --join, this server learns the id of its shard from the first pong.
 void Joiner::on_link_pong(PeerLink& /*link*/, const PongMessage& pong) {
   if (replica() != nullptr || join_.empty() || pong.shard.is_none()) return;
   identity_.shard = pong.shard;

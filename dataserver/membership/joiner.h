@@ -29,7 +29,7 @@ class Joiner final : public ShardObserver, private PeerLinkHandler {
   Joiner(const World& world, const DataServerOptions& options, DurableShard& shard);
   ~Joiner() override;
 
-  // Reads the data directory. `done` is called in a later loop turn, once the replica has started or is
+  // Reads the data directory. `done` is called in a later callback, once the replica has started or is
   // waiting to join a shard. Precondition: the server's own address is known.
   using Done = std::function<void(const Result<void>&)>;
   void start(const Done& done);
@@ -51,7 +51,7 @@ class Joiner final : public ShardObserver, private PeerLinkHandler {
   void on_election() override;
 
  private:
-  // PeerLinkHandler, for join_links_
+  // Called by the links in `join_links_`.
   void on_link_pong(PeerLink& link, const PongMessage& pong) override;
 
   Replica* replica() const { return shard_.replica(); }
@@ -87,11 +87,11 @@ class Joiner final : public ShardObserver, private PeerLinkHandler {
   // True if this server was invited or started with --join, and has not joined yet.
   bool is_invited_ = false;
   MonoTime next_check_at_{};  // When tick() next checks the members, or looks for a shard to join.
-  // Nullopt while the shard has a leader. See watch_leader().
+  // Since when the shard has had no leader, or nullopt while it has one.
   std::optional<MonoTime> leaderless_since_;
   bool is_leaderless_logged_ = false;
   std::vector<std::unique_ptr<PeerLink>> join_links_;  // Used only while this server asks to join.
-  TopologyVersion writing_;                            // The topology that is being written to the log.
+  TopologyVersion writing_;  // The version of the topology that is being written to the log.
   // True if the topology in `writing_` is not written after all, because it would delete keys.
   bool refuses_topology_ = false;
   bool led_ = false;

@@ -1,5 +1,5 @@
-// FollowedValues tracks the large values that a SlotCopy has sent or is sending. For each value, it collects
-// the edits that the receiver's copy still lacks.
+// FollowedValues tracks the large values that a slot migration has sent or is sending. For each value, it
+// collects the edits that the receiver's copy still lacks.
 #pragma once
 
 #include <cstddef>
@@ -20,11 +20,11 @@ class FollowedValues {
   // Starts collecting edits for a value that is being sent in its current state. Small values are ignored.
   void follow(const Entry& entry, Database database);
   bool follows(const NamedKey& key) const { return values_.contains(key); }
-  // Stops following a value that was deleted, or that has to be sent again in full.
+  // Stops collecting edits for a value that was deleted, or that has to be sent again in full.
   void forget(const NamedKey& key);
   void clear();
-  // Returns the list to which the value's next edit should be added. Returns null if the value is not
-  // followed, or if too many edits are waiting (MemoryLimits::move_edits_bytes_max).
+  // Returns the list to which the value's next edit should be added. Returns null if no edits are collected
+  // for the value, or if too many edits are waiting (MemoryLimits::move_edits_bytes_max).
   ValueEdits* edits_of(const NamedKey& key);
 
   bool has_edits() const { return bytes_ > 0; }

@@ -8,24 +8,25 @@
 
 namespace ringhold::limits {
 
-// The size of the recorded replies that may be left until after the fence. It equals move_changed_bytes_max,
-// the limit for keys.
+// The maximum size of the recorded replies that may still be unsent when the slots are frozen for their
+// hand-over. It equals move_changed_bytes_max, the limit for keys.
 inline constinit Knob move_replies_bytes_max = kMiB;
-// A migration step carries one piece of keys for each such interval in its fastest round trip. So even over a
-// long distance, the copy reaches about 8 MB per second.
+// A migration message carries one piece of keys for each interval of this length in the fastest round trip.
+// So even over a long distance, the copy reaches about 8 MB per second.
 inline constexpr auto kMovePieceTime = std::chrono::milliseconds(4);
-// The most pieces in one step. That is 4 MB, which a shard stores in a few milliseconds.
+// The maximum number of pieces of keys in one migration message. That is 4 MB, which a shard stores in a few
+// milliseconds.
 inline constexpr std::size_t kMoveStepPiecesMax = 128;
-// While the copy is catching up with clients, steps grow until a step takes this much longer than the fastest
-// step. This is well within kFencePatience.
+// While a migration is catching up with clients, its messages grow until a round trip takes this much longer
+// than the fastest round trip. This is well within kFencePatience.
 inline constexpr auto kMoveStepTimeMax = std::chrono::milliseconds(200);
-// The write brake starts if this many consecutive steps have carried all changes, and clients have still made
-// too many new changes for a fence. No later step would do better.
+// Writes are throttled (WriteBrake) if this many consecutive migration messages have carried all changes, and
+// clients have still made too many new changes for the slots to be frozen. No later message would do better.
 inline constexpr int kMoveRoundsMax = 3;
-// The longest time for which the write brake holds writes. This is far below the deadlines of clients.
+// The longest time for which a WriteBrake holds writes. This is far below the deadlines of clients.
 inline constexpr auto kMoveHoldTime = std::chrono::milliseconds(500);
-// How long the write brake lets writes through between two holds. The time is halved after each round that
-// did not reduce the backlog.
+// How long a WriteBrake lets writes through between two holds. The time is halved after each hold that did
+// not reduce the migration's backlog.
 inline constexpr auto kMoveReleaseTime = std::chrono::milliseconds(100);
 
 }  // namespace ringhold::limits

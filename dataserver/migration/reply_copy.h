@@ -1,5 +1,6 @@
-// ReplyCopy splits a shard's recorded replies into pieces for another shard, while commands continue to add
-// and acknowledge records. The receiver merges each piece into the earlier pieces (ReplyRecords::add).
+// ReplyCopy sends the replies that a shard has recorded under stamps to the target of a slot migration. It
+// splits them into pieces, while commands continue to add and acknowledge records. The receiver merges each
+// piece into the earlier pieces (ReplyRecords::add).
 //
 // The sessions are scanned in passes, and each pass sends what has changed since the previous pass. Every
 // record is sent, so that the receiver recognises every retry. But a large reply is included only if its slot
@@ -23,19 +24,20 @@ class ReplyCopy {
   ReplyCopy(const ReplyRecords& records, const SlotSet& slots, ReleaseLevel target)
       : records_(records), slots_(slots), target_(target) {}
 
-  // Called when the slots have been fenced. Later records cannot concern these slots, and are not sent.
+  // Called when the slots have been frozen for their hand-over. Later records cannot concern these slots, and
+  // are not sent.
   void on_fence() { last_change_ = last_change_.value_or(records_.committed_changes()); }
   // Returns the next piece, encoded by ReplyRecords::write(). It has about `bytes_max` bytes, and at least
   // one record if any is left.
   std::string next(std::size_t bytes_max);
-  // Returns an estimate of the bytes that are left to send.
+  // Returns an estimate of the number of bytes that are left to send.
   std::size_t bytes_left() const;
   bool is_done() const { return !pass_ && sent_change_ >= newest_change(); }
 
  private:
   struct Pass {
     std::uint64_t last_change = 0;
-    std::uint64_t session = 0;  // The pass resumes at this session and sequence.
+    std::uint64_t session = 0;  // The session id and sequence number of the stamp at which the scan resumes.
     std::uint64_t sequence = 0;
   };
 
@@ -48,9 +50,11 @@ class ReplyCopy {
   const ReplyRecords& records_;
   SlotSet slots_;
   ReleaseLevel target_;
-  std::uint64_t sent_change_ = 0;  // The last change that a completed pass has covered.
+  // The number of the last change to the records that a completed scan has covered.
+  std::uint64_t sent_change_ = 0;
   std::optional<Pass> pass_;
-  std::optional<std::uint64_t> last_change_;  // The last change before the fence.
+  // The number of the last change before the slots were frozen. Nullopt until then.
+  std::optional<std::uint64_t> last_change_;
 };
 
 }  // namespace ringhold

@@ -53,7 +53,8 @@ Shipment::Step Shipment::next(bool is_fenced) {
   std::size_t pieces = step_size_.pieces();
   if (is_fenced) {
     replies_.on_fence();
-    // A single step must carry everything that was left for after the fence, even if its pieces are not full.
+    // A single message must carry everything that was left when the slots were frozen, even if its pieces are
+    // not full.
     const std::size_t little =
         bytes_allowed_after_fence(std::max(limits::move_changed_bytes_max, limits::move_replies_bytes_max));
     pieces = std::max(pieces, little / limits::move_piece_bytes + 2);
@@ -127,8 +128,8 @@ std::vector<ScriptText> Shipment::unsent_scripts() const {
   return all;
 }
 
-// Only the target's leader receives scripts, so they are sent as late as their size allows. They are sent
-// before the fence at most once, because clients may keep adding new scripts.
+// Only the target's leader receives scripts, so they are sent as late as their size allows. They are sent at
+// most once before the slots are frozen, because clients may keep adding new scripts.
 bool Shipment::has_large_scripts() const {
   if (has_sent_scripts_) return false;
   std::size_t bytes = 0;

@@ -1,8 +1,8 @@
-// Shipment produces everything that one migration attempt sends to the target shard, divided into steps:
-// keys, recorded replies, functions and script texts. Anything large is sent before the fence, while the
-// slots are still served.
+// Shipment produces everything that one attempt to migrate slots sends to the target shard: keys, recorded
+// replies, functions and script texts. It divides this data into messages, called steps. Anything large is
+// sent while the slots are still served, before they are frozen for their hand-over.
 //
-// The SlotMigrator creates a Shipment when the target has answered the attempt's first step.
+// The SlotMigrator creates a Shipment when the target has answered its first message.
 #pragma once
 
 #include <algorithm>
@@ -27,34 +27,35 @@ class Shipment {
   Shipment(LocalShard& shard, const SlotSet& slots, ReleaseLevel target);
 
   struct Step {
-    std::vector<std::string> earlier;  // See Arrival.
+    std::vector<std::string> earlier;  // Encoded pieces of keys that precede `keys`. See Arrival.
     SlotCopy::Piece keys;
     std::string replies;
     std::string functions;
     bool has_functions_ahead = false;
     bool is_last = false;
     std::vector<ScriptText> scripts;
-    // Fills `arrival` with views into this step.
+    // Fills `arrival` with views into this object.
     void put_into(Arrival& arrival) const;
   };
-  // Returns the next step. If `is_fenced` is true, the step that carries everything remaining is marked as
-  // the last step.
+  // Returns the next message for the target. `is_fenced` is true once the slots are frozen. In that case, the
+  // message that carries everything remaining is marked with `is_last`.
   Step next(bool is_fenced);
-  // Called when the target has accepted the previous step. `took` is the time that this needed.
+  // Called when the target has accepted the previous message. `took` is the time that this needed.
   void on_taken(std::chrono::microseconds took);
   std::size_t last_step_bytes() const { return last_step_bytes_; }
-  // Returns how many consecutive steps have each carried everything that was left at the time.
+  // Returns how many consecutive messages have each carried everything that was left at the time.
   int rounds() const { return rounds_; }
-  // Returns true if the remainder is small enough to be sent after the fence, given the limits and the
-  // measured transfer speed.
+  // Returns true if the remainder is small enough to be sent while the slots are frozen, given the limits and
+  // the measured transfer speed.
   bool is_nearly_done() const;
-  // Returns an estimate of the changed keys and replies that are left to send.
+  // Returns the estimated size of the changed keys and replies that are left to send.
   std::size_t bytes_left() const;
   const SlotCopy& keys() const { return keys_; }
 
  private:
   bool takes_replies_ahead() const;
-  // Returns how many bytes of one kind of data may be left until after the fence.
+  // Returns how many bytes of one kind of data may still be unsent when the slots are frozen for their
+  // hand-over.
   std::size_t bytes_allowed_after_fence(std::size_t limit) const {
     return std::min(limit, step_size_.fast_step_bytes());
   }
@@ -74,7 +75,7 @@ class Shipment {
   std::set<std::uint64_t> scripts_sent_;         // The hashes of the scripts that were sent.
   bool has_sent_scripts_ = false;
   StepSize step_size_;
-  std::size_t last_step_bytes_ = 0;  // An estimate.
+  std::size_t last_step_bytes_ = 0;  // The estimated size of the last message.
   int rounds_ = 0;
 };
 

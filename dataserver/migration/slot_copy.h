@@ -54,9 +54,9 @@ class SlotCopy final : private KeyObserver {
   bool is_sending_large_value() const { return split_key_ && followed_.follows(*split_key_); }
   // Returns true if the last piece could not carry all waiting edits.
   bool is_behind_edits() const { return is_behind_edits_; }
-  // Estimates how many more pieces are needed until only a few keys are left, assuming that each piece
-  // reduces the backlog as much as the last piece did. Returns nullopt if the last piece did not reduce the
-  // backlog. Precondition: is_walked()
+  // Estimates how many more calls of next() are needed until only a few keys are left, assuming that each
+  // call reduces the backlog as much as the last call did. Returns nullopt if the last call did not reduce
+  // the backlog. Precondition: is_walked()
   std::optional<std::size_t> pieces_to_catch_up() const;
 
  private:
@@ -85,7 +85,8 @@ class SlotCopy final : private KeyObserver {
   std::size_t left_ = 0;           // The size of `changed_` after the last piece.
   KeyPacker packer_;
   std::optional<NamedKey> split_key_;  // The key whose value `packer_` has split into parts.
-  FollowedValues followed_{store_};    // No followed value is in `changed_`.
+  // The large values for which only edits are sent. None of these values is in `changed_`.
+  FollowedValues followed_{store_};
   bool sends_edits_ = false;
   bool is_behind_edits_ = false;
   bool packs_changed_ = false;  // True once all keys from the scan have left `packer_`.

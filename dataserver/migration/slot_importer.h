@@ -16,10 +16,10 @@ class SlotImporter {
  public:
   SlotImporter(Clock& clock, LocalShard& shard) : clock_(clock), shard_(shard) {}
 
-  // Imports one step (EditAsk::kArrival). The status of the answer is one of:
-  // - kApplied: the step has taken effect, now or earlier.
-  // - kRefused: this shard does not know the attempt, so the sender has to start again.
-  // - kNotReady: the step cannot be accepted yet, and the message says why.
+  // handle() imports one message of a slot migration (EditAsk::kArrival). The status of the answer is one of:
+  // - kApplied: the message has taken effect, now or earlier.
+  // - kRefused: this shard does not know the migration, so the sender has to start again.
+  // - kNotReady: the message cannot be accepted yet, and the answer's text says why.
   using Done = std::function<void(const EditResultMessage&)>;
   void handle(const EditMessage& request, const Done& done);
 
@@ -31,7 +31,7 @@ class SlotImporter {
     UnixMs least = 0;
   };
 
-  // Returns an empty string if the step can be accepted.
+  // Returns why the message cannot be accepted yet, or an empty string if it can.
   std::string why_not_ready(const Arrival& arrival);
   bool has_voters_for(const Arrival& arrival, const raft::Membership& members, const Shard& listed);
   // Returns how far this shard's log time is ahead of the sender's. Returns nullopt if more samples are
@@ -40,7 +40,8 @@ class SlotImporter {
 
   Clock& clock_;
   LocalShard& shard_;
-  std::optional<MonoTime> waits_since_;          // When this shard began to wait for more voters.
+  // When this shard began to wait for more of its replicas to become voters.
+  std::optional<MonoTime> waits_since_;
   std::map<Id128, ClockSamples> clock_samples_;  // Keyed by the sending shard.
 };
 

@@ -73,7 +73,7 @@ MoveFacts SlotMigrator::facts() const {
   facts.archive_waits = archive_waits();
   facts.pinned = shard_.state().loader().pinned() | shard_.locks().stuck_slots();
   facts.bytes_of = [this](std::uint32_t unit) { return bytes_of_unit(shard_.store(), unit); };
-  // This check is expensive, and is needed only to choose the next step before the fence.
+  // This check is expensive, and is needed only to decide whether to freeze the slots or to keep copying.
   const bool is_needed = attempt_.shipment != nullptr && !is_in_step_ && !is_paused_ && !facts.fence;
   facts.is_little_left = is_needed && attempt_.shipment->is_nearly_done();
   if (facts.topology == nullptr) return facts;
@@ -168,11 +168,12 @@ void SlotMigrator::tick() {
   reconcile();
 }
 
-// If the fence is committed after all, it is revoked later, like the fence of an earlier leader.
+// If the log entry that freezes the slots is committed after all, it is revoked later, like such an entry
+// from an earlier leader.
 void SlotMigrator::end_overdue_step() {
   const MonoTime now = world_.clock.turn_time();
-  // Time spent in a script does not count. No command could be served then anyway, and the fence precedes the
-  // next script.
+  // Time spent in a script does not count. No command could be served then anyway, and the slots are frozen
+  // before the next script starts.
   if (fencing_since_ && shard_.work().is_busy()) fencing_since_ = now;
   const std::size_t bytes = attempt_.shipment == nullptr ? 0 : attempt_.shipment->last_step_bytes();
   const std::chrono::milliseconds transfer(bytes * 1000 / limits::kTransferBytesPerSecondMin);
@@ -200,8 +201,8 @@ std::uint64_t SlotMigrator::bytes_of_set() const {
   return bytes;
 }
 
-// A full target also refuses the steps that would delete keys there. Only a new attempt makes it drop those
-// keys.
+// A full target also refuses the messages that would delete keys there. Only restarting the migration makes
+// it drop those keys.
 bool SlotMigrator::is_target_full_of_deleted_keys() const {
   const auto leader = leaders_.find(asked_);
   return mover_.set() != nullptr && leader != leaders_.end() &&
@@ -216,7 +217,7 @@ void SlotMigrator::reconcile() {
   // The topology must be in the log first, because the log's topology decides what is handed over.
   if (now.topology != nullptr && now.topology->version != placement_.topology().version()) return;
   if (is_request_obsolete(now)) {
-    // Start the attempt again, because the last keys may or may not have arrived.
+    // Start the migration again, because the last keys may or may not have arrived.
     if (!asks_authority_) mover_.on_refused();
     leaders_.erase(asked_);
     end_step();
@@ -230,13 +231,14 @@ void SlotMigrator::reconcile() {
     attempt_ = {};
     placement_.close_slots({});
   }
-  // While an abandoned fence is still uncommitted, a new fence would be stuck too.
+  // While an abandoned log entry for freezing slots is still uncommitted, a new entry would be stuck too.
   if (is_fence_pending_) return;
   if (step == MoveStep::kCopy) brake_if_behind(now);
   if (step != MoveStep::kNone) carry_out(step);
 }
 
-// The data that is left for after the fence must be small, no matter how fast clients write.
+// Throttles writes if needed. The data that is sent while the slots are frozen must be small, no matter how
+// fast clients write.
 void SlotMigrator::brake_if_behind(const MoveFacts& now) {
   if (now.fence || !now.authority_answers || !attempt_.walked_at) return;
   const bool is_late = world_.clock.turn_time() - *attempt_.walked_at >= limits::kMovePatience &&
@@ -264,7 +266,7 @@ void SlotMigrator::end_step() {
 // until that shard has the topology.
 void SlotMigrator::sync_leader_clients() {
   const Topology* topology = moves_.topology().get();
-  // Followers also see the fence, but they send no requests.
+  // Followers also know that slots are being handed over, but they send no requests.
   const bool is_needed = mover_.set() != nullptr ||
                          (placement_.is_handing_over() && shard_.serving_term() != 0) || !is_confirmed_ ||
                          is_emptied();
@@ -339,8 +341,8 @@ void SlotMigrator::send_more() {
     attempt_.walked_at = world_.clock.turn_time();
   leaders_.at(mover_.set()->to)->send_scripts(std::move(step.scripts));
   const MoveStep kind = step.is_last ? MoveStep::kEnd : MoveStep::kCopy;
-  // The step is held by shared_ptr because the function is copied. It is called once for each try to send the
-  // step.
+  // The data is held by shared_ptr because the function is copied. The function is called for each try to
+  // send the data.
   send(kind, [this, shared = std::make_shared<const Shipment::Step>(std::move(step))](Arrival& arrival) {
     shared->put_into(arrival);
     if (shared->is_last && attempt_.target_level >= kLevelOfArchives && !broken("hand-over-without-time"))

@@ -1,6 +1,6 @@
 // SlotMigrator hands over those slots of this server's shard that should belong to another shard, together
-// with their keys. The shard's leader carries out the steps that control::Mover chooses. Followers do
-// nothing.
+// with their keys. The shard's leader carries out the actions that control::Mover chooses. Followers do
+// nothing. The log entry that freezes the slots for their hand-over is called the fence.
 #pragma once
 
 #include <chrono>
@@ -50,12 +50,12 @@ class SlotMigrator final : public ShardObserver {
   void carry_out(control::MoveStep step);
   void open();
   void send_more();
-  // `encode` gets an Arrival with the fields that all steps have in common. It adds the rest and returns the
-  // encoding.
+  // Sends a message to the target shard. `encode` gets an Arrival with the fields that all these messages
+  // have in common. It adds the rest and returns the encoding.
   void send(control::MoveStep step, const std::function<std::string(Arrival&)>& encode);
   void on_taken(control::MoveStep step, ReleaseLevel target_level);
-  // Aborts the attempt if the fence or the target takes too long, so that clients do not have to keep
-  // waiting.
+  // Aborts the migration if freezing the slots or the target's answer takes too long, so that clients do not
+  // have to keep waiting.
   void end_overdue_step();
   std::uint64_t bytes_of_set() const;
   bool is_target_full_of_deleted_keys() const;
@@ -66,7 +66,8 @@ class SlotMigrator final : public ShardObserver {
   bool catches_up(std::chrono::microseconds per_piece) const;
   void fence();
   void request_hand_over(control::MoveStep step);
-  // Sends a request to the leader of `shard`. `then` gets the answer, unless the step has ended by then.
+  // Sends a request to the leader of `shard`. `then` gets the answer, unless end_step() has been called by
+  // then.
   void ask(const Shard& shard, EditAsk ask, const std::function<std::string()>& payload,
            std::function<void(const EditResultMessage&)> then);
   void sync_leader_clients();
@@ -83,34 +84,40 @@ class SlotMigrator final : public ShardObserver {
   Authority& authority_;
   const LoadGauge& load_;
   control::Mover mover_;
-  // The state of the attempt for mover_.set(), from its first step on.
+  // The state of the current attempt to migrate the slots of mover_.set().
   struct Attempt {
     MoveAttempt id;
-    std::uint64_t next_place = 0;        // The number of the attempt's next step.
+    std::uint64_t next_place = 0;        // The sequence number of the next message to the target.
     std::unique_ptr<Shipment> shipment;  // Null until the target has answered.
     ReleaseLevel target_level = kFirstLevel;
     std::optional<MonoTime> walked_at;  // When every key had been sent once.
-    std::uint64_t peak_bytes = 0;       // The largest size of the moving slots at any step.
+    std::uint64_t peak_bytes = 0;       // The largest size in bytes that the moving slots have had so far.
   };
   Attempt attempt_;
   WriteBrake brake_;
-  std::optional<MonoTime> fencing_since_;  // Set while the fence is on its way into the log.
-  // True while the fence is on its way into the log, even if the attempt has been aborted.
+  // Set while the log entry that freezes the slots is waiting for its commit.
+  std::optional<MonoTime> fencing_since_;
+  // True while the log entry that freezes the slots is uncommitted, even if the migration has been aborted.
   bool is_fence_pending_ = false;
   bool is_in_step_ = false;
-  std::uint64_t steps_ = 0;  // Incremented when a step begins or ends, so that late answers can be ignored.
-  Id128 asked_;              // The shard that the current step has asked, or none if no request is in flight.
+  // Incremented when a control::MoveStep begins or ends, so that late answers can be ignored.
+  std::uint64_t steps_ = 0;
+  Id128 asked_;  // The shard whose answer is awaited, or none if no request is in flight.
   MonoTime asked_since_{};
   bool asks_authority_ = false;
   std::unique_ptr<Timer> topology_timer_;  // Sends a new topology to the other shards.
-  bool is_paused_ = false;  // The pause lasts until the next tick, or until `pause_timer_` fires.
+  // True while the migration pauses, until the next tick or until `pause_timer_` fires.
+  bool is_paused_ = false;
   std::unique_ptr<Timer> pause_timer_;
   std::uint64_t commands_seen_ = 0;
   std::map<Id128, std::unique_ptr<LeaderClient>> leaders_;
   const bool needs_confirmation_ = !placement_.is_confirmed();
-  bool is_confirmed_ = false;  // Unlike Placement::is_confirmed(), this is never set by a timeout.
-  std::optional<std::uint64_t> emptied_at_;  // The last applied entry when is_emptied() first returned true.
-  std::optional<MonoTime> led_since_;        // When this server first became the leader.
+  // True once the authority has confirmed the topology. Unlike Placement::is_confirmed(), this is never set
+  // by a timeout.
+  bool is_confirmed_ = false;
+  // The index of the last applied log entry when is_emptied() first returned true.
+  std::optional<std::uint64_t> emptied_at_;
+  std::optional<MonoTime> led_since_;  // When this server first became the leader.
   Guard guard_;
 };
 

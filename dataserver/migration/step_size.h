@@ -1,5 +1,6 @@
-// StepSize decides how many pieces of keys go into one step of a slot migration. Even the smallest step costs
-// a round trip and a commit, while a large step delays the clients of both shards. The class is pure.
+// StepSize decides how many pieces of keys go into one step of a slot migration, that is, one message to the
+// target shard. Even the smallest step costs a round trip and a commit, while a large step delays the clients
+// of both shards. The class is pure.
 #pragma once
 
 #include <chrono>
@@ -9,12 +10,13 @@ namespace ringhold {
 
 class StepSize {
  public:
-  // Records that a step of `bytes` was answered after `took`. `is_behind` is true if the step could not carry
-  // all the changes that clients had made.
+  // Records that a message of `bytes` was answered after `took`. `is_behind` is true if the message could not
+  // carry all the changes that clients had made.
   void record(std::size_t bytes, std::chrono::microseconds took, bool is_behind);
   std::size_t pieces() const { return pieces_; }
-  // Returns how many bytes can be sent well within limits::kFencePatience, judging by the steps so far. The
-  // result is at least one piece.
+  // Returns how many bytes can be sent well within the time for which slots may be frozen
+  // (limits::kFencePatience), judging by the messages so far. The result is at least the size of one piece of
+  // keys.
   std::size_t fast_step_bytes() const;
 
  private:

@@ -35,7 +35,8 @@ class WriteBrake {
   std::function<std::size_t()> bytes_left_;
   std::unique_ptr<Timer> timer_;
   std::chrono::microseconds release_time_{};
-  std::optional<std::size_t> left_after_hold_;  // The backlog at the end of the last hold.
+  // The number of bytes that were left to send when writes were last released.
+  std::optional<std::size_t> left_after_hold_;
 };
 
 }  // namespace ringhold

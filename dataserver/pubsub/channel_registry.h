@@ -38,7 +38,8 @@ class ChannelRegistry final : public HeldRequests, public ShardObserver, private
   ChannelRegistry(const ChannelRegistry&) = delete;
   ChannelRegistry& operator=(const ChannelRegistry&) = delete;
 
-  // Adds a subscription. The command is LISTEN or LISTEN_EVERYWHERE.
+  // Adds a subscription. The command is one of the internal commands LISTEN and LISTEN_EVERYWHERE, to which a
+  // client's SUBSCRIBE or PSUBSCRIBE is translated.
   void add(const HeldRequest& held, HeldRequestHandler& handler, std::uint64_t request) override;
   void cancel(HeldRequestHandler& handler, std::uint64_t request) override;
   void forget(HeldRequestHandler& handler) override;
@@ -113,7 +114,8 @@ class ChannelRegistry final : public HeldRequests, public ShardObserver, private
   std::map<ChannelName, Subscribers> names_;
   std::size_t key_event_names_ = 0;  // The number of names that may match a keyspace notification channel.
   std::map<Request, ChannelName> requests_;
-  std::map<ChannelName, std::size_t> direct_subscribers_;  // See add_direct_subscriber().
+  // The number of directly connected clients that subscribe to each name.
+  std::map<ChannelName, std::size_t> direct_subscribers_;
   MonoTime settled_at_{};
   bool has_led_ = false;
   TopologyVersion served_since_;

@@ -63,7 +63,8 @@ CommandMonitor::CommandMonitor(const World& world, LocalShard& shard, ChannelReg
 void CommandMonitor::report(const Call& call, std::string_view client) {
   const auto add_word = [&](std::string_view word) { add_line({&word, 1}, call.database, client); };
   if (call.row->role >= Role::kAdmin) return;
-  // A blocking command on keys of several slots is reported at its first OFFER, but not at its takes.
+  // A blocking command on keys of several slots arrives as several internal commands. Report it only once,
+  // with the first of them.
   if (call.row->id == CommandId::kOffer) {
     std::vector<std::string_view> shown;
     if (decode_arguments(call.args[kOfferShownArgument], shown) && !shown.empty())

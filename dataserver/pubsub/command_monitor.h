@@ -23,14 +23,15 @@ class CommandMonitor {
   void send(Database home);
 
   struct Feed {
-    std::string lines;  // The lines of this loop turn, as RESP simple strings.
+    std::string lines;  // The lines of the current event-loop turn, as RESP simple strings.
     std::uint64_t dropped = 0;
   };
 
   World world_;
   const Store& store_;
   ChannelRegistry& channels_;
-  std::map<Database, Feed> feeds_;  // Keyed by ChannelName::home.
+  // The pending output, keyed by the database under which the monitors subscribe (ChannelName::home).
+  std::map<Database, Feed> feeds_;
   Guard guard_;
 };
 

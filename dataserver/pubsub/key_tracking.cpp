@@ -17,7 +17,7 @@ KeyTracking::KeyTracking(Scheduler& scheduler, LocalShard& shard, ChannelRegistr
       channels_(channels),
       send_(std::move(send)),
       feed_bytes_max_(std::min(limits::kFeedBytesMax, limits::tracking_share(channels.memory().limit(), 2))) {
-  // This is one of the process's two tables. Its router has the other.
+  // The process has two tracking tables that share the memory: this table and the router's.
   table_.count_in(channels.memory(), 2);
   channels.on_prefix_subscribers = [this](bool has_subscribers) {
     has_prefixes_ = has_subscribers;
@@ -66,7 +66,8 @@ void KeyTracking::before_flush(std::uint32_t first, std::uint32_t end) {
   send_soon();
 }
 
-// Dropping a slot that has moved does not change its keys, and their readers were notified at the fence.
+// Dropping a slot that has moved does not change its keys. Their readers were notified when this shard
+// stopped serving the slot.
 void KeyTracking::before_drop(Slot slot) {
   if (shard_.placement().ownership().owns(slot)) before_flush(slot.value, slot.value + 1U);
 }

@@ -59,13 +59,15 @@ class KeyTracking final : public ShardObserver, private KeyObserver {
   Send send_;
   TrackingTable table_{[this](const TrackingTable::Entry& entry) { report(entry); }};
   std::map<std::uint64_t, Outbox> outboxes_;  // Keyed by link.
-  std::bitset<kAllSlots> flushed_;            // The slots that were flushed in this loop turn.
-  DatabaseSet flushed_homes_;                 // The homes of the flushed databases. See ChannelName::home.
-  // The keys that have changed in this loop turn, each with its writer. Used for broadcasts.
+  std::bitset<kAllSlots> flushed_;            // The slots that were flushed in the current event-loop turn.
+  // The databases (as in ChannelName::home) whose broadcast subscribers must be told of a flush.
+  DatabaseSet flushed_homes_;
+  // The keys that have changed in the current event-loop turn, each with the id of the client that wrote it.
+  // Used for broadcasts.
   std::map<std::pair<std::string, Database>, std::uint64_t> changed_;
   std::size_t changed_bytes_ = 0;
   const std::size_t feed_bytes_max_;  // The size limit of `changed_`, and of each outbox.
-  std::uint64_t term_ = 0;            // The term in which the keys in `table_` were read.
+  std::uint64_t term_ = 0;            // The Raft term in which the keys in `table_` were read.
   bool has_prefixes_ = false;
   bool is_observing_ = false;
   bool is_expiry_or_eviction_ = false;  // True if the next change is not a client's write.

@@ -91,9 +91,9 @@ bool KeyspaceNotifications::is_enabled(KeyEventClass which) const {
          classes_.find(static_cast<char>(which)) != std::string::npos;
 }
 
-// Returns the events that precede the batch which is running ahead of the log. Waiting for all events would
-// not work, because a busy leader may be ahead of its log all the time. A deposed leader keeps no events,
-// because its batch may be rolled back.
+// Removes and returns the events whose writes are committed. Waiting until all events are committed would not
+// work, because a busy leader may always have a batch that is executed but not yet committed. A deposed
+// leader keeps no events, because its batch may be rolled back.
 std::vector<KeyspaceNotifications::Event> KeyspaceNotifications::take_committed() {
   std::vector<Event> events = std::exchange(events_, {});
   if (ahead_ != 0 && shard_.batch_ahead() == ahead_ && shard_.leads()) {

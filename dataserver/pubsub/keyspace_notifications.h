@@ -50,12 +50,15 @@ class KeyspaceNotifications final : private KeyEventQueue {
   LocalShard& shard_;
   ChannelRegistry& channels_;
   std::vector<Event> events_;
-  std::size_t bytes_ = 0;  // The size of `events_`.
-  // The number of events that were dropped beyond MemoryLimits::key_events_bytes_max, and have not been
-  // logged yet.
+  std::size_t bytes_ = 0;  // The memory that `events_` uses, in bytes.
+  // The number of events that were dropped because of MemoryLimits::key_events_bytes_max, and have not been
+  // reported in a warning yet.
   std::uint64_t dropped_ = 0;
-  std::uint64_t ahead_ = 0;    // The value of LocalShard::batch_ahead() at the last event.
-  std::size_t committed_ = 0;  // The number of events that precede the batch in `ahead_`.
+  // The batch of writes that had been executed but not yet committed at the last event. See
+  // LocalShard::batch_ahead().
+  std::uint64_t ahead_ = 0;
+  // The number of events at the front of `events_` that precede the uncommitted batch.
+  std::size_t committed_ = 0;
   std::unique_ptr<Timer> timer_;
   // True if the next key to be created has just been removed in order to be overwritten.
   bool overwrites_ = false;

@@ -41,9 +41,9 @@ void Publisher::on_messages(const std::vector<SentMessage>& messages) {
   }
 }
 
-// A command's messages are sent in the loop turn in which it ends, so a command has messages only if some
-// were sent in this turn. If an older message is overdue, the new messages would probably be stuck behind it,
-// and holding the reply is pointless.
+// A command's messages are sent in the event-loop turn in which it ends, so a command has messages only if
+// some were sent in the current turn. If an older message is overdue, the new messages would probably be
+// stuck behind it, and holding the reply is pointless.
 bool Publisher::is_worth_holding(std::string_view reply) const {
   const MonoTime now = world_.clock.turn_time();
   return unanswered_.rbegin()->second == now && now - unanswered_.begin()->second < hold_time_max_ &&

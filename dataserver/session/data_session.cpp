@@ -74,7 +74,7 @@ bool DataSession::must_wait(const CommandRow& row) {
   // If the replica returns a command, the command is forwarded to the new leader with the client's current
   // settings. So the settings must not change while commands are unanswered.
   if (submitted_ > 0 && changes_client(row)) return true;
-  // While a forwarded command is in flight, its reply will resume this session.
+  // It is safe to wait while a forwarded command is in flight, because its reply will resume this session.
   const bool is_forwarding = !cluster_.idle();
   // SAVE and INFO must reflect all earlier writes of this client.
   if ((row.id == CommandId::kSave || row.id == CommandId::kInfo) && (submitted_ > 0 || is_forwarding))
@@ -116,8 +116,8 @@ void DataSession::execute(const CommandRow& row, Args args) {
     }
     forwarder_.reach_itself();
     if (row.id == CommandId::kSendMessage && answer_if_no_receiver(row, args)) return;
-    // If this message has waited for a commit, each further message would wait for another one. Send the
-    // client's later writes through the forwarding pipeline, too, where they can overtake messages.
+    // If this PUBLISH has had to wait for a commit, each further PUBLISH would wait for another commit. So
+    // send the client's later writes through the forwarding pipeline, too, where they can overtake messages.
     if (std::exchange(has_held_command_, false)) own_slots_in_pipeline_ = true;
     return forwarder_.can_forward() ? forward(row, args) : cluster_.answer_no_leader();
   }
@@ -240,7 +240,8 @@ void DataSession::execute_on_keys(const CommandRow& row, Args args) {
     run_here(call);
   } else if (redirects && (!is_owned || !shard_.leads()) &&
              !(shard_.leads() && placement_.ownership().is_awaited(first))) {
-    // A leader that waits for the slot's hand-over does not redirect, because no server serves the slot then.
+    // A leader whose slot is being handed over does not redirect, because no server serves the slot during
+    // that time.
     redirect(first);
   } else if (!forwarder_.can_forward()) {
     cluster_.answer_no_leader();

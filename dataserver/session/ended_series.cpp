@@ -15,14 +15,15 @@ std::optional<ReplyStatus> EndedSeries::check(const Command& command, bool ends_
     return ReplyStatus::kSeriesEnded;
   }
   if (!ends_series) return std::nullopt;
-  // A command that has waited for the log may be found late only after a newer command of its series.
+  // A command that has waited for the log may be found late only after a newer command of its client has been
+  // sent back.
   Span& span = ended_[{command.client, command.series}];
   span = {command.number, std::max(span.last, command.number)};
   return ReplyStatus::kLateEndsSeries;
 }
 
-// A sender has at most `in_flight_max` commands in flight on one link. If the last command of a series is
-// older than that, the sender has received its reply, and will not continue the series.
+// A sender has at most `in_flight_max` commands in flight on one link. If an entry's last command is older
+// than that, the sender has received its reply, and has switched to a new `series` number.
 void EndedSeries::forget_old(std::uint64_t number) {
   const std::uint64_t in_flight_max = limits::kUpstreamQueueRequestsMax + limits::run_commands_max;
   std::erase_if(ended_, [&](const auto& one) { return one.second.last + in_flight_max < number; });

@@ -31,8 +31,8 @@ class HeldMemory {
   HeldMemory(BufferMemory& memory, Evict evict)
       : bytes_max_(limits::link_share(memory.limit())), reserved_(memory), evict_(std::move(evict)) {}
 
-  // Counts a request, and evicts larger clients if necessary. Returns false if the request must be refused,
-  // because there is no room and its own client would use the most memory.
+  // Adds a request's memory to its client's total, and evicts larger clients if necessary. Returns false if
+  // the request must be refused, because the memory is full and its own client would use the most.
   bool add(Name client, std::uint64_t request, std::size_t bytes);
   // Stops counting a request. Does nothing if the request is not counted.
   void remove(Name client, std::uint64_t request);
@@ -40,7 +40,7 @@ class HeldMemory {
  private:
   struct Client {
     std::size_t bytes = 0;
-    std::map<std::uint64_t, std::size_t> requests;  // Maps a request's number to its bytes.
+    std::map<std::uint64_t, std::size_t> requests;  // Maps a request's number to its size in bytes.
   };
   void set_bytes(Name name, Client& client, std::size_t bytes);
 
@@ -48,7 +48,7 @@ class HeldMemory {
   BufferMemory::Reservation reserved_;
   Evict evict_;
   std::map<Name, Client> clients_;
-  std::set<std::pair<std::size_t, Name>> by_bytes_;  // The clients, ordered by their bytes.
+  std::set<std::pair<std::size_t, Name>> by_bytes_;  // The clients, ordered by the memory that they use.
   std::size_t bytes_ = 0;
 };
 

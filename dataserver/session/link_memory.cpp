@@ -12,11 +12,11 @@
 namespace ringhold {
 namespace {
 
-// Returns true if the command is the UNLOCK step of a transaction across shards. Only the beginning of the
-// command has to be present.
+// Returns true if the command is the UNLOCK that makes a shard execute its writes of a transaction across
+// shards. Only the beginning of the command has to be present.
 //
-// This step should not be refused, because its transaction is committed, and the slots stay locked until the
-// step is executed. The home shard has checked the step's size, but perhaps against another leader's limits.
+// An UNLOCK should not be refused, because its transaction is committed, and the slots stay locked until it
+// is executed. The coordinating shard has checked its size, but perhaps against another leader's limits.
 bool is_unlock_step(const CommandMessage& command) {
   const auto args = first_arguments(command.arguments);
   return args[0] == command_row(CommandId::kTransactStep).name &&

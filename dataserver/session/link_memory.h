@@ -73,7 +73,8 @@ class LinkMemory::Link {
   // Called when the first frame of the input is incomplete and needs `missing` more bytes. A frame for which
   // there is no memory is refused and skipped. Returns the number of input bytes that were dropped.
   std::size_t await_frame(std::size_t missing);
-  // See FrameGate::drop_skipped and FrameGate::settle.
+  // These two functions forward to the FrameGate, which discards refused frames and returns the memory of
+  // handled frames.
   std::size_t drop_skipped() { return gate_.drop_skipped(stream_); }
   void settle() { gate_.settle(stream_); }
 
@@ -87,13 +88,13 @@ class LinkMemory::Link {
                                          std::uint64_t spare_bytes);
 
   // --- held requests and messages ---
-  // See HeldMemory::add and remove.
+  // These two functions charge and release the memory of a blocking command or subscription. See HeldMemory.
   bool hold(const CommandMessage& message, std::size_t bytes) {
     return all_.held_.add({id_, message.client}, message.request, bytes);
   }
   void release(std::uint64_t client, std::uint64_t request) { all_.held_.remove({id_, client}, request); }
   // Sends a Pub/Sub message or an invalidation. If there is no memory for a message, its subscriptions are
-  // ended later in this turn. Returns false if the event was not sent and has no subscriptions to end.
+  // ended in a deferred task. Returns false if the event was not sent and has no subscriptions to end.
   bool send(const EventMessage& event);
   // Releases the link's resources. Called when the connection has closed.
   void forget();

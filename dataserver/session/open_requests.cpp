@@ -36,8 +36,9 @@ OpenRequests::Handle OpenRequests::add(const CommandMessage& message, const Call
   return handle;
 }
 
-// Copies the arguments and the stamp's session from the call, because they may differ from the message. A
-// read does not keep the stamp of its run, and an ATOMIC may have been unwrapped.
+// Copies the arguments and the stamp's session id from the call, because they may differ from the message. A
+// read does not keep the stamp of the frame that it shared with writes, and a transaction may have been taken
+// out of its ATOMIC wrapper.
 OpenRequest::Copy& OpenRequests::keep_copy(Handle handle, const CommandMessage& message, const Call& call) {
   OpenRequest::Copy& copy = *(table_[handle].copy = std::make_unique<OpenRequest::Copy>());
   copy = {message, std::string(encoded_arguments(call.args).view())};

@@ -25,7 +25,7 @@ namespace ringhold {
 struct OpenRequest {
   enum class Stage : std::uint8_t { kFree, kRunning, kHeld, kAwaitsLocks, kAwaitsTime };
   struct Copy {
-    CommandMessage message;  // Its arguments are a view of the string below.
+    CommandMessage message;  // The request. Its arguments are a view of `arguments` below.
     std::string arguments;
     LockGate::Ticket ticket = 0;
     bool is_announced = false;  // True if the sender has been told that the command waits (kWaits).
@@ -43,7 +43,8 @@ struct OpenRequest {
   bool is_tracked = false;
   // True if the request is being cancelled for lack of memory.
   bool is_evicted = false;
-  // See CommandMessage::may_end_series.
+  // True if missing the deadline should also send back the client's later commands. See
+  // CommandMessage::may_end_series.
   bool may_end_series = false;
   // The status to send if the log reports that the request has missed its deadline.
   ReplyStatus late_status = ReplyStatus::kTooLate;
@@ -67,8 +68,8 @@ class OpenRequests {
       : world_(world), locks_(locks), holders_(holders), memory_(memory), session_(session) {}
 
   Handle start(const CommandMessage& message, const Call& call);
-  // Adds a request that will be held. Returns the holder to which the caller must pass the request, or null
-  // if there is no memory for the request.
+  // Adds a blocking command, subscription or WAIT. Returns the object to which the caller must pass the
+  // request, or null if there is no memory for the request.
   HeldRequests* hold(const CommandMessage& message, const Call& call);
   // Adds a request that waits for locked slots. If the command has already waited and its sender has just
   // been sent kWaits, `announced` is the command's previous ticket.

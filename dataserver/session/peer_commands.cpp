@@ -156,7 +156,7 @@ void PeerSession::begin_atomic(const CommandMessage& message, Call& call) {
   };
   const LockGate& gate = shard_.locks();
   const std::chrono::milliseconds extra = extra_time_after_queue(message.waited);
-  // A stamp from the client cannot be renewed, so its deadline must leave time for another round.
+  // A stamp from the client cannot be renewed, so its deadline must leave time for sending the command again.
   const bool can_get_time = message.sharing != StampSharing::kSame || call.row->is_read_only() ||
                             message.deadline > shard_.log_time() + (gate.deadline() + extra).count();
   parts_.coordinator.begin(call, {.done = peer_.guard.wrap(done),
@@ -175,8 +175,9 @@ void PeerSession::answer(std::uint64_t request, const Call& call) {
   process_.stats.record_output(replies_.end());
 }
 
-// Only a first attempt is answered without the log, because an earlier attempt might still take effect after
-// the reply. If the reply is lost, the retry either gets the same reply or is the only execution.
+// A write is answered without the log only the first time that it is sent, because otherwise an earlier copy
+// might still take effect after the reply. If the reply is lost, the retry either gets the same reply or is
+// the only execution.
 [[gnu::always_inline]] inline bool PeerSession::answer_if_idle(const CommandMessage& message,
                                                                const Call& call) {
   if (!message.is_first_attempt || message.sharing != StampSharing::kNone || refused_.is_full() ||
@@ -241,7 +242,8 @@ void PeerSession::hold(const CommandMessage& message, const Call& call, bool is_
   if (holder == nullptr) return write_refusal(message, kNoBufferMemory);
   const std::string known =
       with_last_ids(shard_.store(), *call.row, call.args, call.database, shard_.log_time());
-  // kWaits lets the sender forget its earlier attempts, so delay kWaits until their outcome is known.
+  // The status kWaits lets the sender forget that it has sent the command before. So delay that status until
+  // it is known whether an earlier copy has popped an element.
   const bool announces_later = !is_announced && holder == &parts_.blocked && call.row->is_write() &&
                                call.row->id != CommandId::kOffer &&
                                parts_.blocked.may_have_taken(*call.stamp);
@@ -289,8 +291,8 @@ void PeerSession::on_end(std::uint64_t handle, CommandEnd end, std::string_view 
 }
 
 // Returns true if a blocking command may start to wait, and time out with nil, while its keys are still
-// locked. This is not allowed if the command only checks its keys once, if an earlier attempt has taken an
-// element, or if kWaits must report the stream ID that `$` stands for.
+// locked. This is not allowed if the command only checks its keys once, if it is a retry for which an element
+// has been popped, or if the sender must be told which stream ID `$` stands for.
 bool PeerSession::may_block_while_locked(const Call& call) {
   if (!call.row->has(kBlocking)) return false;
   const WaitingCommand command = unwrap_waiting(*call.row, call.args);

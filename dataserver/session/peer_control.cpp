@@ -65,8 +65,8 @@ void PeerControl::remove(const PeerConnection& peer) {
 }
 
 // Limits replies to the size that the peer with the least memory accepts. A popped element exists only in its
-// reply, so the reply must be deliverable. Wake-ups and the parts of transactions across shards do not know
-// which peer will deliver their reply.
+// reply, so the reply must be deliverable. When a blocking command or a transaction across shards is
+// executed, it is not known which peer will deliver the reply.
 void PeerControl::update_reply_bound() {
   std::uint64_t least = 0;
   for (const auto& [id, peer] : peers_) {
@@ -286,8 +286,8 @@ void PeerControl::on_load_changed() {
 }
 
 void PeerControl::tick() {
-  // During long work on locked slots, send pongs. A busy signal would make proxies hold back the commands on
-  // other slots, too.
+  // While a transaction copies or writes large values in locked slots, send pongs. A busy signal would make
+  // proxies hold back the commands on other slots, too.
   if (shard_.locks().has_long_work()) send_to_all([this](PeerConnection& peer) { write_pong(peer); });
   on_load_changed();
   // Streams send the busy signal by themselves only while the loop is stalled. Commands can also be delayed

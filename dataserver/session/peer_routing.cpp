@@ -59,7 +59,8 @@ bool PeerSession::accept(const CommandMessage& message, Call& call) {
   return serves_keys(message, call) || is_shard_offer(row, call.args) || send_back(ReplyStatus::kNotOwner);
 }
 
-// If the command belongs to an ended series or ends its series, sends the command back and returns true.
+// If this command or an earlier command of its client has missed its deadline (see EndedSeries), sends the
+// command back and returns true.
 bool PeerSession::send_back_with_series(const CommandMessage& message, bool is_late) {
   const EndedSeries::Command command{message.client, message.series, message.request};
   const std::optional<ReplyStatus> status = ended_series_.check(command, is_late);
@@ -67,9 +68,9 @@ bool PeerSession::send_back_with_series(const CommandMessage& message, bool is_l
   return status.has_value();
 }
 
-// Returns true if a submitted command should be sent back with its series. A command is not recalled while a
-// later blocking command of its client waits. The blocking command may get its element at any moment, and
-// would then overtake the recalled command.
+// Returns true if a submitted command should be sent back, because it or an earlier command of its client has
+// missed its deadline. A command is not sent back while a later blocking command of its client waits. The
+// blocking command may get its element at any moment, and would then overtake the returned command.
 bool PeerSession::recall(std::uint64_t handle, bool is_late) {
   const OpenRequest& request = requests_[handle];
   const EndedSeries::Command command{request.client, request.series, request.number};
@@ -80,9 +81,9 @@ bool PeerSession::recall(std::uint64_t handle, bool is_late) {
   return status.has_value();
 }
 
-// Returns true if a command that cannot end a series must be sent back as late. The commands of a burst have
-// nearly the same deadline. If one command is late, the rest of the burst is sent back, too, so that no
-// command overtakes the late one and the sender can retry them all.
+// Returns true if a command without CommandMessage::may_end_series must be sent back as late. The commands of
+// a burst have nearly the same deadline. If one command is late, the rest of the burst is sent back, too, so
+// that no command overtakes the late one and the sender can retry them all.
 bool PeerSession::is_overdue(UnixMs deadline) {
   // With a short --deadline, a fixed span would also send back new commands.
   const auto span = std::min(limits::kLinkQueueTime, shard_.locks().deadline() / 8);
@@ -147,8 +148,9 @@ bool PeerSession::serves_keyspace(const CommandMessage& message, const CommandRo
   return is_covered && !(changes_migrating_state(row) && parts_.backpressure.awaits_hand_over());
 }
 
-// Returns true if this server still serves the keys of a command that has waited. Slots that are closed for a
-// hand-over count until their fence is applied, because the fence waits for commands accepted earlier.
+// Returns true if this server still serves the keys of a command that has waited. Slots that are closed to
+// new commands for a hand-over count as served until the log entry that freezes them is applied, because that
+// entry waits for commands accepted earlier.
 bool PeerSession::still_serves(const CommandMessage& message, const Call& call) {
   if (call.row->routing == Routing::kScatter) return has_keys_of(message.version);
   const std::optional<Fence>& fence = shard_.state().moves().fence();

@@ -202,8 +202,8 @@ bool PeerSession::on_outdated() {
   world_.scheduler.defer(peer_.guard.wrap([this] {
     if (peer_.is_open()) finish();
   }));
-  // An unanswered LOCK may wait for an UNLOCK that this session no longer reads. So close the link after a
-  // timeout. The sender repeats the steps that were lost.
+  // A transaction's unanswered LOCK may wait for an UNLOCK that this session no longer reads. So close the
+  // link after a timeout. The sender repeats the requests that were lost.
   renewal_timer_ = world_.scheduler.make_timer([this] {
     if (!carries_steps_ || !peer_.is_open()) return;
     peer_.is_closing = true;

@@ -113,9 +113,9 @@ class PeerSession final : private StreamHandler,
   // `is_late` is true if the command has timed out waiting for a lock. `is_announced` is true if the sender
   // has already received kWaits.
   void dispatch(const CommandMessage& message, Call& call, bool is_late = false, bool is_announced = false);
-  // Handles a command that is part of a transaction across shards, or that must wait for a lock. Returns
-  // false if the caller should dispatch the command now. In that case an ATOMIC is replaced by the command
-  // inside it.
+  // Handles a command that belongs to a transaction across shards, or that must wait for a lock. Returns
+  // false if the caller should dispatch the command now. In that case, if `call` was wrapped in the internal
+  // command ATOMIC, it is replaced by the wrapped command.
   bool divert_for_transactions(const CommandMessage& message, Call& call);
   bool dispatch_put_back(const CommandMessage& message, const Call& call);
   void begin_atomic(const CommandMessage& message, Call& call);
@@ -159,15 +159,15 @@ class PeerSession final : private StreamHandler,
   ReplyFrames replies_{stream_.output()};
   // The newest topology version with which a command on this link was sent.
   TopologyVersion sent_version_;
-  // The term with which the latest commands on this link were sent.
+  // The Raft term with which the latest commands on this link were sent.
   std::uint64_t sent_term_ = 0;
   // The clients that have had a command refused under `sent_version_`. See serves_keys().
   std::set<std::uint64_t> refused_clients_;
   // The number of input bytes that have been handled.
   std::uint64_t consumed_ = 0;
-  // While the session is finishing, frames from this input position on are not executed.
+  // While the connection is closing, frames from this input position on are not executed.
   std::uint64_t last_position_ = 0;
-  // An upper bound of the bytes of invalidations that are still unsent.
+  // An upper bound on the total size of the invalidations that are still unsent.
   std::size_t invalidation_bytes_ = 0;
   // Commands that were sent with an older topology version than this are sent back.
   TopologyVersion users_required_;
@@ -189,12 +189,12 @@ class PeerSession final : private StreamHandler,
   std::unique_ptr<Timer> renewal_timer_;
   std::unique_ptr<Timer> busy_timer_;  // Null until a command has had to wait for a script.
   MonoTime received_at_{};
-  // True while the session waits for its share of a later loop turn (TurnShare).
+  // True while the session has used up its time slice, and waits for a later event-loop turn (TurnShare).
   bool is_queued_ = false;
   // True if take() has handed the memory of the current frame to a new owner.
   bool is_taken_ = false;
   bool is_finishing_ = false;
-  // True if the link has carried steps of transactions across shards.
+  // True if the link has carried two-phase commit requests of transactions across shards.
   bool carries_steps_ = false;
   // True if the connection closes only to be replaced by a new one. See GoodbyeMessage.
   bool is_renewal_ = false;

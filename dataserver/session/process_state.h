@@ -38,7 +38,7 @@ struct ProcessState {
   ProcessFacts facts;
   LinkMemory links;
   UsageGauge usage;
-  // The value of ArchiveCommands::progress at the last tick.
+  // How far backups had read this server's snapshots at the last tick. See ArchiveCommands::progress.
   std::optional<CopyProgress> copy;
   // Null if the server does not record events.
   ServerEvents* const events;

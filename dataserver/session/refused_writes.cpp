@@ -33,8 +33,9 @@ bool RefusedWrites::is_acknowledged(const Refusal& refusal, const Stamp& later) 
   return refusal.stamp.session == later.session && refusal.stamp.sequence < later.acknowledged_below;
 }
 
-// Shared stamps need no record. A chain stops at the first command that has no stored reply. Later commands
-// wait for a flush. Stamps from clients are ordered by replica/client_order.h.
+// Only commands with an ordinary stamp need a record, because the others are kept in order in other ways.
+// Chained commands stop at the first that has no stored reply. Later commands wait for a flush. Stamps from
+// clients are ordered by replica/client_order.h.
 void RefusedWrites::add(const Stamp& stamp, std::string_view reply, const Call* idle) {
   if (stamp.session == 0 || stamp.sharing != StampSharing::kNone || !shard_.deduplicates() ||
       shard_.log_level() < kLevelOfBounds || broken("refusal-not-logged"))
@@ -61,13 +62,14 @@ RefusedWrites::Refusal RefusedWrites::pop() {
   return refusal;
 }
 
-// Returns true if a log entry that names this key now precedes any fence for the key's slot.
+// Returns true if the key's slot is still served here, so that a log entry proposed now is applied before the
+// slot is frozen for a hand-over.
 bool RefusedWrites::is_open(const NamedKey& key) const {
   return shard_.placement().ownership().owns(slot_of(key.name, key.database));
 }
 
-// The refusals are logged under the slot of `next`, so a fence can stop them only if it also stops `next`. If
-// a fence may stop them, the refusals are kept, and are logged again before the following command.
+// The refusals are logged under the slot of `next`, so a slot hand-over can stop them only if it also stops
+// `next`. If that may happen, the refusals are kept, and are logged again before the following command.
 void RefusedWrites::log_before(const Call& next) {
   if (next.keys.empty() || next.row->has(kPubSub)) return;
   const NamedKey next_key{next.database, short_key_in_same_slot(next.args[next.keys.front()])};

@@ -121,7 +121,8 @@ void ServerEvents::record_leadership() {
                .shard = name});
 }
 
-// Every shard and every later leader records the same events, because id and time come from the job itself.
+// Records the events of restores and imports. Every shard and every later leader records identical events,
+// because their id and time come from the restore or import itself.
 void ServerEvents::record_jobs() {
   std::map<std::uint64_t, std::string_view> before = std::exchange(job_states_, {});
   for (const LoadJob& job : shard_.state().loader().jobs()) {

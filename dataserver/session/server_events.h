@@ -34,7 +34,8 @@ class ServerEvents final : public EventSink {
   void report(ClusterEvent event) override;
   EventCallers& callers() override { return log_.callers(); }
   events::EventLog& log() { return log_; }
-  // Called when a command with Routing::kShard reaches this leader. `client` is CommandMessage::client.
+  // Called when a command of a backup, restore or import (Routing::kShard) reaches this leader. `client` is
+  // CommandMessage::client.
   void on_transfer_command(const Call& call, std::uint64_t client);
 
   // Returns false if the message is malformed.
@@ -57,9 +58,9 @@ class ServerEvents final : public EventSink {
   std::uint64_t recorded_term_ = 0;
   // The id of the last event that reported the period which a continuous backup covers.
   std::uint64_t recorded_period_ = 0;
-  // The last recorded state of each job, by LoadSpec::run.
+  // The last recorded state of each restore or import, keyed by LoadSpec::run.
   std::map<std::uint64_t, std::string_view> job_states_;
-  // The client that has last begun or ended each job, by LoadSpec::run.
+  // The client that has last begun or ended each restore or import, keyed by LoadSpec::run.
   std::map<std::uint64_t, std::uint64_t> job_clients_;
 };
 

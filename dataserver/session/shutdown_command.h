@@ -20,7 +20,7 @@ class ShutdownCommand {
   ShutdownCommand(LocalShard& shard, CacheBackups* file, std::function<void()> stop)
       : shard_(shard), file_(file), stop_(std::move(stop)) {}
 
-  // Has the signature of a ShutdownHandler.
+  // Executes one SHUTDOWN, and calls `done` with its outcome. Can be used as a ShutdownHandler.
   void execute(const ShutdownOptions& options, const ShutdownDone& done);
   // Returns true if the server is stopping without a save, and so need not wait for an endless script.
   bool discards() const { return discards_; }

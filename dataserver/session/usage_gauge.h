@@ -28,11 +28,12 @@ class UsageGauge {
     cpu_seconds_ = cpu_seconds;
     sampled_at_ = now;
   }
-  // Must be called after sample(), which resets the value.
+  // Adds a large key that a transaction has recently copied. Must be called after sample(), which resets the
+  // value.
   void set_copied(CopiedKey key) {
     if (usage_) usage_->copied = std::move(key);
   }
-  // Must be called after sample(), which resets the value.
+  // Adds the reason why the last backup failed. Must be called after sample(), which resets the value.
   void set_backup_failure(const std::string& why) {
     constexpr std::size_t kBytesMax = 500;  // The text is sent in every pong.
     if (usage_) usage_->backup_failure = why.substr(0, kBytesMax);
