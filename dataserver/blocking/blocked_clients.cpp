@@ -62,7 +62,7 @@ BlockedClients::~BlockedClients() {
 
 void BlockedClients::observe_store() {
   store_.observe(*this, (queues_.empty() ? Topics{} : Topics{kReadyKeys}) |
-                            (executing_ > 0 ? Topics{kChanges} : Topics{}));
+                            (executing_count_ > 0 ? Topics{kChanges} : Topics{}));
   shard_.observers().commands = queues_.empty() ? nullptr : this;
 }
 
@@ -144,7 +144,7 @@ WaitQueues::Id BlockedClients::enqueue(const WaitingCommand& command, const Held
     client.after[index] = std::min(client.after[index], reads_after(read.ids[at - keys.front()]));
   }
   if (read.claims_idle_ms && row.is_write()) {
-    idle_times_[id] = *read.claims_idle_ms;
+    min_idle_times_[id] = *read.claims_idle_ms;
     idle_timer_->start(std::chrono::milliseconds(1));
   }
   by_request_[{&handler, request}] = id;
@@ -241,9 +241,9 @@ void BlockedClients::on_ready(const HashedKey& key) {
   ready_keys_.push_back(std::move(name));
   // on_executed() is called after each command of a cache, but keys also expire and are evicted outside
   // commands.
-  if (std::exchange(serves_soon_, true)) return;
+  if (std::exchange(is_serve_scheduled_, true)) return;
   world_.scheduler.defer(guard_.wrap([this] {
-    serves_soon_ = false;
+    is_serve_scheduled_ = false;
     if (!shard_.is_paused() && !shard_.is_running_ahead()) serve_ready_keys();
   }));
 }
@@ -322,15 +322,15 @@ void BlockedClients::serve_group(const QueueName& name) {
   const HashedKey key = store_.hash(name.key.name, name.key.database);
   const GroupBacklog backlog = group_backlog(store_, key, name.group, shard_.log_time());
   const std::string_view error = backlog.error;
-  if (backlog.has_released && !idle_times_.empty()) idle_timer_->start(std::chrono::milliseconds(0));
+  if (backlog.has_released && !min_idle_times_.empty()) idle_timer_->start(std::chrono::milliseconds(0));
   if (error.empty()) return serve_queue(name);
   while (!queues_.waiting(name).empty())
     finish(queues_.waiting(name).begin()->first.second, ReplyStatus::kDone, error);
 }
 
 std::optional<std::int64_t> BlockedClients::ms_until_idle(Id id) {
-  const auto idle = idle_times_.find(id);
-  if (idle == idle_times_.end()) return std::nullopt;
+  const auto idle = min_idle_times_.find(id);
+  if (idle == min_idle_times_.end()) return std::nullopt;
   std::optional<std::int64_t> soonest;
   for (const QueueName& name : queues_.queues_of(id)) {
     if (const auto left = ms_until_claim(store_, name, idle->second, shard_.log_time()))
@@ -341,10 +341,10 @@ std::optional<std::int64_t> BlockedClients::ms_until_idle(Id id) {
 
 // Wakes only one client of a group at a time, because that client may take all entries that are due.
 void BlockedClients::wake_for_idle_entries() {
-  if (idle_times_.empty()) return;
+  if (min_idle_times_.empty()) return;
   std::chrono::milliseconds next = limits::kIdleEntriesLookInterval;
   std::set<QueueName> served;
-  for (const auto& [id, idle] : idle_times_) {
+  for (const auto& [id, idle] : min_idle_times_) {
     const auto left = shard_.is_paused() ? std::nullopt : ms_until_idle(id);
     if (!left) continue;
     next = std::min(next, std::chrono::milliseconds(std::max<std::int64_t>(*left, 1)));
@@ -393,7 +393,7 @@ void BlockedClients::wake_readers() {
 
 // This is a loop, because serving one client may wake another, for example with BLMOVE.
 void BlockedClients::run_wakeups() {
-  if (std::exchange(is_running_, true)) return;
+  if (std::exchange(is_running_wakeups_, true)) return;
   // Each reader gets its own copy of a large entry. To bound memory, the remaining wake-ups run after those
   // replies have been delivered.
   while (outcome_bytes_ <= store_.memory_limits().held_replies_bytes_max / 4) {
@@ -418,7 +418,7 @@ void BlockedClients::run_wakeups() {
                   {command_row(CommandId::kTakeTurn).name, queues_.queues_of(*id).front().key.name});
     execute(*id, args);
   }
-  is_running_ = false;
+  is_running_wakeups_ = false;
 }
 
 bool BlockedClients::defer_if_locked(Id id) {
@@ -432,20 +432,20 @@ bool BlockedClients::defer_if_locked(Id id) {
   client.bypasses_lock = !client.has_no_reply && may_be_retry(client.stamp) && !broken("retry-put-off");
   if (client.bypasses_lock) return false;
   queues_.requeue(id);
-  for (const QueueName& name : queues_.queues_of(id)) deferred_[slot].keys.insert(name.key);
+  for (const QueueName& name : queues_.queues_of(id)) deferred_by_lock_[slot].keys.insert(name.key);
   if (client.is_cancelled) {
     finish(id, ReplyStatus::kDone, timeout_reply(client.resp));
     return true;
   }
   announce(client);
-  deferred_[slot].clients.insert(id);
+  deferred_by_lock_[slot].clients.insert(id);
   if (client.is_shard_offer) offers_->serve_unlocked_keys(id);
   return true;
 }
 
 void BlockedClients::on_unlocked() {
   offers_->on_unlocked();
-  for (auto next = deferred_.begin(); next != deferred_.end();) {
+  for (auto next = deferred_by_lock_.begin(); next != deferred_by_lock_.end();) {
     if (shard_.locks().is_closed(next->first)) {
       ++next;
       continue;
@@ -458,7 +458,7 @@ void BlockedClients::on_unlocked() {
       if (!queues_.is_woken(id) && (client.runs_as_sent || client.is_one_shot || may_be_retry(client.stamp)))
         queues_.wake(id);
     }
-    next = deferred_.erase(next);
+    next = deferred_by_lock_.erase(next);
   }
   on_executed();
 }
@@ -468,7 +468,7 @@ void BlockedClients::execute(Id id, const std::vector<std::string_view>& args) {
   if (const auto kept = takes_.reply_to(client.stamp))
     return finish_wakeup(id, kept->empty() ? CommandEnd::kTooLate : CommandEnd::kDone, std::string(*kept));
   client.wakeup = takes_.next_number();
-  if (++executing_ == 1) observe_store();
+  if (++executing_count_ == 1) observe_store();
   const CommandRow& row = *find_command(args).row;
   const Database database = client.database;
   Call call{.row = &row, .args = args, .database = database, .resp = client.resp, .sender = client.sender};
@@ -519,7 +519,7 @@ void BlockedClients::on_ran_ahead(std::uint64_t tag, std::string_view reply) {
 }
 
 void BlockedClients::end_execution(Client& client) {
-  if (std::exchange(client.wakeup, 0) == 0 || --executing_ > 0) return;
+  if (std::exchange(client.wakeup, 0) == 0 || --executing_count_ > 0) return;
   expiries_.clear();
   observe_store();
 }
@@ -608,9 +608,9 @@ void BlockedClients::forget(HeldRequestHandler& handler) {
 }
 
 void BlockedClients::on_ownership_changed() {
-  if (clients_.empty() || broken("waiter-left-behind") || std::exchange(checks_soon_, true)) return;
+  if (clients_.empty() || broken("waiter-left-behind") || std::exchange(is_check_scheduled_, true)) return;
   world_.scheduler.defer(guard_.wrap([this] {
-    checks_soon_ = false;
+    is_check_scheduled_ = false;
     return_unserved();
   }));
 }
@@ -647,7 +647,7 @@ void BlockedClients::finish(Id id, ReplyStatus status, std::string_view reply) {
     expiries_.erase(name.key);
     incoming_entries_.erase(name.key);
   }
-  idle_times_.erase(id);
+  min_idle_times_.erase(id);
   if (client.handler != nullptr) {
     by_request_.erase({client.handler, client.request});
     outcomes_.push_back({client.handler, client.request, status, std::string(reply)});

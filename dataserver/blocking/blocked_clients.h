@@ -194,7 +194,7 @@ class BlockedClients final : public HeldRequests,
   Dispatcher& dispatcher_;
   WaitQueues queues_;
   RecentTakes takes_;
-  std::size_t executing_ = 0;  // The number of woken clients whose commands are being executed.
+  std::size_t executing_count_ = 0;  // The number of woken clients whose commands are being executed.
   // The expiry times of keys with waiting clients, as last seen while a woken client's command was executed.
   std::map<NamedKey, UnixMs> expiries_;
   std::map<Id, Client> clients_;  // Ids ascend in order of arrival.
@@ -204,22 +204,23 @@ class BlockedClients final : public HeldRequests,
   std::vector<NamedKey> ready_keys_;        // Keys that have waiting clients and new elements.
   IncomingEntries incoming_entries_;
   // The woken clients and the keys that wait for each locked slot.
-  std::map<Slot, DeferredWakeups> deferred_;
+  std::map<Slot, DeferredWakeups> deferred_by_lock_;
   std::deque<Outcome> outcomes_;   // The outcomes that have not been reported yet.
   std::size_t outcome_bytes_ = 0;  // An upper bound on the size of the replies in `outcomes_`.
   // The pops that the log may still apply, although nobody is waiting for their replies. A pop is identified
   // by the session id and sequence number of its stamp. The set is for look-ups, and the deque removes each
   // entry after limits::kTurnKnownFor.
-  using WakeupName = std::pair<std::uint64_t, std::uint64_t>;
-  std::multiset<WakeupName> lost_wakeups_;
-  std::deque<std::pair<MonoTime, WakeupName>> lost_wakeups_by_age_;
+  using WakeupKey = std::pair<std::uint64_t, std::uint64_t>;
+  std::multiset<WakeupKey> lost_wakeups_;
+  std::deque<std::pair<MonoTime, WakeupKey>> lost_wakeups_by_age_;
   std::unique_ptr<Offers> offers_;
-  std::map<Id, std::int64_t> idle_times_;  // The minimum idle time of each XREADGROUP client that uses CLAIM.
+  std::map<Id, std::int64_t>
+      min_idle_times_;  // The minimum idle time of each XREADGROUP client that uses CLAIM.
   std::unique_ptr<Timer> idle_timer_;
-  bool is_running_ = false;
+  bool is_running_wakeups_ = false;
   bool is_serving_ = false;
-  bool serves_soon_ = false;
-  bool checks_soon_ = false;
+  bool is_serve_scheduled_ = false;
+  bool is_check_scheduled_ = false;
   Guard guard_;
 };
 

@@ -38,8 +38,8 @@ void BlockedClients::Offers::begin(Id id, const WaitingCommand& command) {
   if (client.is_one_shot) return blocked_.finish(id, ReplyStatus::kDone, timeout_reply(client.resp));
   blocked_.serve_queue(name);
   if (queues_.is_woken(id)) return;
-  const auto claims = claimed_.find(name);
-  claims == claimed_.end() ? report_empty(id) : claims->second.undecided.push_back(id);
+  const auto claims = claims_by_queue_.find(name);
+  claims == claims_by_queue_.end() ? report_empty(id) : claims->second.awaiting_first_answer.push_back(id);
 }
 
 void BlockedClients::Offers::make(Id id) {
@@ -49,8 +49,8 @@ void BlockedClients::Offers::make(Id id) {
   client.owes_first_answer = false;
   client.has_claim = true;
   client.is_shard_offer ? offer_chosen_key(id) : send_event(client, kKeyIsOffered);
-  ++claimed_[queues_.queues_of(id).front()].count;
-  claims_.emplace_back(blocked_.world_.clock.turn_time() + limits::kOfferTime, id);
+  ++claims_by_queue_[queues_.queues_of(id).front()].count;
+  claim_deadlines_.emplace_back(blocked_.world_.clock.turn_time() + limits::kOfferTime, id);
   if (!claims_timer_->active()) claims_timer_->start(limits::kOfferTime);
 }
 
@@ -60,15 +60,15 @@ void BlockedClients::Offers::report_empty(Id id) {
 }
 
 void BlockedClients::Offers::answer_decided() {
-  for (const Id id : std::exchange(decided_, {})) {
+  for (const Id id : std::exchange(ready_for_first_answer_, {})) {
     if (!clients_.contains(id) || queues_.is_woken(id)) continue;
     clients_.at(id).is_shard_offer ? check_later_keys(id) : report_empty(id);
   }
 }
 
 std::size_t BlockedClients::Offers::claims_on(const QueueName& name) const {
-  const auto claims = claimed_.find(name);
-  return claims == claimed_.end() ? 0 : claims->second.count;
+  const auto claims = claims_by_queue_.find(name);
+  return claims == claims_by_queue_.end() ? 0 : claims->second.count;
 }
 
 void BlockedClients::Offers::send_event(const Client& client, std::string_view event, std::string text) {
@@ -78,9 +78,10 @@ void BlockedClients::Offers::send_event(const Client& client, std::string_view e
 
 void BlockedClients::Offers::end_claim(Id id) {
   const QueueName& name = queues_.queues_of(id).front();
-  const auto claims = claimed_.find(name);
-  std::ranges::copy(std::exchange(claims->second.undecided, {}), std::back_inserter(decided_));
-  if (--claims->second.count == 0) claimed_.erase(claims);
+  const auto claims = claims_by_queue_.find(name);
+  std::ranges::copy(std::exchange(claims->second.awaiting_first_answer, {}),
+                    std::back_inserter(ready_for_first_answer_));
+  if (--claims->second.count == 0) claims_by_queue_.erase(claims);
   queues_.requeue(id);
   if (!broken("declined-offer-wakes-nobody"))
     blocked_.on_ready(blocked_.store_.hash(name.key.name, name.key.database));
@@ -90,12 +91,12 @@ void BlockedClients::Offers::end_claim(Id id) {
 // another client is faster.
 void BlockedClients::Offers::end_old_claims() {
   const MonoTime now = blocked_.world_.clock.turn_time();
-  for (; !claims_.empty() && claims_.front().first <= now; claims_.pop_front()) {
-    const auto client = clients_.find(claims_.front().second);
+  for (; !claim_deadlines_.empty() && claim_deadlines_.front().first <= now; claim_deadlines_.pop_front()) {
+    const auto client = clients_.find(claim_deadlines_.front().second);
     if (client != clients_.end())
       blocked_.finish(client->first, ReplyStatus::kDone, timeout_reply(client->second.resp));
   }
-  if (!claims_.empty()) claims_timer_->start(claims_.front().first - now);
+  if (!claim_deadlines_.empty()) claims_timer_->start(claim_deadlines_.front().first - now);
 }
 
 // --- one request for several keys of this shard ---
@@ -132,9 +133,9 @@ bool BlockedClients::Offers::check_key(Id id, Client& client, const QueueName& n
   if (queues_.is_woken(id)) return false;
   // A client for which an element is reserved may never pop it. That matters only if too few other clients
   // are waiting for the reserved elements.
-  const auto claims = claimed_.find(name);
-  if (claims == claimed_.end() || queues_.waiting(name).size() > claims->second.count) return true;
-  claims->second.undecided.push_back(id);
+  const auto claims = claims_by_queue_.find(name);
+  if (claims == claims_by_queue_.end() || queues_.waiting(name).size() > claims->second.count) return true;
+  claims->second.awaiting_first_answer.push_back(id);
   return false;
 }
 

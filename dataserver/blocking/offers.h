@@ -43,7 +43,7 @@ class BlockedClients::Offers {
   struct Claims {
     std::size_t count = 0;
     // The clients that get their first answer when one of these reservations ends.
-    std::vector<Id> undecided;
+    std::vector<Id> awaiting_first_answer;
   };
 
   void send_event(const Client& client, std::string_view event, std::string text = {});
@@ -60,10 +60,10 @@ class BlockedClients::Offers {
   WaitQueues& queues_;
   std::map<Id, Client>& clients_;
   // The end time and the client of each reservation of an element, in ascending order.
-  std::deque<std::pair<MonoTime, Id>> claims_;
-  std::map<QueueName, Claims> claimed_;
+  std::deque<std::pair<MonoTime, Id>> claim_deadlines_;
+  std::map<QueueName, Claims> claims_by_queue_;
   // The clients that get their first answer once the keys with new elements have been served.
-  std::vector<Id> decided_;
+  std::vector<Id> ready_for_first_answer_;
   std::unique_ptr<Timer> claims_timer_;
   // Clients with a lower id were already waiting when a transaction across shards last released its locks.
   Id first_id_after_locks_ = 0;

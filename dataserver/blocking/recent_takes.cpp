@@ -26,7 +26,7 @@ std::size_t end_bytes(const std::pair<NamedKey, std::string>& end) {
 }  // namespace
 
 RecentTakes::RecentTakes(const World& world)
-    : world_(world), timer_(world.scheduler.make_timer([this] { forget_old(); })) {}
+    : world_(world), expiry_timer_(world.scheduler.make_timer([this] { forget_old(); })) {}
 
 void RecentTakes::add(const Stamp& stamp, std::uint64_t number, Expiries expiries, std::string_view reply) {
   if (const auto earlier = by_session_.find(stamp.session); earlier != by_session_.end()) {
@@ -39,7 +39,7 @@ void RecentTakes::add(const Stamp& stamp, std::uint64_t number, Expiries expirie
   reply_bytes_ += take.reply ? take.reply->size() : 0;
   by_session_[stamp.session] = takes_.insert(takes_.end(), std::move(take));
   if (reply_bytes_ > limits::kRecentTakeBytesMax) drop_replies();
-  if (!timer_->active()) timer_->start(limits::kTurnKnownFor);
+  if (!expiry_timer_->active()) expiry_timer_->start(limits::kTurnKnownFor);
 }
 
 // Frees half of the allowed memory, so that the list rarely has to be traversed.
@@ -65,7 +65,7 @@ std::vector<std::string> RecentTakes::extra_put_back_arguments(std::span<const s
   const auto found = by_session_.find(parse_uint64(args[first + kPutBackSessionAt]).value_or(0));
   if (found == by_session_.end() || parse_uint64(args[first + kPutBackCountAt]) != items.size()) return {};
   Take& take = *found->second;
-  const End end(NamedKey{database, std::string(args[1])}, args[first + kPutBackSideAt]);
+  const KeySide end(NamedKey{database, std::string(args[1])}, args[first + kPutBackSideAt]);
   const auto expiry = std::ranges::find(take.expiries, hash_of(args[1]), &Expiries::value_type::first);
   std::vector<std::string> added = {std::to_string(expiry == take.expiries.end() ? 0 : expiry->second)};
   if (end.second != "LEFT" && end.second != "RIGHT") return added;
@@ -84,7 +84,7 @@ std::vector<std::string> RecentTakes::extra_put_back_arguments(std::span<const s
   return added;
 }
 
-void RecentTakes::record_return(Take& take, const End& end, std::span<const std::string_view> elements) {
+void RecentTakes::record_return(Take& take, const KeySide& end, std::span<const std::string_view> elements) {
   // If elements were put back, and then taken for another client that has also left, they keep their original
   // position.
   if (const auto returned = returned_.find(end); returned != returned_.end()) {
@@ -101,7 +101,7 @@ void RecentTakes::record_return(Take& take, const End& end, std::span<const std:
   const std::size_t needed = bytes_of(elements) + end_bytes(end);
   if (returned_bytes_ + needed > limits::kRecentTakeBytesMax) return;
   if (!returned_[end]
-           .try_emplace(take.number, Returned{{elements.begin(), elements.end()}, last_number_})
+           .try_emplace(take.number, ReturnedElements{{elements.begin(), elements.end()}, last_number_})
            .second)
     return;
   take.returned_to = end;
@@ -123,7 +123,7 @@ void RecentTakes::forget(Takes::iterator take) {
 void RecentTakes::forget_old() {
   const MonoTime now = world_.clock.turn_time();
   while (!takes_.empty() && takes_.front().at + limits::kTurnKnownFor <= now) forget(takes_.begin());
-  if (!takes_.empty()) timer_->start(std::chrono::seconds(1));
+  if (!takes_.empty()) expiry_timer_->start(std::chrono::seconds(1));
 }
 
 }  // namespace ringhold

@@ -53,33 +53,33 @@ class RecentTakes {
 
  private:
   // A key, and the side of the key from which elements were popped.
-  using End = std::pair<NamedKey, std::string>;
+  using KeySide = std::pair<NamedKey, std::string>;
   struct Take {
     Stamp stamp;
     std::uint64_t number = 0;
     MonoTime at{};
     Expiries expiries;
     std::optional<std::string> reply;
-    std::optional<End> returned_to;  // Set if this pop owns an entry of `returned_`.
+    std::optional<KeySide> returned_to;  // Set if this pop owns an entry of `returned_`.
     bool is_returned = false;
   };
-  struct Returned {
+  struct ReturnedElements {
     std::vector<std::string> elements;
     std::uint64_t after = 0;  // The number of the last pop before the elements were put back.
   };
   using Takes = std::list<Take>;
 
-  void record_return(Take& take, const End& end, std::span<const std::string_view> elements);
+  void record_return(Take& take, const KeySide& end, std::span<const std::string_view> elements);
   void forget(Takes::iterator take);
   void forget_old();
   void drop_replies();
 
   World world_;
-  std::unique_ptr<Timer> timer_;
+  std::unique_ptr<Timer> expiry_timer_;
   Takes takes_;  // Oldest first.
   std::unordered_map<std::uint64_t, Takes::iterator> by_session_;
   // The elements that have been put back, keyed by list end and then by the number of their pop.
-  std::map<End, std::map<std::uint64_t, Returned>> returned_;
+  std::map<KeySide, std::map<std::uint64_t, ReturnedElements>> returned_;
   std::uint64_t last_number_ = 0;
   std::size_t reply_bytes_ = 0;
   std::size_t returned_bytes_ = 0;

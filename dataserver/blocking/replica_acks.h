@@ -26,14 +26,14 @@ class ReplicaAcks final : public HeldRequests {
  private:
   struct Wait {
     raft::LogIndex index;
-    std::uint64_t wanted = 0;
+    std::uint64_t followers_wanted = 0;
     bool is_cancelled = false;
   };
   void poll();
 
   const LocalShard& shard_;
   std::map<std::pair<HeldRequestHandler*, std::uint64_t>, Wait> waits_;
-  std::unique_ptr<Timer> timer_;
+  std::unique_ptr<Timer> poll_timer_;
 };
 
 }  // namespace ringhold

@@ -11,7 +11,7 @@ void WaitQueues::add(Id id, UnixMs since, std::vector<QueueName> names) {
 }
 
 void WaitQueues::add_chooser(Id id, UnixMs since) {
-  clients_[id] = {.since = since, .chooses = true};
+  clients_[id] = {.since = since, .is_chooser = true};
 }
 
 void WaitQueues::reserve(Id id, std::size_t count) {
@@ -30,10 +30,11 @@ bool WaitQueues::join(Id id, const QueueName& name) {
 bool WaitQueues::enter(Id id, Client& client, const QueueName& name) {
   const auto queue = queues_.try_emplace(name).first;
   Waiting& others = queue->second.waiting;
-  const auto place = others.emplace_hint(others.end(), std::pair(client.since, id), client.waits_in);
-  if (place->second != client.waits_in) return false;
-  client.memberships.push_back({queue, place});
-  ++client.waits_in;
+  const auto position =
+      others.emplace_hint(others.end(), std::pair(client.since, id), client.waiting_queue_count);
+  if (position->second != client.waiting_queue_count) return false;
+  client.memberships.push_back({queue, position});
+  ++client.waiting_queue_count;
   ++queue->second.clients;
   return true;
 }
@@ -43,9 +44,9 @@ void WaitQueues::leave(const Membership& membership) {
 }
 
 void WaitQueues::stop_waiting_from(Client& client, std::size_t index) {
-  while (client.waits_in > index) {
-    const Membership& membership = client.memberships[--client.waits_in];
-    membership.queue->second.waiting.erase(membership.place);
+  while (client.waiting_queue_count > index) {
+    const Membership& membership = client.memberships[--client.waiting_queue_count];
+    membership.queue->second.waiting.erase(membership.position);
   }
 }
 
@@ -65,17 +66,17 @@ void WaitQueues::wake(Id id) {
 }
 
 WaitQueues::Queue* WaitQueues::wake_front(Queue& queue) {
-  const auto [place, index] =
+  const auto [position, index] =
       broken("newest-served-first") ? *queue.waiting.rbegin() : *queue.waiting.begin();
-  const Id id = place.second;
+  const Id id = position.second;
   Client& client = clients_.at(id);
-  if (!client.chooses) {
+  if (!client.is_chooser) {
     wake(id);
     return nullptr;
   }
   Queue* given_up = nullptr;
   if (std::exchange(client.is_woken, true)) {
-    given_up = &client.memberships[client.waits_in].queue->second;
+    given_up = &client.memberships[client.waiting_queue_count].queue->second;
     --given_up->claims;
   } else {
     woken_.push_back(id);
@@ -116,18 +117,19 @@ void WaitQueues::requeue(Id id) {
   Client& client = clients_.at(id);
   const bool has_claims = !std::exchange(client.has_released_claims, false);
   client.is_woken = false;
-  for (const std::size_t first = client.waits_in; client.waits_in < client.names.size(); ++client.waits_in) {
-    Membership& membership = client.memberships[client.waits_in];
+  for (const std::size_t first = client.waiting_queue_count; client.waiting_queue_count < client.names.size();
+       ++client.waiting_queue_count) {
+    Membership& membership = client.memberships[client.waiting_queue_count];
     Queue& queue = membership.queue->second;
-    if (has_claims && (!client.chooses || client.waits_in == first)) --queue.claims;
-    membership.place =
-        queue.waiting.emplace_hint(queue.waiting.begin(), std::pair(client.since, id), client.waits_in);
+    if (has_claims && (!client.is_chooser || client.waiting_queue_count == first)) --queue.claims;
+    membership.position = queue.waiting.emplace_hint(queue.waiting.begin(), std::pair(client.since, id),
+                                                     client.waiting_queue_count);
   }
 }
 
 void WaitQueues::keep_only_chosen(Id id) {
   Client& client = clients_.at(id);
-  const Membership kept = client.memberships[client.waits_in];
+  const Membership kept = client.memberships[client.waiting_queue_count];
   stop_waiting_from(client, 0);
   for (const Membership& membership : client.memberships) {
     if (membership.queue != kept.queue) leave(membership);

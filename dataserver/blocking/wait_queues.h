@@ -72,7 +72,7 @@ class WaitQueues {
   void requeue(Id id);
   // For a woken client that was added with add_chooser(), returns the index in queues_of(id) of the queue
   // that woke it. For other woken clients, returns 0.
-  std::size_t chosen(Id id) const { return clients_.at(id).waits_in; }
+  std::size_t chosen(Id id) const { return clients_.at(id).waiting_queue_count; }
   // Removes a woken client from all its queues except chosen(id). Only for clients that were added with
   // add_chooser().
   void keep_only_chosen(Id id);
@@ -96,14 +96,14 @@ class WaitQueues {
   // A client's position in one queue, cached so that the name is looked up only once.
   struct Membership {
     Queues::iterator queue;
-    Waiting::iterator place;  // Valid only while the client is waiting in this queue.
+    Waiting::iterator position;  // Valid only while the client is waiting in this queue.
   };
   struct Client {
     UnixMs since = 0;
     std::vector<QueueName> names = {};
     std::vector<Membership> memberships = {};  // In the order of `names`.
-    std::size_t waits_in = 0;                  // The client is waiting in its first `waits_in` queues.
-    bool chooses = false;
+    std::size_t waiting_queue_count = 0;  // The client is waiting in its first `waiting_queue_count` queues.
+    bool is_chooser = false;
     bool is_woken = false;
     bool has_released_claims = false;
   };

@@ -25,14 +25,14 @@ class Backpressure final : public ShardObserver {
   // Returns true if the command must wait. Once a script has run for too long, commands stop waiting for the
   // script, and are refused instead.
   bool must_wait(const CommandRow& row, Database database) {
-    return record((waits_for_script(shard_.work(), row) && shard_.work().hold_up(database)) ||
-                  (shard_.holds_writes() && row.is_write()) || shard_.stalls(row, database));
+    return record_if_waiting((waits_for_script(shard_.work(), row) && shard_.work().hold_up(database)) ||
+                             (shard_.holds_writes() && row.is_write()) || shard_.stalls(row, database));
   }
   // Returns false if must_wait() is false for every command. This check is cheap, and needs no decoded
   // command.
   bool is_possible() { return shard_.work().is_busy() || shard_.holds_writes() || shard_.may_stall(); }
   // Returns true if a write on the whole keyspace must wait because slots are being handed over.
-  bool awaits_hand_over() { return record(shard_.placement().is_handing_over()); }
+  bool awaits_hand_over() { return record_if_waiting(shard_.placement().is_handing_over()); }
 
   // Resumes all sessions of a map whose keys are session ids, starting at the id `first`. The first sessions
   // may fill the shard up again, so `first` is advanced to let the next call start after them.
@@ -51,8 +51,8 @@ class Backpressure final : public ShardObserver {
 
   void on_capacity() override {
     const LongWork& work = shard_.work();
-    if (!somebody_waits_ || (work.is_busy() && !work.is_long()) || !shard_.has_caught_up()) return;
-    somebody_waits_ = false;
+    if (!has_paused_connection_ || (work.is_busy() && !work.is_long()) || !shard_.has_caught_up()) return;
+    has_paused_connection_ = false;
     resume();
   }
   void on_log_capacity() override { resume(); }
@@ -61,25 +61,25 @@ class Backpressure final : public ShardObserver {
   // Reports why connections are paused. Other classes report the time spent waiting for scripts and for slot
   // hand-overs.
   void report_waits(WaitReport& waits) const {
-    const std::string_view why = somebody_waits_ ? shard_.why_stalled() : "";
+    const std::string_view why = has_paused_connection_ ? shard_.why_stalled() : "";
     if (!why.empty())
-      waits.add_ongoing(WaitName("back-pressure"), resumes_, "connections are not read: {}", why);
+      waits.add_ongoing(WaitName("back-pressure"), resume_count_, "connections are not read: {}", why);
   }
 
  private:
   void resume() {
-    ++resumes_;
+    ++resume_count_;
     resume_();
   }
-  bool record(bool waits) {
-    if (waits) somebody_waits_ = true;
+  bool record_if_waiting(bool waits) {
+    if (waits) has_paused_connection_ = true;
     return waits;
   }
 
   LocalShard& shard_;
   std::function<void()> resume_;
-  std::uint64_t resumes_ = 0;
-  bool somebody_waits_ = false;
+  std::uint64_t resume_count_ = 0;
+  bool has_paused_connection_ = false;
 };
 
 }  // namespace ringhold

@@ -23,8 +23,8 @@ class Forwarder final : public ShardObserver {
   void reach_itself();
   // Returns the shard that lists this server in the router's topology, or null if there is none.
   const Shard* own_shard() const;
-  void count_forwarded() { ++forwarded_; }
-  std::uint64_t forwarded() const { return forwarded_; }
+  void count_forwarded() { ++forwarded_count_; }
+  std::uint64_t forwarded() const { return forwarded_count_; }
 
   // Must also be called periodically, because not every change of the members is announced.
   void on_members_changed() override;
@@ -40,7 +40,7 @@ class Forwarder final : public ShardObserver {
   LeaderWatch leaders_;
   // The members that the router uses while there is no topology.
   raft::Membership members_;
-  std::uint64_t forwarded_ = 0;
+  std::uint64_t forwarded_count_ = 0;
 };
 
 }  // namespace ringhold

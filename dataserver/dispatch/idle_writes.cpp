@@ -14,7 +14,7 @@ namespace {
 
 // A command's kind includes its number of words, which distinguishes `SET key value` from `SET key value NX`.
 // All commands of one name with at least this many words share a kind.
-constexpr std::size_t kKindsOfCommand = 8;
+constexpr std::size_t kKindsPerCommand = 8;
 // Scripts are told apart by a hash of their text or name.
 constexpr std::size_t kKindsOfScripts = 1024;
 
@@ -28,7 +28,7 @@ std::size_t kind_of_script(const Call& call) {
 
 IdleWrites::IdleWrites(LocalShard& shard)
     : shard_(shard),
-      budgets_(shard.deduplicates() ? 2 * (kKindsOfScripts + kCommandCount * kKindsOfCommand) : 0) {}
+      budgets_(shard.deduplicates() ? 2 * (kKindsOfScripts + kCommandCount * kKindsPerCommand) : 0) {}
 
 std::string_view IdleWrites::answer(const Call& call, MonoTime fresh_now) {
   if (!may_run_on_trial(*call.row)) return {};
@@ -50,8 +50,8 @@ std::string_view IdleWrites::answer(const Call& call, MonoTime fresh_now) {
 TrialBudget& IdleWrites::budget_of(const Call& call) {
   const std::size_t kind = call.row->id == CommandId::kCallScript
                                ? kind_of_script(call)
-                               : kKindsOfScripts + static_cast<std::size_t>(call.row->id) * kKindsOfCommand +
-                                     std::min(call.args.size(), kKindsOfCommand) - 1;
+                               : kKindsOfScripts + static_cast<std::size_t>(call.row->id) * kKindsPerCommand +
+                                     std::min(call.args.size(), kKindsPerCommand) - 1;
   const Store& store = shard_.store();
   const bool exists = store.peek(store.hash(call.args[call.keys.front()], call.database)) != nullptr;
   return budgets_[2 * kind + (exists ? 1 : 0)];

@@ -74,7 +74,7 @@ void Authority::report_waits(WaitReport& waits) const {
   if (!is_deciding_) return;
   waits.add_ongoing(WaitName("topology"), topology_.version().epoch.value,
                     "the topology after {} is not committed yet, and {} requests wait behind it",
-                    topology_.version().text(), edits_.size() + hand_overs_.size());
+                    topology_.version().text(), queued_edits_.size() + queued_hand_overs_.size());
 }
 
 void Authority::handle(const EditMessage& message, const Done& done) {
@@ -86,11 +86,11 @@ void Authority::handle(const EditMessage& message, const Done& done) {
     case EditAsk::kEdit:
     case EditAsk::kCarefulEdit:
     case EditAsk::kMovingEdit:
-      edits_.push_back({message, std::string(message.servers), reply});
+      queued_edits_.push_back({message, std::string(message.servers), reply});
       return decide_next();
     case EditAsk::kUsers:
       if (message.payload.empty()) return done(describe_users_support(message.request));
-      edits_.push_back({message, std::string(message.payload), reply});
+      queued_edits_.push_back({message, std::string(message.payload), reply});
       return decide_next();
     case EditAsk::kPromise:
     case EditAsk::kArrival:
@@ -99,7 +99,7 @@ void Authority::handle(const EditMessage& message, const Done& done) {
       return report_whether_settled(message.expected, reply);
     case EditAsk::kHandOver:
       if (const auto hand_over = decode_hand_over(message.payload); hand_over) {
-        hand_overs_.emplace_back(*hand_over, reply);
+        queued_hand_overs_.emplace_back(*hand_over, reply);
         return decide_next();
       }
       return reply(EditStatus::kRefused, "the request is malformed");
@@ -107,12 +107,12 @@ void Authority::handle(const EditMessage& message, const Done& done) {
 }
 
 void Authority::decide_next() {
-  while (!is_deciding_ && !edits_.empty()) {
-    Edit edit = std::move(edits_.front());
-    edits_.pop_front();
+  while (!is_deciding_ && !queued_edits_.empty()) {
+    Edit edit = std::move(queued_edits_.front());
+    queued_edits_.pop_front();
     edit.message.ask == EditAsk::kUsers ? decide_users(edit) : decide_edit(std::move(edit));
   }
-  if (is_deciding_ || hand_overs_.empty()) return;
+  if (is_deciding_ || queued_hand_overs_.empty()) return;
   const std::chrono::microseconds wait = hand_over_delay();
   wait.count() > 0 ? settle_timer_->start(wait) : settle_hand_overs();
 }
@@ -138,7 +138,7 @@ void Authority::decide_edit(Edit edit) {
     if (status != EditStatus::kConflict) return edit.reply(status, text);
     // Try again, because the conflicting change may not have been an edit, but a slot hand-over by an earlier
     // leader.
-    edits_.push_front(edit);
+    queued_edits_.push_front(edit);
   });
 }
 
@@ -193,14 +193,15 @@ EditResultMessage Authority::describe_users_support(std::uint64_t request) const
 // slots.
 std::chrono::microseconds Authority::hand_over_delay() const {
   const MonoTime now = world_.clock.turn_time();
-  const bool are_few = now - settled_at_.front() >= std::chrono::seconds(1);
-  return are_few ? std::chrono::microseconds(0) : settled_at_.back() + kSettlingPause - now;
+  const bool are_few = now - recent_hand_over_times_.front() >= std::chrono::seconds(1);
+  return are_few ? std::chrono::microseconds(0) : recent_hand_over_times_.back() + kSettlingPause - now;
 }
 
 void Authority::settle_hand_overs() {
   std::vector<HandOver> all;
-  for (const auto& item : hand_overs_) all.push_back(item.first);
-  const auto reply = [asked = std::exchange(hand_overs_, {})](EditStatus status, const std::string& message) {
+  for (const auto& item : queued_hand_overs_) all.push_back(item.first);
+  const auto reply = [asked = std::exchange(queued_hand_overs_, {})](EditStatus status,
+                                                                     const std::string& message) {
     // The topology shows the outcome. If no topology was made, the shard asks again.
     const bool is_made = status == EditStatus::kApplied;
     for (const auto& item : asked) item.second(is_made ? status : EditStatus::kNotReady, message);
@@ -210,8 +211,9 @@ void Authority::settle_hand_overs() {
                  shard_.placement().self().text() + " is not the leader of the authority");
   const std::optional<Topology> next = ringhold::settle_hand_overs(*topology_.current(), all);
   if (!next) return reply(EditStatus::kApplied, {});  // An earlier topology already records these hand-overs.
-  std::rotate(settled_at_.begin(), settled_at_.begin() + 1, settled_at_.end());
-  settled_at_.back() = world_.clock.turn_time();
+  std::rotate(recent_hand_over_times_.begin(), recent_hand_over_times_.begin() + 1,
+              recent_hand_over_times_.end());
+  recent_hand_over_times_.back() = world_.clock.turn_time();
   commit(*next, reply);
 }
 

@@ -78,12 +78,12 @@ class Authority {
   DurableShard* const durable_;
   TopologyHolder& topology_;
   Hooks hooks_;
-  std::deque<Edit> edits_;  // The edits that are queued behind the change that is being committed.
+  std::deque<Edit> queued_edits_;  // The edits that are queued behind the change that is being committed.
   // The slot hand-overs that are queued behind the change that is being committed.
-  std::vector<std::pair<HandOver, Reply>> hand_overs_;
-  std::unique_ptr<Timer> settle_timer_;  // Delays `hand_overs_` if they are rate-limited.
+  std::vector<std::pair<HandOver, Reply>> queued_hand_overs_;
+  std::unique_ptr<Timer> settle_timer_;  // Delays `queued_hand_overs_` if they are rate-limited.
   // When the last topologies with hand-overs were made, in ascending order.
-  std::array<MonoTime, 4> settled_at_{};
+  std::array<MonoTime, 4> recent_hand_over_times_{};
   bool is_deciding_ = false;
   bool has_decided_ = false;  // True if this server has made a decision since it started.
 };

@@ -11,8 +11,8 @@ namespace ringhold {
 
 void BootstrapSearch::tick() {
   if (!authority_.may_decide()) return servers_.clear();
-  if (std::exchange(version_, topology_.version()) != topology_.version()) {
-    caches_.clear();
+  if (std::exchange(checked_version_, topology_.version()) != topology_.version()) {
+    cache_shards_.clear();
     for (const auto& item : servers_) item.second.link->show_topology();
   }
   const std::vector<ShardSpec> shards = shards_without_bootstrap();
@@ -22,9 +22,9 @@ void BootstrapSearch::tick() {
   for (const auto& [address, server] : servers_) known[address] = facts_of(*server.link, server.pong);
   const MonoTime now = world_.clock.turn_time();
   std::vector<ShardFounder> founders = founders_of(known, shards, now);
-  if (!founders.empty()) return appoint(std::move(founders));
+  if (!founders.empty()) return appoint_bootstrap_replicas(std::move(founders));
   for (const ShardSpec& shard : shards) {
-    if (is_heard(known, shard, now)) caches_.insert(shard.name);
+    if (is_heard(known, shard, now)) cache_shards_.insert(shard.name);
   }
 }
 
@@ -32,7 +32,8 @@ std::vector<ShardSpec> BootstrapSearch::shards_without_bootstrap() {
   std::vector<ShardSpec> shards;
   std::size_t links = 0;
   for (const Shard& shard : topology_.current()->shards) {
-    if (shard.is_durable() || shard.name == topology_.current()->authority || caches_.contains(shard.name))
+    if (shard.is_durable() || shard.name == topology_.current()->authority ||
+        cache_shards_.contains(shard.name))
       continue;
     links += shard.replicas.size();
     if (links > limits::kFounderLinks && !shards.empty()) break;
@@ -48,7 +49,7 @@ void BootstrapSearch::sync_links(const std::vector<ShardSpec>& shards) {
   // which names it.
   std::erase_if(servers_, [&](const auto& item) {
     const PeerLink& link = *item.second.link;
-    return !wanted.contains(item.first) && (!link.up() || link.peer_version() >= version_);
+    return !wanted.contains(item.first) && (!link.up() || link.peer_version() >= checked_version_);
   });
   PeerLinkHandler& handler = *this;
   for (const Address& address : wanted) {
@@ -59,7 +60,7 @@ void BootstrapSearch::sync_links(const std::vector<ShardSpec>& shards) {
   }
 }
 
-void BootstrapSearch::appoint(std::vector<ShardFounder> founders) {
+void BootstrapSearch::appoint_bootstrap_replicas(std::vector<ShardFounder> founders) {
   const Topology& topology = *topology_.current();
   const std::string same = format_servers_file({topology.specs()});
   EditMessage edit;

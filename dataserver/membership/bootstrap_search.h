@@ -40,14 +40,14 @@ class BootstrapSearch final : private PeerLinkHandler {
   // links.
   std::vector<ShardSpec> shards_without_bootstrap();
   void sync_links(const std::vector<ShardSpec>& shards);
-  void appoint(std::vector<ShardFounder> founders);
+  void appoint_bootstrap_replicas(std::vector<ShardFounder> founders);
 
   World world_;
   TopologyHolder& topology_;
   Authority& authority_;
   std::map<Address, Server> servers_;
-  TopologyVersion version_;       // The topology that `caches_` refers to.
-  std::set<std::string> caches_;  // The names of shards whose servers are caches.
+  TopologyVersion checked_version_;     // The topology that `cache_shards_` refers to.
+  std::set<std::string> cache_shards_;  // The names of shards whose servers are caches.
   bool is_appointing_ = false;
   Guard guard_;
 };

@@ -21,13 +21,13 @@ Invitation::Invitation(const World& world, Placement& placement, const Address& 
     : scheduler_(world.scheduler),
       self_(placement.self()),
       done_(std::move(done)),
-      timer_(world.scheduler.make_timer([this] { on_timer(); })),
+      timeout_timer_(world.scheduler.make_timer([this] { on_timer(); })),
       link_(world,
             {.address = invitee,
              .name = "data server",
              .accepts_other = [](const WelcomeMessage& /*server*/, bool is_alias) { return is_alias; }},
             placement.topology(), static_cast<PeerLinkHandler&>(*this)) {
-  timer_->start(timeout);
+  timeout_timer_->start(timeout);
 }
 
 void Invitation::on_link_up(PeerLink& link) {
@@ -54,7 +54,7 @@ void Invitation::on_timer() {
 
 void Invitation::end(const Result<void>& outcome) {
   if (!done_) return;
-  timer_->stop();
+  timeout_timer_->stop();
   scheduler_.defer([done = std::exchange(done_, nullptr), outcome] { done(outcome); });
 }
 

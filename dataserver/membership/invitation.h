@@ -28,7 +28,7 @@ class Invitation final : private PeerLinkHandler {
   Scheduler& scheduler_;
   const Address& self_;
   Done done_;
-  std::unique_ptr<Timer> timer_;
+  std::unique_ptr<Timer> timeout_timer_;
   PeerLink link_;
 };
 

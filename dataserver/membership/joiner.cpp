@@ -54,7 +54,7 @@ Joiner::Joiner(const World& world, const DataServerOptions& options, DurableShar
       options_(options),
       shard_(shard),
       placement_(shard.placement()),
-      join_(options.join),
+      join_address_(options.join),
       directory_(options.data_dir + "/raft"),
       members_(world, options, shard, identity_) {}
 
@@ -68,8 +68,8 @@ void Joiner::start(const Done& done) {
   if (const Result<void> opened = open_directory(); !opened) return end_start(done, opened);
   if (!identity_.replica.value.is_none()) return on_identity_saved(done);
   identity_.replica.value = draw_id(world_.rng);
-  saver_ = std::make_unique<raft_io::IdentitySaver>(world_.disk, directory_);
-  saver_->save(identity_, [this, done](const Result<void>& saved) {
+  identity_saver_ = std::make_unique<raft_io::IdentitySaver>(world_.disk, directory_);
+  identity_saver_->save(identity_, [this, done](const Result<void>& saved) {
     saved.ok() ? on_identity_saved(done) : done(saved);
   });
 }
@@ -95,7 +95,7 @@ Result<void> Joiner::open_directory() {
         "{} is in use by another process{}: stop that one, or give each server its own --data-dir", data_dir,
         attempt->holder.empty() ? "" : fmt::format(" ({})", attempt->holder))};
   }
-  lock_ = std::move(attempt->lock);
+  directory_lock_ = std::move(attempt->lock);
   const auto found = raft_io::read_identity(disk, directory_);
   if (!found) return found.error();
   if (found->has_value()) identity_ = **found;
@@ -110,21 +110,21 @@ void Joiner::on_identity_saved(const Done& done) {
                                              options_.data_dir, identity_.shard.hex())});
   }
   if (identity_.has_log) return start_replica({}, done);
-  const bool is_standalone = options_.name.empty() && join_.empty();
+  const bool is_standalone = options_.name.empty() && join_address_.empty();
   if (is_standalone || options_.bootstrap) {
     if (identity_.shard.is_none()) identity_.shard = draw_id(world_.rng);
     identity_.shard_name = options_.name;
-    return start_replica(only_self(), done);
+    return start_replica(membership_of_self(), done);
   }
   log::info("{} is empty: this server waits {}", options_.data_dir,
-            join_.empty()
+            join_address_.empty()
                 ? fmt::format("until the servers.json of a proxy lists {}", placement_.self().text())
-                : fmt::format("for the shard at {} to add it", join_));
+                : fmt::format("for the shard at {} to add it", join_address_));
   follow_topology();
   end_start(done, {});
 }
 
-raft::Membership Joiner::only_self() const {
+raft::Membership Joiner::membership_of_self() const {
   return raft::Membership({{identity_.replica, placement_.self().text(), raft::MemberRole::kVoter}});
 }
 
@@ -143,7 +143,7 @@ void Joiner::follow_topology() {
   identity_.shard_name = shard->name;
   log::info("this server {} shard '{}' ({})", bootstraps ? "creates" : "asks to join", shard->name,
             shard->id.hex());
-  start_replica(bootstraps ? only_self() : raft::Membership());
+  start_replica(bootstraps ? membership_of_self() : raft::Membership());
 }
 
 // The shard must exist first, because the topology is written to the shard's log. If this is interrupted, the
@@ -165,7 +165,7 @@ void Joiner::bootstrap_cluster(Topology topology, std::function<void(bool)> done
   first_topology_ = FirstTopology{std::move(topology), std::move(done)};
   shard_.set_creates_cluster(true);
   if (replica() != nullptr) return write_first_topology();
-  start_replica(only_self());
+  start_replica(membership_of_self());
 }
 
 void Joiner::write_first_topology() {
@@ -195,7 +195,7 @@ void Joiner::start_replica(const raft::Membership& initial, const Done& done) {
 }
 
 void Joiner::on_election() {
-  if (const bool leads = replica()->leads(); leads != std::exchange(led_, leads)) {
+  if (const bool leads = replica()->leads(); leads != std::exchange(was_leader_, leads)) {
     log::info("this server {} {} in term {}", leads ? "leads" : "is no longer the leader of",
               identity_.shard_name.empty() ? "its shard" : "shard '" + identity_.shard_name + "'",
               replica()->leadership().term);
@@ -244,7 +244,7 @@ void Joiner::tick() {
   watch_directory();
   if (replica() == nullptr) {
     follow_topology();
-    if (replica() == nullptr && !join_.empty()) connect_to_members();
+    if (replica() == nullptr && !join_address_.empty()) connect_to_members();
     return;
   }
   if (replica()->core() == nullptr) return;
@@ -287,7 +287,8 @@ std::string Joiner::why_not_caught_up() const {
   if (!has_identity_ || is_opening) return "it is reading its data directory";
   const TopologyPtr& topology = placement_.topology().current();
   const bool is_listed = topology != nullptr && topology->find_shard_at(placement_.self()) != nullptr;
-  if (replica() == nullptr) return is_listed || !join_.empty() ? "it has not joined its shard yet" : "";
+  if (replica() == nullptr)
+    return is_listed || !join_address_.empty() ? "it has not joined its shard yet" : "";
   if (topology != nullptr && !is_listed) return {};
   if (!has_joined() || !replica()->core()->is_settled_voter(identity_.replica))
     return "it has no leader, or no vote in its shard yet";
@@ -344,17 +345,17 @@ bool Joiner::may_get_foreign_keys(const Topology& topology) const {
 // Writes this server's topology to the log, if the log's topology is older.
 void Joiner::write_topology() {
   const TopologyVersion version = placement_.topology().version();
-  if (version <= replica()->topology_version() || version == writing_) return;
+  if (version <= replica()->topology_version() || version == version_being_written_) return;
   // A shard that started outside a cluster has the only copy of its keys, so its first topology must not
   // delete any.
   const bool is_first = replica()->topology_version().is_none();
   const Topology& topology = *placement_.topology().current();
   if (is_first && may_get_foreign_keys(topology)) return;
-  writing_ = version;
+  version_being_written_ = version;
   refuses_topology_ = is_first && has_foreign_keys(topology);
   if (refuses_topology_) return log::error("{}", kRefusesToJoin);
   replica()->propose_topology({}, placement_.topology().message().payload,
-                              guard_.wrap([this] { writing_ = {}; }));
+                              guard_.wrap([this] { version_being_written_ = {}; }));
 }
 
 void Joiner::connect_to_members() {
@@ -363,7 +364,7 @@ void Joiner::connect_to_members() {
     const Shard* shard = topology->find_shard_at(placement_.self());
     if (shard != nullptr) wanted = shard->replicas;
   }
-  if (const auto join = parse_address(join_); join.ok()) wanted.push_back(*join);
+  if (const auto join = parse_address(join_address_); join.ok()) wanted.push_back(*join);
   // Only the leader can add this replica, and the other replicas know the leader.
   for (const auto& link : join_links_) {
     if (const auto leader = parse_address(link->leadership().leader); link->up() && leader.ok())
@@ -404,7 +405,7 @@ void Joiner::ask_to_join() {
 
 // With --join, this server learns the id of its shard from the first pong.
 void Joiner::on_link_pong(PeerLink& /*link*/, const PongMessage& pong) {
-  if (replica() != nullptr || join_.empty() || pong.shard.is_none()) return;
+  if (replica() != nullptr || join_address_.empty() || pong.shard.is_none()) return;
   identity_.shard = pong.shard;
   identity_.shard_name = options_.name;
   world_.scheduler.defer(guard_.wrap([this] {
@@ -414,11 +415,12 @@ void Joiner::on_link_pong(PeerLink& /*link*/, const PongMessage& pong) {
 }
 
 void Joiner::on_invite(const std::string& address) {
-  if (!has_identity_ || (is_invited_ && join_ == address)) return;
-  const bool is_taken = replica() == nullptr ? !join_.empty() : replica()->core() == nullptr || has_joined();
+  if (!has_identity_ || (is_invited_ && join_address_ == address)) return;
+  const bool is_taken =
+      replica() == nullptr ? !join_address_.empty() : replica()->core() == nullptr || has_joined();
   if (is_taken) return;
   log::info("the replica at {} asks this server to join its shard", address);
-  join_ = address;
+  join_address_ = address;
   is_invited_ = true;
 }
 

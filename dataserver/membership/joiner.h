@@ -58,7 +58,7 @@ class Joiner final : public ShardObserver, private PeerLinkHandler {
   Result<void> open_directory();
   void on_identity_saved(const Done& done);
   void end_start(const Done& done, const Result<void>& outcome);
-  raft::Membership only_self() const;
+  raft::Membership membership_of_self() const;
   void start_replica(const raft::Membership& initial, const Done& done = {});
   bool has_foreign_keys(const Topology& topology) const;
   bool may_get_foreign_keys(const Topology& topology) const;
@@ -77,12 +77,12 @@ class Joiner final : public ShardObserver, private PeerLinkHandler {
   const DataServerOptions& options_;
   DurableShard& shard_;
   Placement& placement_;
-  std::string join_;  // The value of --join, or the address of the last invitation.
+  std::string join_address_;  // The value of --join, or the address of the last invitation.
   std::string directory_;
-  std::unique_ptr<FileLock> lock_;
+  std::unique_ptr<FileLock> directory_lock_;
   raft_io::Identity identity_;
   MemberKeeper members_;
-  std::unique_ptr<raft_io::IdentitySaver> saver_;
+  std::unique_ptr<raft_io::IdentitySaver> identity_saver_;
   bool has_identity_ = false;  // True once the replica's id is on disk.
   // True if this server was invited or started with --join, and has not joined yet.
   bool is_invited_ = false;
@@ -91,10 +91,10 @@ class Joiner final : public ShardObserver, private PeerLinkHandler {
   std::optional<MonoTime> leaderless_since_;
   bool is_leaderless_logged_ = false;
   std::vector<std::unique_ptr<PeerLink>> join_links_;  // Used only while this server asks to join.
-  TopologyVersion writing_;  // The version of the topology that is being written to the log.
-  // True if the topology in `writing_` is not written after all, because it would delete keys.
+  TopologyVersion version_being_written_;  // The version of the topology that is being written to the log.
+  // True if the topology in `version_being_written_` is not written after all, because it would delete keys.
   bool refuses_topology_ = false;
-  bool led_ = false;
+  bool was_leader_ = false;
   // The first topology of a cluster, while it is being written to the log.
   struct FirstTopology {
     Topology topology;

@@ -12,7 +12,7 @@ namespace ringhold {
 
 NewGroup::NewGroup(Scheduler& scheduler, const DataServerOptions& options, DurableShard* shard,
                    const std::string& confirmation, Done done)
-    : shard_(shard), done_(std::move(done)), timer_(scheduler.make_timer([this] { poll(); })) {
+    : shard_(shard), done_(std::move(done)), poll_timer_(scheduler.make_timer([this] { poll(); })) {
   const raft::Core* core =
       shard == nullptr || shard->replica() == nullptr ? nullptr : shard->replica()->core();
   if (core == nullptr || core->membership().empty()) {
@@ -41,7 +41,7 @@ NewGroup::NewGroup(Scheduler& scheduler, const DataServerOptions& options, Durab
 void NewGroup::poll() {
   const raft::Core& core = *shard_->replica()->core();
   if (!shard_->replica()->leads() || core.applied() < core.log().last_index())
-    return timer_->start(limits::kHousekeepingInterval);
+    return poll_timer_->start(limits::kHousekeepingInterval);
   done_(fmt::format(
       "this is now the only replica of shard {}, with {} keys: start it without --force-new-group; others "
       "can join it with empty directories (without a proxy: with --join)",

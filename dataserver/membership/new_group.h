@@ -29,7 +29,7 @@ class NewGroup {
 
   DurableShard* shard_;
   Done done_;
-  std::unique_ptr<Timer> timer_;
+  std::unique_ptr<Timer> poll_timer_;
 };
 
 }  // namespace ringhold

@@ -27,18 +27,18 @@ class FollowedValues {
   // for the value, or if too many edits are waiting (MemoryLimits::move_edits_bytes_max).
   ValueEdits* edits_of(const NamedKey& key);
 
-  bool has_edits() const { return bytes_ > 0; }
-  std::size_t bytes() const { return bytes_; }
+  bool has_edits() const { return edit_bytes_ > 0; }
+  std::size_t bytes() const { return edit_bytes_; }
   // Removes and returns about `bytes_max` bytes of edits, in the format of apply_edits.h. Skips the value
   // `incomplete`, which is only partly sent.
   std::string take(std::size_t bytes_max, const std::optional<NamedKey>& incomplete);
 
  private:
   const Store& store_;
-  std::size_t bytes_ = 0;  // The size of all edits.
+  std::size_t edit_bytes_ = 0;  // The size of all edits.
   std::map<NamedKey, ValueEdits> values_;
-  std::set<NamedKey> edited_;  // The values that may have edits.
-  NamedKey taken_last_;        // take() resumes after this key, so that no value is starved.
+  std::set<NamedKey> edited_keys_;  // The values that may have edits.
+  NamedKey last_taken_key_;         // take() resumes after this key, so that no value is starved.
 };
 
 }  // namespace ringhold

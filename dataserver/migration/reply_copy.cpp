@@ -11,7 +11,7 @@ constexpr std::size_t kReplyFramingBytes = 16;
 
 std::string ReplyCopy::next(std::size_t bytes_max) {
   ReplyRecords piece;
-  piece.set_level(target_);
+  piece.set_level(target_level_);
   for (std::size_t bytes = 0; !is_done();) {
     if (!pass_) pass_ = Pass{newest_change()};
     if (!continue_pass(piece, bytes, bytes_max)) break;
@@ -53,7 +53,7 @@ bool ReplyCopy::continue_pass(ReplyRecords& piece, std::size_t& bytes, std::size
 // Omits the reply if its slot is not moving. An older receiver gets all replies now, because it would not
 // accept them later, when their slots move.
 std::string_view ReplyCopy::reply_to_send(const ReplyRecords::Record& record) const {
-  const bool stays = record.unit && !slots_[*record.unit] && target_ >= kLevelOfRepliesAhead;
+  const bool stays = record.unit && !slots_[*record.unit] && target_level_ >= kLevelOfRepliesAhead;
   return stays ? std::string_view() : record.reply;
 }
 

@@ -22,11 +22,13 @@ class ReplyCopy {
   // `records` must outlive this object. `target` is the receiver's level. A receiver below
   // kLevelOfRepliesAhead accepts only a single piece.
   ReplyCopy(const ReplyRecords& records, const SlotSet& slots, ReleaseLevel target)
-      : records_(records), slots_(slots), target_(target) {}
+      : records_(records), slots_(slots), target_level_(target) {}
 
   // Called when the slots have been frozen for their hand-over. Later records cannot concern these slots, and
   // are not sent.
-  void on_fence() { last_change_ = last_change_.value_or(records_.committed_changes()); }
+  void on_fence() {
+    last_change_before_fence_ = last_change_before_fence_.value_or(records_.committed_changes());
+  }
   // Returns the next piece, encoded by ReplyRecords::write(). It has about `bytes_max` bytes, and at least
   // one record if any is left.
   std::string next(std::size_t bytes_max);
@@ -41,7 +43,9 @@ class ReplyCopy {
     std::uint64_t sequence = 0;
   };
 
-  std::uint64_t newest_change() const { return last_change_.value_or(records_.committed_changes()); }
+  std::uint64_t newest_change() const {
+    return last_change_before_fence_.value_or(records_.committed_changes());
+  }
   // Adds records to `piece`, and their size to `bytes`. Returns false if the piece is full before the pass
   // ends.
   bool continue_pass(ReplyRecords& piece, std::size_t& bytes, std::size_t bytes_max);
@@ -49,12 +53,12 @@ class ReplyCopy {
 
   const ReplyRecords& records_;
   SlotSet slots_;
-  ReleaseLevel target_;
+  ReleaseLevel target_level_;
   // The number of the last change to the records that a completed scan has covered.
   std::uint64_t sent_change_ = 0;
   std::optional<Pass> pass_;
   // The number of the last change before the slots were frozen. Nullopt until then.
-  std::optional<std::uint64_t> last_change_;
+  std::optional<std::uint64_t> last_change_before_fence_;
 };
 
 }  // namespace ringhold

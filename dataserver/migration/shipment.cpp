@@ -36,14 +36,14 @@ void Shipment::Step::put_into(Arrival& arrival) const {
 Shipment::Shipment(LocalShard& shard, const SlotSet& slots, ReleaseLevel target)
     : shard_(shard),
       slots_(slots),
-      target_(target),
+      target_level_(target),
       keys_(shard.store(), slots),
       replies_(shard.state().records(), slots, target) {
   keys_.set_target_level(target);
 }
 
-bool Shipment::takes_replies_ahead() const {
-  return target_ >= kLevelOfRepliesAhead && !broken("replies-behind-fence");
+bool Shipment::target_accepts_early_replies() const {
+  return target_level_ >= kLevelOfRepliesAhead && !broken("replies-behind-fence");
 }
 
 // Replies soon expire or are acknowledged, so they are not sent until every key has been sent once.
@@ -59,18 +59,18 @@ Shipment::Step Shipment::next(bool is_fenced) {
         bytes_allowed_after_fence(std::max(limits::move_changed_bytes_max, limits::move_replies_bytes_max));
     pieces = std::max(pieces, little / limits::move_piece_bytes + 2);
   }
-  take_keys(step, target_ >= kLevelOfRepliesAhead ? pieces : 1);
+  take_keys(step, target_level_ >= kLevelOfRepliesAhead ? pieces : 1);
   if (!keys_.is_walked()) {
     rounds_ = 0;
     return step;
   }
-  if (takes_replies_ahead()) {
+  if (target_accepts_early_replies()) {
     step.replies = replies_.next(pieces * limits::move_piece_bytes);
   } else if (is_fenced && keys_.is_done()) {
     step.replies = replies_.next(std::numeric_limits<std::size_t>::max());
   }
   last_step_bytes_ += step.replies.size();
-  const bool takes_all = keys_.is_done() && (replies_.is_done() || !takes_replies_ahead());
+  const bool takes_all = keys_.is_done() && (replies_.is_done() || !target_accepts_early_replies());
   rounds_ = takes_all ? rounds_ + 1 : 0;
   step.is_last = is_fenced && takes_all;
   take_functions(step);
@@ -98,14 +98,14 @@ void Shipment::take_keys(Step& step, std::size_t pieces) {
 
 bool Shipment::has_large_functions() const {
   const FunctionLibraries& functions = shard_.state().functions();
-  return target_ >= kLevelOfRepliesAhead &&
+  return target_level_ >= kLevelOfRepliesAhead &&
          functions.bytes() > bytes_allowed_after_fence(limits::move_changed_bytes_max) &&
-         functions_sent_ != functions.version();
+         sent_functions_version_ != functions.version();
 }
 
 void Shipment::take_functions(Step& step) {
   const FunctionLibraries& functions = shard_.state().functions();
-  step.has_functions_ahead = step.is_last && functions_sent_ == functions.version();
+  step.has_functions_ahead = step.is_last && sent_functions_version_ == functions.version();
   if (step.has_functions_ahead || functions.all().empty() || (!step.is_last && !has_large_functions()))
     return;
   ByteBuffer out;
@@ -113,7 +113,7 @@ void Shipment::take_functions(Step& step) {
   functions.write(writer);
   step.functions = out.view();
   last_step_bytes_ += step.functions.size();
-  functions_sent_ = functions.version();
+  sent_functions_version_ = functions.version();
 }
 
 // Returns the unsent scripts that clients of the moving slots and databases may call.
@@ -149,13 +149,13 @@ void Shipment::take_scripts(Step& step) {
 bool Shipment::is_nearly_done() const {
   return keys_.is_nearly_done() && keys_.changed_bytes() <= step_size_.fast_step_bytes() &&
          !has_large_functions() &&
-         (!takes_replies_ahead() ||
+         (!target_accepts_early_replies() ||
           replies_.bytes_left() <= bytes_allowed_after_fence(limits::move_replies_bytes_max)) &&
          !has_large_scripts();
 }
 
 std::size_t Shipment::bytes_left() const {
-  return keys_.changed_bytes() + (takes_replies_ahead() ? replies_.bytes_left() : 0);
+  return keys_.changed_bytes() + (target_accepts_early_replies() ? replies_.bytes_left() : 0);
 }
 
 }  // namespace ringhold

@@ -53,7 +53,7 @@ class Shipment {
   const SlotCopy& keys() const { return keys_; }
 
  private:
-  bool takes_replies_ahead() const;
+  bool target_accepts_early_replies() const;
   // Returns how many bytes of one kind of data may still be unsent when the slots are frozen for their
   // hand-over.
   std::size_t bytes_allowed_after_fence(std::size_t limit) const {
@@ -68,11 +68,11 @@ class Shipment {
 
   LocalShard& shard_;
   SlotSet slots_;
-  ReleaseLevel target_;
+  ReleaseLevel target_level_;
   SlotCopy keys_;
   ReplyCopy replies_;
-  std::optional<std::uint64_t> functions_sent_;  // The version of the functions that were sent.
-  std::set<std::uint64_t> scripts_sent_;         // The hashes of the scripts that were sent.
+  std::optional<std::uint64_t> sent_functions_version_;  // The version of the functions that were sent.
+  std::set<std::uint64_t> scripts_sent_;                 // The hashes of the scripts that were sent.
   bool has_sent_scripts_ = false;
   StepSize step_size_;
   std::size_t last_step_bytes_ = 0;  // The estimated size of the last message.

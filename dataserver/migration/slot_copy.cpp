@@ -12,7 +12,7 @@ namespace ringhold {
 namespace {
 
 // The number of keys to scan at a time.
-constexpr std::size_t kStep = 64;
+constexpr std::size_t kKeysPerScan = 64;
 
 }  // namespace
 
@@ -39,7 +39,7 @@ void SlotCopy::set_target_level(ReleaseLevel level) {
 }
 
 void SlotCopy::go_to_slot(std::uint32_t from) {
-  while (from < kAllSlots && !moves(from)) ++from;
+  while (from < kAllSlots && !is_moving(from)) ++from;
   position_ = {from, 0};
 }
 
@@ -47,7 +47,7 @@ void SlotCopy::before_change(const HashedKey& key) {
   if (!was_scanned(key)) return;
   NamedKey name{database_of(key.slot), std::string(key.bytes)};
   followed_.forget(name);
-  changed_.insert(std::move(name));
+  changed_keys_.insert(std::move(name));
 }
 
 ValueEdits* SlotCopy::before_edit(const HashedKey& key) {
@@ -64,13 +64,13 @@ void SlotCopy::before_flush(std::uint32_t first, std::uint32_t end) {
   bool loses_keys = false;
   bool keeps_keys = false;
   for (std::uint32_t slot = 0; slot < kAllSlots; ++slot) {
-    if (moves(slot) && store_.slot_size(Slot{static_cast<std::uint16_t>(slot)}) > 0)
+    if (is_moving(slot) && store_.slot_size(Slot{static_cast<std::uint16_t>(slot)}) > 0)
       (slot >= first && slot < end ? loses_keys : keeps_keys) = true;
   }
   if (!loses_keys) return;
   if (!keeps_keys) return begin_again();
   for (std::uint32_t slot = first; slot < end && slot <= position_.slot; ++slot) {
-    if (!moves(slot)) continue;
+    if (!is_moving(slot)) continue;
     const Database database = database_of(Slot{static_cast<std::uint16_t>(slot)});
     const auto visit = [&](const Entry& entry) { before_change(store_.hash(entry.key(), database)); };
     store_.scan({slot, 0}, std::numeric_limits<std::size_t>::max(), visit, slot + 1);
@@ -82,8 +82,8 @@ void SlotCopy::begin_again() {
   packer_.clear();
   split_key_.reset();
   followed_.clear();
-  skipped_.clear();
-  changed_.clear();
+  skipped_keys_.clear();
+  changed_keys_.clear();
   go_to_slot(kAllSlots);
   packs_changed_ = false;
   begins_again_ = true;
@@ -93,14 +93,14 @@ SlotCopy::Piece SlotCopy::next(UnixMs log_time) {
   Piece piece;
   piece.begins_again = std::exchange(begins_again_, false);
   while (!packer_.is_full() && !has_packed_all())
-    skipped_.empty() ? walk_some(log_time) : pack_skipped(log_time);
+    skipped_keys_.empty() ? scan_some_keys(log_time) : pack_skipped(log_time);
   if (!packer_.is_full()) pack_changed(piece, log_time);
   if (!packer_.empty()) piece.keys = packer_.take();
   if (packer_.empty()) split_key_.reset();
   const std::size_t edit_bytes_max = limits::move_piece_bytes * limits::kMoveEditPieces;
   piece.edits = followed_.take(edit_bytes_max, split_key_);
   is_behind_edits_ = piece.edits.size() >= edit_bytes_max;
-  left_before_ = std::exchange(left_, changed_.size());
+  previous_changed_count_ = std::exchange(last_changed_count_, changed_keys_.size());
   return piece;
 }
 
@@ -110,30 +110,30 @@ void SlotCopy::pack(const Entry& entry, Database database, UnixMs log_time) {
   if (sends_edits_) followed_.follow(entry, database);
 }
 
-void SlotCopy::walk_some(UnixMs log_time) {
+void SlotCopy::scan_some_keys(UnixMs log_time) {
   const std::uint32_t slot = position_.slot;
   const Database database = database_of(Slot{static_cast<std::uint16_t>(slot)});
   const auto visit = [&](const Entry& entry) {
-    packer_.is_full() ? skipped_.push_back({database, std::string(entry.key())})
+    packer_.is_full() ? skipped_keys_.push_back({database, std::string(entry.key())})
                       : pack(entry, database, log_time);
   };
-  position_ = store_.scan(position_, kStep, visit, slot + 1);
+  position_ = store_.scan(position_, kKeysPerScan, visit, slot + 1);
   if (position_.slot != slot) go_to_slot(slot + 1);
 }
 
 // The key was never sent, so an earlier change or deletion does not matter.
 void SlotCopy::pack_skipped(UnixMs log_time) {
-  const NamedKey& key = skipped_.back();
-  changed_.erase(key);
+  const NamedKey& key = skipped_keys_.back();
+  changed_keys_.erase(key);
   if (const Entry* entry = peek(key); entry != nullptr) pack(*entry, key.database, log_time);
-  skipped_.pop_back();
+  skipped_keys_.pop_back();
 }
 
 void SlotCopy::pack_changed(Piece& piece, UnixMs log_time) {
   packs_changed_ = true;
   std::size_t bytes = 0;
-  while (!packer_.is_full() && !changed_.empty() && bytes < limits::move_piece_bytes) {
-    const NamedKey key = std::move(changed_.extract(changed_.begin()).value());
+  while (!packer_.is_full() && !changed_keys_.empty() && bytes < limits::move_piece_bytes) {
+    const NamedKey key = std::move(changed_keys_.extract(changed_keys_.begin()).value());
     if (const Entry* entry = peek(key); entry != nullptr) {
       pack(*entry, key.database, log_time);
     } else {
@@ -144,22 +144,24 @@ void SlotCopy::pack_changed(Piece& piece, UnixMs log_time) {
 }
 
 bool SlotCopy::is_nearly_done() const {
-  return is_walked() && packer_.empty() && changed_.size() <= limits::move_changed_max &&
+  return is_walked() && packer_.empty() && changed_keys_.size() <= limits::move_changed_max &&
          changed_bytes() <= limits::move_changed_bytes_max;
 }
 
 std::size_t SlotCopy::changed_bytes() const {
   std::size_t bytes = followed_.bytes();
-  for (const NamedKey& key : changed_) {
+  for (const NamedKey& key : changed_keys_) {
     if (const Entry* entry = peek(key); entry != nullptr) bytes += expanded_bytes(*entry);
   }
   return bytes;
 }
 
 std::optional<std::size_t> SlotCopy::pieces_to_catch_up() const {
-  if (left_ <= limits::move_changed_max) return 0;
-  if (left_ >= left_before_) return std::nullopt;
-  return (left_ - limits::move_changed_max - 1) / (left_before_ - left_) + 1;
+  if (last_changed_count_ <= limits::move_changed_max) return 0;
+  if (last_changed_count_ >= previous_changed_count_) return std::nullopt;
+  return (last_changed_count_ - limits::move_changed_max - 1) /
+             (previous_changed_count_ - last_changed_count_) +
+         1;
 }
 
 }  // namespace ringhold

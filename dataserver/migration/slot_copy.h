@@ -41,7 +41,8 @@ class SlotCopy final : private KeyObserver {
   // Precondition: !is_done()
   Piece next(UnixMs log_time);
   bool is_done() const {
-    return !begins_again_ && is_walked() && changed_.empty() && packer_.empty() && !followed_.has_edits();
+    return !begins_again_ && is_walked() && changed_keys_.empty() && packer_.empty() &&
+           !followed_.has_edits();
   }
   // Returns true if every key has been sent once, so that only changes are left.
   bool is_walked() const { return has_packed_all() && (packer_.empty() || packs_changed_); }
@@ -64,28 +65,28 @@ class SlotCopy final : private KeyObserver {
   ValueEdits* before_edit(const HashedKey& key) override;
   void before_flush(std::uint32_t first, std::uint32_t end) override;
   void begin_again();
-  bool moves(std::uint32_t slot) const { return slots_[unit_of(Slot{static_cast<std::uint16_t>(slot)})]; }
+  bool is_moving(std::uint32_t slot) const { return slots_[unit_of(Slot{static_cast<std::uint16_t>(slot)})]; }
   bool was_scanned(const HashedKey& key) const {
-    return moves(key.slot.value) && ScanPosition::of(key.slot.value, key.order) < position_;
+    return is_moving(key.slot.value) && ScanPosition::of(key.slot.value, key.order) < position_;
   }
   void pack(const Entry& entry, Database database, UnixMs log_time);
   const Entry* peek(const NamedKey& key) const { return store_.peek(store_.hash(key.name, key.database)); }
-  bool has_packed_all() const { return position_.at_end() && skipped_.empty(); }
+  bool has_packed_all() const { return position_.at_end() && skipped_keys_.empty(); }
   void go_to_slot(std::uint32_t from);
-  void walk_some(UnixMs log_time);
+  void scan_some_keys(UnixMs log_time);
   void pack_skipped(UnixMs log_time);
   void pack_changed(Piece& piece, UnixMs log_time);
 
   Store& store_;
   SlotSet slots_;
-  ScanPosition position_;          // Keys from this position on have not been sent yet.
-  std::vector<NamedKey> skipped_;  // Unsent keys that the scan passed while the piece was full.
-  std::set<NamedKey> changed_;     // The keys before `position_` that have changed.
-  std::size_t left_before_ = 0;    // The size of `changed_` after the second-to-last piece.
-  std::size_t left_ = 0;           // The size of `changed_` after the last piece.
+  ScanPosition position_;                   // Keys from this position on have not been sent yet.
+  std::vector<NamedKey> skipped_keys_;      // Unsent keys that the scan passed while the piece was full.
+  std::set<NamedKey> changed_keys_;         // The keys before `position_` that have changed.
+  std::size_t previous_changed_count_ = 0;  // The size of `changed_keys_` after the second-to-last piece.
+  std::size_t last_changed_count_ = 0;      // The size of `changed_keys_` after the last piece.
   KeyPacker packer_;
   std::optional<NamedKey> split_key_;  // The key whose value `packer_` has split into parts.
-  // The large values for which only edits are sent. None of these values is in `changed_`.
+  // The large values for which only edits are sent. None of these values is in `changed_keys_`.
   FollowedValues followed_{store_};
   bool sends_edits_ = false;
   bool is_behind_edits_ = false;

@@ -20,13 +20,13 @@ namespace ringhold {
 bool SlotImporter::has_voters_for(const Arrival& arrival, const raft::Membership& members,
                                   const Shard& listed) {
   if (members.voters() >= listed.replicas.size() || broken("slots-before-voters")) {
-    waits_since_.reset();
+    voter_wait_since_.reset();
     return true;
   }
   if (!has_listed_quorum(members, listed)) return false;
   if (arrival.step != Arrival::Step::kOpen) return true;
-  if (!waits_since_) waits_since_ = clock_.turn_time();
-  return clock_.turn_time() - *waits_since_ >= limits::kVotersTimeout;
+  if (!voter_wait_since_) voter_wait_since_ = clock_.turn_time();
+  return clock_.turn_time() - *voter_wait_since_ >= limits::kVotersTimeout;
 }
 
 std::string SlotImporter::why_not_ready(const Arrival& arrival) {
@@ -68,11 +68,11 @@ std::optional<UnixMs> SlotImporter::time_ahead(const Arrival& open) {
   const auto [found, is_new] = clock_samples_.try_emplace(open.from);
   ClockSamples& samples = found->second;
   if (is_new || samples.attempt != open.attempt) samples = {open.attempt, 0, ahead};
-  samples.least = std::min(samples.least, ahead);
-  if (++samples.times < limits::kClockComparisons) return std::nullopt;
-  const UnixMs least = samples.least;
+  samples.smallest_difference = std::min(samples.smallest_difference, ahead);
+  if (++samples.count < limits::kClockComparisons) return std::nullopt;
+  const UnixMs smallest_difference = samples.smallest_difference;
   clock_samples_.erase(found);
-  return least;
+  return smallest_difference;
 }
 
 void SlotImporter::handle(const EditMessage& request, const Done& done) {

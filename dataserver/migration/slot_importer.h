@@ -27,8 +27,8 @@ class SlotImporter {
   // Samples of the difference between the sender's log time and this shard's, taken when messages arrived.
   struct ClockSamples {
     MoveAttempt attempt;
-    int times = 0;
-    UnixMs least = 0;
+    int count = 0;
+    UnixMs smallest_difference = 0;
   };
 
   // Returns why the message cannot be accepted yet, or an empty string if it can.
@@ -41,7 +41,7 @@ class SlotImporter {
   Clock& clock_;
   LocalShard& shard_;
   // When this shard began to wait for more of its replicas to become voters.
-  std::optional<MonoTime> waits_since_;
+  std::optional<MonoTime> voter_wait_since_;
   std::map<Id128, ClockSamples> clock_samples_;  // Keyed by the sending shard.
 };
 

@@ -50,7 +50,7 @@ SlotMigrator::SlotMigrator(const World& world, LocalShard& shard, Authority& aut
       load_(load),
       brake_(world.scheduler, shard, [this] { return attempt_.shipment->bytes_left(); }),
       topology_timer_(world.scheduler.make_timer([this] {
-        for (const auto& [id, leader] : leaders_) leader->show_topology();
+        for (const auto& [id, leader] : leader_clients_) leader->show_topology();
       })),
       pause_timer_(world.scheduler.make_timer([this] {
         is_paused_ = false;
@@ -70,7 +70,7 @@ MoveFacts SlotMigrator::facts() const {
     facts.fence = MoveFacts::Fence{fence->attempt, fence->number};
   if (broken("fence-not-logged") && placement_.closed().any() && mover_.set() != nullptr)
     facts.fence = MoveFacts::Fence{mover_.set()->attempt, mover_.set()->number};
-  facts.archive_waits = archive_waits();
+  facts.archive_waits = must_stay_for_archive();
   facts.pinned = shard_.state().loader().pinned() | shard_.locks().stuck_slots();
   facts.bytes_of = [this](std::uint32_t unit) { return bytes_of_unit(shard_.store(), unit); };
   // This check is expensive, and is needed only to decide whether to freeze the slots or to keep copying.
@@ -78,9 +78,9 @@ MoveFacts SlotMigrator::facts() const {
   facts.is_little_left = is_needed && attempt_.shipment->is_nearly_done();
   if (facts.topology == nullptr) return facts;
   const Shard& authority = *facts.topology->find_shard(facts.topology->authority);
-  const auto leader = leaders_.find(authority.id);
+  const auto leader = leader_clients_.find(authority.id);
   facts.authority_answers =
-      authority.id == facts.shard || (leader != leaders_.end() && leader->second->has_leader());
+      authority.id == facts.shard || (leader != leader_clients_.end() && leader->second->has_leader());
   return facts;
 }
 
@@ -93,14 +93,15 @@ bool SlotMigrator::is_emptied() const {
 
 // An archiver can only find a shard that is in the topology. So a leaving shard stays until continuous
 // backups have the end of its log.
-bool SlotMigrator::archive_waits() const {
+bool SlotMigrator::must_stay_for_archive() const {
   if (!is_emptied()) return false;
   const auto stored = shard_.state().claims().stored_by_continuous_backups(shard_.clock().fresh());
-  return stored && (!emptied_at_ || *stored < *emptied_at_);
+  return stored && (!emptied_at_index_ || *stored < *emptied_at_index_);
 }
 
 std::string SlotMigrator::why_waiting() const {
-  if (archive_waits()) return fmt::format("shard '{}' {}", placement_.ownership().shard(), kWaitsForArchive);
+  if (must_stay_for_archive())
+    return fmt::format("shard '{}' {}", placement_.ownership().shard(), kWaitsForArchive);
   const ShardLoader& loader = shard_.state().loader();
   const Topology* topology = moves_.topology().get();
   if (loader.restricts() && mover_.set() == nullptr && topology != nullptr && !topology->wanted.empty()) {
@@ -111,22 +112,22 @@ std::string SlotMigrator::why_waiting() const {
                            job.spec.title);
     }
   }
-  const auto leader = leaders_.find(asked_);
+  const auto leader = leader_clients_.find(asked_shard_);
   const bool is_slow = world_.clock.turn_time() - asked_since_ >= kSlowAnswer;
-  return leader != leaders_.end() && is_slow ? leader->second->why_unanswered() : std::string();
+  return leader != leader_clients_.end() && is_slow ? leader->second->why_unanswered() : std::string();
 }
 
 void SlotMigrator::report_waits(WaitReport& waits) const {
-  if (archive_waits()) waits.add_ongoing(WaitName("archive"), 0, "this shard {}", kWaitsForArchive);
-  const auto leader = leaders_.find(asked_);
-  const std::string why = leader != leaders_.end() ? leader->second->why_unanswered()
-                          : fencing_since_         ? "the fence waits for transactions, or is not committed"
-                                                   : "the authority's decision is not in this shard's log";
+  if (must_stay_for_archive()) waits.add_ongoing(WaitName("archive"), 0, "this shard {}", kWaitsForArchive);
+  const auto leader = leader_clients_.find(asked_shard_);
+  const std::string why = leader != leader_clients_.end() ? leader->second->why_unanswered()
+                          : fencing_since_ ? "the fence waits for transactions, or is not committed"
+                                           : "the authority's decision is not in this shard's log";
   if (placement_.is_handing_over() && shard_.serving_term() != 0) {
     const MoveAttempt attempt = moves_.fence() ? moves_.fence()->attempt : attempt_.id;
     waits.add_ongoing(WaitName("fence"), attempt.count, "slots that are being handed over are not served: {}",
                       why);
-  } else if (leader != leaders_.end()) {
+  } else if (leader != leader_clients_.end()) {
     waits.add(WaitName("migration"), asked_since_, "slots cannot move: {}", why);
   }
   if (brake_.is_on())
@@ -137,7 +138,7 @@ void SlotMigrator::report_waits(WaitReport& waits) const {
 // --- steps ---
 
 void SlotMigrator::on_moves_changed() {
-  if (!leaders_.empty() && !topology_timer_->active()) topology_timer_->start(kTopologyPushDelay);
+  if (!leader_clients_.empty() && !topology_timer_->active()) topology_timer_->start(kTopologyPushDelay);
   world_.scheduler.defer(guard_.wrap([this] { reconcile(); }));
 }
 
@@ -148,8 +149,8 @@ bool SlotMigrator::is_topology_confirmed() const {
   const TopologyPtr& topology = moves_.topology();
   const Shard* authority = topology == nullptr ? nullptr : topology->find_shard(topology->authority);
   if (authority == nullptr || authority->id == shard_.served_shard()) return true;
-  const auto leader = leaders_.find(authority->id);
-  return leader != leaders_.end() && leader->second->has_leader();
+  const auto leader = leader_clients_.find(authority->id);
+  return leader != leader_clients_.end() && leader->second->has_leader();
 }
 
 void SlotMigrator::confirm_topology() {
@@ -178,14 +179,14 @@ void SlotMigrator::end_overdue_step() {
   const std::size_t bytes = attempt_.shipment == nullptr ? 0 : attempt_.shipment->last_step_bytes();
   const std::chrono::milliseconds transfer(bytes * 1000 / limits::kTransferBytesPerSecondMin);
   const bool is_target_late =
-      !asked_.is_none() && !asks_authority_ && now - asked_since_ >= limits::kFencePatience + transfer;
+      !asked_shard_.is_none() && !asks_authority_ && now - asked_since_ >= limits::kFencePatience + transfer;
   if (is_target_late) brake_.stop();
   std::string why;
   if (fencing_since_ && now - *fencing_since_ >= limits::kFencePatience && !broken("fence-left-waiting")) {
     why = "its replicas have not stored the fence in time";
   } else if (is_target_late && (placement_.is_handing_over() || is_target_full_of_deleted_keys())) {
-    why = leaders_.at(asked_)->why_unanswered();
-    leaders_.erase(asked_);
+    why = leader_clients_.at(asked_shard_)->why_unanswered();
+    leader_clients_.erase(asked_shard_);
   } else {
     return;
   }
@@ -194,7 +195,7 @@ void SlotMigrator::end_overdue_step() {
   end_step();
 }
 
-std::uint64_t SlotMigrator::bytes_of_set() const {
+std::uint64_t SlotMigrator::bytes_of_moving_slots() const {
   std::uint64_t bytes = 0;
   for_each_unit(mover_.set()->slots,
                 [&](std::uint32_t unit) { bytes += bytes_of_unit(shard_.store(), unit); });
@@ -204,14 +205,15 @@ std::uint64_t SlotMigrator::bytes_of_set() const {
 // A full target also refuses the messages that would delete keys there. Only restarting the migration makes
 // it drop those keys.
 bool SlotMigrator::is_target_full_of_deleted_keys() const {
-  const auto leader = leaders_.find(asked_);
-  return mover_.set() != nullptr && leader != leaders_.end() &&
+  const auto leader = leader_clients_.find(asked_shard_);
+  return mover_.set() != nullptr && leader != leader_clients_.end() &&
          kind_of_error(leader->second->why_unanswered()) == ErrorKind::kTargetFull &&
-         bytes_of_set() < attempt_.peak_bytes - attempt_.peak_bytes / 16;
+         bytes_of_moving_slots() < attempt_.peak_bytes - attempt_.peak_bytes / 16;
 }
 
 void SlotMigrator::reconcile() {
-  emptied_at_ = is_emptied() ? std::optional(emptied_at_.value_or(shard_.applied())) : std::nullopt;
+  emptied_at_index_ =
+      is_emptied() ? std::optional(emptied_at_index_.value_or(shard_.applied())) : std::nullopt;
   MoveFacts now = facts();
   if (!mover_.is_current(now) || !now.authority_answers) brake_.stop();
   // The topology must be in the log first, because the log's topology decides what is handed over.
@@ -219,7 +221,7 @@ void SlotMigrator::reconcile() {
   if (is_request_obsolete(now)) {
     // Start the migration again, because the last keys may or may not have arrived.
     if (!asks_authority_) mover_.on_refused();
-    leaders_.erase(asked_);
+    leader_clients_.erase(asked_shard_);
     end_step();
     now = facts();
   }
@@ -240,25 +242,25 @@ void SlotMigrator::reconcile() {
 // Throttles writes if needed. The data that is sent while the slots are frozen must be small, no matter how
 // fast clients write.
 void SlotMigrator::brake_if_behind(const MoveFacts& now) {
-  if (now.fence || !now.authority_answers || !attempt_.walked_at) return;
-  const bool is_late = world_.clock.turn_time() - *attempt_.walked_at >= limits::kMovePatience &&
+  if (now.fence || !now.authority_answers || !attempt_.scan_finished_at) return;
+  const bool is_late = world_.clock.turn_time() - *attempt_.scan_finished_at >= limits::kMovePatience &&
                        !attempt_.shipment->keys().is_sending_large_value();
   if (is_late || attempt_.shipment->rounds() >= limits::kMoveRoundsMax) brake_.start();
 }
 
 bool SlotMigrator::is_request_obsolete(const MoveFacts& now) const {
-  if (asked_.is_none() || now.topology == nullptr) return !asked_.is_none();
-  const auto leader = leaders_.find(asked_);
-  const Shard* shard = now.topology->find_shard(asked_);
-  if (shard == nullptr || (leader != leaders_.end() && !leader->second->matches(*shard))) return true;
-  if (asks_authority_) return now.topology->find_shard(now.topology->authority)->id != asked_;
+  if (asked_shard_.is_none() || now.topology == nullptr) return !asked_shard_.is_none();
+  const auto leader = leader_clients_.find(asked_shard_);
+  const Shard* shard = now.topology->find_shard(asked_shard_);
+  if (shard == nullptr || (leader != leader_clients_.end() && !leader->second->matches(*shard))) return true;
+  if (asks_authority_) return now.topology->find_shard(now.topology->authority)->id != asked_shard_;
   return !mover_.is_current(now);
 }
 
 void SlotMigrator::end_step() {
   is_in_step_ = false;
-  ++steps_;
-  asked_ = {};
+  ++step_generation_;
+  asked_shard_ = {};
   fencing_since_.reset();
 }
 
@@ -275,7 +277,7 @@ void SlotMigrator::sync_leader_clients() {
     return shard != nullptr && leader.matches(*shard) &&
            (shard->name == topology->authority || (mover_.set() != nullptr && mover_.set()->to == id));
   };
-  std::erase_if(leaders_, [&](const auto& item) {
+  std::erase_if(leader_clients_, [&](const auto& item) {
     const Shard* shard = topology == nullptr ? nullptr : topology->find_shard(item.first);
     const bool is_informed =
         shard == nullptr || !item.second->matches(*shard) || item.second->has_shown_topology();
@@ -287,18 +289,19 @@ void SlotMigrator::sync_leader_clients() {
   const bool may_spread = load_.is_high() && !placement_.is_handing_over() && is_confirmed_;
   const auto spread = may_spread ? kHandshakeSpread : std::chrono::milliseconds(0);
   for (const Shard* shard : {topology->find_shard(topology->authority), target}) {
-    if (shard == nullptr || shard->id == shard_.served_shard() || leaders_.contains(shard->id)) continue;
-    leaders_.emplace(shard->id,
-                     std::make_unique<LeaderClient>(world_, placement_.topology(), *shard, spread));
+    if (shard == nullptr || shard->id == shard_.served_shard() || leader_clients_.contains(shard->id))
+      continue;
+    leader_clients_.emplace(shard->id,
+                            std::make_unique<LeaderClient>(world_, placement_.topology(), *shard, spread));
   }
 }
 
 void SlotMigrator::carry_out(MoveStep step) {
   is_in_step_ = true;
-  ++steps_;
+  ++step_generation_;
   switch (step) {
     case MoveStep::kOpen:
-      return open();
+      return begin_attempt();
     case MoveStep::kCopy:
     case MoveStep::kEnd:
       return send_more();
@@ -313,7 +316,7 @@ void SlotMigrator::carry_out(MoveStep step) {
   }
 }
 
-void SlotMigrator::open() {
+void SlotMigrator::begin_attempt() {
   const control::MoveSet& set = *mover_.set();
   const Shard& to = *placement_.topology().current()->find_shard(set.to);
   log::info("{} slots move to shard '{}'", set.slots.count(), to.name);
@@ -335,11 +338,11 @@ void SlotMigrator::send_more() {
     give_up_attempt("the other shard cannot hold all kinds of values of this one yet: upgrade its servers");
     return end_step();
   }
-  attempt_.peak_bytes = std::max(attempt_.peak_bytes, bytes_of_set());
+  attempt_.peak_bytes = std::max(attempt_.peak_bytes, bytes_of_moving_slots());
   Shipment::Step step = attempt_.shipment->next(placement_.is_handing_over());
-  if (attempt_.shipment->keys().is_walked() && !attempt_.walked_at)
-    attempt_.walked_at = world_.clock.turn_time();
-  leaders_.at(mover_.set()->to)->send_scripts(std::move(step.scripts));
+  if (attempt_.shipment->keys().is_walked() && !attempt_.scan_finished_at)
+    attempt_.scan_finished_at = world_.clock.turn_time();
+  leader_clients_.at(mover_.set()->to)->send_scripts(std::move(step.scripts));
   const MoveStep kind = step.is_last ? MoveStep::kEnd : MoveStep::kCopy;
   // The data is held by shared_ptr because the function is copied. The function is called for each try to
   // send the data.
@@ -358,7 +361,7 @@ void SlotMigrator::send(MoveStep step, const std::function<std::string(Arrival&)
   common.from = shard_.served_shard();
   common.version = topology.version;
   common.attempt = set.attempt;
-  common.place = attempt_.next_place++;
+  common.place = attempt_.next_sequence++;
   const auto payload = [this, encode, common] {
     Arrival arrival = common;
     arrival.log_time = shard_.clock().fresh();
@@ -400,17 +403,17 @@ void SlotMigrator::pause_for_clients() {
     return;
   const auto took = world_.clock.turn_time() - asked_since_;
   const auto pause = 2 * static_cast<std::int64_t>(mover_.set()->givers) * took;
-  if (attempt_.walked_at && !catches_up(took + pause)) return;
+  if (attempt_.scan_finished_at && !can_catch_up(took + pause)) return;
   is_paused_ = true;
   pause_timer_->start(pause);
 }
 
 // Changed keys have to be sent faster than clients change them, and well within limits::kMovePatience.
-bool SlotMigrator::catches_up(std::chrono::microseconds per_piece) const {
+bool SlotMigrator::can_catch_up(std::chrono::microseconds per_piece) const {
   const auto pieces = static_cast<std::int64_t>(attempt_.shipment->keys().pieces_to_catch_up().value_or(0));
   const MonoTime done_at = world_.clock.turn_time() + pieces * per_piece;
   return pieces > 0 &&
-         done_at - *attempt_.walked_at <= std::chrono::milliseconds(limits::kMovePatience) * 3 / 4;
+         done_at - *attempt_.scan_finished_at <= std::chrono::milliseconds(limits::kMovePatience) * 3 / 4;
 }
 
 void SlotMigrator::fence() {
@@ -419,9 +422,9 @@ void SlotMigrator::fence() {
   brake_.stop();
   fencing_since_ = world_.clock.turn_time();
   is_fence_pending_ = true;
-  const auto resume = guard_.wrap([this, step = steps_](bool is_applied) {
+  const auto resume = guard_.wrap([this, step = step_generation_](bool is_applied) {
     is_fence_pending_ = false;
-    if (step != steps_) return reconcile();
+    if (step != step_generation_) return reconcile();
     if (!is_applied) mover_.on_refused();
     end_step();
     reconcile();
@@ -430,8 +433,9 @@ void SlotMigrator::fence() {
   const Fence fence{set.attempt, set.number, set.slots};
   // No new transaction can lock these slots now. Transactions that hold locks on them finish first, so locks
   // never have to move.
-  shard_.locks().when_clear(guard_.wrap([this, fence, resume, step = steps_] {
-    step == steps_ ? shard_.propose(encode_payload(fence), /*is_barrier=*/true, resume) : resume(false);
+  shard_.locks().when_clear(guard_.wrap([this, fence, resume, step = step_generation_] {
+    step == step_generation_ ? shard_.propose(encode_payload(fence), /*is_barrier=*/true, resume)
+                             : resume(false);
   }));
 }
 
@@ -463,16 +467,16 @@ void SlotMigrator::request_hand_over(MoveStep step) {
 
 void SlotMigrator::ask(const Shard& shard, EditAsk ask, const std::function<std::string()>& payload,
                        std::function<void(const EditResultMessage&)> then) {
-  asked_ = shard.id;
+  asked_shard_ = shard.id;
   asked_since_ = world_.clock.turn_time();
   asks_authority_ = ask == EditAsk::kHandOver;
-  const auto on_answer = [this, then = std::move(then), step = steps_,
+  const auto on_answer = [this, then = std::move(then), step = step_generation_,
                           life = guard_.watch()](const EditResultMessage& result) {
-    if (!life.expired() && step == steps_) then(result);
+    if (!life.expired() && step == step_generation_) then(result);
   };
   const TopologyVersion version = moves_.topology()->version;
   if (shard.id != shard_.served_shard())
-    return leaders_.at(shard.id)->ask({ask, version, payload}, on_answer);
+    return leader_clients_.at(shard.id)->ask({ask, version, payload}, on_answer);
   // This shard is the authority.
   EditMessage message;
   message.expected = version;

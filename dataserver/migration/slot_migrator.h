@@ -44,11 +44,11 @@ class SlotMigrator final : public ShardObserver {
   // Returns true if this server leads a leaving shard that has handed over all its slots, but is still in the
   // topology.
   bool is_emptied() const;
-  bool archive_waits() const;
+  bool must_stay_for_archive() const;
   void brake_if_behind(const control::MoveFacts& now);
   void reconcile();
   void carry_out(control::MoveStep step);
-  void open();
+  void begin_attempt();
   void send_more();
   // Sends a message to the target shard. `encode` gets an Arrival with the fields that all these messages
   // have in common. It adds the rest and returns the encoding.
@@ -57,13 +57,13 @@ class SlotMigrator final : public ShardObserver {
   // Aborts the migration if freezing the slots or the target's answer takes too long, so that clients do not
   // have to keep waiting.
   void end_overdue_step();
-  std::uint64_t bytes_of_set() const;
+  std::uint64_t bytes_of_moving_slots() const;
   bool is_target_full_of_deleted_keys() const;
   void give_up_attempt(std::string_view why);
   void pause_for_clients();
   // Returns true if changed keys are left, and can be sent in time at this pace. Precondition: every key has
   // been sent once.
-  bool catches_up(std::chrono::microseconds per_piece) const;
+  bool can_catch_up(std::chrono::microseconds per_piece) const;
   void fence();
   void request_hand_over(control::MoveStep step);
   // Sends a request to the leader of `shard`. `then` gets the answer, unless end_step() has been called by
@@ -87,11 +87,11 @@ class SlotMigrator final : public ShardObserver {
   // The state of the current attempt to migrate the slots of mover_.set().
   struct Attempt {
     MoveAttempt id;
-    std::uint64_t next_place = 0;        // The sequence number of the next message to the target.
+    std::uint64_t next_sequence = 0;     // The sequence number of the next message to the target.
     std::unique_ptr<Shipment> shipment;  // Null until the target has answered.
     ReleaseLevel target_level = kFirstLevel;
-    std::optional<MonoTime> walked_at;  // When every key had been sent once.
-    std::uint64_t peak_bytes = 0;       // The largest size in bytes that the moving slots have had so far.
+    std::optional<MonoTime> scan_finished_at;  // When every key had been sent once.
+    std::uint64_t peak_bytes = 0;  // The largest size in bytes that the moving slots have had so far.
   };
   Attempt attempt_;
   WriteBrake brake_;
@@ -101,8 +101,8 @@ class SlotMigrator final : public ShardObserver {
   bool is_fence_pending_ = false;
   bool is_in_step_ = false;
   // Incremented when a control::MoveStep begins or ends, so that late answers can be ignored.
-  std::uint64_t steps_ = 0;
-  Id128 asked_;  // The shard whose answer is awaited, or none if no request is in flight.
+  std::uint64_t step_generation_ = 0;
+  Id128 asked_shard_;  // The shard whose answer is awaited, or none if no request is in flight.
   MonoTime asked_since_{};
   bool asks_authority_ = false;
   std::unique_ptr<Timer> topology_timer_;  // Sends a new topology to the other shards.
@@ -110,13 +110,13 @@ class SlotMigrator final : public ShardObserver {
   bool is_paused_ = false;
   std::unique_ptr<Timer> pause_timer_;
   std::uint64_t commands_seen_ = 0;
-  std::map<Id128, std::unique_ptr<LeaderClient>> leaders_;
+  std::map<Id128, std::unique_ptr<LeaderClient>> leader_clients_;
   const bool needs_confirmation_ = !placement_.is_confirmed();
   // True once the authority has confirmed the topology. Unlike Placement::is_confirmed(), this is never set
   // by a timeout.
   bool is_confirmed_ = false;
   // The index of the last applied log entry when is_emptied() first returned true.
-  std::optional<std::uint64_t> emptied_at_;
+  std::optional<std::uint64_t> emptied_at_index_;
   std::optional<MonoTime> led_since_;  // When this server first became the leader.
   Guard guard_;
 };

@@ -11,11 +11,11 @@ void StepSize::record(std::size_t bytes, std::chrono::microseconds took, bool is
   if (took <= limits::kFencePatience / 2)
     fast_step_bytes_ =
         std::max(fast_step_bytes_, bytes * std::max<std::size_t>(static_cast<std::size_t>(times), 1));
-  quickest_ = std::min(quickest_, took);
-  const auto usual = static_cast<std::size_t>(quickest_ / limits::kMovePieceTime);
-  if (took - quickest_ > limits::kMoveStepTimeMax) {
+  fastest_round_trip_ = std::min(fastest_round_trip_, took);
+  const auto usual = static_cast<std::size_t>(fastest_round_trip_ / limits::kMovePieceTime);
+  if (took - fastest_round_trip_ > limits::kMoveStepTimeMax) {
     pieces_ /= 2;
-  } else if (took - quickest_ <= limits::kMoveStepTimeMax / 2) {
+  } else if (took - fastest_round_trip_ <= limits::kMoveStepTimeMax / 2) {
     pieces_ = is_behind ? 2 * pieces_ : std::max(pieces_, std::min(2 * pieces_, usual));
   }
   pieces_ = std::clamp<std::size_t>(pieces_, 1, limits::kMoveStepPiecesMax);

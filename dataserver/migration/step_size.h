@@ -20,7 +20,7 @@ class StepSize {
   std::size_t fast_step_bytes() const;
 
  private:
-  std::chrono::microseconds quickest_ = std::chrono::microseconds::max();
+  std::chrono::microseconds fastest_round_trip_ = std::chrono::microseconds::max();
   std::size_t pieces_ = 1;
   std::size_t fast_step_bytes_ = 0;
 };

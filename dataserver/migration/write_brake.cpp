@@ -10,18 +10,18 @@ namespace ringhold {
 WriteBrake::WriteBrake(Scheduler& scheduler, LocalShard& shard, std::function<std::size_t()> bytes_left)
     : shard_(shard),
       bytes_left_(std::move(bytes_left)),
-      timer_(scheduler.make_timer([this] { on_timer(); })) {}
+      toggle_timer_(scheduler.make_timer([this] { on_timer(); })) {}
 
 void WriteBrake::start() {
   if (is_on()) return;
   release_time_ = limits::kMoveReleaseTime;
-  left_after_hold_.reset();
-  timer_->start(limits::kMoveHoldTime);
+  bytes_left_after_hold_.reset();
+  toggle_timer_->start(limits::kMoveHoldTime);
   shard_.hold_writes(true);
 }
 
 void WriteBrake::stop() {
-  timer_->stop();
+  toggle_timer_->stop();
   shard_.hold_writes(false);
 }
 
@@ -30,11 +30,11 @@ void WriteBrake::on_timer() {
   const bool holds = !shard_.holds_writes();
   if (!holds) {
     const std::size_t left = bytes_left_();
-    if (left_after_hold_ && left >= *left_after_hold_)
+    if (bytes_left_after_hold_ && left >= *bytes_left_after_hold_)
       release_time_ = std::max(release_time_ / 2, kReleaseTimeMin);
-    left_after_hold_ = left;
+    bytes_left_after_hold_ = left;
   }
-  timer_->start(holds ? limits::kMoveHoldTime : release_time_);
+  toggle_timer_->start(holds ? limits::kMoveHoldTime : release_time_);
   shard_.hold_writes(holds);
 }
 

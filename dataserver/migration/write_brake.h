@@ -26,17 +26,17 @@ class WriteBrake {
   // Does nothing if the brake is already on.
   void start();
   void stop();
-  bool is_on() const { return timer_->active(); }
+  bool is_on() const { return toggle_timer_->active(); }
 
  private:
   void on_timer();
 
   LocalShard& shard_;
   std::function<std::size_t()> bytes_left_;
-  std::unique_ptr<Timer> timer_;
+  std::unique_ptr<Timer> toggle_timer_;
   std::chrono::microseconds release_time_{};
   // The number of bytes that were left to send when writes were last released.
-  std::optional<std::size_t> left_after_hold_;
+  std::optional<std::size_t> bytes_left_after_hold_;
 };
 
 }  // namespace ringhold

@@ -28,36 +28,37 @@ void ChannelRegistry::add(const HeldRequest& held, HeldRequestHandler& handler, 
   const auto args = held.args;
   const auto kind = static_cast<ChannelKind>(args[2].empty() ? 'c' : args[2].front());
   const ChannelName name{kind, held.database, std::string(args[1])};
-  Subscribers& subscribers = names_[name];
+  Subscribers& subscribers = subscribers_by_name_[name];
   subscribers.is_everywhere = find_command(args).row->id == CommandId::kListenEverywhere;
   if (kind == ChannelKind::kPattern && subscribers.pattern == nullptr) {
     // A pattern that exceeds the limits matches nothing.
     if (Result<Glob> glob = Glob::parse(name.text); glob.ok())
       subscribers.pattern = std::make_unique<Glob>(std::move(*glob));
   }
-  auto group = std::find_if(subscribers.groups.begin(), subscribers.groups.end(),
-                            [&handler](const Group& known) { return known.handler == &handler; });
-  if (group == subscribers.groups.end()) group = subscribers.groups.insert(group, {&handler, {}});
+  auto group = std::find_if(subscribers.links.begin(), subscribers.links.end(),
+                            [&handler](const LinkSubscriptions& known) { return known.handler == &handler; });
+  if (group == subscribers.links.end()) group = subscribers.links.insert(group, {&handler, {}});
   group->requests.insert(request);
   requests_[{&handler, request}] = name;
   report_subscribers(kind);
   if (!subscribers.matches_key_events && may_match_key_events(name.kind, name.text)) {
     subscribers.matches_key_events = true;
-    on_key_subscribers(++key_event_names_ > 0);
+    on_key_subscribers(++key_event_name_count_ > 0);
   }
 }
 
 void ChannelRegistry::remove(std::map<Request, ChannelName>::iterator request) {
   const auto& [who, name] = *request;
-  const auto subscribers = names_.find(name);
-  std::vector<Group>& groups = subscribers->second.groups;
-  const auto group = std::find_if(groups.begin(), groups.end(),
-                                  [&who = who](const Group& known) { return known.handler == who.first; });
+  const auto subscribers = subscribers_by_name_.find(name);
+  std::vector<LinkSubscriptions>& links = subscribers->second.links;
+  const auto group = std::find_if(links.begin(), links.end(), [&who = who](const LinkSubscriptions& known) {
+    return known.handler == who.first;
+  });
   group->requests.erase(who.second);
-  if (group->requests.empty()) groups.erase(group);
-  if (groups.empty()) {
-    if (subscribers->second.matches_key_events) on_key_subscribers(--key_event_names_ > 0);
-    names_.erase(subscribers);
+  if (group->requests.empty()) links.erase(group);
+  if (links.empty()) {
+    if (subscribers->second.matches_key_events) on_key_subscribers(--key_event_name_count_ > 0);
+    subscribers_by_name_.erase(subscribers);
     report_subscribers(name.kind);
   }
   requests_.erase(request);
@@ -79,7 +80,7 @@ void ChannelRegistry::forget(HeldRequestHandler& handler) {
 std::size_t ChannelRegistry::deliver(const Subscribers& subscribers, std::string_view channel,
                                      std::string_view text) const {
   std::size_t count = 0;
-  for (const Group& group : subscribers.groups) {
+  for (const LinkSubscriptions& group : subscribers.links) {
     count += group.requests.size();
     group.handler->on_message({group.requests.begin(), group.requests.end()}, channel, text);
   }
@@ -89,10 +90,11 @@ std::size_t ChannelRegistry::deliver(const Subscribers& subscribers, std::string
 template <typename Visit>
 void ChannelRegistry::for_each_match(const ChannelName& name, Visit&& visit) const {
   const auto& [kind, home, channel] = name;
-  if (const auto found = names_.find(name); found != names_.end()) visit(found->second);
+  if (const auto found = subscribers_by_name_.find(name); found != subscribers_by_name_.end())
+    visit(found->second);
   if (kind == ChannelKind::kShard) return;
-  for (auto next = names_.lower_bound({ChannelKind::kPattern, home, {}});
-       next != names_.end() && next->first.kind == ChannelKind::kPattern &&
+  for (auto next = subscribers_by_name_.lower_bound({ChannelKind::kPattern, home, {}});
+       next != subscribers_by_name_.end() && next->first.kind == ChannelKind::kPattern &&
        (next->first.home == home || broken("channel-shared"));
        ++next) {
     const Subscribers& subscribers = next->second;
@@ -101,7 +103,8 @@ void ChannelRegistry::for_each_match(const ChannelName& name, Visit&& visit) con
 }
 
 bool ChannelRegistry::has_no_receiver(const ChannelName& name) const {
-  if (checks_soon_ || world_.clock.turn_time() < settled_at_ || names_.contains(name)) return false;
+  if (is_check_scheduled_ || world_.clock.turn_time() < settled_at_ || subscribers_by_name_.contains(name))
+    return false;
   bool has_none = true;
   for_each_match(name, [&has_none](const Subscribers& /*subscribers*/) { has_none = false; });
   return has_none;
@@ -112,13 +115,14 @@ bool ChannelRegistry::has_no_receiver(const ChannelName& name) const {
 std::size_t ChannelRegistry::count_receivers(const SentMessage& message, Database database) const {
   std::size_t receivers = 0;
   const auto add = [&receivers](const Subscribers& subscribers) {
-    for (const Group& group : subscribers.groups) receivers += group.requests.size();
+    for (const LinkSubscriptions& group : subscribers.links) receivers += group.requests.size();
   };
   ChannelName name{message.kind, message.home, message.channel};
   for_each_match(name, add);
-  if (names_.contains(name) || broken("subscribers-uncounted")) return receivers;
+  if (subscribers_by_name_.contains(name) || broken("subscribers-uncounted")) return receivers;
   name.home = database;
-  if (const auto counted = names_.find(name); counted != names_.end()) add(counted->second);
+  if (const auto counted = subscribers_by_name_.find(name); counted != subscribers_by_name_.end())
+    add(counted->second);
   return receivers;
 }
 
@@ -132,21 +136,21 @@ std::size_t ChannelRegistry::send(const ChannelName& name, std::string_view text
 void ChannelRegistry::report_subscribers(ChannelKind kind) const {
   const auto& report = kind == ChannelKind::kPrefix ? on_prefix_subscribers : on_monitors;
   if (!is_feed(kind) || !report) return;
-  const auto first = names_.lower_bound({kind, {}, {}});
-  report(first != names_.end() && first->first.kind == kind);
+  const auto first = subscribers_by_name_.lower_bound({kind, {}, {}});
+  report(first != subscribers_by_name_.end() && first->first.kind == kind);
 }
 
 void ChannelRegistry::for_each_prefix(const std::function<void(const ChannelName&)>& visit) const {
-  for (auto next = names_.lower_bound({ChannelKind::kPrefix, {}, {}});
-       next != names_.end() && next->first.kind == ChannelKind::kPrefix; ++next)
+  for (auto next = subscribers_by_name_.lower_bound({ChannelKind::kPrefix, {}, {}});
+       next != subscribers_by_name_.end() && next->first.kind == ChannelKind::kPrefix; ++next)
     visit(next->first);
 }
 
 bool ChannelRegistry::feed(const ChannelName& name, std::string_view text) {
-  const auto found = names_.find(name);
-  if (found == names_.end()) return true;
+  const auto found = subscribers_by_name_.find(name);
+  if (found == subscribers_by_name_.end()) return true;
   std::vector<Request> missed;
-  for (const auto& [handler, requests] : found->second.groups) {
+  for (const auto& [handler, requests] : found->second.links) {
     if (handler->unsent() <= limits::kFeedBytesMax) {
       handler->on_message({requests.begin(), requests.end()}, {}, text);
     } else {
@@ -169,10 +173,10 @@ bool ChannelRegistry::is_served_here(const ChannelName& name, const Subscribers&
 }
 
 std::size_t ChannelRegistry::count(const ChannelName& name) const {
-  const auto found = names_.find(name);
-  if (found == names_.end() || !is_served_here(found->first, found->second)) return 0;
+  const auto found = subscribers_by_name_.find(name);
+  if (found == subscribers_by_name_.end() || !is_served_here(found->first, found->second)) return 0;
   std::size_t count = 0;
-  for (const Group& group : found->second.groups) count += group.requests.size();
+  for (const LinkSubscriptions& group : found->second.links) count += group.requests.size();
   return count;
 }
 
@@ -181,7 +185,7 @@ void ChannelRegistry::list(ChannelKind kind, Database home, std::span<const std:
   const Result<Glob> glob = Glob::parse(pattern.empty() ? std::string_view("*") : pattern.front());
   if (!glob) return reply.error(glob.error().message);
   std::vector<std::string_view> found;
-  for (const auto& [name, subscribers] : names_) {
+  for (const auto& [name, subscribers] : subscribers_by_name_) {
     if (name.kind == kind && name.home == home && is_served_here(name, subscribers) &&
         glob->matches(name.text))
       found.emplace_back(name.text);
@@ -198,9 +202,10 @@ void ChannelRegistry::answer(const Call& call, ReplyWriter& reply) const {
   const ChannelKind kind = is_sharded ? ChannelKind::kShard : ChannelKind::kChannel;
   const auto own = call.args.subspan(2);
   if (row.id == CommandId::kPubsubNumpat) {
-    const auto patterns = std::count_if(names_.begin(), names_.end(), [home](const auto& entry) {
-      return entry.first.kind == ChannelKind::kPattern && entry.first.home == home;
-    });
+    const auto patterns =
+        std::count_if(subscribers_by_name_.begin(), subscribers_by_name_.end(), [home](const auto& entry) {
+          return entry.first.kind == ChannelKind::kPattern && entry.first.home == home;
+        });
     return reply.integer(patterns);
   }
   if (row.id == CommandId::kPubsubChannels || row.id == CommandId::kPubsubShardchannels)
@@ -218,10 +223,10 @@ void ChannelRegistry::remove_direct_subscriber(const ChannelName& name) {
 }
 
 std::size_t ChannelRegistry::count_at_proxies(const ChannelName& name) const {
-  const auto found = names_.find(name);
-  if (found == names_.end() || !is_served_here(name, found->second)) return 0;
+  const auto found = subscribers_by_name_.find(name);
+  if (found == subscribers_by_name_.end() || !is_served_here(name, found->second)) return 0;
   std::size_t count = 0;
-  for (const Group& group : found->second.groups)
+  for (const LinkSubscriptions& group : found->second.links)
     count += group.handler->is_data_server() ? 0 : group.requests.size();
   return count;
 }
@@ -232,10 +237,11 @@ void ChannelRegistry::answer_cluster_client(const CommandRow& row, std::span<con
     const auto is_pattern = [](const auto& entry) {
       return entry.first.kind == ChannelKind::kPattern && !entry.first.home.is_whole();
     };
-    const auto at_proxies = std::count_if(names_.begin(), names_.end(), [&](const auto& entry) {
-      return is_pattern(entry) && !direct_subscribers_.contains(entry.first) &&
-             count_at_proxies(entry.first) > 0;
-    });
+    const auto at_proxies =
+        std::count_if(subscribers_by_name_.begin(), subscribers_by_name_.end(), [&](const auto& entry) {
+          return is_pattern(entry) && !direct_subscribers_.contains(entry.first) &&
+                 count_at_proxies(entry.first) > 0;
+        });
     return reply.integer(at_proxies +
                          std::count_if(direct_subscribers_.begin(), direct_subscribers_.end(), is_pattern));
   }
@@ -254,23 +260,24 @@ void ChannelRegistry::answer_cluster_client(const CommandRow& row, std::span<con
 // --- changes of leader and slots ---
 
 void ChannelRegistry::on_ownership_changed() {
-  if (std::exchange(checks_soon_, true)) return;
+  if (std::exchange(is_check_scheduled_, true)) return;
   world_.scheduler.defer(guard_.wrap([this] {
-    checks_soon_ = false;
-    return_unserved();
+    is_check_scheduled_ = false;
+    return_unserved_subscriptions();
   }));
 }
 
-void ChannelRegistry::return_unserved() {
+void ChannelRegistry::return_unserved_subscriptions() {
   const bool leads = shard_.leads();
-  const bool is_new = leads && (!has_led_ || served_since_ != shard_.placement().ownership().changed_at());
+  const bool is_new =
+      leads && (!has_led_ || served_since_version_ != shard_.placement().ownership().changed_at());
   has_led_ = leads;
-  served_since_ = shard_.placement().ownership().changed_at();
+  served_since_version_ = shard_.placement().ownership().changed_at();
   if (is_new) settled_at_ = world_.clock.turn_time() + limits::kListenersReturn;
   for (auto next = requests_.begin(); next != requests_.end();) {
     const auto request = next++;
     const bool is_here =
-        names_.find(request->second)->second.is_everywhere ||
+        subscribers_by_name_.find(request->second)->second.is_everywhere ||
         shard_.placement().ownership().owns(slot_of(request->second.text, request->second.home));
     if (leads && is_here) continue;
     const Request who = request->first;

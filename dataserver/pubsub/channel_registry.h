@@ -59,7 +59,7 @@ class ChannelRegistry final : public HeldRequests, public ShardObserver, private
   // that its clients know that they missed a message.
   bool feed(const ChannelName& name, std::string_view text);
   void for_each_prefix(const std::function<void(const ChannelName&)>& visit) const;
-  bool has(const ChannelName& name) const { return names_.contains(name); }
+  bool has(const ChannelName& name) const { return subscribers_by_name_.contains(name); }
 
   // Answers the PUBSUB subcommands.
   void answer(const Call& call, ReplyWriter& reply) const;
@@ -84,13 +84,13 @@ class ChannelRegistry final : public HeldRequests, public ShardObserver, private
 
  private:
   // The subscriptions of one connection to one name.
-  struct Group {
+  struct LinkSubscriptions {
     HeldRequestHandler* handler;
     std::set<std::uint64_t> requests;
   };
   struct Subscribers {
-    std::vector<Group> groups;      // In order of arrival.
-    std::unique_ptr<Glob> pattern;  // Null unless the name is a pattern.
+    std::vector<LinkSubscriptions> links;  // In order of arrival.
+    std::unique_ptr<Glob> pattern;         // Null unless the name is a pattern.
     bool is_everywhere = false;
     bool matches_key_events = false;
   };
@@ -106,20 +106,21 @@ class ChannelRegistry final : public HeldRequests, public ShardObserver, private
   std::size_t count_at_proxies(const ChannelName& name) const;
   void list(ChannelKind kind, Database home, std::span<const std::string_view> pattern,
             ReplyWriter& reply) const;
-  void return_unserved();
+  void return_unserved_subscriptions();
   void report_subscribers(ChannelKind kind) const;
 
   World world_;
   LocalShard& shard_;
-  std::map<ChannelName, Subscribers> names_;
-  std::size_t key_event_names_ = 0;  // The number of names that may match a keyspace notification channel.
+  std::map<ChannelName, Subscribers> subscribers_by_name_;
+  std::size_t key_event_name_count_ =
+      0;  // The number of names that may match a keyspace notification channel.
   std::map<Request, ChannelName> requests_;
   // The number of directly connected clients that subscribe to each name.
   std::map<ChannelName, std::size_t> direct_subscribers_;
   MonoTime settled_at_{};
   bool has_led_ = false;
-  TopologyVersion served_since_;
-  bool checks_soon_ = false;
+  TopologyVersion served_since_version_;
+  bool is_check_scheduled_ = false;
   Guard guard_;
 };
 

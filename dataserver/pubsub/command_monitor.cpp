@@ -94,24 +94,25 @@ void CommandMonitor::add_line(std::span<const std::string_view> args, Database d
 void CommandMonitor::add_line_for(Database home, int number, std::span<const std::string_view> args,
                                   std::string_view client) {
   if (!channels_.has({ChannelKind::kMonitor, home, ""})) return;
-  auto& [lines, dropped] = feeds_[home];
+  auto& [lines, dropped_lines] = feeds_[home];
   if (lines.empty()) world_.scheduler.defer(guard_.wrap([this, home] { send(home); }));
   if (lines.size() > limits::kFeedBytesMax) {
-    ++dropped;
+    ++dropped_lines;
     return;
   }
   lines += monitor_line(world_.clock.wall_ms(), number, client, args);
 }
 
 void CommandMonitor::send(Database home) {
-  auto& [lines, dropped] = feeds_[home];
+  auto& [lines, dropped_lines] = feeds_[home];
   const auto count = static_cast<std::uint64_t>(std::count(lines.begin(), lines.end(), '\n'));
-  if (dropped > 0) {
-    const std::string number = std::to_string(dropped);
+  if (dropped_lines > 0) {
+    const std::string number = std::to_string(dropped_lines);
     const std::string_view words[] = {"(lines dropped)", number};
     lines += monitor_line(world_.clock.wall_ms(), 0, "lua", words);
   }
-  dropped = channels_.feed({ChannelKind::kMonitor, home, ""}, std::exchange(lines, {})) ? 0 : dropped + count;
+  dropped_lines =
+      channels_.feed({ChannelKind::kMonitor, home, ""}, std::exchange(lines, {})) ? 0 : dropped_lines + count;
 }
 
 }  // namespace ringhold

@@ -24,7 +24,7 @@ class CommandMonitor {
 
   struct Feed {
     std::string lines;  // The lines of the current event-loop turn, as RESP simple strings.
-    std::uint64_t dropped = 0;
+    std::uint64_t dropped_lines = 0;
   };
 
   World world_;

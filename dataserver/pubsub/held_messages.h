@@ -14,7 +14,7 @@ namespace ringhold {
 
 class HeldMessages {
  public:
-  struct Held {
+  struct HeldMessage {
     std::uint64_t handle;
     std::size_t bytes;
     MonoTime until;
@@ -23,38 +23,38 @@ class HeldMessages {
   HeldMessages(const World& world, std::function<void(std::uint64_t handle)> release)
       : world_(world), release_(std::move(release)) {}
 
-  bool empty() const { return held_.empty(); }
+  bool empty() const { return messages_.empty(); }
   // If the held messages exceed limits::held_message_bytes_max, the oldest are released before this function
   // returns.
-  void add(const Held& message) {
-    bytes_ += held_.emplace_back(message).bytes;
+  void add(const HeldMessage& message) {
+    held_bytes_ += messages_.emplace_back(message).bytes;
     release_due();
   }
   // Causes all held messages to be released, at the next add() or in a later callback.
   void expire() {
     is_expired_ = true;
-    timer_->start(std::chrono::milliseconds(0));
+    release_timer_->start(std::chrono::milliseconds(0));
   }
 
  private:
   void release_due() {
     const MonoTime now = world_.clock.turn_time();
     while (!empty() &&
-           (held_.front().until <= now || bytes_ > limits::held_message_bytes_max || is_expired_)) {
-      const Held first = held_.front();
-      held_.pop_front();
-      bytes_ -= first.bytes;
+           (messages_.front().until <= now || held_bytes_ > limits::held_message_bytes_max || is_expired_)) {
+      const HeldMessage first = messages_.front();
+      messages_.pop_front();
+      held_bytes_ -= first.bytes;
       release_(first.handle);
     }
     is_expired_ = false;
-    if (!empty() && !timer_->active()) timer_->start(held_.front().until - now);
+    if (!empty() && !release_timer_->active()) release_timer_->start(messages_.front().until - now);
   }
 
   World world_;
   std::function<void(std::uint64_t handle)> release_;
-  std::unique_ptr<Timer> timer_ = world_.scheduler.make_timer([this] { release_due(); });
-  std::deque<Held> held_;
-  std::size_t bytes_ = 0;
+  std::unique_ptr<Timer> release_timer_ = world_.scheduler.make_timer([this] { release_due(); });
+  std::deque<HeldMessage> messages_;
+  std::size_t held_bytes_ = 0;
   bool is_expired_ = false;
 };
 

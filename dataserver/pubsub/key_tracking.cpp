@@ -21,11 +21,11 @@ KeyTracking::KeyTracking(Scheduler& scheduler, LocalShard& shard, ChannelRegistr
   table_.count_in(channels.memory(), 2);
   channels.on_prefix_subscribers = [this](bool has_subscribers) {
     has_prefixes_ = has_subscribers;
-    observe();
+    update_store_observer();
   };
 }
 
-void KeyTracking::observe() {
+void KeyTracking::update_store_observer() {
   const bool is_needed = has_prefixes_ || !table_.empty();
   if (std::exchange(is_observing_, is_needed) != is_needed)
     shard_.store().observe(*this, is_needed ? kChanges | kEvents : 0);
@@ -36,7 +36,7 @@ void KeyTracking::on_command(Call& call, std::uint8_t flags, std::uint64_t clien
   if ((flags & kTracksReads) == 0) return;
   for_each_read_key(*call.row, call.args,
                     [&](std::string_view key) { table_.add(call.database, key, {link}); });
-  observe();
+  update_store_observer();
 }
 
 // --- changes ---
@@ -53,14 +53,15 @@ void KeyTracking::before_change(const HashedKey& key) {
 
 void KeyTracking::record_for_broadcast(const HashedKey& key, std::uint64_t writer) {
   if (changed_bytes_ > feed_bytes_max_) return;
-  const auto [known, is_new] = changed_.try_emplace({std::string(key.bytes), database_of(key.slot)}, writer);
+  const auto [known, is_new] =
+      changed_keys_.try_emplace({std::string(key.bytes), database_of(key.slot)}, writer);
   if (is_new) changed_bytes_ += sizeof(*known) + key.bytes.size();
   if (known->second != writer) known->second = 0;
   send_soon();
 }
 
 void KeyTracking::before_flush(std::uint32_t first, std::uint32_t end) {
-  for (std::uint32_t slot = first; slot < end; ++slot) flushed_.set(slot);
+  for (std::uint32_t slot = first; slot < end; ++slot) flushed_slots_.set(slot);
   for (std::uint32_t slot = first; slot < end; slot += kSlotsOfDatabase)
     flushed_homes_.add(shard_.store().tenants().home_of(database_of(Slot{static_cast<std::uint16_t>(slot)})));
   send_soon();
@@ -90,47 +91,49 @@ void KeyTracking::on_ownership_changed() {
 void KeyTracking::report(const TrackingTable::Entry& entry, std::uint64_t writer) {
   for (const TrackingTable::Reader& link : entry.readers) {
     Outbox& outbox = outboxes_[link.id];
-    outbox.is_all = outbox.is_all || outbox.keys.size() > feed_bytes_max_;
-    if (!outbox.is_all) append_invalidation(outbox.keys, {database_of(entry.slot), entry.key, writer});
+    outbox.invalidates_all = outbox.invalidates_all || outbox.keys.size() > feed_bytes_max_;
+    if (!outbox.invalidates_all)
+      append_invalidation(outbox.keys, {database_of(entry.slot), entry.key, writer});
   }
   send_soon();
 }
 
 void KeyTracking::send_soon() {
-  if (!std::exchange(sends_soon_, true)) scheduler_.defer(guard_.wrap([this] { send(); }));
+  if (!std::exchange(is_send_scheduled_, true)) scheduler_.defer(guard_.wrap([this] { send(); }));
 }
 
 void KeyTracking::send() {
-  sends_soon_ = false;
+  is_send_scheduled_ = false;
   if (has_prefixes_) broadcast();
-  changed_.clear();
+  changed_keys_.clear();
   changed_bytes_ = 0;
   if (std::exchange(flushed_homes_, {}).any()) {
-    table_.remove_if([this](Slot slot) { return flushed_.test(slot.value); },
+    table_.remove_if([this](Slot slot) { return flushed_slots_.test(slot.value); },
                      [this](const TrackingTable::Entry& entry) {
                        // Other tenants on the same link keep what they have cached.
                        if (database_of(entry.slot).is_for_tenants()) return report(entry);
                        for (const TrackingTable::Reader& link : entry.readers)
-                         outboxes_[link.id].is_all = true;
+                         outboxes_[link.id].invalidates_all = true;
                      });
-    flushed_.reset();
+    flushed_slots_.reset();
   }
   for (const auto& [link, outbox] : std::exchange(outboxes_, {}))
-    send_(link, outbox.is_all ? "" : outbox.keys.view());
-  observe();
+    send_(link, outbox.invalidates_all ? "" : outbox.keys.view());
+  update_store_observer();
 }
 
 void KeyTracking::broadcast() {
   const TenantTable& tenants = shard_.store().tenants();
   channels_.for_each_prefix([&](const ChannelName& prefix) {
-    const bool is_all = flushed_homes_.has(prefix.home) || changed_bytes_ > feed_bytes_max_;
+    const bool invalidates_all = flushed_homes_.has(prefix.home) || changed_bytes_ > feed_bytes_max_;
     ByteBuffer keys;
-    for (auto next = changed_.lower_bound({prefix.text, {}});
-         !is_all && next != changed_.end() && next->first.first.starts_with(prefix.text); ++next) {
+    for (auto next = changed_keys_.lower_bound({prefix.text, {}});
+         !invalidates_all && next != changed_keys_.end() && next->first.first.starts_with(prefix.text);
+         ++next) {
       const auto& [key, database] = next->first;
       if (tenants.home_of(database) == prefix.home) append_invalidation(keys, {database, key, next->second});
     }
-    if (is_all || !keys.empty()) channels_.feed(prefix, keys.view());
+    if (invalidates_all || !keys.empty()) channels_.feed(prefix, keys.view());
   });
 }
 

@@ -37,7 +37,7 @@ class KeyTracking final : public ShardObserver, private KeyObserver {
  private:
   struct Outbox {
     ByteBuffer keys;
-    bool is_all = false;
+    bool invalidates_all = false;
   };
 
   void before_change(const HashedKey& key) override;
@@ -48,7 +48,7 @@ class KeyTracking final : public ShardObserver, private KeyObserver {
   }
   void report(const TrackingTable::Entry& entry, std::uint64_t writer = 0);
   void record_for_broadcast(const HashedKey& key, std::uint64_t writer);
-  void observe();
+  void update_store_observer();
   void send_soon();
   void send();
   void broadcast();
@@ -59,19 +59,19 @@ class KeyTracking final : public ShardObserver, private KeyObserver {
   Send send_;
   TrackingTable table_{[this](const TrackingTable::Entry& entry) { report(entry); }};
   std::map<std::uint64_t, Outbox> outboxes_;  // Keyed by link.
-  std::bitset<kAllSlots> flushed_;            // The slots that were flushed in the current event-loop turn.
+  std::bitset<kAllSlots> flushed_slots_;      // The slots that were flushed in the current event-loop turn.
   // The databases (as in ChannelName::home) whose broadcast subscribers must be told of a flush.
   DatabaseSet flushed_homes_;
   // The keys that have changed in the current event-loop turn, each with the id of the client that wrote it.
   // Used for broadcasts.
-  std::map<std::pair<std::string, Database>, std::uint64_t> changed_;
+  std::map<std::pair<std::string, Database>, std::uint64_t> changed_keys_;
   std::size_t changed_bytes_ = 0;
-  const std::size_t feed_bytes_max_;  // The size limit of `changed_`, and of each outbox.
+  const std::size_t feed_bytes_max_;  // The size limit of `changed_keys_`, and of each outbox.
   std::uint64_t term_ = 0;            // The Raft term in which the keys in `table_` were read.
   bool has_prefixes_ = false;
   bool is_observing_ = false;
   bool is_expiry_or_eviction_ = false;  // True if the next change is not a client's write.
-  bool sends_soon_ = false;
+  bool is_send_scheduled_ = false;
   Guard guard_;
 };
 

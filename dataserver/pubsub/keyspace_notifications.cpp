@@ -43,7 +43,7 @@ std::pair<std::string_view, KeyEventClass> name_and_class(KeyEvent event) {
 
 KeyspaceNotifications::KeyspaceNotifications(Scheduler& scheduler, LocalShard& shard,
                                              ChannelRegistry& channels)
-    : shard_(shard), channels_(channels), timer_(scheduler.make_timer([this] { publish(); })) {
+    : shard_(shard), channels_(channels), publish_timer_(scheduler.make_timer([this] { publish(); })) {
   channels.on_key_subscribers = [this](bool has_subscribers) {
     shard_.store().set_event_queue(has_subscribers ? this : nullptr);
   };
@@ -54,8 +54,8 @@ KeyspaceNotifications::~KeyspaceNotifications() {
 }
 
 void KeyspaceNotifications::on_event(KeyEvent what, const HashedKey& key) {
-  const bool overwrote = std::exchange(overwrites_, what == KeyEvent::kOverwritten);
-  if (overwrites_ || (overwrote && what == KeyEvent::kNew)) return;
+  const bool overwrote = std::exchange(is_overwriting_, what == KeyEvent::kOverwritten);
+  if (is_overwriting_ || (overwrote && what == KeyEvent::kNew)) return;
   NamedKey name{database_of(key.slot), std::string(key.bytes)};
   // A durable shard evicts a key by logging a deletion.
   if (what == KeyEvent::kDel && shard_.is_evicting(name)) what = KeyEvent::kEvicted;
@@ -73,16 +73,16 @@ void KeyspaceNotifications::insert(std::string_view name, KeyEventClass which, c
 void KeyspaceNotifications::add(std::string_view name, KeyEventClass which, NamedKey key,
                                 std::size_t position) {
   if (!is_enabled(which)) return;
-  if (bytes_ > shard_.store().memory_limits().key_events_bytes_max) {
-    ++dropped_;
+  if (event_bytes_ > shard_.store().memory_limits().key_events_bytes_max) {
+    ++dropped_count_;
     return;
   }
-  bytes_ += sizeof(Event) + key.name.size();
+  event_bytes_ += sizeof(Event) + key.name.size();
   const std::uint64_t ahead = shard_.batch_ahead();
-  if (std::exchange(ahead_, ahead) != ahead) committed_ = events_.size();
+  if (std::exchange(uncommitted_batch_, ahead) != ahead) committed_count_ = events_.size();
   events_.insert(events_.begin() + static_cast<std::ptrdiff_t>(std::min(position, events_.size())),
                  {name, which, shard_.store().tenants().id_of(key.database), std::move(key)});
-  if (!timer_->active()) timer_->start(std::chrono::milliseconds(0));
+  if (!publish_timer_->active()) publish_timer_->start(std::chrono::milliseconds(0));
 }
 
 bool KeyspaceNotifications::is_enabled(KeyEventClass which) const {
@@ -96,22 +96,22 @@ bool KeyspaceNotifications::is_enabled(KeyEventClass which) const {
 // leader keeps no events, because its batch may be rolled back.
 std::vector<KeyspaceNotifications::Event> KeyspaceNotifications::take_committed() {
   std::vector<Event> events = std::exchange(events_, {});
-  if (ahead_ != 0 && shard_.batch_ahead() == ahead_ && shard_.leads()) {
-    const auto rest = events.begin() + static_cast<std::ptrdiff_t>(committed_);
+  if (uncommitted_batch_ != 0 && shard_.batch_ahead() == uncommitted_batch_ && shard_.leads()) {
+    const auto rest = events.begin() + static_cast<std::ptrdiff_t>(committed_count_);
     events_.assign(std::make_move_iterator(rest), std::make_move_iterator(events.end()));
     events.erase(rest, events.end());
-    timer_->start(kScriptPause);
+    publish_timer_->start(kScriptPause);
   }
-  committed_ = 0;
-  for (const Event& event : events) bytes_ -= sizeof(Event) + event.key.name.size();
+  committed_count_ = 0;
+  for (const Event& event : events) event_bytes_ -= sizeof(Event) + event.key.name.size();
   return events;
 }
 
 void KeyspaceNotifications::publish() {
   // A paused command relies on the positions of the events, so none may be removed.
-  if (shard_.batch_ahead() != 0 && shard_.work().is_busy()) return timer_->start(kScriptPause);
+  if (shard_.batch_ahead() != 0 && shard_.work().is_busy()) return publish_timer_->start(kScriptPause);
   const std::vector<Event> events = take_committed();
-  const std::uint64_t dropped = std::exchange(dropped_, 0);
+  const std::uint64_t dropped = std::exchange(dropped_count_, 0);
   if (!shard_.leads()) return;
   if (dropped > 0) log::warn("dropped {} key events: too many were made at once", dropped);
   const bool by_key = classes_.find('K') != std::string::npos;

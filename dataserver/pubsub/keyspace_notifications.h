@@ -39,7 +39,7 @@ class KeyspaceNotifications final : private KeyEventQueue {
   std::size_t size() const override { return events_.size(); }
   void drop_from(std::size_t position) override {
     for (; events_.size() > position; events_.pop_back())
-      bytes_ -= sizeof(Event) + events_.back().key.name.size();
+      event_bytes_ -= sizeof(Event) + events_.back().key.name.size();
   }
   KeyEventClass class_at(std::size_t position) const override { return events_[position].which; }
   void add(std::string_view name, KeyEventClass which, NamedKey key, std::size_t position);
@@ -50,18 +50,18 @@ class KeyspaceNotifications final : private KeyEventQueue {
   LocalShard& shard_;
   ChannelRegistry& channels_;
   std::vector<Event> events_;
-  std::size_t bytes_ = 0;  // The memory that `events_` uses, in bytes.
+  std::size_t event_bytes_ = 0;  // The memory that `events_` uses, in bytes.
   // The number of events that were dropped because of MemoryLimits::key_events_bytes_max, and have not been
   // reported in a warning yet.
-  std::uint64_t dropped_ = 0;
+  std::uint64_t dropped_count_ = 0;
   // The batch of writes that had been executed but not yet committed at the last event. See
   // LocalShard::batch_ahead().
-  std::uint64_t ahead_ = 0;
+  std::uint64_t uncommitted_batch_ = 0;
   // The number of events at the front of `events_` that precede the uncommitted batch.
-  std::size_t committed_ = 0;
-  std::unique_ptr<Timer> timer_;
+  std::size_t committed_count_ = 0;
+  std::unique_ptr<Timer> publish_timer_;
   // True if the next key to be created has just been removed in order to be overwritten.
-  bool overwrites_ = false;
+  bool is_overwriting_ = false;
   std::string classes_ = "AKE";
 };
 

@@ -21,7 +21,7 @@ Publisher::Publisher(const World& world, Forwarder& forwarder, std::chrono::mill
     : world_(world),
       forwarder_(forwarder),
       hold_time_max_(std::min(kReplyHoldTimeMax, deadline / 4)),
-      timer_(world.scheduler.make_timer([this] { release_replies(); })) {}
+      hold_timer_(world.scheduler.make_timer([this] { release_replies(); })) {}
 
 void Publisher::on_messages(const std::vector<SentMessage>& messages) {
   forwarder_.reach_itself();
@@ -36,7 +36,7 @@ void Publisher::on_messages(const std::vector<SentMessage>& messages) {
     const char kind[] = {static_cast<char>(message.kind), '\0'};
     const std::string_view args[] = {row.name, message.channel, kind, message.text};
     pipeline_->set_tenant(message.tenant);
-    unanswered_.emplace_hint(unanswered_.end(), ++last_message_, world_.clock.turn_time());
+    unanswered_messages_.emplace_hint(unanswered_messages_.end(), ++last_message_, world_.clock.turn_time());
     pipeline_->submit({.row = row, .args = args, .database = message.home}, *this, last_message_);
   }
 }
@@ -46,25 +46,28 @@ void Publisher::on_messages(const std::vector<SentMessage>& messages) {
 // stuck behind it, and holding the reply is pointless.
 bool Publisher::is_worth_holding(std::string_view reply) const {
   const MonoTime now = world_.clock.turn_time();
-  return unanswered_.rbegin()->second == now && now - unanswered_.begin()->second < hold_time_max_ &&
+  return unanswered_messages_.rbegin()->second == now &&
+         now - unanswered_messages_.begin()->second < hold_time_max_ &&
          held_bytes_ + reply.size() <= kHeldScriptRepliesBytesMax && !broken("reply-before-message");
 }
 
 void Publisher::hold(std::string_view reply, SendReply send) {
-  held_.push_back(
+  held_replies_.push_back(
       {last_message_, world_.clock.turn_time() + hold_time_max_, std::string(reply), std::move(send)});
   held_bytes_ += sizeof(HeldReply) + reply.size();
-  if (!timer_->active()) timer_->start(hold_time_max_);
+  if (!hold_timer_->active()) hold_timer_->start(hold_time_max_);
 }
 
 void Publisher::release_replies() {
   const MonoTime now = world_.clock.turn_time();
   const Guard::Watch life = guard_.watch();
-  while (!held_.empty()) {
-    const bool is_delivered = unanswered_.empty() || unanswered_.begin()->first > held_.front().last_message;
-    if (!is_delivered && now < held_.front().until) return timer_->start(held_.front().until - now);
-    const HeldReply first = std::move(held_.front());
-    held_.pop_front();
+  while (!held_replies_.empty()) {
+    const bool is_delivered = unanswered_messages_.empty() ||
+                              unanswered_messages_.begin()->first > held_replies_.front().last_message;
+    if (!is_delivered && now < held_replies_.front().until)
+      return hold_timer_->start(held_replies_.front().until - now);
+    const HeldReply first = std::move(held_replies_.front());
+    held_replies_.pop_front();
     held_bytes_ -= sizeof(HeldReply) + first.reply.size();
     first.send(first.reply);
     if (life.expired()) return;
@@ -73,10 +76,10 @@ void Publisher::release_replies() {
 
 // This may be called while a command is writing its own reply.
 void Publisher::on_reply(std::uint64_t tag, const TypedReply& /*reply*/, std::string_view /*arguments*/) {
-  unanswered_.erase(tag);
-  if (held_.empty() || std::exchange(releases_soon_, true)) return;
+  unanswered_messages_.erase(tag);
+  if (held_replies_.empty() || std::exchange(is_release_scheduled_, true)) return;
   world_.scheduler.defer(guard_.wrap([this] {
-    releases_soon_ = false;
+    is_release_scheduled_ = false;
     release_replies();
   }));
 }

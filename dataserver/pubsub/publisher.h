@@ -29,7 +29,9 @@ class Publisher final : public ShardObserver, private ReplySink {
   void on_messages(const std::vector<SentMessage>& messages) override;
 
   // Returns true if the reply of a transaction or script that has just ended should be passed to hold().
-  bool must_hold(std::string_view reply) const { return !unanswered_.empty() && is_worth_holding(reply); }
+  bool must_hold(std::string_view reply) const {
+    return !unanswered_messages_.empty() && is_worth_holding(reply);
+  }
   // Calls `send` in a later callback, when all messages so far have been delivered or have taken too long.
   void hold(std::string_view reply, SendReply send);
 
@@ -49,12 +51,12 @@ class Publisher final : public ShardObserver, private ReplySink {
   Forwarder& forwarder_;
   std::chrono::milliseconds hold_time_max_;
   // When each unanswered message was sent, keyed by its number.
-  std::map<std::uint64_t, MonoTime> unanswered_;
+  std::map<std::uint64_t, MonoTime> unanswered_messages_;
   std::uint64_t last_message_ = 0;
-  std::deque<HeldReply> held_;
+  std::deque<HeldReply> held_replies_;
   std::size_t held_bytes_ = 0;
-  bool releases_soon_ = false;
-  std::unique_ptr<Timer> timer_;
+  bool is_release_scheduled_ = false;
+  std::unique_ptr<Timer> hold_timer_;
   std::unique_ptr<ClientPipeline> pipeline_;  // Created for the first message.
   Guard guard_;
 };

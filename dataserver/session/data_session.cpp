@@ -32,17 +32,17 @@ DataSession::DataSession(std::uint64_t id, const Address& local, std::unique_ptr
       read_gate_(world().scheduler, [this] { resume(); }) {}
 
 DataSession::~DataSession() {
-  if (submitted_ > 0) shard_.forget(*this);
+  if (submitted_count_ > 0) shard_.forget(*this);
 }
 
 void DataSession::on_gone() {
   cluster_.close();
-  moved_.clear();
-  if (std::exchange(submitted_, 0) > 0) shard_.forget(*this);
+  returned_commands_.clear();
+  if (std::exchange(submitted_count_, 0) > 0) shard_.forget(*this);
 }
 
 void DataSession::on_rights_lost() {
-  has_lost_rights_ = submitted_ > 0;
+  has_lost_rights_ = submitted_count_ > 0;
   cluster_.on_rights_lost();
 }
 
@@ -69,22 +69,22 @@ bool DataSession::must_wait(const CommandRow& row) {
   if (row.routing == Routing::kScatter) {
     if (changes_migrating_state(row) && backpressure_.awaits_hand_over()) return true;
     // Script management commands are answered or checked without the log, so they could overtake writes.
-    if (submitted_ > 0 && row.group == CommandGroup::kScripting && !row.passes_scripts()) return true;
+    if (submitted_count_ > 0 && row.group == CommandGroup::kScripting && !row.passes_scripts()) return true;
   }
   // If the replica returns a command, the command is forwarded to the new leader with the client's current
   // settings. So the settings must not change while commands are unanswered.
-  if (submitted_ > 0 && changes_client(row)) return true;
+  if (submitted_count_ > 0 && changes_client(row)) return true;
   // It is safe to wait while a forwarded command is in flight, because its reply will resume this session.
   const bool is_forwarding = !cluster_.idle();
   // SAVE and INFO must reflect all earlier writes of this client.
-  if ((row.id == CommandId::kSave || row.id == CommandId::kInfo) && (submitted_ > 0 || is_forwarding))
+  if ((row.id == CommandId::kSave || row.id == CommandId::kInfo) && (submitted_count_ > 0 || is_forwarding))
     return true;
-  if (row.id == CommandId::kShutdown && (submitted_ > 0 || is_forwarding)) return true;
+  if (row.id == CommandId::kShutdown && (submitted_count_ > 0 || is_forwarding)) return true;
   if (is_forwarding &&
       (cluster_.must_wait(row) || (row.routing == Routing::kScatter && !nothing_to_overtake())))
     return true;
   if (!row.is_for_shards()) return false;
-  if (submitted_ > 0 && may_be_forwarded(row)) {
+  if (submitted_count_ > 0 && may_be_forwarded(row)) {
     has_held_command_ = row.id == CommandId::kSendMessage || row.routing == Routing::kSplit || is_push(row);
     return true;
   }
@@ -130,7 +130,8 @@ void DataSession::execute(const CommandRow& row, Args args) {
 // A message normally travels over a link from this server to itself. The link keeps the message in order with
 // the messages of scripts, and slows down a fast sender. A message without a receiver needs neither.
 bool DataSession::answer_if_no_receiver(const CommandRow& row, Args args) {
-  const bool is_next = !has_held_command_ && submitted_ == 0 && cluster_.idle() && nothing_to_overtake();
+  const bool is_next =
+      !has_held_command_ && submitted_count_ == 0 && cluster_.idle() && nothing_to_overtake();
   if (!is_next || !shard_.leads() || shard_.follows() || cluster_.awaits_topology() ||
       shard_.locks().is_active() || shard_.work().is_busy() || client().stamp.session != 0)
     return false;
@@ -213,7 +214,7 @@ void DataSession::execute_on_keys(const CommandRow& row, Args args) {
   // If this command has waited for a commit, each further command on several keys would wait for another one.
   // The forwarding pipeline avoids these waits.
   const bool goes_by_pipeline = (std::exchange(has_held_command_, false) || follows_forwarded(row)) &&
-                                submitted_ == 0 && !client().knows_cluster && forwarder_.can_forward();
+                                submitted_count_ == 0 && !client().knows_cluster && forwarder_.can_forward();
   Call call = make_call(row, args, client().database);
   // Blocking commands of direct clients go through a link to this server itself, like those of proxies.
   if (row.has(kBlocking)) {
@@ -266,7 +267,7 @@ void DataSession::run_here(Call& call) {
     const std::string_view reply =
         call.stamp->session == 0 ? dispatcher_.answer_if_idle(call, fresh_time()) : std::string_view();
     if (!reply.empty()) return replies().write().raw(reply);
-    ++submitted_;
+    ++submitted_count_;
     return dispatcher_.submit(call, *this, replies().defer());
   }
   ReplyWriter writer = replies().write();
@@ -307,9 +308,9 @@ void DataSession::forward_in_order(const Call& call) {
   const ByteBuffer encoded = encoded_arguments(call.args);
   forwarder_.count_forwarded();
   if (cluster_.idle()) pipeline_version_ = placement_.topology().version();
-  if (submitted_ > 0 && moved_.empty()) replies().hold();
-  moved_.push_back({replies().defer(), std::string(encoded.view()), *call.stamp});
-  if (submitted_ == 0) send_moved();
+  if (submitted_count_ > 0 && returned_commands_.empty()) replies().hold();
+  returned_commands_.push_back({replies().defer(), std::string(encoded.view()), *call.stamp});
+  if (submitted_count_ == 0) forward_returned();
 }
 
 namespace {
@@ -333,33 +334,34 @@ std::string why_not_done(CommandEnd end, std::string_view text) {
 
 // Called by the replica with the outcome of a submitted command.
 void DataSession::on_end(std::uint64_t tag, CommandEnd end, std::string_view text, const Stamp& stamp) {
-  --submitted_;
+  --submitted_count_;
   if (end == CommandEnd::kDone) {
     if (replies().was_slow(tag)) replies().record_slow(tag, {});
     replies().complete(tag, text);
   } else if (end == CommandEnd::kMoved && forwarder_.can_forward()) {
     // Pause the client's later commands until the returned commands have been forwarded.
-    if (moved_.empty()) replies().hold();
-    moved_.push_back({tag, std::string(text), stamp});
+    if (returned_commands_.empty()) replies().hold();
+    returned_commands_.push_back({tag, std::string(text), stamp});
   } else {
     fail(tag, end, text);
   }
-  if (submitted_ > 0) return;
-  if (!moved_.empty()) {
-    send_moved();
+  if (submitted_count_ > 0) return;
+  if (!returned_commands_.empty()) {
+    forward_returned();
     replies().release();
   }
   has_lost_rights_ = false;
   resume();
 }
 
-// Forwards the commands in `moved_`. The replica may have returned them in any order, so they are first
+// Forwards the commands in `returned_commands_`. The replica may have returned them in any order, so they are first
 // sorted into the order in which the client sent them.
-void DataSession::send_moved() {
-  std::vector<Moved> moved = std::exchange(moved_, {});
-  std::sort(moved.begin(), moved.end(), [](const Moved& a, const Moved& b) { return a.ticket < b.ticket; });
+void DataSession::forward_returned() {
+  std::vector<ReturnedCommand> moved = std::exchange(returned_commands_, {});
+  std::sort(moved.begin(), moved.end(),
+            [](const ReturnedCommand& a, const ReturnedCommand& b) { return a.ticket < b.ticket; });
   own_slots_in_pipeline_ = true;
-  for (const Moved& one : moved) {
+  for (const ReturnedCommand& one : moved) {
     const std::vector<std::string_view> args = sink_arguments(one.arguments);
     const CommandRow& row = *find_command(args).row;
     const Shard* own = forwarder_.own_shard();

@@ -83,7 +83,7 @@ class DataSession final : public RespSession, private BytesOwner, private Replic
   void forward(const CommandRow& row, Args args);
   // Forwards a command as soon as the replica has answered all earlier commands of this client.
   void forward_in_order(const Call& call);
-  void send_moved();
+  void forward_returned();
   void redirect(Slot slot);
   void fail(Ticket ticket, CommandEnd end, std::string_view text);
 
@@ -106,17 +106,17 @@ class DataSession final : public RespSession, private BytesOwner, private Replic
   // The topology version at the time when the forwarding pipeline was last idle.
   TopologyVersion pipeline_version_;
   // The number of commands that were submitted to the replica and have not been answered yet.
-  std::size_t submitted_ = 0;
+  std::size_t submitted_count_ = 0;
   // True if the client has lost permissions since one of the unanswered commands was submitted.
   bool has_lost_rights_ = false;
   // A command that another leader must execute. It is forwarded once the replica has answered all other
   // commands of this client.
-  struct Moved {
+  struct ReturnedCommand {
     Ticket ticket;
     std::string arguments;
     Stamp stamp;
   };
-  std::vector<Moved> moved_;
+  std::vector<ReturnedCommand> returned_commands_;
   ReadGate read_gate_;
   Guard guard_;
 };

@@ -17,7 +17,7 @@ std::optional<ReplyStatus> EndedSeries::check(const Command& command, bool ends_
   if (!ends_series) return std::nullopt;
   // A command that has waited for the log may be found late only after a newer command of its client has been
   // sent back.
-  Span& span = ended_[{command.client, command.series}];
+  ReturnedRange& span = ended_[{command.client, command.series}];
   span = {command.number, std::max(span.last, command.number)};
   return ReplyStatus::kLateEndsSeries;
 }

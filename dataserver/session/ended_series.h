@@ -32,7 +32,7 @@ class EndedSeries {
 
  private:
   // The request numbers of the first and the last command that were sent back after a missed deadline.
-  struct Span {
+  struct ReturnedRange {
     std::uint64_t first = 0;
     std::uint64_t last = 0;
   };
@@ -40,7 +40,7 @@ class EndedSeries {
   void forget_old(std::uint64_t number);
 
   // Keyed by Command::client and Command::series.
-  std::map<std::pair<std::uint64_t, std::uint32_t>, Span> ended_;
+  std::map<std::pair<std::uint64_t, std::uint32_t>, ReturnedRange> ended_;
   // The request number at which forget_old() is next called.
   std::uint64_t next_cleanup_at_ = 0;
 };

@@ -25,12 +25,12 @@ std::size_t bytes_to_hold(const CommandRow& row, std::span<const std::string_vie
   return bytes + kSubscriptionBytes + (is_pattern ? Glob::bytes_for(args[1]) : 0);
 }
 
-bool HeldMemory::add(Name client, std::uint64_t request, std::size_t bytes) {
+bool HeldMemory::add(ClientKey client, std::uint64_t request, std::size_t bytes) {
   const auto known = clients_.find(client);
   const std::size_t own = bytes + (known == clients_.end() ? 0 : known->second.bytes);
-  while (bytes_ + bytes > bytes_max_) {
-    if (by_bytes_.empty() || by_bytes_.rbegin()->first <= own) return false;
-    const Name largest = by_bytes_.rbegin()->second;
+  while (total_bytes_ + bytes > bytes_max_) {
+    if (clients_by_bytes_.empty() || clients_by_bytes_.rbegin()->first <= own) return false;
+    const ClientKey largest = clients_by_bytes_.rbegin()->second;
     Client evicted = std::move(clients_.extract(largest).mapped());
     set_bytes(largest, evicted, 0);
     for (const auto& entry : evicted.requests) evict_(largest.first, entry.first);
@@ -40,7 +40,7 @@ bool HeldMemory::add(Name client, std::uint64_t request, std::size_t bytes) {
   return true;
 }
 
-void HeldMemory::remove(Name client, std::uint64_t request) {
+void HeldMemory::remove(ClientKey client, std::uint64_t request) {
   const auto found = clients_.find(client);
   if (found == clients_.end()) return;
   Client& holder = found->second;
@@ -49,12 +49,12 @@ void HeldMemory::remove(Name client, std::uint64_t request) {
   if (holder.requests.empty()) clients_.erase(found);
 }
 
-void HeldMemory::set_bytes(Name name, Client& client, std::size_t bytes) {
-  by_bytes_.erase({client.bytes, name});
-  bytes_ = bytes_ - client.bytes + bytes;
+void HeldMemory::set_bytes(ClientKey name, Client& client, std::size_t bytes) {
+  clients_by_bytes_.erase({client.bytes, name});
+  total_bytes_ = total_bytes_ - client.bytes + bytes;
   client.bytes = bytes;
-  if (bytes > 0) by_bytes_.emplace(bytes, name);
-  reserved_.resize(bytes_);
+  if (bytes > 0) clients_by_bytes_.emplace(bytes, name);
+  reserved_memory_.resize(total_bytes_);
 }
 
 }  // namespace ringhold

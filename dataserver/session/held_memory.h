@@ -24,32 +24,33 @@ std::size_t bytes_to_hold(const CommandRow& row, std::span<const std::string_vie
 class HeldMemory {
  public:
   // Identifies a client by the id of its link and by its id on that link.
-  using Name = std::pair<std::uint64_t, std::uint64_t>;
+  using ClientKey = std::pair<std::uint64_t, std::uint64_t>;
   // Called to end an evicted request. The request has already been removed from the count.
   using Evict = std::function<void(std::uint64_t link, std::uint64_t request)>;
 
   HeldMemory(BufferMemory& memory, Evict evict)
-      : bytes_max_(limits::link_share(memory.limit())), reserved_(memory), evict_(std::move(evict)) {}
+      : bytes_max_(limits::link_share(memory.limit())), reserved_memory_(memory), evict_(std::move(evict)) {}
 
   // Adds a request's memory to its client's total, and evicts larger clients if necessary. Returns false if
   // the request must be refused, because the memory is full and its own client would use the most.
-  bool add(Name client, std::uint64_t request, std::size_t bytes);
+  bool add(ClientKey client, std::uint64_t request, std::size_t bytes);
   // Stops counting a request. Does nothing if the request is not counted.
-  void remove(Name client, std::uint64_t request);
+  void remove(ClientKey client, std::uint64_t request);
 
  private:
   struct Client {
     std::size_t bytes = 0;
     std::map<std::uint64_t, std::size_t> requests;  // Maps a request's number to its size in bytes.
   };
-  void set_bytes(Name name, Client& client, std::size_t bytes);
+  void set_bytes(ClientKey name, Client& client, std::size_t bytes);
 
   const std::size_t bytes_max_;
-  BufferMemory::Reservation reserved_;
+  BufferMemory::Reservation reserved_memory_;
   Evict evict_;
-  std::map<Name, Client> clients_;
-  std::set<std::pair<std::size_t, Name>> by_bytes_;  // The clients, ordered by the memory that they use.
-  std::size_t bytes_ = 0;
+  std::map<ClientKey, Client> clients_;
+  std::set<std::pair<std::size_t, ClientKey>>
+      clients_by_bytes_;  // The clients, ordered by the memory that they use.
+  std::size_t total_bytes_ = 0;
 };
 
 }  // namespace ringhold

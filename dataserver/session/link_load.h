@@ -29,16 +29,16 @@ class LinkLoad {
     grace_ticks_ = now.has_input ? std::max(grace_ticks_ - 1, 0) : 0;
     had_input_ = now.has_input;
     const bool is_receiving = now.has_input && (has_received || grace_ticks_ > 0);
-    occupied_ <<= 1;
-    occupied_[0] = is_receiving || now.awaits_memory;
+    busy_ticks_ <<= 1;
+    busy_ticks_[0] = is_receiving || now.awaits_memory;
   }
-  bool is_saturated() const { return occupied_.count() >= occupied_.size() / 2; }
+  bool is_saturated() const { return busy_ticks_.count() >= busy_ticks_.size() / 2; }
 
  private:
   static constexpr int kGraceTicks = limits::kTransferPatience / limits::kHousekeepingInterval;
 
   // Holds one bit for each recent tick, which is set if the link was receiving or waiting for memory.
-  std::bitset<8> occupied_;
+  std::bitset<8> busy_ticks_;
   // The number of further ticks for which an incomplete request still counts as arriving.
   int grace_ticks_ = 0;
   // True if there was unprocessed input at the previous tick.

@@ -28,18 +28,18 @@ bool is_unlock_step(const CommandMessage& command) {
 LinkMemory::LinkMemory(const World& world)
     : world_(world),
       memory_(world.network.memory()),
-      held_(memory_,
-            [this](std::uint64_t link, std::uint64_t request) { links_.at(link)->hooks_.evict(request); }),
-      timer_(world.scheduler.make_timer([this] { resume_waiting(); })) {}
+      held_memory_(memory_, [this](std::uint64_t link,
+                                   std::uint64_t request) { links_.at(link)->hooks_.evict(request); }),
+      resume_timer_(world.scheduler.make_timer([this] { resume_waiting(); })) {}
 
 void LinkMemory::report_waits(WaitReport& waits) const {
-  if (!waiting_.empty())
+  if (!paused_links_.empty())
     waits.add(WaitName("link-memory"), waiting_since_, "commands wait for proxies to read large replies");
 }
 
 bool LinkMemory::has_room_for_replies() {
   std::size_t bytes = 0;
-  std::erase_if(backlogged_, [&](std::uint64_t id) {
+  std::erase_if(backlogged_links_, [&](std::uint64_t id) {
     const Stream& stream = links_.at(id)->stream_;
     const std::size_t own = stream.unsent() - stream.unsent_shared();
     if (own <= limits::kOutputHighBytes) return true;
@@ -52,50 +52,51 @@ bool LinkMemory::has_room_for_replies() {
 // Resumes the links in the order in which they were paused. Otherwise the link that has just sent its reply
 // would take the free memory again.
 void LinkMemory::resume_waiting() {
-  for (std::size_t left = waiting_.size(); left > 0 && !waiting_.empty() && has_room_for_replies(); --left) {
-    Link& link = *links_.at(waiting_.front());
-    waiting_.pop_front();
+  for (std::size_t left = paused_links_.size(); left > 0 && !paused_links_.empty() && has_room_for_replies();
+       --left) {
+    Link& link = *links_.at(paused_links_.front());
+    paused_links_.pop_front();
     waiting_since_ = world_.clock.turn_time();
     link.is_waiting_ = false;
     link.is_next_in_line_ = true;
     link.hooks_.resume();
   }
-  if (!waiting_.empty()) timer_->start(limits::kMemoryRetryPause);
+  if (!paused_links_.empty()) resume_timer_->start(limits::kMemoryRetryPause);
 }
 
 // --- Link ---
 
 LinkMemory::Link::Link(LinkMemory& all, std::uint64_t id, Stream& stream, Hooks hooks)
-    : all_(all),
+    : link_memory_(all),
       id_(id),
       stream_(stream),
       hooks_(std::move(hooks)),
       gate_(all.world_, hooks_.resume),
       stall_timer_(all.world_.scheduler.make_timer([this] { close_if_stalled(); })) {
-  all_.links_[id_] = this;
+  link_memory_.links_[id_] = this;
   stream_.set_carries_commands();
 }
 
 LinkMemory::Link::~Link() {
   forget();
-  all_.links_.erase(id_);
+  link_memory_.links_.erase(id_);
 }
 
 void LinkMemory::Link::forget() {
-  all_.backlogged_.erase(id_);
-  std::erase(all_.waiting_, id_);
+  link_memory_.backlogged_links_.erase(id_);
+  std::erase(link_memory_.paused_links_, id_);
   gate_.reset();
   stall_timer_->stop();
 }
 
-bool LinkMemory::Link::queue_up() {
+bool LinkMemory::Link::pause_if_needed() {
   if (is_waiting_) return true;
-  const bool is_next = std::exchange(is_next_in_line_, false) || all_.waiting_.empty();
-  if (is_next && all_.has_room_for_replies()) return false;
-  if (all_.waiting_.empty()) all_.waiting_since_ = all_.world_.clock.turn_time();
-  all_.waiting_.push_back(id_);
+  const bool is_next = std::exchange(is_next_in_line_, false) || link_memory_.paused_links_.empty();
+  if (is_next && link_memory_.has_room_for_replies()) return false;
+  if (link_memory_.paused_links_.empty()) link_memory_.waiting_since_ = link_memory_.world_.clock.turn_time();
+  link_memory_.paused_links_.push_back(id_);
   is_waiting_ = true;
-  if (!all_.timer_->active()) all_.timer_->start(limits::kMemoryRetryPause);
+  if (!link_memory_.resume_timer_->active()) link_memory_.resume_timer_->start(limits::kMemoryRetryPause);
   return true;
 }
 
@@ -119,7 +120,7 @@ std::size_t LinkMemory::Link::await_frame(std::size_t missing) {
 }
 
 void LinkMemory::Link::on_backlog() {
-  all_.backlogged_.insert(id_);
+  link_memory_.backlogged_links_.insert(id_);
   stream_.count_memory();
   watch_progress();
 }
@@ -129,11 +130,11 @@ std::string_view LinkMemory::Link::reply_or_memory_error(std::string_view reply,
   if (reply.size() < limits::kCountedStepBytes) return reply;
   if (!stream_.reserve(reply.size())) {
     stream_.count_memory();
-    const std::size_t bytes = all_.memory_.common_bytes() + reply.size();
-    const bool has_spare = bytes - std::min(bytes, all_.memory_.limit()) <= spare_bytes;
+    const std::size_t bytes = link_memory_.memory_.common_bytes() + reply.size();
+    const bool has_spare = bytes - std::min(bytes, link_memory_.memory_.limit()) <= spare_bytes;
     if (has_changed_nothing || !has_spare) return reply_too_large(has_changed_nothing);
   }
-  all_.backlogged_.insert(id_);
+  link_memory_.backlogged_links_.insert(id_);
   watch_progress();
   return reply;
 }
@@ -143,26 +144,26 @@ bool LinkMemory::Link::send(const EventMessage& event) {
   write_event_head(head, event);
   const std::string_view pieces[] = {head.view(), event.text};
   // Small messages have a higher limit, so that a flood of large messages affects only its own subscribers.
-  const std::size_t limit = all_.memory_.limit();
+  const std::size_t limit = link_memory_.memory_.limit();
   const bool is_small = head.size() + event.text.size() < limits::kCountedStepBytes;
   const bool is_sent =
       stream_.unsent() <= (is_small ? limit : limits::link_share(limit)) && stream_.send_shared(pieces);
   if (stream_.unsent() > limits::kOutputHighBytes) watch_progress();
   if (is_sent || event.requests.empty()) return is_sent;
   // Defer the eviction, because the ChannelRegistry is iterating over its subscriptions.
-  if (to_evict_.empty())
-    all_.world_.scheduler.defer(
-        guard_.wrap([this] { std::ranges::for_each(std::exchange(to_evict_, {}), hooks_.evict); }));
-  to_evict_.insert(event.requests.begin(), event.requests.end());
+  if (subscriptions_to_end_.empty())
+    link_memory_.world_.scheduler.defer(guard_.wrap(
+        [this] { std::ranges::for_each(std::exchange(subscriptions_to_end_, {}), hooks_.evict); }));
+  subscriptions_to_end_.insert(event.requests.begin(), event.requests.end());
   return true;
 }
 
 void LinkMemory::Link::watch_progress() {
   if (stall_timer_->active()) return;
-  watched_at_ = all_.world_.clock.listening_time();
+  watched_at_ = link_memory_.world_.clock.listening_time();
   input_generation_ = stream_.input().generation();
   input_bytes_ = stream_.input().size();
-  unsent_ = stream_.unsent();
+  unsent_bytes_ = stream_.unsent();
   stall_timer_->start(limits::kStalledLinkTime);
 }
 
@@ -174,10 +175,11 @@ void LinkMemory::Link::close_if_stalled() {
   const bool lacks_rest =
       gate_.is_receiving() && FrameParser().next(input.view()) != FrameParser::Status::kFrame;
   if (unsent <= limits::kOutputHighBytes && !lacks_rest) return;
-  const bool has_moved = unsent < unsent_ || input.generation() != input_generation_ ||
+  const bool has_moved = unsent < unsent_bytes_ || input.generation() != input_generation_ ||
                          (lacks_rest && (is_waiting_ || input.size() != input_bytes_));
-  const bool has_listened = all_.world_.clock.listening_time() - watched_at_ >= limits::kStalledLinkTime / 2;
-  if (has_moved || !has_listened || all_.memory_.common_bytes() <= all_.memory_.limit() / 4)
+  const bool has_listened =
+      link_memory_.world_.clock.listening_time() - watched_at_ >= limits::kStalledLinkTime / 2;
+  if (has_moved || !has_listened || link_memory_.memory_.common_bytes() <= link_memory_.memory_.limit() / 4)
     return watch_progress();
   log::warn("{}: closing the link: it has made no progress for {} s, and --buffer-memory is short",
             stream_.peer().address.text(), limits::kStalledLinkTime.count());

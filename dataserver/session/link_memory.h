@@ -33,7 +33,7 @@ class LinkMemory {
   explicit LinkMemory(const World& world);
   void report_waits(WaitReport& waits) const;
   // Returns true if links are paused until unsent replies have left.
-  bool holds_up_links() const { return !waiting_.empty(); }
+  bool holds_up_links() const { return !paused_links_.empty(); }
 
  private:
   bool has_room_for_replies();
@@ -41,15 +41,15 @@ class LinkMemory {
 
   World world_;
   BufferMemory& memory_;
-  HeldMemory held_;
+  HeldMemory held_memory_;
   std::map<std::uint64_t, Link*> links_;
   // The links that may have a large amount of unsent output.
-  std::set<std::uint64_t> backlogged_;
+  std::set<std::uint64_t> backlogged_links_;
   // The links that are paused until the backlogged links have sent their output, oldest first.
-  std::deque<std::uint64_t> waiting_;
+  std::deque<std::uint64_t> paused_links_;
   // The time when the first link was paused, or when a link was last resumed.
   MonoTime waiting_since_{};
-  const std::unique_ptr<Timer> timer_;
+  const std::unique_ptr<Timer> resume_timer_;
 };
 
 class LinkMemory::Link {
@@ -69,7 +69,10 @@ class LinkMemory::Link {
 
   // --- frames ---
   // Returns true if the link must not execute commands now. In that case Hooks::resume is called later.
-  bool must_wait() { return (!all_.backlogged_.empty() || !all_.waiting_.empty()) && queue_up(); }
+  bool must_wait() {
+    return (!link_memory_.backlogged_links_.empty() || !link_memory_.paused_links_.empty()) &&
+           pause_if_needed();
+  }
   // Called when the first frame of the input is incomplete and needs `missing` more bytes. A frame for which
   // there is no memory is refused and skipped. Returns the number of input bytes that were dropped.
   std::size_t await_frame(std::size_t missing);
@@ -90,9 +93,11 @@ class LinkMemory::Link {
   // --- held requests and messages ---
   // These two functions charge and release the memory of a blocking command or subscription. See HeldMemory.
   bool hold(const CommandMessage& message, std::size_t bytes) {
-    return all_.held_.add({id_, message.client}, message.request, bytes);
+    return link_memory_.held_memory_.add({id_, message.client}, message.request, bytes);
   }
-  void release(std::uint64_t client, std::uint64_t request) { all_.held_.remove({id_, client}, request); }
+  void release(std::uint64_t client, std::uint64_t request) {
+    link_memory_.held_memory_.remove({id_, client}, request);
+  }
   // Sends a Pub/Sub message or an invalidation. If there is no memory for a message, its subscriptions are
   // ended in a deferred task. Returns false if the event was not sent and has no subscriptions to end.
   bool send(const EventMessage& event);
@@ -102,23 +107,23 @@ class LinkMemory::Link {
  private:
   friend class LinkMemory;
 
-  bool queue_up();
+  bool pause_if_needed();
   void watch_progress();
   void close_if_stalled();
 
-  LinkMemory& all_;
+  LinkMemory& link_memory_;
   const std::uint64_t id_;
   Stream& stream_;
   const Hooks hooks_;
   FrameGate gate_;
   // The subscriptions that have missed a message and must be ended.
-  std::set<std::uint64_t> to_evict_;
+  std::set<std::uint64_t> subscriptions_to_end_;
   const std::unique_ptr<Timer> stall_timer_;
   // The next four fields record the state of the link at the time when `stall_timer_` was started.
   MonoTime watched_at_{};  // Measured by Clock::listening_time.
   std::size_t input_generation_ = 0;
   std::size_t input_bytes_ = 0;
-  std::size_t unsent_ = 0;
+  std::size_t unsent_bytes_ = 0;
   bool is_waiting_ = false;
   bool is_next_in_line_ = false;
   Guard guard_;

@@ -19,8 +19,8 @@ bool is_reply_owed(const OpenRequest& request) {
 }  // namespace
 
 OpenRequests::Handle OpenRequests::add(const CommandMessage& message, const Call& call, Stage stage) {
-  const Handle handle = free_.empty() ? table_.size() : free_.back();
-  free_.empty() ? void(table_.emplace_back()) : free_.pop_back();
+  const Handle handle = free_handles_.empty() ? table_.size() : free_handles_.back();
+  free_handles_.empty() ? void(table_.emplace_back()) : free_handles_.pop_back();
   table_[handle] = {.number = message.request,
                     .client = message.client,
                     .row = call.row,
@@ -31,8 +31,8 @@ OpenRequests::Handle OpenRequests::add(const CommandMessage& message, const Call
                     .is_tracked = message.tracking != 0,
                     .may_end_series = message.may_end_series,
                     .series = message.series};
-  if (is_reply_owed(table_[handle])) ++owed_;
-  if (stage != Stage::kRunning) waiting_[message.request] = handle;
+  if (is_reply_owed(table_[handle])) ++owed_replies_;
+  if (stage != Stage::kRunning) cancellable_[message.request] = handle;
   return handle;
 }
 
@@ -88,7 +88,7 @@ bool OpenRequests::await_time(const CommandMessage& message, const Call& call, M
 }
 
 bool OpenRequests::is_followed_by_wait(const OpenRequest& request) const {
-  return std::any_of(waiting_.upper_bound(request.number), waiting_.end(), [&](const auto& one) {
+  return std::any_of(cancellable_.upper_bound(request.number), cancellable_.end(), [&](const auto& one) {
     const OpenRequest& later = table_[one.second];
     return later.client == request.client && later.series != 0 && later.row->has(kBlocking);
   });
@@ -98,29 +98,29 @@ OpenRequest OpenRequests::take(Handle handle) {
   constexpr std::size_t kKeptEntries = 1024;
   OpenRequest request = std::move(table_[handle]);
   table_[handle].stage = Stage::kFree;
-  free_.push_back(handle);
-  if (is_reply_owed(request)) --owed_;
+  free_handles_.push_back(handle);
+  if (is_reply_owed(request)) --owed_replies_;
   if (request.stage != Stage::kRunning) {
     if (request.stage == Stage::kAwaitsLocks) locks_.remove(request.copy->ticket);
-    waiting_.erase(request.number);
+    cancellable_.erase(request.number);
     memory_.release(request.client, request.number);
   }
-  if (free_.size() > kKeptEntries && free_.size() == table_.size()) {
+  if (free_handles_.size() > kKeptEntries && free_handles_.size() == table_.size()) {
     table_ = std::vector<OpenRequest>();
-    free_ = std::vector<Handle>();
+    free_handles_ = std::vector<Handle>();
   }
   return request;
 }
 
 void OpenRequests::finish_held(std::uint64_t number, ReplyStatus status, std::string_view reply) {
-  const auto found = waiting_.find(number);
-  if (found != waiting_.end() && table_[found->second].stage == Stage::kHeld)
+  const auto found = cancellable_.find(number);
+  if (found != cancellable_.end() && table_[found->second].stage == Stage::kHeld)
     finish(found->second, status, reply);
 }
 
 void OpenRequests::cancel(std::uint64_t number, bool is_evicted) {
-  const auto found = waiting_.find(number);
-  if (found == waiting_.end()) return;
+  const auto found = cancellable_.find(number);
+  if (found == cancellable_.end()) return;
   OpenRequest& request = table_[found->second];
   request.is_evicted = request.is_evicted || is_evicted;
   if (request.stage == Stage::kHeld) return holders_.of(*request.row).cancel(session_, number);
@@ -133,11 +133,11 @@ void OpenRequests::cancel(std::uint64_t number, bool is_evicted) {
 }
 
 void OpenRequests::cancel_dropped(const Ownership& ownership) {
-  for (auto next = waiting_.begin(); next != waiting_.end();) {
+  for (auto next = cancellable_.begin(); next != cancellable_.end();) {
     const auto [number, handle] = *next;
     const TenantId tenant = table_[handle].tenant;
     if (tenant != kNoTenant && ownership.tenants().find(tenant) == nullptr) cancel(number);
-    next = waiting_.upper_bound(number);
+    next = cancellable_.upper_bound(number);
   }
 }
 

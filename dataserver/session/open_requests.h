@@ -82,7 +82,7 @@ class OpenRequests {
   // Returns true if the same client has sent a blocking command after `request` that is now waiting here.
   bool is_followed_by_wait(const OpenRequest& request) const;
   // Returns true if the link has to stay open because a request still needs its reply.
-  bool owes_replies() const { return owed_ > 0; }
+  bool owes_replies() const { return owed_replies_ > 0; }
 
   void set_late_status(Handle handle, ReplyStatus status) { table_[handle].late_status = status; }
   void resume(Handle handle, bool is_late = false) { session_.on_resumed(take(handle), is_late); }
@@ -112,10 +112,10 @@ class OpenRequests {
   LinkMemory::Link& memory_;
   Session& session_;
   std::vector<OpenRequest> table_;  // Indexed by handle.
-  std::vector<Handle> free_;
+  std::vector<Handle> free_handles_;
   // Maps the number of each request that can be cancelled to its handle.
-  std::map<std::uint64_t, Handle> waiting_;
-  std::size_t owed_ = 0;
+  std::map<std::uint64_t, Handle> cancellable_;
+  std::size_t owed_replies_ = 0;
   std::unique_ptr<HeldMessages> messages_;  // Null until a PUBLISH has to wait.
 };
 

@@ -64,8 +64,8 @@ void PeerSession::handle_command(const PeerCommand& command, const CommandRow* r
   Stamp stamp = stamp_of(message);
   if (command.is_in_run && row != nullptr && row->is_read_only()) stamp.session = 0;
   Call call = call_of(message, row, command.args, stamp);
-  if (!accept(message, call)) return;
-  // NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): accept() refuses a command without a row
+  if (!check_routing(message, call)) return;
+  // NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): check_routing() refuses a command without a row
   if ((row->has(kAcrossShards) || shard_.locks().is_active()) && divert_for_transactions(message, call))
       [[unlikely]]
     return;
@@ -82,20 +82,21 @@ void PeerSession::handle_command(const PeerCommand& command, const CommandRow* r
                                            : write_error(message, kSlotIsLocked);
   }
   if (verdict.action == Action::kLog && !is_late && answer_if_idle(message, call)) return;
-  if ((verdict.action == Action::kLog || verdict.action == Action::kWait) && !refused_.empty()) [[unlikely]] {
-    refused_.log_before(call);
+  if ((verdict.action == Action::kLog || verdict.action == Action::kWait) && !refused_writes_.empty())
+      [[unlikely]] {
+    refused_writes_.log_before(call);
     if (!shard_.leads()) return write_reply(message.request, ReplyStatus::kNotLeader);
   }
   switch (verdict.action) {
     case Action::kRun:
       // A transaction that publishes runs like a script, because its reply has to wait for its messages.
       if (is_transaction(*call.row) && is_publishing_transaction(*call.row, call.args)) [[unlikely]]
-        return dispatcher_.run_script(call, timer_.read_at(), reply_later(message, call));
+        return dispatcher_.run_script(call, command_timer_.read_at(), reply_later(message, call));
       if (call.row->id != CommandId::kSendMessage) return answer(message.request, call);
       if (!requests_.await_time(message, call, parts_.channels.settled_at())) publish(message.request, call);
       return;
     case Action::kRunScript:
-      return dispatcher_.run_script(call, timer_.read_at(), reply_later(message, call));
+      return dispatcher_.run_script(call, command_timer_.read_at(), reply_later(message, call));
     case Action::kArchive:
       return dispatcher_.ask_archive(call, reply_later(message, call));
     case Action::kLog:
@@ -125,7 +126,7 @@ bool PeerSession::dispatch_put_back(const CommandMessage& message, const Call& c
 
 bool PeerSession::divert_for_transactions(const CommandMessage& message, Call& call) {
   if (call.row->id == CommandId::kTransactStep) {
-    carries_steps_ = true;
+    carries_transactions_ = true;
     parts_.coordinator.handle_step(call, reply_later(message, call));
     return true;
   }
@@ -180,19 +181,19 @@ void PeerSession::answer(std::uint64_t request, const Call& call) {
 // the only execution.
 [[gnu::always_inline]] inline bool PeerSession::answer_if_idle(const CommandMessage& message,
                                                                const Call& call) {
-  if (!message.is_first_attempt || message.sharing != StampSharing::kNone || refused_.is_full() ||
+  if (!message.is_first_attempt || message.sharing != StampSharing::kNone || refused_writes_.is_full() ||
       message.deadline < shard_.log_time())
     return false;
-  const std::string_view reply = dispatcher_.answer_if_idle(call, timer_.read_at());
+  const std::string_view reply = dispatcher_.answer_if_idle(call, command_timer_.read_at());
   if (reply.empty()) return false;
-  if (!broken("idle-write-not-logged")) refused_.add(*call.stamp, reply, &call);
+  if (!broken("idle-write-not-logged")) refused_writes_.add(*call.stamp, reply, &call);
   write_reply(message.request, ReplyStatus::kDone, reply);
   record_answer(call, reply);
   return true;
 }
 
 [[gnu::always_inline]] inline void PeerSession::record_answer(const Call& call, std::string_view reply) {
-  const std::int64_t usec = timer_.end(call.row->id);
+  const std::int64_t usec = command_timer_.end(call.row->id);
   process_.stats.record_reply(call.row->id, reply);
   if (process_.slowlog.is_slow(usec)) {
     peer_.client.tenant_id = placement_.ownership().tenants().id_of(call.database);
@@ -209,7 +210,7 @@ void PeerSession::execute(const Call& call, ReplyWriter& reply) {
   } else if (is_merged_by_keys(row)) {
     execute_for_merge(dispatcher_, shard_.store(), call, reply);
   } else {
-    dispatcher_.execute(call, reply, {.owner = this, .now = timer_.read_at()});
+    dispatcher_.execute(call, reply, {.owner = this, .now = command_timer_.read_at()});
   }
 }
 
@@ -227,7 +228,7 @@ void PeerSession::write_reply(std::uint64_t request, ReplyStatus status, std::st
 }
 
 void PeerSession::write_refusal(const CommandMessage& message, std::string_view reply) {
-  refused_.add(stamp_of(message), reply);
+  refused_writes_.add(stamp_of(message), reply);
   write_reply(message.request, ReplyStatus::kDone, reply);
 }
 
@@ -314,7 +315,7 @@ void PeerSession::on_resumed(const OpenRequest& request, bool is_late) {
   if (request.stage == OpenRequest::Stage::kAwaitsTime) {
     if (!shard_.is_open_to(message.tenant, message.database)) {
       write_error(message, kOtherTenant);
-    } else if (accept(message, call)) {
+    } else if (check_routing(message, call)) {
       publish(message.request, call);
     }
     return stream_.flush();
@@ -326,7 +327,7 @@ void PeerSession::on_resumed(const OpenRequest& request, bool is_late) {
     return;
   }
   INVARIANT(dispatcher_.find_keys(call).ok());
-  timer_.begin();
+  command_timer_.begin();
   if (request.stage == OpenRequest::Stage::kRunning) {
     answer(message.request, call);
   } else if (const bool leads = shard_.leads_in(message.term); !leads || !still_serves(message, call)) {
@@ -338,7 +339,7 @@ void PeerSession::on_resumed(const OpenRequest& request, bool is_late) {
   } else if (is_late || call.row->id != CommandId::kCallScript || !dispatch_put_back(message, call)) {
     dispatch(message, call, is_late, request.copy->is_announced);
   }
-  timer_.settle();
+  command_timer_.settle();
   stream_.flush();
   if (is_finishing_) close_if_done();
 }

@@ -281,7 +281,7 @@ void PeerControl::on_leader_changed() {
 // Reports BUSY and OOM to proxies, which refuse some commands themselves.
 void PeerControl::on_load_changed() {
   const std::pair<bool, bool> refused{shard_.work().is_long(), shard_.memory().is_full()};
-  if (refused != std::exchange(refused_, refused))
+  if (refused != std::exchange(reported_refusals_, refused))
     send_to_all([this](PeerConnection& peer) { write_pong(peer); });
 }
 
@@ -315,7 +315,7 @@ std::string PeerControl::older_peer(ReleaseLevel level) const {
   return {};
 }
 
-SiteFigures PeerControl::site(ReleaseLevel peer_level, bool with_disk) const {
+SiteFigures PeerControl::site_stats(ReleaseLevel peer_level, bool with_disk) const {
   SiteFigures site{options_.machine, options_.zone, is_draining_, shard_.has_lost_directory()};
   if (const std::optional<DiskSpace> disk = with_disk ? options_.probe->disk() : std::nullopt) {
     site.disk_free_bytes = disk->free_bytes;
@@ -364,7 +364,7 @@ void PeerControl::write_pong(PeerConnection& peer, std::uint64_t ping) {
     pong.flushes = replica()->flush_figures();
   }
   pong.transfers = info_.transfers();
-  pong.site = site(peer.level, /*with_disk=*/ping != 0);
+  pong.site = site_stats(peer.level, /*with_disk=*/ping != 0);
   pong.long_waits = process_.waits.waits();
   if (peer.level >= kLevelOfEvents) pong.usage = process_.usage.usage();
   pong.timed_hashes = store.expiring_hashes();

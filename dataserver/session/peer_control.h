@@ -96,7 +96,7 @@ class PeerControl final : public ShardObserver {
   void on_message(PeerConnection& peer, const DrainMessage& drain);
   void on_message(PeerConnection& peer, const LeaderZonesMessage& message);
   void update_reply_bound();
-  SiteFigures site(ReleaseLevel peer_level, bool with_disk) const;
+  SiteFigures site_stats(ReleaseLevel peer_level, bool with_disk) const;
   // Calls `write` for each open peer that has completed the handshake, and flushes the peer's stream.
   template <typename Write>
   void send_to_all(Write write);
@@ -116,7 +116,7 @@ class PeerControl final : public ShardObserver {
   std::map<std::uint64_t, PeerConnection*> peers_;
   // The state that was last reported to the peers. The first value is true if commands on keys are refused
   // (BUSY). The second value is true if commands that need memory are refused (OOM).
-  std::pair<bool, bool> refused_{};
+  std::pair<bool, bool> reported_refusals_{};
   bool is_draining_ = false;
 };
 

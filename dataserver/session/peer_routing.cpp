@@ -15,7 +15,7 @@ namespace ringhold {
 
 // Finds the call's keys, and checks that the command has reached the right server in time. If a check fails,
 // writes the reply and returns false.
-bool PeerSession::accept(const CommandMessage& message, Call& call) {
+bool PeerSession::check_routing(const CommandMessage& message, Call& call) {
   const auto send_back = [&](ReplyStatus status) {
     write_reply(message.request, status);
     return false;
@@ -98,11 +98,11 @@ bool PeerSession::is_overdue(UnixMs deadline) {
 // the same client are sent back, too.
 bool PeerSession::has_outdated_users(TopologyVersion version) {
   const MonoTime now = world_.clock.turn_time();
-  if (users_required_ <= version && version < placement_.users_since() && now >= next_users_check_at_) {
-    users_required_ = placement_.users_since();
+  if (min_users_version_ <= version && version < placement_.users_since() && now >= next_users_check_at_) {
+    min_users_version_ = placement_.users_since();
     next_users_check_at_ = now + limits::kUsersCheckPause;
   }
-  return version < users_required_;
+  return version < min_users_version_;
 }
 
 // Returns true if the shard that a command names is this server's shard. The command names the shard by id,

@@ -17,7 +17,7 @@ PeerSession::PeerSession(std::uint64_t id, std::unique_ptr<Stream> stream, const
     : peer_{.stream = std::move(stream), .client = {.id = id}},
       world_(world),
       parts_(parts),
-      closed_(std::move(closed)),
+      on_closed_(std::move(closed)),
       requests_(world_, shard_.locks(), {parts.blocked, parts.channels, parts.acks}, memory_, *this) {
   commands_.limit_arguments(limits::message_arguments_max(world.network.memory().limit()));
   peer_.client.address = stream_.peer().address;
@@ -27,7 +27,7 @@ PeerSession::PeerSession(std::uint64_t id, std::unique_ptr<Stream> stream, const
 }
 
 PeerSession::~PeerSession() {
-  if (is_queued_) process_.turns.leave(*this);
+  if (awaits_time_slice_) process_.turns.leave(*this);
   forget_requests();
   parts_.control.remove(peer_);
 }
@@ -41,33 +41,33 @@ void PeerSession::on_input() {
 }
 
 void PeerSession::on_share() {
-  is_queued_ = false;
+  awaits_time_slice_ = false;
   resume();
 }
 
 void PeerSession::resume() {
-  timer_.begin();
+  command_timer_.begin();
   handle_received();
   memory_.settle();
   // Drop the decoded commands, because they point into the input, which may change before the next call.
   commands_.forget();
   shard_.store().read_ahead({});
-  timer_.settle();
+  command_timer_.settle();
   if (!peer_.is_gone && !stream_.output().empty()) stream_.flush();
 }
 
 void PeerSession::handle_received() {
   if (!peer_.is_open()) return;
-  consumed_ += memory_.drop_skipped();
+  consumed_bytes_ += memory_.drop_skipped();
   if (!is_finishing_ && memory_.must_wait()) return stream_.pause_reading();
-  while (peer_.is_open() && (!is_queued_ || is_finishing_)) {
-    if (is_finishing_ && consumed_ >= last_position_) break;
+  while (peer_.is_open() && (!awaits_time_slice_ || is_finishing_)) {
+    if (is_finishing_ && consumed_bytes_ >= final_input_position_) break;
     if (stream_.unsent() > limits::kOutputHighBytes) {
       memory_.on_backlog();
       return stream_.pause_reading();
     }
-    if (process_.turns.over(timer_.read_at()) && !stream_.input().empty() && !is_finishing_) {
-      is_queued_ = true;
+    if (process_.turns.over(command_timer_.read_at()) && !stream_.input().empty() && !is_finishing_) {
+      awaits_time_slice_ = true;
       process_.turns.wait(*this);
       return stream_.pause_reading();
     }
@@ -76,7 +76,8 @@ void PeerSession::handle_received() {
       if (stream_.input().empty()) break;
       if (peer_.has_greeted) read_commands();
     }
-    if (!(commands_.window().empty() ? take_frame() : take_command(commands_.window().front()))) break;
+    if (!(commands_.window().empty() ? handle_next_frame() : handle_next_command(commands_.window().front())))
+      break;
   }
 }
 
@@ -92,7 +93,7 @@ void PeerSession::read_commands() {
   shard_.store().read_ahead(std::span(keys).first(count));
 }
 
-bool PeerSession::take_command(const PeerCommand& command) {
+bool PeerSession::handle_next_command(const PeerCommand& command) {
   const CommandRow* row = command.args.empty() ? nullptr : find_command_row(command.args);
   if (row != nullptr && must_wait(*row, command.message.database)) {
     stream_.pause_reading();
@@ -107,7 +108,7 @@ bool PeerSession::take_command(const PeerCommand& command) {
   return true;
 }
 
-bool PeerSession::take_frame() {
+bool PeerSession::handle_next_frame() {
   const auto refuse = [this](const std::string& reason) {
     peer_.refuse(reason);
     return false;
@@ -115,7 +116,7 @@ bool PeerSession::take_frame() {
   if (commands_.is_in_run()) return refuse("a run of commands is malformed");
   const FrameParser::Status status = parser_.next(stream_.input().view());
   if (status == FrameParser::Status::kNeedMore) {
-    consumed_ += memory_.await_frame(parser_.missing());
+    consumed_bytes_ += memory_.await_frame(parser_.missing());
     return false;
   }
   if (status == FrameParser::Status::kError) return refuse(parser_.error());
@@ -128,10 +129,10 @@ bool PeerSession::take_frame() {
 }
 
 void PeerSession::consume(std::size_t bytes) {
-  consumed_ += bytes;
+  consumed_bytes_ += bytes;
   if (peer_.is_closing) return;
   const std::size_t capacity = stream_.input().capacity();
-  const bool was_taken = std::exchange(is_taken_, false);
+  const bool was_taken = std::exchange(is_frame_memory_taken_, false);
   stream_.input().consume(was_taken ? 0 : bytes);
   // If the input buffer has moved or was freed, the decoded commands point to invalid memory.
   if (was_taken || stream_.input().capacity() != capacity) commands_.forget();
@@ -139,15 +140,15 @@ void PeerSession::consume(std::size_t bytes) {
 
 LargeBytes PeerSession::take(std::string_view bytes) {
   LargeBytes memory = stream_.input().take(bytes, commands_.window().front().bytes);
-  is_taken_ = is_taken_ || !memory.empty();
+  is_frame_memory_taken_ = is_frame_memory_taken_ || !memory.empty();
   return memory;
 }
 
 // While a command waits, all later commands and frames of the link wait, too, which keeps them in order.
 bool PeerSession::must_wait(const CommandRow& row, Database database) {
   if (parts_.backpressure.is_possible() && parts_.backpressure.must_wait(row, database)) return true;
-  return row.is_read_only() &&
-         !reads_.open(shard_, timer_.read_at(), consumed_, consumed_ + stream_.input().size());
+  return row.is_read_only() && !read_gate_.open(shard_, command_timer_.read_at(), consumed_bytes_,
+                                                consumed_bytes_ + stream_.input().size());
 }
 
 // Pings may be queued behind a command that waits for a script, so send pongs without being asked.
@@ -205,7 +206,7 @@ bool PeerSession::on_outdated() {
   // A transaction's unanswered LOCK may wait for an UNLOCK that this session no longer reads. So close the
   // link after a timeout. The sender repeats the requests that were lost.
   renewal_timer_ = world_.scheduler.make_timer([this] {
-    if (!carries_steps_ || !peer_.is_open()) return;
+    if (!carries_transactions_ || !peer_.is_open()) return;
     peer_.is_closing = true;
     stream_.close();
   });
@@ -214,7 +215,7 @@ bool PeerSession::on_outdated() {
 }
 
 void PeerSession::finish() {
-  if (!is_finishing_) last_position_ = consumed_ + stream_.input().size();
+  if (!is_finishing_) final_input_position_ = consumed_bytes_ + stream_.input().size();
   is_finishing_ = true;
   resume();
   close_if_done();
@@ -232,7 +233,7 @@ void PeerSession::on_closed(const Error& why) {
   peer_.is_gone = true;
   forget_requests();
   log::debug("peer {} closed: {}", peer_.client.address.text(), why.message);
-  closed_();
+  on_closed_();
 }
 
 void PeerSession::forget_requests() {

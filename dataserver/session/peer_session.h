@@ -76,8 +76,8 @@ class PeerSession final : private StreamHandler,
   void read_commands();
   // These two functions handle the first command or frame of the input. They return false if the session
   // cannot continue now.
-  bool take_command(const PeerCommand& command);
-  bool take_frame();
+  bool handle_next_command(const PeerCommand& command);
+  bool handle_next_frame();
   void consume(std::size_t bytes);
   bool must_wait(const CommandRow& row, Database database);
   void report_waiting();
@@ -92,7 +92,7 @@ class PeerSession final : private StreamHandler,
   void forget_requests();
 
   // --- peer_routing.cpp ---
-  bool accept(const CommandMessage& message, Call& call);
+  bool check_routing(const CommandMessage& message, Call& call);
   bool send_back_with_series(const CommandMessage& message, bool is_late);
   bool recall(std::uint64_t handle, bool is_late) override;
   bool is_overdue(UnixMs deadline);
@@ -153,7 +153,7 @@ class PeerSession final : private StreamHandler,
   Placement& placement_ = shard_.placement();
   Dispatcher& dispatcher_ = parts_.dispatcher;
   ProcessState& process_ = parts_.process;
-  std::function<void()> closed_;
+  std::function<void()> on_closed_;
   FrameParser parser_;
   CommandReader commands_;
   ReplyFrames replies_{stream_.output()};
@@ -164,13 +164,13 @@ class PeerSession final : private StreamHandler,
   // The clients that have had a command refused under `sent_version_`. See serves_keys().
   std::set<std::uint64_t> refused_clients_;
   // The number of input bytes that have been handled.
-  std::uint64_t consumed_ = 0;
+  std::uint64_t consumed_bytes_ = 0;
   // While the connection is closing, frames from this input position on are not executed.
-  std::uint64_t last_position_ = 0;
+  std::uint64_t final_input_position_ = 0;
   // An upper bound on the total size of the invalidations that are still unsent.
   std::size_t invalidation_bytes_ = 0;
   // Commands that were sent with an older topology version than this are sent back.
-  TopologyVersion users_required_;
+  TopologyVersion min_users_version_;
   MonoTime next_users_check_at_{};
   // The deadline of the first command in the most recent late burst. See is_overdue().
   UnixMs missed_deadline_ = 0;
@@ -183,19 +183,19 @@ class PeerSession final : private StreamHandler,
        [this](const CommandMessage& message, std::string_view reply) { write_refusal(message, reply); }}};
   OpenRequests requests_;
   EndedSeries ended_series_;
-  RefusedWrites refused_{shard_};
-  ReadGate reads_{world_.scheduler, [this] { resume(); }};
-  CommandTimer timer_{world_.clock, process_.stats, process_.slowlog};
+  RefusedWrites refused_writes_{shard_};
+  ReadGate read_gate_{world_.scheduler, [this] { resume(); }};
+  CommandTimer command_timer_{world_.clock, process_.stats, process_.slowlog};
   std::unique_ptr<Timer> renewal_timer_;
   std::unique_ptr<Timer> busy_timer_;  // Null until a command has had to wait for a script.
   MonoTime received_at_{};
   // True while the session has used up its time slice, and waits for a later event-loop turn (TurnShare).
-  bool is_queued_ = false;
+  bool awaits_time_slice_ = false;
   // True if take() has handed the memory of the current frame to a new owner.
-  bool is_taken_ = false;
+  bool is_frame_memory_taken_ = false;
   bool is_finishing_ = false;
   // True if the link has carried two-phase commit requests of transactions across shards.
-  bool carries_steps_ = false;
+  bool carries_transactions_ = false;
   // True if the connection closes only to be replaced by a new one. See GoodbyeMessage.
   bool is_renewal_ = false;
 };

@@ -26,7 +26,7 @@ std::string short_key_in_same_slot(std::string_view key) {
 }  // namespace
 
 RefusedWrites::~RefusedWrites() {
-  if (submitted_ > 0) shard_.forget(*this);
+  if (submitted_count_ > 0) shard_.forget(*this);
 }
 
 bool RefusedWrites::is_acknowledged(const Refusal& refusal, const Stamp& later) {
@@ -51,20 +51,20 @@ void RefusedWrites::add(const Stamp& stamp, std::string_view reply, const Call* 
 }
 
 void RefusedWrites::push(Refusal refusal) {
-  if (refusal.key) large_bytes_ += refusal.reply->size();
+  if (refusal.key) large_reply_bytes_ += refusal.reply->size();
   refusals_.push_back(std::move(refusal));
 }
 
 RefusedWrites::Refusal RefusedWrites::pop() {
   Refusal refusal = std::move(refusals_.front());
   refusals_.pop_front();
-  if (refusal.key) large_bytes_ -= refusal.reply->size();
+  if (refusal.key) large_reply_bytes_ -= refusal.reply->size();
   return refusal;
 }
 
 // Returns true if the key's slot is still served here, so that a log entry proposed now is applied before the
 // slot is frozen for a hand-over.
-bool RefusedWrites::is_open(const NamedKey& key) const {
+bool RefusedWrites::is_slot_served(const NamedKey& key) const {
   return shard_.placement().ownership().owns(slot_of(key.name, key.database));
 }
 
@@ -73,15 +73,15 @@ bool RefusedWrites::is_open(const NamedKey& key) const {
 void RefusedWrites::log_before(const Call& next) {
   if (next.keys.empty() || next.row->has(kPubSub)) return;
   const NamedKey next_key{next.database, short_key_in_same_slot(next.args[next.keys.front()])};
-  const bool may_meet_fence = !is_open(next_key);
+  const bool may_meet_fence = !is_slot_served(next_key);
   std::vector<Refusal> repeated;
   while (!empty() && shard_.leads()) {
     const Refusal refusal = pop();
     if (is_acknowledged(refusal, *next.stamp)) continue;
     if (may_meet_fence) repeated.push_back(refusal);
-    const NamedKey& key = refusal.key && is_open(*refusal.key) ? *refusal.key : next_key;
+    const NamedKey& key = refusal.key && is_slot_served(*refusal.key) ? *refusal.key : next_key;
     const ByteBuffer outcome = encode_outcome(key.name, *refusal.reply, {});
-    ++submitted_;
+    ++submitted_count_;
     shard_.submit({.command = {next.resp, refusal.stamp, outcome.view(), key.database}, .is_followed = false},
                   nullptr, *this, 0);
   }
@@ -90,7 +90,7 @@ void RefusedWrites::log_before(const Call& next) {
 
 void RefusedWrites::on_end(std::uint64_t /*tag*/, CommandEnd /*end*/, std::string_view /*text*/,
                            const Stamp& /*stamp*/) {
-  --submitted_;
+  --submitted_count_;
 }
 
 }  // namespace ringhold

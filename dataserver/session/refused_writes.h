@@ -32,7 +32,7 @@ class RefusedWrites final : private ReplicaClient {
   // nothing, `idle` points to the command.
   void add(const Stamp& stamp, std::string_view reply, const Call* idle = nullptr);
   // Returns true if so many large replies are held that no further write should be answered like a read.
-  bool is_full() const { return large_bytes_ > limits::kRefusedWritesBytesMax; }
+  bool is_full() const { return large_reply_bytes_ > limits::kRefusedWritesBytesMax; }
   bool empty() const { return refusals_.empty(); }
   // Submits the recorded refusals to the log. Must be called before `next` is submitted or starts to block.
   void log_before(const Call& next);
@@ -50,15 +50,15 @@ class RefusedWrites final : private ReplicaClient {
   static bool is_acknowledged(const Refusal& refusal, const Stamp& later);
   void push(Refusal refusal);
   Refusal pop();
-  bool is_open(const NamedKey& key) const;
+  bool is_slot_served(const NamedKey& key) const;
   void on_end(std::uint64_t tag, CommandEnd end, std::string_view text, const Stamp& stamp) override;
 
   LocalShard& shard_;
   // The oldest refusal is first.
   std::deque<Refusal> refusals_;
   // The total size of the replies whose Refusal::key is set.
-  std::size_t large_bytes_ = 0;
-  std::size_t submitted_ = 0;
+  std::size_t large_reply_bytes_ = 0;
+  std::size_t submitted_count_ = 0;
 };
 
 }  // namespace ringhold

@@ -9,20 +9,20 @@ namespace ringhold {
 
 void ShutdownCommand::execute(const ShutdownOptions& options, const ShutdownDone& done) {
   if (options.abort) {
-    if (waiting_.empty()) return done(Error{kNoShutdownToAbort});
+    if (waiting_commands_.empty()) return done(Error{kNoShutdownToAbort});
     answer_all(shutdown_refused("another client has sent SHUTDOWN ABORT"));
     return done({});
   }
   if (!options.nosave && shard_.work().is_long()) return done(Error{std::string(kBusy)});
-  waiting_.push_back(done);
+  waiting_commands_.push_back(done);
   is_forced_ = is_forced_ || options.force;
-  if (options.nosave && file_ != nullptr) file_->journal().discard_flushes();
+  if (options.nosave && backups_ != nullptr) backups_->journal().discard_flushes();
   if (options.nosave) return stop(/*discards=*/true);
-  shard_.set_shutting_down(file_ != nullptr);
-  if (!options.save && (file_ == nullptr || !file_->is_outdated())) return stop(/*discards=*/false);
+  shard_.set_shutting_down(backups_ != nullptr);
+  if (!options.save && (backups_ == nullptr || !backups_->is_outdated())) return stop(/*discards=*/false);
   ShardBackups* backups = shard_.backups();
   if (backups == nullptr) return stop(/*discards=*/false);
-  backups->save(saving_.watch(), [this](const Result<void>& outcome) { on_saved(outcome); });
+  backups->save(save_guard_.watch(), [this](const Result<void>& outcome) { on_saved(outcome); });
 }
 
 void ShutdownCommand::on_saved(const Result<void>& outcome) {
@@ -34,15 +34,15 @@ void ShutdownCommand::on_saved(const Result<void>& outcome) {
 }
 
 void ShutdownCommand::answer_all(const Result<void>& outcome) {
-  saving_ = Guard();
+  save_guard_ = Guard();
   is_forced_ = false;
   if (!outcome) shard_.set_shutting_down(false);
-  for (const ShutdownDone& done : std::exchange(waiting_, {})) done(outcome);
+  for (const ShutdownDone& done : std::exchange(waiting_commands_, {})) done(outcome);
 }
 
 void ShutdownCommand::stop(bool discards) {
   discards_ = discards_ || discards;
-  if (discards && file_ != nullptr) file_->close();
+  if (discards && backups_ != nullptr) backups_->close();
   answer_all({});
   stop_();
 }

@@ -18,7 +18,7 @@ class ShutdownCommand {
  public:
   // `file` is null unless the shard is a cache with --backup.
   ShutdownCommand(LocalShard& shard, CacheBackups* file, std::function<void()> stop)
-      : shard_(shard), file_(file), stop_(std::move(stop)) {}
+      : shard_(shard), backups_(file), stop_(std::move(stop)) {}
 
   // Executes one SHUTDOWN, and calls `done` with its outcome. Can be used as a ShutdownHandler.
   void execute(const ShutdownOptions& options, const ShutdownDone& done);
@@ -31,15 +31,15 @@ class ShutdownCommand {
   void stop(bool discards);
 
   LocalShard& shard_;
-  CacheBackups* const file_;
+  CacheBackups* const backups_;
   const std::function<void()> stop_;
   // The SHUTDOWN commands that wait for the save. Each connection has at most one.
-  std::vector<ShutdownDone> waiting_;
+  std::vector<ShutdownDone> waiting_commands_;
   // True if one of the waiting commands has the option FORCE.
   bool is_forced_ = false;
   bool discards_ = false;
   // Guards the callback of the running save. It is replaced when no command waits for that save any more.
-  Guard saving_;
+  Guard save_guard_;
 };
 
 }  // namespace ringhold
