@@ -11,7 +11,7 @@
 
 namespace ringhold::events {
 
-// Returns one record. Records can be concatenated.
+// Returns the event as one encoded record. Records can be concatenated.
 std::string encode_event(const ClusterEvent& event);
 // Returns nullopt if the records are malformed. Events of kinds that this release does not know are skipped.
 std::optional<std::vector<ClusterEvent>> decode_events(std::string_view records);

@@ -24,7 +24,7 @@ namespace ringhold::events {
 class EventExchange {
  public:
   using Key = const void*;  // Identifies a link.
-  // Neither function may call back into the exchange.
+  // The callbacks for one link. Neither function may call back into the EventExchange.
   struct Link {
     std::function<std::size_t()> unsent;
     // Only the last message of a batch carries the sender's digest.
@@ -49,7 +49,8 @@ class EventExchange {
   struct Peer {
     Link link;
     State state = State::kQueued;
-    std::uint64_t sent = 0;  // The peer has all changes up to this number.
+    // The value of EventSet::changes() up to which the peer has been sent everything.
+    std::uint64_t sent = 0;
   };
 
   void schedule();

@@ -24,7 +24,7 @@ struct EventQuery {
   std::string tenant = {};  // Empty if the caller is not a tenant.
 };
 
-// The error is the reply for the client.
+// Parses the arguments of EVENTS. On failure, the error's message is the reply for the client.
 Result<EventQuery> parse_event_query(std::span<const std::string_view> args, const ClientState& client);
 std::string events_json(const EventSet& set, const EventQuery& query, UnixMs now);
 

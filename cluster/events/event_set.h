@@ -27,7 +27,7 @@ class EventSet {
   const std::map<std::uint64_t, Entry>& entries() const { return entries_; }
   // Returns the events ordered by the time of their last repeat.
   std::vector<const ClusterEvent*> newest_first() const;
-  // Returns null if the series has no event.
+  // Returns the newest event with this ClusterEvent::series, or null if there is none.
   const ClusterEvent* newest_of(std::uint64_t series) const;
   // Returns a counter that increases whenever an entry is added or replaced.
   std::uint64_t changes() const { return changes_; }

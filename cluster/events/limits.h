@@ -8,9 +8,9 @@
 
 namespace ringhold::limits {
 
-// How many of the newest events are kept: per series, per kind (not counting the events of tenants), per
-// tenant, and for all tenants together. The limit per series prevents a flapping server or a periodic flush
-// from crowding out other events.
+// How many of the newest events are kept: per series (the events about the same subject), per kind (not
+// counting the events of tenants), per tenant, and for all tenants together. The limit per series prevents a
+// flapping server or a periodic flush from crowding out other events.
 inline constexpr std::size_t kEventsOfSeriesMax = 20;
 inline constexpr std::size_t kEventsOfKindMax = 200;
 inline constexpr std::size_t kEventsOfTenantMax = 25;
@@ -23,7 +23,7 @@ inline constexpr std::chrono::milliseconds kEventFoldTime = std::chrono::minutes
 
 inline constexpr std::size_t kEventTextBytesMax = 400;  // Enough for a few sentences.
 inline constexpr std::size_t kEventNameBytesMax = 128;  // For each of the other text fields.
-// More than the size of a full set of the largest events.
+// The maximum size of the events file. This is more than a full set of the largest events needs.
 inline constexpr std::size_t kEventFileBytesMax = 8 * kMiB;
 // A message is ended at this size, so that it never has to wait for memory (kSmallFrameBytesMax).
 inline constexpr std::size_t kEventMessageBytes = 64 * kKiB;
@@ -38,7 +38,7 @@ inline constexpr std::size_t kEventOpeningsMax = 4;
 inline constexpr int kEventBurstMax = 20;
 inline constexpr std::chrono::milliseconds kEventSendInterval{250};
 inline constexpr std::chrono::milliseconds kEventSaveInterval{5000};
-// The pause is long, because a file that cannot be written usually stays unwritable.
+// The pause after a failed save. It is long, because a file that cannot be written usually stays unwritable.
 inline constexpr std::chrono::seconds kEventSaveRetryPause{30};
 // How long a stopping server waits for the file to be saved.
 inline constexpr std::chrono::seconds kEventLastSaveTimeout{1};

@@ -32,7 +32,8 @@ void ServerWatch::on_change(const Server& server) {
 
 void ServerWatch::review(std::span<const Server> servers) {
   const MonoTime now = clock_.turn_time();
-  // For each series, the time of its newest event, and whether that event says that the server is lost.
+  // For each server's ClusterEvent::series, the time of the newest event, and whether that event says that
+  // the server is lost.
   std::map<std::uint64_t, std::pair<UnixMs, bool>> is_lost;
   for (const auto& [id, entry] : log_.set().entries()) {
     if (entry.event.kind != EventKind::kServer) continue;
@@ -66,7 +67,7 @@ void ServerWatch::record(const Server& server) {
        .text = server.is_up ? name + " is back" : fmt::format("{} was lost: {}", name, server.why_down),
        .id = checksum("next", last != nullptr ? last->id : series),
        .series = series,
-       // The clocks of proxies may differ.
+       // The clocks of proxies may differ, so make sure that this event is later than the previous event.
        .time = std::max(clock_.wall_ms(), last != nullptr ? last->last + 1 : 0),
        .shard = std::string(server.shard)});
 }

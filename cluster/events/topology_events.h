@@ -13,7 +13,7 @@ namespace ringhold::events {
 
 // Returns events for an edit, for the start or end of a slot migration, and for each shard that has left.
 std::vector<ClusterEvent> events_between(const Topology& before, const Topology& now);
-// `running` may be null.
+// Returns the event for an edit of servers.json that was refused. `running` is the current topology, or null.
 ClusterEvent refused_edit_event(const Topology* running, const std::string& why);
 // Returns the number of slots with which the latest slot migration started, or 0 if that is unknown.
 std::uint64_t slots_of_last_move(const EventSet& set);

@@ -14,7 +14,8 @@ void CommandReader::forget() {
 }
 
 void CommandReader::read(std::string_view input) {
-  // A window is decoded again after each pause, so it ends after a command with many arguments.
+  // The commands that were decoded ahead are decoded again after each pause. So stop decoding ahead after
+  // this many arguments.
   constexpr std::size_t kWindowArguments = 256;
   forget();
   args_.clear();

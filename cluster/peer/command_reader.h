@@ -22,9 +22,10 @@ namespace ringhold {
 struct PeerCommand {
   CommandMessage message;
   std::span<const std::string_view> args;  // Empty if the arguments are malformed, or if there are too many.
-  bool is_in_run = false;                  // A command in a run has a stamp even if it only reads.
-  std::size_t bytes = 0;                   // The size of the command in the input.
-  std::size_t run_bytes_left = 0;          // The bytes of the run that follow this command.
+  // True if the command shares its frame with others. It then has a stamp even if it only reads.
+  bool is_in_run = false;
+  std::size_t bytes = 0;           // The size of the command in the input.
+  std::size_t run_bytes_left = 0;  // The number of bytes that follow this command in its frame.
 };
 
 class CommandReader {
@@ -43,8 +44,8 @@ class CommandReader {
   void pop() { ++next_; }
   // Empties the window. Call this whenever the input buffer may move.
   void forget();
-  // After read(), returns true if the input starts in the middle of a run. If the window is then empty, the
-  // run is malformed.
+  // After read(), returns true if the input starts in the middle of a frame with several commands. If
+  // window() is then empty, the frame is malformed.
   bool is_in_run() const { return popped_.run_bytes_left > 0; }
 
  private:

@@ -44,7 +44,8 @@ class FrameGate {
   // Drops the input that belongs to a skipped frame, and returns the number of bytes dropped. Call this
   // before parsing the input.
   std::size_t drop_skipped(Stream& stream) { return to_skip_ == 0 ? 0 : drop(stream); }
-  // Call this after frames were consumed from the input. It may reallocate the input buffer.
+  // Releases the memory of a large frame once that frame has been consumed. Call this after frames were
+  // consumed from the input. It may reallocate the input buffer.
   void settle(Stream& stream) {
     if ((admitted_ > 0 || is_refused_) && stream.input().generation() != generation_) pass_frame(stream);
   }

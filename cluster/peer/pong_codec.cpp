@@ -34,7 +34,8 @@ JobStatus read_job_texts(WireReader& in) {
   return job;
 }
 
-// Earlier releases support only one job, so this writes the first job. All jobs follow later in the pong.
+// Earlier releases support only one restore or import, so this writes the first. The full list follows later
+// in the pong.
 void write_transfers(WireWriter& out, const TransferFigures& transfers) {
   out.varint(static_cast<std::uint64_t>(transfers.backup_at));
   out.u8(transfers.is_followed ? 1 : 0);
@@ -237,7 +238,7 @@ void write_members(WireWriter& out, const std::vector<MemberFigures>& members) {
 
 bool read_members(WireReader& in, std::vector<MemberFigures>& members) {
   const std::uint64_t count = in.varint();
-  if (count > 2 * limits::kReplicasMax) return false;  // Voters and learners.
+  if (count > 2 * limits::kReplicasMax) return false;  // The members include both voters and learners.
   members.resize(count);
   for (MemberFigures& member : members) {
     member.replica = in.id();

@@ -1,6 +1,6 @@
 // ReplyFrames writes a data server's replies to one peer. Replies to executed commands with consecutive
 // request numbers share one Replies frame, provided that the peer supports that frame. A peer shows its
-// support by sending a Run. Every other reply gets its own Reply frame.
+// support by sending several commands in one frame itself. Every other reply gets its own Reply frame.
 #pragma once
 
 #include <cstdint>

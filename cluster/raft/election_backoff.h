@@ -2,8 +2,8 @@
 // be unnecessary, for example on a machine that is short of CPU. The class is pure.
 //
 // The first unnecessary election adds little, because a leader that was only paused for a moment looks the
-// same. Each further election triples the extra time, and each quiet period undoes one of these steps. The
-// leader keeps the value and sends it with its heartbeats, so the next leader continues from that value.
+// same. Each further election triples the extra time, and each quiet period undoes one increase. The leader
+// keeps the value and sends it with its heartbeats, so the next leader continues from that value.
 #pragma once
 
 #include <algorithm>

@@ -1,5 +1,5 @@
-// ArchiveAccess is the interface through which an archiver reads a replica's snapshots and committed entries.
-// A pinned snapshot is not deleted while it is being read. The Driver implements this interface.
+// ArchiveAccess is the interface through which a backup reads a replica's snapshots and committed entries. A
+// pinned snapshot is not deleted while it is being read. The Driver implements this interface.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +18,8 @@ class ArchiveAccess {
   // nullopt if there is no snapshot.
   virtual std::optional<raft::SnapshotMeta> pin_newest(const Id128& reader) = 0;
   virtual void unpin(const Id128& reader) = 0;
-  // `done` is called in a later loop turn, with null if the range cannot be read.
+  // Reads a range of the snapshot's file. `done` is called in a later callback, with null if the range cannot
+  // be read.
   virtual void read_snapshot(const raft::SnapshotMeta& snapshot, std::uint64_t offset, std::size_t bytes_max,
                              std::function<void(raft::Payload)> done) = 0;
   // Reads about `bytes_max` of the applied entries that follow `after`. `done` is called immediately or

@@ -1,5 +1,6 @@
 // The contents of a raft::CheckMessage. Replicas use these messages to compare their states
-// (consistency_check.h), and to refill a replica whose state differs (refill.h). Any message may be lost.
+// (consistency_check.h), and to replace the state of a replica that differs from the majority (refill.h). Any
+// message may be lost.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +21,8 @@ struct EntryRange {
   bool operator==(const EntryRange&) const = default;
 };
 
-// The receiver answers only if it has applied all entries of the range.
+// Asks another replica for its digest of a range of entries. The receiver answers only if it has applied all
+// of them.
 struct DigestQuestion {
   EntryRange range;
 };

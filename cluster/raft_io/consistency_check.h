@@ -34,7 +34,7 @@ class ConsistencyCheck {
   ConsistencyCheck(const World& world, const raft::Core& core, const DigestHistory& history, SendCheck send,
                    Outvoted on_outvoted);
 
-  // Call this when the history has grown.
+  // Call this when an entry has been applied and added to the DigestHistory.
   void on_applied();
   void take(raft::ReplicaId from, const DigestQuestion& question);
   void take(raft::ReplicaId from, const DigestAnswer& answer);
@@ -42,7 +42,7 @@ class ConsistencyCheck {
   void start_over();
 
   bool differs() const { return is_outvoted_ || dispute_.has_value(); }
-  // Returns how often this replica was outvoted or came into dispute.
+  // Returns how often this replica's state was found to differ from that of other voters.
   std::uint64_t differences() const { return differences_; }
 
  private:
@@ -62,7 +62,8 @@ class ConsistencyCheck {
   std::vector<raft::ReplicaId> voters_with_digest(const Round& round, std::uint64_t digest) const;
   bool is_confirmed(const Round& round) const;
   bool has_differing_voter(const Round& round) const;
-  // Returns true if a majority has a different digest. In that case, all rounds are ended.
+  // Returns true if a majority has a different digest. In that case, checking stops and `on_outvoted_` is
+  // called.
   bool yield_if_outvoted(const Round& round);
 
   const raft::Core& core_;
@@ -70,9 +71,10 @@ class ConsistencyCheck {
   SendCheck send_;
   Outvoted on_outvoted_;
   std::unique_ptr<Timer> timer_;
-  raft::LogIndex checked_;  // The entries up to this index have been asked about.
+  raft::LogIndex checked_;  // The other replicas have been asked about the entries up to this index.
   std::optional<Round> round_;
-  std::optional<Round> dispute_;  // The latest disputed round.
+  // The latest comparison in which the digests differed and none had a majority.
+  std::optional<Round> dispute_;
   bool is_outvoted_ = false;
   std::uint64_t differences_ = 0;
 };

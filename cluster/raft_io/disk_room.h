@@ -17,11 +17,12 @@ namespace ringhold::limits {
 // margin is reached.
 inline constexpr std::uint64_t kDiskMarginShare = 16;
 inline constexpr std::uint64_t kDiskMarginBytesMax = 128 * kMiB;
-// The last part of the reserve, which is kept for writes in progress, elections and restarts.
+// The amount of reserved disk space that commands never use. It is kept for writes in progress, elections and
+// restarts.
 inline constinit Knob last_reserve_bytes = 4 * kMiB;
 // The free space is measured again after this many bytes of log. On a nearly full disk, this also limits the
-// writes in progress. On a full disk, it limits the size of a command. So the reserve is never used up by
-// surprise.
+// writes in progress. On a full disk, it limits the size of a command. So the reserved disk space is never
+// used up by surprise.
 inline constexpr std::size_t kDiskStepBytes = kMiB;
 // The pause between two attempts to free a full disk by taking a snapshot.
 inline constexpr auto kFreeDiskPause = std::chrono::seconds(3);
@@ -32,12 +33,14 @@ namespace ringhold::raft_io {
 
 // The disk space that the log's own files occupy.
 struct LogRoom {
-  // Allocated but unwritten space, in the current segment and the spare segment.
+  // The number of allocated but unwritten bytes, in the current log segment and in the segment that is
+  // preallocated to follow it.
   std::uint64_t allocated_bytes = 0;
   // The part of `allocated_bytes` that SpareSegment::halve() could give back.
   std::uint64_t lendable_bytes = 0;
   std::uint64_t finished_bytes = 0;  // The size of the earlier segments, which a snapshot would free.
-  bool lacks_spare = false;          // True if there was no room for a full-size spare segment.
+  // True if the disk had no space to preallocate the next log segment at its full size.
+  bool lacks_spare = false;
 };
 
 struct DiskFacts {
@@ -45,8 +48,8 @@ struct DiskFacts {
   std::uint64_t size_bytes = 0;
   LogRoom log;
 
-  // If the spare segment failed although there seems to be room, a quota is refusing space that the file
-  // system reports as free.
+  // Returns the number of free bytes that can really be written. If preallocating the next log segment failed
+  // although there seems to be space, a quota is refusing space that the file system reports as free.
   std::uint64_t usable_bytes() const {
     return log.lacks_spare && free_bytes >= limits::kLogSegmentBytes ? 0 : free_bytes;
   }
@@ -60,13 +63,14 @@ inline raft::DiskRoom room_on(const DiskFacts& disk) {
   return has_reserve ? raft::DiskRoom::kReserve : raft::DiskRoom::kNone;
 }
 
-// Returns true if the usual amount of writes in progress could reach into the reserve.
+// Returns true if the usual amount of writes in progress could reach into the disk space that is reserved for
+// emergencies.
 inline bool is_nearly_full(const DiskFacts& disk) {
   return disk.size_bytes > 0 && disk.free_bytes < limits::kProposedBytesMax + limits::kLogSegmentBytes;
 }
 
-// Returns the disk room that a majority of the voters has. `rooms` lists the voters that answer. If they are
-// fewer than `quorum`, the worst of them counts. Sorts `rooms`.
+// Returns the best disk state that a majority of the voters has. `rooms` has the state of each voter that
+// answers. If they are fewer than `quorum`, the worst of them counts. Sorts `rooms`.
 inline raft::DiskRoom room_of_majority(std::span<raft::DiskRoom> rooms, std::size_t quorum) {
   if (rooms.empty()) return raft::DiskRoom::kEnough;
   std::sort(rooms.begin(), rooms.end());

@@ -35,7 +35,8 @@ void Driver::read_applied(raft::Position after, std::size_t bytes_max, std::func
              }));
 }
 
-// Serving clients takes priority over backups. An archiver that misses entries takes a new snapshot.
+// Returns the position after which the log is kept for backups. Serving clients takes priority over backups,
+// and a backup that misses entries takes a new snapshot.
 std::optional<raft::LogIndex> Driver::kept_for_archives() const {
   const std::optional<raft::LogIndex> stored = machine_.archived_up_to();
   if (!stored || log_stalled_ || is_disk_full() || (broken("claim-lost-in-failover") && !core_->is_leader()))

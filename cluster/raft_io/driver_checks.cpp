@@ -1,4 +1,5 @@
-// The part of the Driver that compares replicas, and refills a replica whose state differs.
+// The part of the Driver that compares replicas, and replaces the state of a replica that differs from the
+// majority.
 #include <utility>
 
 #include "cluster/raft_io/driver.h"

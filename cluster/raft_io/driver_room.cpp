@@ -12,8 +12,8 @@ void Driver::look_after_room() {
   if (core_ == nullptr || faulty_) return;
   measure_room();
   judge_shard_room();
-  // Take the snapshot even if the disk does not look full, because the space that the spare segment gave back
-  // may hide that.
+  // Take the snapshot even if the disk does not look full. The preallocated log segment was shrunk to make
+  // space for this snapshot, which may hide that the disk is full.
   if (std::exchange(room_.has_lent, false) && !is_outvoted()) take_snapshot();
   if (is_disk_full()) free_disk();
 }
@@ -34,7 +34,7 @@ void Driver::measure_room() {
             own == DiskRoom::kReserve ? "is using" : "has used up");
 }
 
-// This runs after every step, so it must not allocate.
+// This function is called every time that Raft makes progress, so it must not allocate.
 void Driver::judge_shard_room() {
   room_.of_voters.clear();
   for (const raft::Member& member : core_->membership().members()) {

@@ -14,10 +14,11 @@ namespace {
 using PointState = KeptPoint::State;
 
 constexpr std::size_t kKeptListBytesMax = 16 * limits::kMiB;
-// Rounds are rate-limited, because an application may flush many times a second.
+// The minimum pause between two saves of the list. It is needed because an application may flush many times a
+// second.
 constexpr std::chrono::seconds kKeptRoundPause{1};
-// Linking is given up after this many attempts. A pending point keeps the log from being compacted, and some
-// file systems do not support hard links.
+// Linking is given up after this many attempts. A recovery point that waits for its links keeps the log from
+// being compacted, and some file systems do not support hard links.
 constexpr int kKeptAttempts = 3;
 
 }  // namespace
@@ -50,8 +51,8 @@ void KeptHistory::open(const Identity& identity) {
     const std::vector<std::string> names = point.files();
     const auto is_there = [this](const std::string& name) { return files_.contains(name); };
     if (point.last_segment != 0 && std::all_of(names.begin(), names.end(), is_there)) continue;
-    // A crash can leave a point without its files: they are removed before the list is updated, and linked
-    // after the point is added.
+    // A crash can leave a recovery point without its files: they are removed before the list is updated, and
+    // linked after the point is added.
     if (point.has_files()) begin_at_newest(point);
   }
 }
@@ -84,8 +85,8 @@ bool KeptHistory::add(raft::Position entry, std::uint32_t number, std::string no
   return true;
 }
 
-// Bases the point on the newest snapshot. If that snapshot is already past the point, the point gets no
-// files.
+// Bases the recovery point on the newest snapshot. If that snapshot is already past the point, the point gets
+// no files.
 void KeptHistory::begin_at_newest(KeptPoint& point) {
   point = {point.entry, point.number, std::move(point.note)};
   const raft::SnapshotMeta* newest = snapshots_.newest();
@@ -142,8 +143,8 @@ void KeptHistory::unpin_unneeded() {
   }
 }
 
-// This is also done for a point that is already kept, because a restart moves the log's last write into a new
-// segment.
+// Finds the log segments that the recovery point needs. This is also done if its files are already linked,
+// because a restart moves the log's last write into a new segment.
 void KeptHistory::locate(KeptPoint& point) {
   if (!point.has_files()) return;
   if (point.entry.index > core_->durable()) {
@@ -165,7 +166,7 @@ void KeptHistory::give_up(KeptPoint& point, std::string_view why) {
   is_changed_ = true;
 }
 
-// --- rounds ---
+// --- linking files and saving the list ---
 
 void KeptHistory::tick() {
   if (is_changed_ && !is_in_round_ && log_ != nullptr &&

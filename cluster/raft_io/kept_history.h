@@ -2,7 +2,8 @@
 // the replica has compacted its own files. The preserved files are hard links, so nothing is copied. The
 // owner decides which points to keep, and for how long.
 //
-//   add ─▶ pending: the replica keeps its own files ─▶ a round links them, and saves the list ─▶ kept
+// A new point is pending, and the replica keeps its own files for it. A background pass, called a round, then
+// links those files and saves the list of points.
 //
 // After a restart, the replica applies the entries after its newest snapshot again, and thereby adds their
 // points again. So the list only has to be durable before the next snapshot is renamed into place. See
@@ -40,14 +41,15 @@ class KeptHistory {
   void begin(const LogStore& log, const raft::Core& core);
 
   const KeptList& list() const { return list_; }
-  // Adds a point for the entry that is being applied. Returns false if the list already has that point or a
-  // later point.
+  // Adds a recovery point for the entry that is being applied. Returns false if the list already has that
+  // point or a later point.
   bool add(raft::Position entry, std::uint32_t number, std::string note, bool needs_files);
   void set_note(std::size_t point, std::string note);
   void drop_files(std::size_t point);
-  // Removes each point whose element in `is_removed` is true.
+  // Removes each recovery point whose element in `is_removed` is true.
   void forget(const std::vector<bool>& is_removed);
-  // Returns true if the replica itself still uses the point's files, so that they take no extra space.
+  // Returns true if the replica itself still uses the recovery point's files, so that they take no extra
+  // space.
   bool is_shared(const KeptPoint& point) const;
   // Returns the size of a kept file, or nullopt if the file is not kept. `name` does not include kKeptPrefix.
   std::optional<std::uint64_t> bytes_of(const std::string& name) const;
@@ -57,9 +59,11 @@ class KeptHistory {
   void tick();
   // Returns true if dropped files may still be on the disk.
   bool is_removing() const { return has_dropped_ || !removals_.empty(); }
-  // Calls `done` when all points so far are durable, or the attempt has failed. The call may be immediate.
+  // Calls `done` when all recovery points so far are durable, or saving them has failed. The call may be
+  // immediate.
   void store(std::function<void()> done);
-  // Returns the first entry that the replica must keep for a pending point.
+  // Returns the first entry that the replica must keep for a recovery point whose files have not been linked
+  // yet.
   std::optional<raft::LogIndex> needs_log_from() const;
 
  private:
@@ -83,16 +87,18 @@ class KeptHistory {
   const raft::Core* core_ = nullptr;
   KeptList list_;
   std::map<std::string, std::uint64_t> files_;  // The size of each kept file, keyed by name.
-  std::map<raft::LogIndex, Id128> pins_;        // The pinned snapshots of pending points.
-  bool is_changed_ = false;                     // True if the list has changed since the last round began.
-  bool has_dropped_ = false;                    // True if files were dropped since the last round began.
+  // The snapshots that are protected from deletion until they have been linked.
+  std::map<raft::LogIndex, Id128> pins_;
+  bool is_changed_ = false;   // True if the list has changed since it was last saved.
+  bool has_dropped_ = false;  // True if some files are no longer needed, and their removal has not begun yet.
 
   bool is_in_round_ = false;
   MonoTime next_round_{};
-  int failed_rounds_ = 0;  // The number of consecutive failed rounds.
+  int failed_rounds_ = 0;  // The number of consecutive failures to link the files and save the list.
   std::deque<std::string> removals_;
   std::deque<std::string> links_;
-  std::vector<std::function<void()>> callers_;  // The callbacks of store() that wait for the current round.
+  // The callbacks of store() that wait for the save in progress.
+  std::vector<std::function<void()>> callers_;
   std::vector<std::function<void()>> next_callers_;
   FileSaver saver_;
   Guard guard_;

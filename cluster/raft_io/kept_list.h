@@ -18,8 +18,8 @@ inline constexpr std::string_view kKeptListName = "kept";
 // The name of a kept file is this prefix, followed by the file's original name in the replica's directory.
 inline constexpr std::string_view kKeptPrefix = "kept-";
 
-// A point in time within a log entry. Replaying the segments on top of the snapshot reproduces the state at
-// that point.
+// A recovery point: a point in time within a log entry. Replaying the segments on top of the snapshot
+// reproduces the state at that point.
 struct KeptPoint {
   enum class State : std::uint8_t { kWithoutFiles, kPending, kKept };
 
@@ -39,11 +39,11 @@ struct KeptPoint {
 };
 
 struct KeptList {
-  Id128 cluster;  // May be none.
+  Id128 cluster;  // The cluster's id. May be none.
   Id128 shard;
   Id128 replica;
   std::string shard_name;
-  std::chrono::milliseconds keep{0};      // How long the replica keeps a point.
+  std::chrono::milliseconds keep{0};      // How long the replica keeps a recovery point.
   std::vector<KeptPoint> points;          // In log order.
   std::vector<std::string> members = {};  // The addresses of the shard's replicas. Set only in replies.
 };

@@ -1,5 +1,5 @@
-// Refill replaces the state of a replica that was outvoted (consistency_check.h) with the state of the
-// majority.
+// Refill replaces the state of a replica that differs from the majority (consistency_check.h) with the state
+// of the majority.
 //
 // 1. Save this replica's state to a separate file.
 // 2. Fetch a snapshot from a replica of the majority.
@@ -37,10 +37,12 @@ class Refill {
     std::vector<raft::ReplicaId> sources;  // The replicas of the majority.
     raft::LogIndex least;                  // The last entry that was compared.
     SendCheck send;
-    std::function<bool()> may_save;         // Returns true if the state reflects exactly the applied entries.
-    std::function<void()> on_saved;         // Called when snapshots can be taken again.
-    std::function<bool()> may_load;         // Returns true if the state can be replaced now.
-    std::function<void(bool load)> on_end;  // `load` is false if no replica is left to fetch from.
+    std::function<bool()> may_save;  // Returns true if the state reflects exactly the applied entries.
+    std::function<void()> on_saved;  // Called when snapshots can be taken again.
+    std::function<bool()> may_load;  // Returns true if the state can be replaced now.
+    // Called at the end. `load` is true if the fetched snapshot should be loaded, and false if no replica is
+    // left to fetch from.
+    std::function<void(bool load)> on_end;
   };
   // The references must outlive this object.
   Refill(const World& world, const raft::Core& core, SnapshotFiles& snapshots, Options options);
@@ -73,7 +75,7 @@ class Refill {
   bool is_working_ = false;  // True while a disk operation is in progress.
   int tries_ = 0;            // The number of requests to sources.front() without an answer.
   std::optional<raft::SnapshotMeta> snapshot_;
-  std::uint64_t stored_ = 0;  // The bytes of `snapshot_` that have been written.
+  std::uint64_t stored_ = 0;  // The number of bytes of `snapshot_` that have been written.
   std::unique_ptr<WritableFile> file_;
   Guard guard_;
 };

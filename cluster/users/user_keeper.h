@@ -22,8 +22,8 @@
 
 namespace ringhold {
 
-// A command for which changes_users() is true, with copies of its client's state and of the users that
-// authorised it. It is shared between a worker's loop and the control loop.
+// An ACL command that changes users, with copies of its client's state and of the users that authorised it.
+// It is shared between a worker thread and the control loop.
 struct UsersCommand {
   CommandId id;
   std::vector<std::string> args;
@@ -41,7 +41,7 @@ class UserKeeper {
  public:
   struct Options {
     std::string file;        // The value of --acl-file, or empty.
-    std::string last_users;  // The path for LastUsers.
+    std::string last_users;  // The path of the file in which LastUsers stores the last known users.
     // Called while there is no topology. Returns true if none is expected either.
     std::function<bool()> is_standalone;
     // Called with the users that are in force from now on. `are_first` is true if they come with the first
@@ -49,7 +49,8 @@ class UserKeeper {
     std::function<void(const acl::UserSetPtr& users, bool are_first)> on_users;
     // Receives an event for each edit of the file that this process applies. May be null.
     EventSink* events = nullptr;
-    // True if the owner includes warning() in its status. Otherwise a refused file is reported as a wait.
+    // True if the owner includes warning() in its status. Otherwise report_waits() reports a refused
+    // --acl-file.
     bool shows_warning = false;
   };
   UserKeeper(const World& world, TopologyHolder& topology, Options options);
@@ -79,9 +80,11 @@ class UserKeeper {
     std::shared_ptr<const UsersCommand> command;
     Done done;
     MonoTime deadline{};
-    std::uint64_t request = 0;  // See UserSet::requests.
-    std::uint64_t sent = 0;     // The change number that was last sent to the authority.
-    std::string reply = {};     // The reply to send if the change succeeds.
+    // An id that shows whether the change has been applied, even if the answer was lost. See
+    // UserSet::requests.
+    std::uint64_t request = 0;
+    std::uint64_t sent = 0;  // The change number that was last sent to the authority.
+    std::string reply = {};  // The reply to send if the change succeeds.
     bool may_have_succeeded = false;
     std::string by_file = {};  // If the change applies the file, a description of what differs.
   };
@@ -113,7 +116,7 @@ class UserKeeper {
   // standalone server.
   acl::UserSetPtr users_ = std::make_shared<const acl::UserSet>();
   std::string cluster_users_;   // The cluster's users, encoded.
-  std::deque<Change> changes_;  // The first change is in progress.
+  std::deque<Change> changes_;  // The queued changes. The first is in progress.
   bool has_topology_ = false;
   bool is_asking_ = false;
   bool is_saving_ = false;

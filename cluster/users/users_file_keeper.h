@@ -54,7 +54,7 @@ class UsersFileKeeper {
   std::optional<std::string> stamp_;
   TextForm form_;
   acl::UserSet content_;
-  acl::UserSet basis_;             // See why_file_refused().
+  acl::UserSet basis_;  // The users against which an edit of the file is checked. See why_file_refused().
   bool is_always_newest_ = false;  // See kAlwaysNewestLine.
   std::string read_error_;         // The error of the last read.
   std::string refusal_;            // Why `content_` was refused.
