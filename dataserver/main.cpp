@@ -260,7 +260,8 @@ int run(int argc, char** argv) {
                    "A data server of Ringhold: keeps the keys of one shard, in memory.");
   declare(line, flags);
   line.address("proxy", flags.proxy_addr,
-               "HOST:PORT of a proxy that runs in this process, and takes --servers and the like");
+               "Also run a proxy in this process, at this HOST:PORT; configure it with the proxy's flags, "
+               "such as --servers");
   line.address(
       "proxy-advertise", flags.proxy_advertise,
       "HOST:PORT under which clients reach the proxy (default: --proxy, or the host of --advertise)");

@@ -1,7 +1,7 @@
 // FileEdits: executes the commands that edit servers.json (CLUSTER ADD, REMOVE and APPLY, and MEMBER ADD and
 // REMOVE) one at a time. Each command is answered when the cluster has applied or refused the edit.
 //
-//   queued ─▶ saved ─┬─ applied ──────────────────────────▶ OK
+//   queued ─▶ saved ─┬─ applied ─▶ the new epoch is saved ▶ OK
 //      ▲             ├─ undecided for some seconds ───────▶ PENDING; the edit stays in the file
 //      │             ├─ refused ─▶ the file is put back ──▶ an error
 //      └─────────────┴─ overtaken by another proxy's edit: an ADD or REMOVE begins again from that one
@@ -13,6 +13,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -35,6 +36,8 @@ class FileEdits {
   // Queues an edit. `done` is called exactly once, possibly before this function returns. Precondition: a
   // topology is known.
   void add(ClusterChange change, Done done);
+  // Call it when the reconciler's verdict on the file may have changed.
+  void on_file_status();
 
  private:
   struct Edit {
@@ -46,6 +49,9 @@ class FileEdits {
     std::uint64_t reports = 0;    // ServersFileKeeper::reports() when the edit was handed over.
     std::vector<ShardSpec> running_before = {};
     ServersFile wanted = {};
+
+    // CLUSTER APPLY can also apply a content that it has not saved.
+    bool has_saved() const { return has_written || change.command != CommandId::kClusterApply; }
   };
 
   void proceed();
@@ -53,6 +59,9 @@ class FileEdits {
   void begin_apply(Edit& edit);
   void hand_over(Edit& edit);
   void check_outcome(Edit& edit);
+  void succeed();
+  // Saves the file with the epoch of its edit. `done` is also called if that is not needed, or fails.
+  void renew_epoch(const std::function<void()>& done);
   void refuse(const Error& why);
   void finish(const Result<std::string>& outcome);
   bool is_in_effect(const Edit& edit) const;
@@ -64,6 +73,8 @@ class FileEdits {
   const TopologyHolder& topology_;
   std::function<void(const ServersFile&)> apply_unsaved_;
   std::deque<Edit> edits_;  // The first edit is the one in progress.
+  // The file's reports() when a command was answered with PENDING; that edit still needs renew_epoch().
+  std::optional<std::uint64_t> pending_reports_;
   std::unique_ptr<Timer> timer_;
 };
 

@@ -13,6 +13,7 @@
 #include "cluster/control/reconciler.h"
 #include "cluster/topology/servers_watch.h"
 #include "common/reactor/file_saver.h"
+#include "proxy/hidden_file.h"
 
 namespace ringhold {
 
@@ -36,22 +37,17 @@ class ServersFileKeeper {
   void save(const std::string& text, control::Origin origin, DiskDone done);
 
   // Returns the last value passed to store_basis(), even before a restart, or an empty string.
-  const std::string& basis() const { return basis_; }
+  const std::string& basis() const { return basis_.text(); }
   // Saves the basis in the background. It is not an error if the directory is read-only.
   void store_basis(std::string basis);
 
  private:
-  void save_basis();
-
   World world_;
   std::string path_;
-  std::string basis_path_;
   control::Origin origin_ = control::Origin::kSaved;  // The origin of the next version that watch_ reports.
   ServersWatch watch_;
   std::unique_ptr<FileSaver> saver_;
-  std::string basis_;
-  FileSaver basis_saver_;
-  bool is_saving_basis_ = false;
+  HiddenFile basis_;
 };
 
 }  // namespace ringhold

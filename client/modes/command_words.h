@@ -35,6 +35,8 @@ CommandWords sort_words(int argc, const char* const* argv);
 
 // Returns the subcommand's help if the words contain --help or -h, and otherwise an empty string.
 std::string requested_subcommand_help(const CommandWords& words);
+// Returns true if the command is `cluster`, without anything after it.
+bool is_bare_cluster(const CommandWords& words);
 
 // Returns the position of the last option with one of these names. Nullopt compares less than any position.
 std::optional<std::size_t> find_last_option(const std::vector<std::string>& options,

@@ -8,6 +8,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "client/connection/connection.h"
 #include "client/modes/options.h"
@@ -16,6 +17,7 @@ namespace ringhold::client {
 
 // These functions return an exit code only if ringhold-transfer cannot be started.
 int run_transfer(const ClientOptions& options, const std::optional<Credentials>& credentials);
-int run_transfer_help(const std::string& verb);
+// `command` begins with the verb.
+int run_transfer_help(const std::vector<std::string>& command);
 
 }  // namespace ringhold::client

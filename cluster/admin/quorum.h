@@ -26,4 +26,7 @@ std::string recovery_advice(const ShardStatus& shard);
 // keep running. Returns an empty string if the shard can lose another server.
 std::string quorum_warning(const ShardStatus& shard);
 
+// The address of a voter that is running with its data; empty if there is none.
+std::string running_voter(const ShardStatus& shard);
+
 }  // namespace ringhold

@@ -5,6 +5,7 @@
 // The author counts as having seen a list after saving a file that contains that list. A proxy or a command
 // that rewrites the file puts the topology's epoch into it. A later edit that still has this epoch was made
 // after the rewrite. An edit without the epoch may come from an editor that was opened earlier.
+// A command that edits the file writes the epoch twice: with the edit, and again once the edit is applied.
 //
 // FileBasis is a value type, owned by the Reconciler. All files that it gets must be in the long form.
 #pragma once
@@ -35,6 +36,9 @@ class FileBasis {
   // `has_request` is true if the authority may still apply an earlier content of the file. `is_by_command` is
   // true if the proxy wrote the file, in which case an editor may still have the earlier content open.
   void on_saved(const ServersFile& file, bool has_request, bool is_by_command);
+  // Called when the proxy has raised the epoch of a file that a command has edited. Files with an earlier
+  // epoch lack that edit.
+  void on_new_epoch(const ServersFile& file);
   // Records that the author of `file` has seen the running topology. A file that is based on an earlier list
   // still counts as outdated, because it may be open in another editor.
   void catch_up(const ServersFile& file);

@@ -67,7 +67,7 @@ inline bool stores_nothing(const CommandRow& row, std::span<const std::string_vi
 }
 
 // Calls `visit` for each key to which the command may add elements that blocked clients wait for. `count` is
-// the number of elements, or 1 if the number is unknown.
+// the largest number of elements that the key can get, or SIZE_MAX if the arguments do not say.
 void for_each_pushed_key(const CommandRow& row, std::span<const std::string_view> args,
                          const std::function<void(std::string_view key, std::size_t count)>& visit);
 
