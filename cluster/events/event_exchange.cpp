@@ -9,7 +9,7 @@
 namespace ringhold::events {
 
 EventExchange::EventExchange(const World& world, EventLog& log)
-    : world_(world), log_(log), timer_(world.scheduler.make_timer([this] { send_now(); })) {
+    : world_(world), log_(log), send_timer_(world.scheduler.make_timer([this] { send_now(); })) {
   log.observe([this] { schedule(); });
 }
 
@@ -44,7 +44,7 @@ bool EventExchange::receive(Key key, std::string_view records, std::optional<std
   if (events) log_.merge(std::move(*events));
   if (!digest) return events.has_value();
   Peer& peer = found->second;
-  if (digest == log_.set().digest()) peer.sent = log_.set().changes();
+  if (digest == log_.set().digest()) peer.sent_changes = log_.set().changes();
   const State before = std::exchange(peer.state, State::kOpen);
   if (before != State::kOpen) send_changes(peer, /*even_if_none=*/before == State::kAccepted);
   if (before == State::kAsked) ask_next();
@@ -52,14 +52,14 @@ bool EventExchange::receive(Key key, std::string_view records, std::optional<std
 }
 
 void EventExchange::schedule() {
-  if (!timer_->active()) timer_->start(pace_.take_token(world_.clock.turn_time()));
+  if (!send_timer_->active()) send_timer_->start(pace_.take_token(world_.clock.turn_time()));
 }
 
 void EventExchange::send_now(Key key) {
   const auto found = peers_.find(key);
   if (found == peers_.end()) return;
   Peer& peer = found->second;
-  if (peer.state != State::kOpen || peer.sent == log_.set().changes()) return;
+  if (peer.state != State::kOpen || peer.sent_changes == log_.set().changes()) return;
   peer.link.unsent() > limits::kEventUnsentBytesMax ? schedule() : send_changes(peer, /*even_if_none=*/false);
 }
 
@@ -68,10 +68,10 @@ void EventExchange::send_now() {
 }
 
 void EventExchange::send_changes(Peer& peer, bool even_if_none) {
-  const std::uint64_t sent = std::exchange(peer.sent, log_.set().changes());
+  const std::uint64_t sent_changes = std::exchange(peer.sent_changes, log_.set().changes());
   std::string records;
   for (const auto& [id, entry] : log_.set().entries()) {
-    if (entry.change <= sent) continue;
+    if (entry.change <= sent_changes) continue;
     if (records.size() >= limits::kEventMessageBytes) {
       peer.link.send(records, std::nullopt);
       records.clear();

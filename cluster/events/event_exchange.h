@@ -50,7 +50,7 @@ class EventExchange {
     Link link;
     State state = State::kQueued;
     // The value of EventSet::changes() up to which the peer has been sent everything.
-    std::uint64_t sent = 0;
+    std::uint64_t sent_changes = 0;
   };
 
   void schedule();
@@ -60,7 +60,7 @@ class EventExchange {
   World world_;
   EventLog& log_;
   Pace pace_{limits::kEventSendInterval};
-  std::unique_ptr<Timer> timer_;
+  std::unique_ptr<Timer> send_timer_;
   std::map<Key, Peer> peers_;
 };
 

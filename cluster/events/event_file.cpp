@@ -12,7 +12,7 @@ EventFile::EventFile(const World& world, EventLog& log, std::string path)
       log_(log),
       path_(std::move(path)),
       saver_(world.disk),
-      timer_(world.scheduler.make_timer([this] { save(); })) {
+      save_timer_(world.scheduler.make_timer([this] { save(); })) {
   read();
   log.observe([this] { schedule(); });
   schedule();
@@ -31,8 +31,8 @@ void EventFile::read() {
 }
 
 void EventFile::schedule() {
-  if (is_behind() && !is_saving_ && !timer_->active())
-    timer_->start(pace_.take_token(world_.clock.turn_time()));
+  if (has_unsaved_events() && !is_saving_ && !save_timer_->active())
+    save_timer_->start(pace_.take_token(world_.clock.turn_time()));
 }
 
 void EventFile::save() {
@@ -52,16 +52,17 @@ void EventFile::on_saved(const Result<void>& outcome, std::uint64_t digest) {
               outcome.error().message);
   has_failed_ = !outcome;
   if (outcome) saved_digest_ = digest;
-  if (finish_timer_ == nullptr) return has_failed_ ? timer_->start(limits::kEventSaveRetryPause) : schedule();
+  if (finish_timer_ == nullptr)
+    return has_failed_ ? save_timer_->start(limits::kEventSaveRetryPause) : schedule();
   if (!finish_timer_->active()) return;
-  is_behind() && !has_failed_ ? timer_->start({}) : finish_timer_->start({});
+  has_unsaved_events() && !has_failed_ ? save_timer_->start({}) : finish_timer_->start({});
 }
 
 void EventFile::finish(std::function<void()> done) {
   finish_timer_ = world_.scheduler.make_timer(std::move(done));
-  if (!is_behind() && !is_saving_) return finish_timer_->start({});
+  if (!has_unsaved_events() && !is_saving_) return finish_timer_->start({});
   finish_timer_->start(limits::kEventLastSaveTimeout);
-  timer_->start({});
+  save_timer_->start({});
 }
 
 }  // namespace ringhold::events

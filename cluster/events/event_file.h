@@ -27,7 +27,7 @@ class EventFile {
 
  private:
   void read();
-  bool is_behind() const { return saved_digest_ != log_.set().digest(); }
+  bool has_unsaved_events() const { return saved_digest_ != log_.set().digest(); }
   void schedule();
   void save();
   void on_saved(const Result<void>& outcome, std::uint64_t digest);
@@ -37,7 +37,7 @@ class EventFile {
   std::string path_;
   FileSaver saver_;
   Pace pace_{limits::kEventSaveInterval};
-  std::unique_ptr<Timer> timer_;
+  std::unique_ptr<Timer> save_timer_;
   std::unique_ptr<Timer> finish_timer_;  // Null until finish() is called.
   std::uint64_t saved_digest_ = 0;
   bool is_saving_ = false;

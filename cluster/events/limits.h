@@ -8,7 +8,7 @@
 
 namespace ringhold::limits {
 
-// How many of the newest events are kept: per series (the events about the same subject), per kind (not
+// How many of the newest events are kept: per series (the events that repeat each other), per kind (not
 // counting the events of tenants), per tenant, and for all tenants together. The limit per series prevents a
 // flapping server or a periodic flush from crowding out other events.
 inline constexpr std::size_t kEventsOfSeriesMax = 20;

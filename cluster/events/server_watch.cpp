@@ -25,7 +25,7 @@ bool is_loss_event(const ClusterEvent* event) {
 // A link that comes up for the first time is left to review(), because the peers' events may not have arrived
 // yet.
 void ServerWatch::on_change(const Server& server) {
-  Known& known = known_[server.address];
+  ServerState& known = server_states_[server.address];
   if (known.is_reported_down == server.is_up) record(server);
   known = {.is_reported_down = !server.is_up, .doubted_since = std::nullopt};
 }
@@ -40,9 +40,9 @@ void ServerWatch::review(std::span<const Server> servers) {
     std::pair<UnixMs, bool>& newest = is_lost[entry.event.series];
     newest = std::max(newest, {entry.event.last, is_loss_event(&entry.event)});
   }
-  std::map<Address, Known> before = std::exchange(known_, {});
+  std::map<Address, ServerState> before = std::exchange(server_states_, {});
   for (const Server& server : servers) {
-    Known& known = known_[server.address] = before[server.address];
+    ServerState& known = server_states_[server.address] = before[server.address];
     if (!server.is_up) {
       if (!known.is_reported_down && now - server.since > limits::kPeerSilenceMax) on_change(server);
     } else if (!is_lost[series_of_server(server.address)].second) {

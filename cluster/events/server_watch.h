@@ -36,7 +36,7 @@ class ServerWatch {
   void review(std::span<const Server> servers);
 
  private:
-  struct Known {
+  struct ServerState {
     // True if this proxy has reported the server as down since the link was last up.
     bool is_reported_down = false;
     // Set while the link is up, but the events say that the server is lost.
@@ -47,7 +47,7 @@ class ServerWatch {
 
   const Clock& clock_;
   EventLog& log_;
-  std::map<Address, Known> known_;
+  std::map<Address, ServerState> server_states_;
 };
 
 }  // namespace ringhold::events

@@ -7,8 +7,8 @@
 namespace ringhold {
 
 void CommandReader::forget() {
-  if (next_ > 0) popped_ = window_[next_ - 1];
-  next_ = count_ = 0;
+  if (next_index_ > 0) last_popped_ = window_[next_index_ - 1];
+  next_index_ = window_size_ = 0;
   constexpr std::size_t kArgumentsKept = 1024;
   if (args_.capacity() > kArgumentsKept) args_ = std::vector<std::string_view>();
 }
@@ -21,14 +21,14 @@ void CommandReader::read(std::string_view input) {
   args_.clear();
   std::array<std::size_t, kWindowMax + 1> starts;
   starts[0] = 0;
-  while (count_ < kWindowMax && args_.size() < kWindowArguments && !input.empty()) {
-    const PeerCommand& before = count_ == 0 ? popped_ : window_[count_ - 1];
-    PeerCommand& command = window_[count_];
+  while (window_size_ < kWindowMax && args_.size() < kWindowArguments && !input.empty()) {
+    const PeerCommand& before = window_size_ == 0 ? last_popped_ : window_[window_size_ - 1];
+    PeerCommand& command = window_[window_size_];
     if (!(before.run_bytes_left > 0 ? read_next(input, before, command) : read_first(input, command))) break;
     input.remove_prefix(command.bytes);
-    starts[++count_] = args_.size();
+    starts[++window_size_] = args_.size();
   }
-  for (std::size_t i = 0; i < count_; ++i)
+  for (std::size_t i = 0; i < window_size_; ++i)
     window_[i].args = {args_.data() + starts[i], starts[i + 1] - starts[i]};
 }
 

@@ -36,17 +36,19 @@ class CommandReader {
   void limit_arguments(std::size_t count) { arguments_max_ = std::min(arguments_max_, count); }
 
   // Returns the decoded commands that have not been popped yet. They point into the input.
-  std::span<const PeerCommand> window() const { return {window_.data() + next_, count_ - next_}; }
+  std::span<const PeerCommand> window() const {
+    return {window_.data() + next_index_, window_size_ - next_index_};
+  }
   // Decodes a new window. `input` must start after the last popped command, or after a frame of another type.
   // The window ends before the next frame of another type, and before any incomplete or malformed data.
   void read(std::string_view input);
   // Removes the window's first command. The caller has to remove the command's bytes from the input.
-  void pop() { ++next_; }
+  void pop() { ++next_index_; }
   // Empties the window. Call this whenever the input buffer may move.
   void forget();
   // After read(), returns true if the input starts in the middle of a frame with several commands. If
   // window() is then empty, the frame is malformed.
-  bool is_in_run() const { return popped_.run_bytes_left > 0; }
+  bool is_in_run() const { return last_popped_.run_bytes_left > 0; }
 
  private:
   bool read_first(std::string_view input, PeerCommand& command);
@@ -57,9 +59,9 @@ class CommandReader {
 
   std::array<PeerCommand, kWindowMax> window_;
   std::size_t arguments_max_ = limits::inner_arguments_max();
-  std::size_t next_ = 0;
-  std::size_t count_ = 0;
-  PeerCommand popped_;  // The last popped command of earlier windows. Its views are no longer valid.
+  std::size_t next_index_ = 0;
+  std::size_t window_size_ = 0;
+  PeerCommand last_popped_;  // The last popped command of earlier windows. Its views are no longer valid.
   std::vector<std::string_view> args_;  // The arguments of all commands in the window.
 };
 

@@ -11,7 +11,7 @@ namespace ringhold {
 FrameGate::FrameGate(const World& world, std::function<void()> retry)
     : clock_(world.clock),
       memory_(world.network.memory().shared_from_this()),
-      timer_(world.scheduler.make_timer(std::move(retry))) {}
+      retry_timer_(world.scheduler.make_timer(std::move(retry))) {}
 
 namespace {
 
@@ -40,27 +40,27 @@ std::size_t FrameGate::write_reply_bytes_max() const {
 
 bool FrameGate::admits_large(Stream& stream, std::size_t missing) {
   settle(stream);
-  if (admitted_ > 0 || is_refused_) return !is_refused_;
+  if (admitted_bytes_ > 0 || is_refused_) return !is_refused_;
   if (missing > limits::kSmallFrameBytesMax && is_caused_by_client(stream.input().view())) {
     const MonoTime now = clock_.turn_time();
     const bool is_late = now - waits_since_.value_or(now) >= limits::kFrameWaitMax;
     // Allow for the header that the sender puts in front of a request or reply.
-    is_short_ = stream.input().size() + missing <=
-                frame_bytes_max(stream.input().view(), *memory_) + limits::kSmallFrameBytesMax;
-    if (is_short_ && !make_room(stream, missing, is_late) && !is_late) {
+    is_short_of_memory_ = stream.input().size() + missing <=
+                          frame_bytes_max(stream.input().view(), *memory_) + limits::kSmallFrameBytesMax;
+    if (is_short_of_memory_ && !reserve_frame_memory(stream, missing, is_late) && !is_late) {
       waits_since_ = waits_since_.value_or(now);
-      timer_->start(limits::kMemoryRetryPause);
+      retry_timer_->start(limits::kMemoryRetryPause);
       stream.pause_reading();
       return true;
     }
-    is_refused_ = admitted_ == 0;
-    generation_ = stream.input().generation();
+    is_refused_ = admitted_bytes_ == 0;
+    input_generation_ = stream.input().generation();
   }
   if (std::exchange(waits_since_, std::nullopt)) stream.resume_reading();
   return !is_refused_;
 }
 
-bool FrameGate::make_room(Stream& stream, std::size_t missing, bool insists) {
+bool FrameGate::reserve_frame_memory(Stream& stream, std::size_t missing, bool insists) {
   const std::size_t bytes = stream.input().size() + missing;
   if (!memory_->begin_frame(bytes, insists)) return false;
   // The last read also brings the start of the next frame, and a large buffer allocates an extra quarter.
@@ -75,25 +75,25 @@ bool FrameGate::make_room(Stream& stream, std::size_t missing, bool insists) {
   }
   stream.input().prepare(room);
   stream.count_memory();
-  admitted_ = bytes;
+  admitted_bytes_ = bytes;
   return true;
 }
 
 void FrameGate::skip(Stream& stream, std::size_t missing) {
   is_refused_ = false;
-  to_skip_ = stream.input().size() + missing;
+  bytes_to_skip_ = stream.input().size() + missing;
 }
 
 std::size_t FrameGate::drop(Stream& stream) {
-  const std::size_t bytes = std::min(to_skip_, stream.input().size());
+  const std::size_t bytes = std::min(bytes_to_skip_, stream.input().size());
   stream.input().consume(bytes);
-  to_skip_ -= bytes;
+  bytes_to_skip_ -= bytes;
   return bytes;
 }
 
 // The start of the next frame must not keep this frame's large buffer alive, or links would wait for each
 // other.
-void FrameGate::pass_frame(Stream& stream) {
+void FrameGate::release_frame_memory(Stream& stream) {
   end_frame();
   ByteBuffer& input = stream.input();
   if (input.size() >= input.capacity() / 2) return;
@@ -104,15 +104,15 @@ void FrameGate::pass_frame(Stream& stream) {
 }
 
 void FrameGate::end_frame() {
-  memory_->end_frame(std::exchange(admitted_, 0));
+  memory_->end_frame(std::exchange(admitted_bytes_, 0));
   is_refused_ = false;
 }
 
 void FrameGate::reset() {
   end_frame();
-  timer_->stop();
+  retry_timer_->stop();
   waits_since_.reset();
-  to_skip_ = 0;
+  bytes_to_skip_ = 0;
 }
 
 }  // namespace ringhold

@@ -39,39 +39,40 @@ class FrameGate {
   // reply may be one and a half times this size.
   std::size_t write_reply_bytes_max() const;
   // Returns true if the refused frame could have fitted at another time.
-  bool was_short_of_memory() const { return is_short_; }
+  bool was_short_of_memory() const { return is_short_of_memory_; }
   void skip(Stream& stream, std::size_t missing);
   // Drops the input that belongs to a skipped frame, and returns the number of bytes dropped. Call this
   // before parsing the input.
-  std::size_t drop_skipped(Stream& stream) { return to_skip_ == 0 ? 0 : drop(stream); }
+  std::size_t drop_skipped(Stream& stream) { return bytes_to_skip_ == 0 ? 0 : drop(stream); }
   // Releases the memory of a large frame once that frame has been consumed. Call this after frames were
   // consumed from the input. It may reallocate the input buffer.
   void settle(Stream& stream) {
-    if ((admitted_ > 0 || is_refused_) && stream.input().generation() != generation_) pass_frame(stream);
+    if ((admitted_bytes_ > 0 || is_refused_) && stream.input().generation() != input_generation_)
+      release_frame_memory(stream);
   }
-  bool is_receiving() const { return admitted_ > 0; }
-  bool is_blocking_link() const { return to_skip_ > 0 || waits_since_.has_value(); }
+  bool is_receiving() const { return admitted_bytes_ > 0; }
+  bool is_blocking_link() const { return bytes_to_skip_ > 0 || waits_since_.has_value(); }
   // Call this when the connection has ended.
   void reset();
 
  private:
   bool admits_large(Stream& stream, std::size_t missing);
-  bool make_room(Stream& stream, std::size_t missing, bool insists);
+  bool reserve_frame_memory(Stream& stream, std::size_t missing, bool insists);
   std::size_t drop(Stream& stream);
-  void pass_frame(Stream& stream);
+  void release_frame_memory(Stream& stream);
   void end_frame();
 
   const Clock& clock_;
   // Shared, because a retired link may outlive the network of its loop.
   const std::shared_ptr<BufferMemory> memory_;
-  const std::unique_ptr<Timer> timer_;
+  const std::unique_ptr<Timer> retry_timer_;
   std::optional<MonoTime> waits_since_;
-  std::size_t admitted_ = 0;  // The size of the frame for which memory is reserved, or 0.
+  std::size_t admitted_bytes_ = 0;  // The size of the frame for which memory is reserved, or 0.
   // The generation of the input buffer while an admitted or refused frame is at its front.
-  std::size_t generation_ = 0;
-  std::size_t to_skip_ = 0;
+  std::size_t input_generation_ = 0;
+  std::size_t bytes_to_skip_ = 0;
   bool is_refused_ = false;
-  bool is_short_ = false;
+  bool is_short_of_memory_ = false;
 };
 
 }  // namespace ringhold

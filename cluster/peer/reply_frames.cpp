@@ -15,39 +15,39 @@ constexpr std::size_t kReplyLengthBytes = sizeof(std::uint32_t);
 void ReplyFrames::begin_frame(std::uint64_t request) {
   {
     const FrameWriter frame(out_, type());
-    if (is_sharing_) {
+    if (shares_frames_) {
       WireWriter(out_).varint(request);
     } else {
       write_reply_head(out_, request);
     }
   }
-  frame_ = {out_, began_at_};
+  frame_ = {out_, begin_offset_};
 }
 
 ByteBuffer& ReplyFrames::begin(std::uint64_t request) {
-  began_at_ = out_.size();
+  begin_offset_ = out_.size();
   const bool joins = next_request_ != 0 && request == next_request_ && frame_.can_grow(out_) &&
                      frame_.bytes() < limits::run_bytes_max;
   if (!joins) begin_frame(request);
-  if (is_sharing_) {
+  if (shares_frames_) {
     next_request_ = request + 1;
     out_.prepare(kReplyLengthBytes);
     out_.commit(kReplyLengthBytes);
   }
-  reply_at_ = out_.size();
+  reply_offset_ = out_.size();
   return out_;
 }
 
 std::size_t ReplyFrames::end() {
   if (out_.size() - frame_.start() > limits::kFrameBytesMax) {
-    out_.truncate(reply_at_);
+    out_.truncate(reply_offset_);
     out_.append(kReplyTooLarge);
   }
-  if (is_sharing_)
-    store_fixed(out_.data_at(reply_at_ - kReplyLengthBytes),
-                static_cast<std::uint32_t>(out_.size() - reply_at_));
+  if (shares_frames_)
+    store_fixed(out_.data_at(reply_offset_ - kReplyLengthBytes),
+                static_cast<std::uint32_t>(out_.size() - reply_offset_));
   frame_.grow(out_, type());
-  return out_.size() - began_at_;
+  return out_.size() - begin_offset_;
 }
 
 std::size_t ReplyFrames::write(const ReplyMessage& message) {

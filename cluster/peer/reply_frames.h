@@ -17,10 +17,10 @@ class ReplyFrames {
   // `out` is the stream's output buffer. Other code may write frames to it, except between begin() and end().
   explicit ReplyFrames(ByteBuffer& out) : out_(out) {}
 
-  void allow_sharing() { is_sharing_ = true; }
+  void allow_sharing() { shares_frames_ = true; }
   // Starts a reply that is written in place. Append the reply to the returned buffer, and then call end().
   ByteBuffer& begin(std::uint64_t request);
-  std::string_view written() const { return out_.view().substr(reply_at_); }
+  std::string_view written() const { return out_.view().substr(reply_offset_); }
   // These two functions return the number of bytes that the reply has added to the output. A reply that is
   // too large for any frame is replaced by an error.
   std::size_t end();
@@ -28,7 +28,7 @@ class ReplyFrames {
 
  private:
   std::uint8_t type() const {
-    return static_cast<std::uint8_t>(is_sharing_ ? PeerMessage::kReplies : PeerMessage::kReply);
+    return static_cast<std::uint8_t>(shares_frames_ ? PeerMessage::kReplies : PeerMessage::kReply);
   }
   void begin_frame(std::uint64_t request);
 
@@ -36,9 +36,9 @@ class ReplyFrames {
   OpenFrame frame_;
   // The request whose reply may be added to the open frame, or 0 if there is none.
   std::uint64_t next_request_ = 0;
-  std::size_t began_at_ = 0;
-  std::size_t reply_at_ = 0;
-  bool is_sharing_ = false;
+  std::size_t begin_offset_ = 0;
+  std::size_t reply_offset_ = 0;
+  bool shares_frames_ = false;
 };
 
 // The replies to consecutive requests, starting with the request number `first`.

@@ -23,7 +23,7 @@ class Sightings {
  private:
   struct Report {
     std::string ip;
-    MonoTime at{};
+    MonoTime reported_at{};
   };
   std::map<Address, Report> reports_;
 };

@@ -19,7 +19,7 @@ class ElectionBackoff {
   static constexpr int kFactor = 3;
   static constexpr std::chrono::seconds kQuietPeriod{30};
 
-  explicit ElectionBackoff(std::chrono::microseconds most) : most_(most) {}
+  explicit ElectionBackoff(std::chrono::microseconds extra_max) : extra_max_(extra_max) {}
 
   std::chrono::microseconds extra() const { return extra_; }
   void lengthen(MonoTime now) { set(std::max<std::chrono::microseconds>(extra_ * kFactor, kFirstStep), now); }
@@ -28,12 +28,12 @@ class ElectionBackoff {
       set(extra_ > kFirstStep ? extra_ / kFactor : std::chrono::microseconds(0), now);
   }
   void set(std::chrono::microseconds extra, MonoTime now) {
-    extra_ = std::min(extra, most_);
+    extra_ = std::min(extra, extra_max_);
     changed_at_ = now;
   }
 
  private:
-  std::chrono::microseconds most_;
+  std::chrono::microseconds extra_max_;
   std::chrono::microseconds extra_{0};
   MonoTime changed_at_;
 };

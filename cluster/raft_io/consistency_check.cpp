@@ -14,19 +14,19 @@ ConsistencyCheck::ConsistencyCheck(const World& world, const raft::Core& core, c
       history_(history),
       send_(std::move(send)),
       on_outvoted_(std::move(on_outvoted)),
-      timer_(world.scheduler.make_timer([this] { on_timer(); })) {}
+      check_timer_(world.scheduler.make_timer([this] { on_timer(); })) {}
 
 void ConsistencyCheck::on_applied() {
-  if (timer_->active() || is_outvoted_) return;
-  const bool has_more = history_.last() > std::max(checked_, history_.known_after());
-  if (has_more || round_ || dispute_) timer_->start(limits::kCompareInterval);
+  if (check_timer_->active() || is_outvoted_) return;
+  const bool has_more = history_.last() > std::max(checked_up_to_, history_.known_after());
+  if (has_more || round_ || dispute_) check_timer_->start(limits::kCompareInterval);
 }
 
 void ConsistencyCheck::start_over() {
   round_.reset();
   dispute_.reset();
   is_outvoted_ = false;
-  checked_ = history_.last();
+  checked_up_to_ = history_.last();
   on_applied();
 }
 
@@ -38,8 +38,8 @@ void ConsistencyCheck::on_timer() {
   if (round_) judge_round();
   if (is_outvoted_) return;
   if (!round_) begin_round();
-  if (round_) ask(*round_);
-  if (dispute_) ask(*dispute_);
+  if (round_) ask_voters(*round_);
+  if (dispute_) ask_voters(*dispute_);
   on_applied();
 }
 
@@ -49,14 +49,14 @@ void ConsistencyCheck::begin_round() {
   // their oldest digests.
   const raft::LogIndex recent{last.value -
                               std::min<std::uint64_t>(last.value, (limits::digests_kept + 1) / 2)};
-  const EntryRange range{std::max({checked_, history_.known_after(), recent}), last};
+  const EntryRange range{std::max({checked_up_to_, history_.known_after(), recent}), last};
   if (range.after >= range.last) return;
-  checked_ = last;
+  checked_up_to_ = last;
   round_ = Round{range, history_.of(range).value_or(0)};
   judge_round();
 }
 
-void ConsistencyCheck::ask(Round& round) {
+void ConsistencyCheck::ask_voters(Round& round) {
   round.tries = std::min(round.tries + 1, limits::kCompareTries);
   for (const raft::Member& member : core_.membership().members()) {
     if (member.id != core_.self() && member.role == raft::MemberRole::kVoter)
@@ -64,13 +64,13 @@ void ConsistencyCheck::ask(Round& round) {
   }
 }
 
-void ConsistencyCheck::take(raft::ReplicaId from, const DigestQuestion& question) {
+void ConsistencyCheck::on_message(raft::ReplicaId from, const DigestQuestion& question) {
   if (history_.last() < question.range.last) return;
   send_(from, DigestAnswer{question.range, history_.of(question.range), history_.known_after(),
                            history_.loaded_at()});
 }
 
-void ConsistencyCheck::take(raft::ReplicaId from, const DigestAnswer& answer) {
+void ConsistencyCheck::on_message(raft::ReplicaId from, const DigestAnswer& answer) {
   if (!core_.membership().has_voter(from)) return;
   if (round_ && round_->range == answer.range) {
     round_->answers[from] = answer;
@@ -88,7 +88,7 @@ void ConsistencyCheck::take(raft::ReplicaId from, const DigestAnswer& answer) {
 std::vector<raft::ReplicaId> ConsistencyCheck::voters_with_digest(const Round& round,
                                                                   std::uint64_t digest) const {
   std::vector<raft::ReplicaId> voters;
-  if (round.own == digest) voters.push_back(core_.self());
+  if (round.own_digest == digest) voters.push_back(core_.self());
   for (const auto& [id, answer] : round.answers) {
     if (answer.digest == digest) voters.push_back(id);
   }
@@ -97,18 +97,19 @@ std::vector<raft::ReplicaId> ConsistencyCheck::voters_with_digest(const Round& r
 }
 
 bool ConsistencyCheck::is_confirmed(const Round& round) const {
-  return voters_with_digest(round, round.own).size() >= core_.membership().quorum();
+  return voters_with_digest(round, round.own_digest).size() >= core_.membership().quorum();
 }
 
 bool ConsistencyCheck::has_differing_voter(const Round& round) const {
   return std::any_of(round.answers.begin(), round.answers.end(), [this, &round](const auto& item) {
-    return item.second.digest && item.second.digest != round.own && core_.membership().has_voter(item.first);
+    return item.second.digest && item.second.digest != round.own_digest &&
+           core_.membership().has_voter(item.first);
   });
 }
 
 bool ConsistencyCheck::yield_if_outvoted(const Round& round) {
   for (const auto& [id, answer] : round.answers) {
-    if (!answer.digest || answer.digest == round.own) continue;
+    if (!answer.digest || answer.digest == round.own_digest) continue;
     std::vector<raft::ReplicaId> majority = voters_with_digest(round, *answer.digest);
     if (majority.size() < core_.membership().quorum()) continue;
     const EntryRange range = round.range;
@@ -116,7 +117,7 @@ bool ConsistencyCheck::yield_if_outvoted(const Round& round) {
         "this replica's keys differ from those of a majority of its shard after entries {} to {}: it will be "
         "refilled from them",
         range.after.next().value, range.last.value);
-    if (!dispute_) ++differences_;
+    if (!dispute_) ++difference_count_;
     is_outvoted_ = true;
     round_.reset();
     dispute_.reset();
@@ -138,12 +139,13 @@ void ConsistencyCheck::judge_round() {
     // A replica that started from a later snapshot cannot judge the whole range, but it can judge the last
     // entries.
     for (const auto& [id, answer] : ended.answers) {
-      if (answer.known_after > ended.range.after) checked_ = std::min(checked_, answer.known_after);
+      if (answer.known_after > ended.range.after)
+        checked_up_to_ = std::min(checked_up_to_, answer.known_after);
     }
     return;
   }
   if (!dispute_) {
-    ++differences_;
+    ++difference_count_;
     log::error(
         "this replica's keys differ from those of another one after entries {} to {}, and no majority says "
         "which is right: start the replicas that are down",

@@ -36,26 +36,26 @@ class ConsistencyCheck {
 
   // Call this when an entry has been applied and added to the DigestHistory.
   void on_applied();
-  void take(raft::ReplicaId from, const DigestQuestion& question);
-  void take(raft::ReplicaId from, const DigestAnswer& answer);
+  void on_message(raft::ReplicaId from, const DigestQuestion& question);
+  void on_message(raft::ReplicaId from, const DigestAnswer& answer);
   // Forgets all findings. Call this when the state has been replaced by another replica's state.
   void start_over();
 
   bool differs() const { return is_outvoted_ || dispute_.has_value(); }
   // Returns how often this replica's state was found to differ from that of other voters.
-  std::uint64_t differences() const { return differences_; }
+  std::uint64_t differences() const { return difference_count_; }
 
  private:
   struct Round {
     EntryRange range;
-    std::uint64_t own = 0;
+    std::uint64_t own_digest = 0;
     std::map<raft::ReplicaId, DigestAnswer> answers = {};
     int tries = 0;
   };
 
   void on_timer();
   void begin_round();
-  void ask(Round& round);
+  void ask_voters(Round& round);
   void judge_round();
   void judge_dispute();
   // Returns the voters that have this digest.
@@ -70,13 +70,13 @@ class ConsistencyCheck {
   const DigestHistory& history_;
   SendCheck send_;
   Outvoted on_outvoted_;
-  std::unique_ptr<Timer> timer_;
-  raft::LogIndex checked_;  // The other replicas have been asked about the entries up to this index.
+  std::unique_ptr<Timer> check_timer_;
+  raft::LogIndex checked_up_to_;  // The other replicas have been asked about the entries up to this index.
   std::optional<Round> round_;
   // The latest comparison in which the digests differed and none had a majority.
   std::optional<Round> dispute_;
   bool is_outvoted_ = false;
-  std::uint64_t differences_ = 0;
+  std::uint64_t difference_count_ = 0;
 };
 
 }  // namespace ringhold::raft_io

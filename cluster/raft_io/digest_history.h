@@ -17,29 +17,32 @@ class DigestHistory {
  public:
   // Called when the state was loaded from a snapshot whose last entry is `index`.
   void restart(raft::LogIndex index) {
-    sums_.assign(1, 0);
+    prefix_sums_.assign(1, 0);
     loaded_at_ = last_ = index;
   }
   // Adds the digest of the entry after last(). A gap or a missing digest restarts the history.
   void add(raft::LogIndex index, std::optional<std::uint64_t> digest) {
     if (!digest || index != last_.next()) return restart(index);
     last_ = index;
-    sums_.push_back(sums_.back() + *digest);
-    if (sums_.size() > limits::digests_kept + 1) sums_.pop_front();
+    prefix_sums_.push_back(prefix_sums_.back() + *digest);
+    if (prefix_sums_.size() > limits::digests_kept + 1) prefix_sums_.pop_front();
   }
 
   std::optional<std::uint64_t> of(const EntryRange& range) const {
     if (range.after < known_after() || range.last > last_ || range.after > range.last) return std::nullopt;
     return sum_up_to(range.last) - sum_up_to(range.after);
   }
-  raft::LogIndex known_after() const { return {last_.value - (sums_.size() - 1)}; }
+  raft::LogIndex known_after() const { return {last_.value - (prefix_sums_.size() - 1)}; }
   raft::LogIndex last() const { return last_; }
   raft::LogIndex loaded_at() const { return loaded_at_; }
 
  private:
-  std::uint64_t sum_up_to(raft::LogIndex index) const { return sums_[index.value - known_after().value]; }
+  std::uint64_t sum_up_to(raft::LogIndex index) const {
+    return prefix_sums_[index.value - known_after().value];
+  }
 
-  std::deque<std::uint64_t> sums_ = {0};  // Prefix sums: one for known_after(), and one for each later entry.
+  std::deque<std::uint64_t> prefix_sums_ = {
+      0};  // Prefix sums: one for known_after(), and one for each later entry.
   raft::LogIndex last_;
   raft::LogIndex loaded_at_;
 };

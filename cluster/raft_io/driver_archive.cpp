@@ -35,7 +35,7 @@ void Driver::read_applied(raft::Position after, std::size_t bytes_max, std::func
              }));
 }
 
-// Returns the position after which the log is kept for backups. Serving clients takes priority over backups,
+// Returns the index of the first entry that is kept for backups. Serving clients takes priority over backups,
 // and a backup that misses entries takes a new snapshot.
 std::optional<raft::LogIndex> Driver::kept_for_archives() const {
   const std::optional<raft::LogIndex> stored = machine_.archived_up_to();

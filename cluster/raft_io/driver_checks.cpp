@@ -39,11 +39,11 @@ void Driver::on_message(raft::Message message) {
   if (check == nullptr) return feed(std::move(message));
   const std::optional<CheckBody> body = check->data ? decode_check(*check->data) : std::nullopt;
   if (!body || faulty_) return;
-  if (const auto* question = std::get_if<DigestQuestion>(&*body)) check_->take(message.from, *question);
-  if (const auto* answer = std::get_if<DigestAnswer>(&*body)) check_->take(message.from, *answer);
+  if (const auto* question = std::get_if<DigestQuestion>(&*body)) check_->on_message(message.from, *question);
+  if (const auto* answer = std::get_if<DigestAnswer>(&*body)) check_->on_message(message.from, *answer);
   if (const auto* request = std::get_if<RefillRequest>(&*body)) serve_refill(message.from, *request);
   const auto* chunk = std::get_if<RefillChunk>(&*body);
-  if (chunk != nullptr && refill_ != nullptr) refill_->take(message.from, *chunk);
+  if (chunk != nullptr && refill_ != nullptr) refill_->on_chunk(message.from, *chunk);
 }
 
 // No state is kept for the requesting replica. It asks for each chunk, and starts over if there is a newer

@@ -49,7 +49,7 @@ void KeptHistory::open(const Identity& identity) {
   if (found->replica == list_.replica && found->shard == list_.shard) list_.points = std::move(found->points);
   for (KeptPoint& point : list_.points) {
     const std::vector<std::string> names = point.files();
-    const auto is_there = [this](const std::string& name) { return files_.contains(name); };
+    const auto is_there = [this](const std::string& name) { return file_sizes_.contains(name); };
     if (point.last_segment != 0 && std::all_of(names.begin(), names.end(), is_there)) continue;
     // A crash can leave a recovery point without its files: they are removed before the list is updated, and
     // linked after the point is added.
@@ -62,7 +62,7 @@ void KeptHistory::find_files() {
   for (const std::string& name : names ? *names : std::vector<std::string>()) {
     if (!name.starts_with(kKeptPrefix)) continue;
     const auto file = world_.disk.open_file(directory_ + "/" + name);
-    files_[name.substr(kKeptPrefix.size())] = file ? (*file)->size() : 0;
+    file_sizes_[name.substr(kKeptPrefix.size())] = file ? (*file)->size() : 0;
     is_changed_ = true;
   }
 }
@@ -105,7 +105,7 @@ void KeptHistory::set_note(std::size_t point, std::string note) {
 
 void KeptHistory::drop_files(std::size_t point) {
   list_.points[point].state = PointState::kWithoutFiles;
-  is_changed_ = has_dropped_ = true;
+  is_changed_ = has_dropped_files_ = true;
 }
 
 void KeptHistory::forget(const std::vector<bool>& is_removed) {
@@ -124,8 +124,8 @@ bool KeptHistory::is_shared(const KeptPoint& point) const {
 }
 
 std::optional<std::uint64_t> KeptHistory::bytes_of(const std::string& name) const {
-  const auto found = files_.find(name);
-  return found != files_.end() ? std::optional(found->second) : std::nullopt;
+  const auto found = file_sizes_.find(name);
+  return found != file_sizes_.end() ? std::optional(found->second) : std::nullopt;
 }
 
 std::optional<raft::LogIndex> KeptHistory::needs_log_from() const {
@@ -145,7 +145,7 @@ void KeptHistory::unpin_unneeded() {
 
 // Finds the log segments that the recovery point needs. This is also done if its files are already linked,
 // because a restart moves the log's last write into a new segment.
-void KeptHistory::locate(KeptPoint& point) {
+void KeptHistory::find_segments(KeptPoint& point) {
   if (!point.has_files()) return;
   if (point.entry.index > core_->durable()) {
     is_changed_ = is_changed_ || point.state == PointState::kPending;
@@ -170,75 +170,77 @@ void KeptHistory::give_up(KeptPoint& point, std::string_view why) {
 
 void KeptHistory::tick() {
   if (is_changed_ && !is_in_round_ && log_ != nullptr &&
-      (has_dropped_ || world_.clock.turn_time() >= next_round_))
+      (has_dropped_files_ || world_.clock.turn_time() >= next_round_at_))
     begin_round();
 }
 
 void KeptHistory::store(std::function<void()> done) {
   if (log_ == nullptr || (!is_changed_ && !is_in_round_) || broken("flush-not-linked")) return done();
-  (is_changed_ ? next_callers_ : callers_).push_back(std::move(done));
+  (is_changed_ ? next_store_callbacks_ : store_callbacks_).push_back(std::move(done));
   if (!is_in_round_) begin_round();
 }
 
 void KeptHistory::begin_round() {
   is_in_round_ = true;
-  is_changed_ = has_dropped_ = false;
-  next_round_ = world_.clock.turn_time() + kKeptRoundPause;
-  callers_ = std::exchange(next_callers_, {});
+  is_changed_ = has_dropped_files_ = false;
+  next_round_at_ = world_.clock.turn_time() + kKeptRoundPause;
+  store_callbacks_ = std::exchange(next_store_callbacks_, {});
   std::set<std::string> needed;
   std::pair<std::uint32_t, std::uint32_t> listed;  // The first and last segment of the previous point.
   for (KeptPoint& point : list_.points) {
-    locate(point);
+    find_segments(point);
     if (!point.has_files() || point.last_segment == 0) continue;
     if (!point.snapshot.empty()) needed.insert(point.snapshot);
     const std::pair own(point.first_segment, point.last_segment);
     if (std::exchange(listed, own) == own) continue;
     for (std::string& name : point.files()) needed.insert(std::move(name));
   }
-  for (const auto& [name, bytes] : files_) {
-    if (needed.erase(name) == 0) removals_.push_back(name);
+  for (const auto& [name, bytes] : file_sizes_) {
+    if (needed.erase(name) == 0) files_to_remove_.push_back(name);
   }
-  links_.assign(needed.begin(), needed.end());
+  files_to_link_.assign(needed.begin(), needed.end());
   remove_next();
 }
 
 // A failure is ignored. The file only wastes space, and the next start tries again.
 void KeptHistory::remove_next() {
-  if (removals_.empty()) return link_next();
-  files_.erase(removals_.front());
-  world_.disk.remove_file(path_of(removals_.front()), guard_.wrap([this](const Result<void>& /*outcome*/) {
-    removals_.pop_front();
-    remove_next();
-  }));
+  if (files_to_remove_.empty()) return link_next();
+  file_sizes_.erase(files_to_remove_.front());
+  world_.disk.remove_file(path_of(files_to_remove_.front()),
+                          guard_.wrap([this](const Result<void>& /*outcome*/) {
+                            files_to_remove_.pop_front();
+                            remove_next();
+                          }));
 }
 
 void KeptHistory::link_next() {
-  if (links_.empty()) {
+  if (files_to_link_.empty()) {
     failed_rounds_ = 0;
     for (KeptPoint& point : list_.points) {
       if (point.state == PointState::kPending && point.last_segment != 0) point.state = PointState::kKept;
     }
     return save_list();
   }
-  world_.disk.link_file(directory_ + "/" + links_.front(), path_of(links_.front()),
+  world_.disk.link_file(directory_ + "/" + files_to_link_.front(), path_of(files_to_link_.front()),
                         guard_.wrap([this](const Result<void>& outcome) { on_linked(outcome); }));
 }
 
 void KeptHistory::on_linked(const Result<void>& outcome) {
   if (outcome) {
-    const auto file = world_.disk.open_file(path_of(links_.front()));
-    files_[links_.front()] = file ? (*file)->size() : 0;
-    links_.pop_front();
+    const auto file = world_.disk.open_file(path_of(files_to_link_.front()));
+    file_sizes_[files_to_link_.front()] = file ? (*file)->size() : 0;
+    files_to_link_.pop_front();
     return link_next();
   }
   is_changed_ = true;
   if (++failed_rounds_ >= kKeptAttempts) {
     for (KeptPoint& point : list_.points) {
       const std::vector<std::string> names = point.files();
-      if (std::count(names.begin(), names.end(), links_.front()) > 0) give_up(point, outcome.error().message);
+      if (std::count(names.begin(), names.end(), files_to_link_.front()) > 0)
+        give_up(point, outcome.error().message);
     }
   }
-  links_.clear();
+  files_to_link_.clear();
   save_list();
 }
 
@@ -256,8 +258,8 @@ void KeptHistory::save_list() {
 
 void KeptHistory::end_round() {
   is_in_round_ = false;
-  const std::vector<std::function<void()>> callers = std::exchange(callers_, {});
-  if (!next_callers_.empty()) begin_round();
+  const std::vector<std::function<void()>> callers = std::exchange(store_callbacks_, {});
+  if (!next_store_callbacks_.empty()) begin_round();
   const Guard::Watch life = guard_.watch();
   for (const std::function<void()>& done : callers) {
     if (!life.expired()) done();

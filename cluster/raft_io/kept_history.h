@@ -58,7 +58,7 @@ class KeptHistory {
   // Call this every limits::kHousekeepingInterval.
   void tick();
   // Returns true if dropped files may still be on the disk.
-  bool is_removing() const { return has_dropped_ || !removals_.empty(); }
+  bool is_removing() const { return has_dropped_files_ || !files_to_remove_.empty(); }
   // Calls `done` when all recovery points so far are durable, or saving them has failed. The call may be
   // immediate.
   void store(std::function<void()> done);
@@ -68,7 +68,7 @@ class KeptHistory {
 
  private:
   void find_files();
-  void locate(KeptPoint& point);
+  void find_segments(KeptPoint& point);
   void give_up(KeptPoint& point, std::string_view why);
   void begin_at_newest(KeptPoint& point);
   void unpin_unneeded();
@@ -86,20 +86,21 @@ class KeptHistory {
   const LogStore* log_ = nullptr;
   const raft::Core* core_ = nullptr;
   KeptList list_;
-  std::map<std::string, std::uint64_t> files_;  // The size of each kept file, keyed by name.
+  std::map<std::string, std::uint64_t> file_sizes_;  // The size of each kept file, keyed by name.
   // The snapshots that are protected from deletion until they have been linked.
   std::map<raft::LogIndex, Id128> pins_;
-  bool is_changed_ = false;   // True if the list has changed since it was last saved.
-  bool has_dropped_ = false;  // True if some files are no longer needed, and their removal has not begun yet.
+  bool is_changed_ = false;  // True if the list has changes whose saving has not begun yet.
+  bool has_dropped_files_ =
+      false;  // True if some files are no longer needed, and their removal has not begun yet.
 
   bool is_in_round_ = false;
-  MonoTime next_round_{};
+  MonoTime next_round_at_{};
   int failed_rounds_ = 0;  // The number of consecutive failures to link the files and save the list.
-  std::deque<std::string> removals_;
-  std::deque<std::string> links_;
+  std::deque<std::string> files_to_remove_;
+  std::deque<std::string> files_to_link_;
   // The callbacks of store() that wait for the save in progress.
-  std::vector<std::function<void()>> callers_;
-  std::vector<std::function<void()>> next_callers_;
+  std::vector<std::function<void()>> store_callbacks_;
+  std::vector<std::function<void()>> next_store_callbacks_;
   FileSaver saver_;
   Guard guard_;
 };

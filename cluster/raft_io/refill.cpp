@@ -14,16 +14,16 @@ Refill::Refill(const World& world, const raft::Core& core, SnapshotFiles& snapsh
       core_(core),
       snapshots_(snapshots),
       options_(std::move(options)),
-      timer_(world.scheduler.make_timer([this] { on_timer(); })) {
+      retry_timer_(world.scheduler.make_timer([this] { on_timer(); })) {
   // Ask followers first, because the leader has more to do.
   std::stable_partition(options_.sources.begin(), options_.sources.end(),
                         [&core](raft::ReplicaId id) { return core.leader() != id; });
-  timer_->start(limits::kRefillPause);
+  retry_timer_->start(limits::kRefillPause);
 }
 
 void Refill::on_timer() {
-  timer_->start(limits::kRefillPause);
-  if (is_working_) return;
+  retry_timer_->start(limits::kRefillPause);
+  if (is_disk_busy_) return;
   switch (step_) {
     case Step::kSave:
       return save();
@@ -40,7 +40,7 @@ void Refill::on_timer() {
 
 void Refill::save() {
   if (snapshots_.saving() || !options_.may_save()) return;
-  is_working_ = true;
+  is_disk_busy_ = true;
   // This lambda must not capture `this`. The Driver outlives the save, but the Refill may not.
   const auto describe = [&core = core_, &rng = world_.rng] { return core.describe_applied(draw_id(rng), 0); };
   snapshots_.save_aside(
@@ -51,10 +51,10 @@ void Refill::save() {
 }
 
 void Refill::on_saved(const Result<std::string>& path) {
-  is_working_ = false;
+  is_disk_busy_ = false;
   if (!path) {
     log::error("this replica is not refilled before its keys are kept in a file: {}", path.error().message);
-    return timer_->start(limits::kRefillTries * limits::kRefillPause);
+    return retry_timer_->start(limits::kRefillTries * limits::kRefillPause);
   }
   log::warn("the keys of this replica, as they differ, are kept in {}", *path);
   step_ = Step::kFetch;
@@ -64,31 +64,32 @@ void Refill::fetch() {
   std::vector<raft::ReplicaId>& sources = options_.sources;
   std::erase_if(sources, [this](raft::ReplicaId id) { return core_.membership().find(id) == nullptr; });
   if (sources.empty()) return options_.on_end(false);
-  if (++tries_ > limits::kRefillTries) {
-    tries_ = 0;
+  if (++unanswered_requests_ > limits::kRefillTries) {
+    unanswered_requests_ = 0;
     std::rotate(sources.begin(), sources.begin() + 1, sources.end());
   }
-  request();
+  request_chunk();
 }
 
 // A snapshot older than this replica's newest snapshot is useless, because the log before the newest snapshot
 // may be gone.
-void Refill::request() {
+void Refill::request_chunk() {
   const raft::SnapshotMeta* own = snapshots_.newest();
   const raft::LogIndex least =
       std::max(options_.least, own == nullptr ? raft::LogIndex{} : own->position.index);
-  options_.send(options_.sources.front(), RefillRequest{least, snapshot_ ? snapshot_->id : Id128{}, stored_});
+  options_.send(options_.sources.front(),
+                RefillRequest{least, snapshot_ ? snapshot_->id : Id128{}, stored_bytes_});
 }
 
-void Refill::take(raft::ReplicaId from, const RefillChunk& chunk) {
-  if (step_ != Step::kFetch || is_working_ || from != options_.sources.front()) return;
+void Refill::on_chunk(raft::ReplicaId from, const RefillChunk& chunk) {
+  if (step_ != Step::kFetch || is_disk_busy_ || from != options_.sources.front()) return;
   const bool goes_on = snapshot_ && snapshot_->id == chunk.snapshot.id;
-  if (chunk.offset != (goes_on ? stored_ : 0) || chunk.snapshot.position.index < options_.least) return;
-  tries_ = 0;
-  is_working_ = true;
+  if (chunk.offset != (goes_on ? stored_bytes_ : 0) || chunk.snapshot.position.index < options_.least) return;
+  unanswered_requests_ = 0;
+  is_disk_busy_ = true;
   if (goes_on) return write(std::string(chunk.data));
   snapshot_ = chunk.snapshot;
-  stored_ = 0;
+  stored_bytes_ = 0;
   file_.reset();
   world_.disk.create_file(
       snapshots_.refill_path(),
@@ -100,14 +101,14 @@ void Refill::take(raft::ReplicaId from, const RefillChunk& chunk) {
 }
 
 void Refill::write(std::string data) {
-  const std::uint64_t end = stored_ + data.size();
-  file_->write_synced(stored_, SharedBytes(std::move(data)),
+  const std::uint64_t end = stored_bytes_ + data.size();
+  file_->write_synced(stored_bytes_, SharedBytes(std::move(data)),
                       guard_.wrap([this, end](const Result<void>& written) {
                         if (!written) return fetch_again(written.error().message);
-                        is_working_ = false;
-                        stored_ = end;
-                        timer_->start(limits::kRefillPause);
-                        if (stored_ < snapshot_->bytes) return request();
+                        is_disk_busy_ = false;
+                        stored_bytes_ = end;
+                        retry_timer_->start(limits::kRefillPause);
+                        if (stored_bytes_ < snapshot_->bytes) return request_chunk();
                         file_.reset();
                         step_ = Step::kAdopt;
                       }));
@@ -120,23 +121,23 @@ void Refill::adopt() {
   if (own != nullptr && own->position.index > position.index)
     return fetch_again("it has taken a newer one itself");
   if (!core_.log().has(position)) return fetch_again("its log does not have the snapshot's last entry");
-  is_working_ = true;
+  is_disk_busy_ = true;
   snapshots_.adopt_refill(*snapshot_, guard_.wrap([this](const Result<void>& adopted) {
     if (!adopted) return fetch_again(adopted.error().message);
-    is_working_ = false;
+    is_disk_busy_ = false;
     step_ = Step::kLoad;
-    timer_->start(std::chrono::microseconds(0));
+    retry_timer_->start(std::chrono::microseconds(0));
   }));
 }
 
 // The next attempt uses another source, in case this source's file caused the failure.
 void Refill::fetch_again(const std::string& why) {
   log::warn("this replica cannot be refilled from the snapshot that it was fetching: {}", why);
-  is_working_ = false;
+  is_disk_busy_ = false;
   step_ = Step::kFetch;
-  tries_ = limits::kRefillTries;
+  unanswered_requests_ = limits::kRefillTries;
   snapshot_.reset();
-  stored_ = 0;
+  stored_bytes_ = 0;
   file_.reset();
 }
 

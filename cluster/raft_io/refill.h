@@ -47,10 +47,10 @@ class Refill {
   // The references must outlive this object.
   Refill(const World& world, const raft::Core& core, SnapshotFiles& snapshots, Options options);
 
-  void take(raft::ReplicaId from, const RefillChunk& chunk);
+  void on_chunk(raft::ReplicaId from, const RefillChunk& chunk);
   // Stops all work. No callback is called afterwards.
   void stop() {
-    timer_->stop();
+    retry_timer_->stop();
     guard_.end();
   }
 
@@ -61,7 +61,7 @@ class Refill {
   void save();
   void on_saved(const Result<std::string>& path);
   void fetch();
-  void request();
+  void request_chunk();
   void write(std::string data);
   void adopt();
   void fetch_again(const std::string& why);
@@ -70,12 +70,12 @@ class Refill {
   const raft::Core& core_;
   SnapshotFiles& snapshots_;
   Options options_;
-  std::unique_ptr<Timer> timer_;
+  std::unique_ptr<Timer> retry_timer_;
   Step step_ = Step::kSave;
-  bool is_working_ = false;  // True while a disk operation is in progress.
-  int tries_ = 0;            // The number of requests to sources.front() without an answer.
+  bool is_disk_busy_ = false;    // True while a disk operation is in progress.
+  int unanswered_requests_ = 0;  // The number of requests to sources.front() without an answer.
   std::optional<raft::SnapshotMeta> snapshot_;
-  std::uint64_t stored_ = 0;  // The number of bytes of `snapshot_` that have been written.
+  std::uint64_t stored_bytes_ = 0;  // The number of bytes of `snapshot_` that have been written.
   std::unique_ptr<WritableFile> file_;
   Guard guard_;
 };

@@ -23,9 +23,9 @@ class LastUsers {
   // have changed. `topology` may be null.
   const std::string& newest(const TopologyPtr& topology);
   // Returns the topology that contained the newest users, or null.
-  const TopologyPtr& topology() const { return known_; }
+  const TopologyPtr& topology() const { return newest_topology_; }
   // Returns the encoded users of a standalone server. The file holds them until a cluster has users.
-  const std::string& own() const { return own_; }
+  const std::string& own() const { return standalone_users_; }
   void keep_own(std::string users);
 
  private:
@@ -34,8 +34,8 @@ class LastUsers {
   Disk& disk_;
   std::string path_;
   FileSaver saver_;
-  TopologyPtr known_;  // The topology with the newest users, or null if there have been none.
-  std::string own_;
+  TopologyPtr newest_topology_;  // The topology with the newest users, or null if there have been none.
+  std::string standalone_users_;
   bool is_saving_ = false;
   bool needs_another_save_ = false;  // True if the users have changed since the current save began.
 };

@@ -58,7 +58,7 @@ UserKeeper::UserKeeper(const World& world, TopologyHolder& topology, Options opt
     : world_(world),
       topology_(topology),
       options_(std::move(options)),
-      timer_(world.scheduler.make_timer([this] { proceed(); })) {}
+      proceed_timer_(world.scheduler.make_timer([this] { proceed(); })) {}
 
 Result<void> UserKeeper::start() {
   if (Result<void> read = last_users_.read(); !read) return read;
@@ -73,7 +73,7 @@ Result<void> UserKeeper::start() {
     own = file_->content();
     own.revoked.merge(revoked);
   }
-  if (own.change != 0) adopt(std::move(own));
+  if (own.change != 0) adopt_users(std::move(own));
   on_topology_changed();
   return {};
 }
@@ -82,12 +82,12 @@ void UserKeeper::on_topology_changed() {
   const bool is_first = topology_.current() != nullptr && !std::exchange(has_topology_, true);
   if (const std::string& newest = last_users_.newest(topology_.newest()); newest != cluster_users_) {
     cluster_users_ = newest;
-    adopt(acl::UserSet::decode(newest), is_first);
+    adopt_users(acl::UserSet::decode(newest), is_first);
   } else if (is_first) {
     options_.on_users(users_, /*are_first=*/true);
   }
-  if (is_first && (file_ != nullptr || has_unpublished())) schedule_file_change();
-  if (!changes_.empty()) timer_->start({});
+  if (is_first && (file_ != nullptr || has_unpublished_users())) schedule_file_change();
+  if (!queued_changes_.empty()) proceed_timer_->start({});
 }
 
 std::string UserKeeper::first_users() const {
@@ -102,7 +102,7 @@ void UserKeeper::offer_last_topology(const Id128& shard) {
   if (last != nullptr && last->find_shard(shard) != nullptr) topology_.offer(last);
 }
 
-void UserKeeper::adopt(acl::UserSet users, bool are_first) {
+void UserKeeper::adopt_users(acl::UserSet users, bool are_first) {
   users_ = std::make_shared<const acl::UserSet>(std::move(users));
   log::info("users: {} defined, {} certificates revoked", users_->users.size(), users_->revoked.size());
   if (users_->is_partial)
@@ -115,32 +115,33 @@ void UserKeeper::adopt(acl::UserSet users, bool are_first) {
 
 void UserKeeper::change(std::shared_ptr<const UsersCommand> command, Done done) {
   const CommandId id = command->id;
-  if (changes_.size() < limits::kUserChangesMax) return enqueue({id, std::move(command), std::move(done)});
+  if (queued_changes_.size() < limits::kUserChangesMax)
+    return enqueue({id, std::move(command), std::move(done)});
   world_.scheduler.defer(
       [done = std::move(done)] { done(error_reply("TRYAGAIN too many changes of users wait")); });
 }
 
 void UserKeeper::schedule_file_change() {
-  const bool is_queued = changes_.size() > 1 && !changes_.back().id;
+  const bool is_queued = queued_changes_.size() > 1 && !queued_changes_.back().id;
   if (!is_queued) enqueue({});
 }
 
 void UserKeeper::enqueue(Change change) {
   change.deadline = world_.clock.turn_time() + kUsersChangeTimeout;
   change.request = world_.rng.next();
-  changes_.push_back(std::move(change));
-  timer_->start({});
+  queued_changes_.push_back(std::move(change));
+  proceed_timer_->start({});
 }
 
 // Only the timer calls this function, so no link callback is on the stack.
 void UserKeeper::proceed() {
   if (is_saving_) return;
-  if (changes_.empty()) return publisher_.reset();
-  Change& change = changes_.front();
+  if (queued_changes_.empty()) return publisher_.reset();
+  Change& change = queued_changes_.front();
   const MonoTime now = world_.clock.turn_time();
   if (is_asking_ && publisher_->has_asked()) change.may_have_succeeded = true;
   if (now >= change.deadline) return give_up();
-  timer_->start(change.deadline - now);
+  proceed_timer_->start(change.deadline - now);
   if (publisher_ != nullptr && publisher_->is_outdated()) {
     publisher_.reset();
     is_asking_ = false;
@@ -151,8 +152,10 @@ void UserKeeper::proceed() {
 void UserKeeper::begin(Change& change) {
   // An earlier attempt succeeded, but its answer was lost.
   if (std::count(users_->requests.begin(), users_->requests.end(), change.request) > 0)
-    return succeed(change);
-  if (change.sent != 0 && users_->change >= change.sent + limits::kUserRequestsMax) return give_up();
+    return finish_successfully(change);
+  if (change.sent_change_number != 0 &&
+      users_->change >= change.sent_change_number + limits::kUserRequestsMax)
+    return give_up();
   if (file_ == nullptr && (change.id == CommandId::kAclLoad || change.id == CommandId::kAclSave))
     return finish(error_reply(
         "ERR This Redis instance is not configured to use an ACL file: start it with --acl-file"));
@@ -176,20 +179,21 @@ void UserKeeper::begin(Change& change) {
     return finish(error_reply("ERR " + good.error().message));
   }
   change.reply = *reply;
-  if (!change.id) change.by_file = acl::describe_difference(next, *users_);
+  if (!change.id) change.file_difference = acl::describe_difference(next, *users_);
   if (is_local) {
     last_users_.keep_own(next.encode());
-    adopt(std::move(next));
-    return succeed(change);
+    adopt_users(std::move(next));
+    return finish_successfully(change);
   }
   next.tenants.assign(next.change);
-  change.sent = next.change;
+  change.sent_change_number = next.change;
   is_asking_ = true;
   if (publisher_ == nullptr) publisher_ = std::make_unique<UsersPublisher>(world_, topology_);
   publisher_->publish(cluster_users_, next.encode(), [this](bool is_made) {
     is_asking_ = false;
-    changes_.front().may_have_succeeded = true;
-    is_made ? succeed(changes_.front()) : timer_->start(std::chrono::milliseconds(1));
+    queued_changes_.front().may_have_succeeded = true;
+    is_made ? finish_successfully(queued_changes_.front())
+            : proceed_timer_->start(std::chrono::milliseconds(1));
   });
 }
 
@@ -208,7 +212,7 @@ Result<std::string> UserKeeper::edit(const Change& change, acl::UserSet& next) {
     return apply_command(*change.id, words, next);
   }
   // The file may have changed in the meantime, so it is applied afterwards, as a separate change.
-  if (!change.id && has_unpublished()) {
+  if (!change.id && has_unpublished_users()) {
     schedule_file_change();
     return std::string(kOkReply);
   }
@@ -230,20 +234,20 @@ void UserKeeper::save() {
   file_->save(*users_, [this](const Result<void>& saved) {
     is_saving_ = false;
     if (!saved) return finish(error_reply("ERR " + saved.error().message));
-    changes_.front().id.reset();
-    timer_->start({});
+    queued_changes_.front().id.reset();
+    proceed_timer_->start({});
   });
 }
 
 void UserKeeper::report_waits(WaitReport& waits) const {
   if (file_ != nullptr && !options_.shows_warning) report_refused_file(waits, file_->refusal());
-  if (changes_.empty()) return;
-  waits.add(WaitName("users"), changes_.front().deadline - kUsersChangeTimeout,
+  if (queued_changes_.empty()) return;
+  waits.add(WaitName("users"), queued_changes_.front().deadline - kUsersChangeTimeout,
             "a change of the users waits for {}", is_saving_ ? "the disk" : "the shards");
 }
 
 void UserKeeper::give_up() {
-  const Change& change = changes_.front();
+  const Change& change = queued_changes_.front();
   const std::string why = is_asking_      ? publisher_->why_unanswered()
                           : has_topology_ ? "other changes of users came first"
                                           : "no topology is known yet";
@@ -258,19 +262,19 @@ void UserKeeper::give_up() {
                          : fmt::format("CLUSTERDOWN {}; the command was not executed", why)));
 }
 
-void UserKeeper::succeed(const Change& change) {
-  if (options_.events != nullptr && !change.by_file.empty())
+void UserKeeper::finish_successfully(const Change& change) {
+  if (options_.events != nullptr && !change.file_difference.empty())
     options_.events->report(
-        {.kind = EventKind::kUsers, .text = "an edit of --acl-file is in effect: " + change.by_file});
+        {.kind = EventKind::kUsers, .text = "an edit of --acl-file is in effect: " + change.file_difference});
   finish(change.reply);
 }
 
 void UserKeeper::finish(const std::string& reply) {
-  if (Done done = std::move(changes_.front().done))
+  if (Done done = std::move(queued_changes_.front().done))
     world_.scheduler.defer(guard_.wrap([done = std::move(done), reply] { done(reply); }));
-  changes_.pop_front();
+  queued_changes_.pop_front();
   // Keep the links open for a while, because scripts often make many changes in a row.
-  timer_->start(changes_.empty() ? kUsersChangeTimeout : std::chrono::seconds(0));
+  proceed_timer_->start(queued_changes_.empty() ? kUsersChangeTimeout : std::chrono::seconds(0));
 }
 
 }  // namespace ringhold

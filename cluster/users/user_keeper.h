@@ -83,16 +83,16 @@ class UserKeeper {
     // An id that shows whether the change has been applied, even if the answer was lost. See
     // UserSet::requests.
     std::uint64_t request = 0;
-    std::uint64_t sent = 0;  // The change number that was last sent to the authority.
-    std::string reply = {};  // The reply to send if the change succeeds.
+    std::uint64_t sent_change_number = 0;  // The change number that was last sent to the authority.
+    std::string reply = {};                // The reply to send if the change succeeds.
     bool may_have_succeeded = false;
-    std::string by_file = {};  // If the change applies the file, a description of what differs.
+    std::string file_difference = {};  // If the change applies the file, a description of what differs.
   };
 
-  void adopt(acl::UserSet users, bool are_first = false);
+  void adopt_users(acl::UserSet users, bool are_first = false);
   void enqueue(Change change);
   void schedule_file_change();
-  bool has_unpublished() const { return has_topology_ && cluster_users_.empty() && !users_->empty(); }
+  bool has_unpublished_users() const { return has_topology_ && cluster_users_.empty() && !users_->empty(); }
   void proceed();
   void begin(Change& change);
   // Returns the error for a command whose client has lost its rights in the meantime, or an empty string.
@@ -102,7 +102,7 @@ class UserKeeper {
   void save();
   void give_up();
   // Called when the change has taken effect.
-  void succeed(const Change& change);
+  void finish_successfully(const Change& change);
   void finish(const std::string& reply);
 
   World world_;
@@ -111,12 +111,12 @@ class UserKeeper {
   LastUsers last_users_{world_.disk, options_.last_users};
   std::unique_ptr<UsersFileKeeper> file_;
   std::unique_ptr<UsersPublisher> publisher_;  // Null while idle.
-  std::unique_ptr<Timer> timer_;
+  std::unique_ptr<Timer> proceed_timer_;
   // While the cluster has no users, the process keeps the users from its file, or from its time as a
   // standalone server.
   acl::UserSetPtr users_ = std::make_shared<const acl::UserSet>();
-  std::string cluster_users_;   // The cluster's users, encoded.
-  std::deque<Change> changes_;  // The queued changes. The first is in progress.
+  std::string cluster_users_;          // The cluster's users, encoded.
+  std::deque<Change> queued_changes_;  // The queued changes. The first is in progress.
   bool has_topology_ = false;
   bool is_asking_ = false;
   bool is_saving_ = false;

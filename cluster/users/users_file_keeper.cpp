@@ -26,10 +26,10 @@ Result<void> UsersFileKeeper::start() {
 }
 
 Result<void> UsersFileKeeper::read() {
-  stamp_ = world_.disk.file_stamp(path_);
+  file_stamp_ = world_.disk.file_stamp(path_);
   const Result<std::string> bytes = world_.disk.read_file(path_, limits::kUsersFileBytesMax);
   if (!bytes) {
-    stamp_.reset();
+    file_stamp_.reset();
     file_.retry();
   }
   Result<acl::UserSet> parsed = bytes ? acl::parse_users_file(*bytes) : bytes.error();
@@ -49,8 +49,8 @@ Result<void> UsersFileKeeper::read() {
 }
 
 void UsersFileKeeper::on_file_settled() {
-  if (world_.disk.file_stamp(path_) == stamp_) return;
-  const std::string earlier_error = stamp_ ? "" : read_error_;
+  if (world_.disk.file_stamp(path_) == file_stamp_) return;
+  const std::string earlier_error = file_stamp_ ? "" : read_error_;
   if (read()) return on_saved_();
   if (read_error_ != earlier_error) log::error("{}", warning());
 }

@@ -51,7 +51,7 @@ class UsersFileKeeper {
   WatchedFiles file_;
   FileSaver saver_{world_.disk};
   // The Disk::file_stamp() before the last read, or nullopt if that read failed.
-  std::optional<std::string> stamp_;
+  std::optional<std::string> file_stamp_;
   TextForm form_;
   acl::UserSet content_;
   acl::UserSet basis_;  // The users against which an edit of the file is checked. See why_file_refused().

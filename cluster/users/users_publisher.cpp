@@ -23,7 +23,7 @@ void UsersPublisher::publish(const std::string& expected, const std::string& use
     probes_[shard.id]->ask({EditAsk::kUsers, topology.version, [] { return std::string(); }},
                            [this, level, id = shard.id, name = shard.name](const EditResultMessage& result) {
                              if (std::max(result.level, kLevelOfUsers) < level)
-                               return void(old_shard_ = name);
+                               return void(outdated_shard_name_ = name);
                              probes_.erase(id);
                              if (probes_.empty()) ask_authority();
                            });
@@ -51,11 +51,11 @@ bool UsersPublisher::is_outdated() const {
 }
 
 std::string UsersPublisher::why_unanswered() const {
-  if (!old_shard_.empty())
+  if (!outdated_shard_name_.empty())
     return fmt::format(
         "users and revocations would have more than {} KB, which a server of shard '{}' or a proxy cannot "
         "read: upgrade it",
-        limits::kUsersBytesMax / limits::kKiB, old_shard_);
+        limits::kUsersBytesMax / limits::kKiB, outdated_shard_name_);
   return (probes_.empty() ? authority_ : probes_.begin()->second)->why_unanswered();
 }
 

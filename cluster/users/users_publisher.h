@@ -40,7 +40,7 @@ class UsersPublisher {
   std::map<Id128, std::unique_ptr<LeaderClient>> probes_;
   std::unique_ptr<LeaderClient> authority_;
   // The name of a shard whose processes could not read the users. That shard stays in `probes_`.
-  std::string old_shard_;
+  std::string outdated_shard_name_;
 };
 
 }  // namespace ringhold
