@@ -147,7 +147,7 @@ void Driver::carry_out(raft::Output out, ProposalDone done) {
   if (out.persist) {
     for (const raft::Entry& entry : out.persist->entries) {
       log_bytes_ += entry.cost();
-      snapshots_.snapshot_throttle().record_log_bytes(entry.cost());
+      snapshots_.disk_share().record_log_bytes(entry.cost());
       lags_.appended(entry.position.index, entry.cost());
     }
     const bool has_entries = !out.persist->entries.empty();
@@ -310,7 +310,7 @@ void Driver::note_disk() {
 
 void Driver::on_persisted(std::uint64_t number) {
   persisted_ = number;
-  if (asked_disk_at_) snapshots_.snapshot_throttle().record_log_write(*asked_disk_at_);
+  if (asked_disk_at_) snapshots_.disk_share().record_log_write(*asked_disk_at_);
   if (log_->bytes_written() - room_.measured_at_bytes >= limits::kDiskStepBytes) measure_room();
   asked_disk_at_.reset();
   if (persisted_ < asked_) asked_disk_at_ = world_.clock.listening_time();

@@ -36,7 +36,7 @@ Driver::~Driver() {
 }
 
 void Driver::start(Started done) {
-  machine_.share_disk(snapshots_.snapshot_throttle());
+  machine_.share_disk(snapshots_.disk_share());
   const auto opened = open_directory();
   if (!opened.ok()) {
     world_.scheduler.post(guard_.wrap([done = std::move(done), opened] { done(opened); }));

@@ -58,7 +58,7 @@ SnapshotFiles::SnapshotFiles(const World& world, std::string directory, StateMac
       directory_(std::move(directory)),
       machine_(machine),
       chunk_bytes_(chunk_bytes),
-      snapshot_throttle_(std::make_unique<SnapshotThrottle>(world)) {}
+      disk_share_(std::make_unique<SnapshotThrottle>(world)) {}
 
 SnapshotFiles::~SnapshotFiles() = default;
 
@@ -263,7 +263,7 @@ void SnapshotFiles::read_chunk(const SnapshotMeta& snapshot, std::uint64_t offse
     done(bytes.ok() ? raft::make_payload(std::move(*bytes)) : nullptr);
   });
   if (snapshot.bytes >= limits::kSlicedSnapshotBytesMin)
-    return snapshot_throttle_->read(path_of(snapshot), offset, bytes_max, on_read);
+    return disk_share_->read(path_of(snapshot), offset, bytes_max, on_read);
   world_.disk.read_range(path_of(snapshot), offset, bytes_max, on_read);
 }
 

@@ -50,7 +50,7 @@ class SnapshotFiles {
   // Is called between the steps of install(), with how far the file has been read.
   std::function<void(std::uint64_t offset)> on_install_progress = [](std::uint64_t /*offset*/) {};
 
-  SnapshotThrottle& snapshot_throttle() { return *snapshot_throttle_; }
+  SnapshotThrottle& disk_share() { return *disk_share_; }
 
   struct Found {
     std::optional<raft::SnapshotMeta> newest;
@@ -140,7 +140,7 @@ class SnapshotFiles {
   bool storing_ = false;                     // a chunk of it is being written, or read to check it
   std::unique_ptr<WritableFile> meta_file_;  // of the one that comes in, while it is being written
   StateMachine::Load load_;                  // of a received snapshot, while it runs
-  std::unique_ptr<SnapshotThrottle> snapshot_throttle_;
+  std::unique_ptr<SnapshotThrottle> disk_share_;
   Guard guard_;
 };
 

@@ -152,7 +152,7 @@ class StreamParser {
   // Redis saves the idempotency settings of every stream. `producers` is set only if the stream has used or
   // changed them.
   void read_producers() {
-    Producers read{.seconds = in_.length(), .each_max = in_.length()};
+    Producers read{.seconds = in_.length(), .entries_per_producer_max = in_.length()};
     std::set<std::pair<std::string, std::string>> seen;
     for (std::uint64_t producers = in_.length(); producers > 0 && in_.ok(); --producers) {
       const std::string producer = name(0);
@@ -165,7 +165,7 @@ class StreamParser {
     read.duplicates = in_.length();
     const Producers usual;
     if (!read.entries.empty() || read.added > 0 || read.seconds != usual.seconds ||
-        read.each_max != usual.each_max)
+        read.entries_per_producer_max != usual.entries_per_producer_max)
       stream_.producers = std::move(read);
   }
 

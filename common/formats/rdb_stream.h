@@ -75,7 +75,7 @@ struct Produced {
 };
 struct Producers {
   std::uint64_t seconds = 100;
-  std::uint64_t each_max = 100;
+  std::uint64_t entries_per_producer_max = 100;
   std::uint64_t added = 0;
   std::uint64_t duplicates = 0;
   // The entries of one producer are adjacent, and no pair of producer and name occurs twice.

@@ -91,7 +91,7 @@ void put_group(Writer& out, const Group& group, Form form) {
 
 void put_producers(Writer& out, const Producers& producers) {
   out.length(producers.seconds);
-  out.length(producers.each_max);
+  out.length(producers.entries_per_producer_max);
   std::map<std::string_view, std::vector<const Produced*>> by_producer;
   for (const Produced& entry : producers.entries) by_producer[entry.producer].push_back(&entry);
   out.length(by_producer.size());

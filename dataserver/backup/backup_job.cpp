@@ -64,7 +64,7 @@ void BackupJob::grant(std::chrono::microseconds time) {
   // Clients wait for a step.
   constexpr std::chrono::microseconds kGrantMax = std::chrono::milliseconds(500);
   // Short turns leave a paced job enough slices. Their grants would add up while it waits for the disk.
-  if (options_.snapshot_throttle != nullptr && time < limits::kBusyAfter) return;
+  if (options_.disk_share != nullptr && time < limits::kBusyAfter) return;
   if (running()) granted_ = std::min(granted_ + time, kGrantMax);
 }
 
@@ -153,7 +153,7 @@ void BackupJob::begin_walk() {
   keys_ = set_aside_keys_ = 0;
   next_value_ = 1;
   keys_at_start_ = store_.size();
-  if (options_.snapshot_throttle != nullptr) options_.snapshot_throttle->begin_save();
+  if (options_.disk_share != nullptr) options_.disk_share->begin_save();
   if (!flushed_) {
     take_point();
     store_.backup_walk().begin(*this);
@@ -196,25 +196,25 @@ bool BackupJob::is_left_out(const Entry& entry, Database database) const {
   return entry.is_due(point_) && !held_databases_.has(database) && entry.is_due(due_at(entry, database));
 }
 
-Walked BackupJob::write_entry(const Entry& entry, Database database) {
-  if (is_left_out(entry, database)) return Walked::kGoOn;
+VisitResult BackupJob::write_entry(const Entry& entry, Database database) {
+  if (is_left_out(entry, database)) return VisitResult::kContinue;
   ++keys_;
   const BackupKey about = about_key(entry, database);
   const bool is_large = expanded_bytes(entry) > limits::backup_part_bytes;
   if (is_large && entry.payload() == Payload::kTable) {
     large_.emplace_back(next_value_++, about, entry, held_, due_at(entry, database));
-    return Walked::kEnough;
+    return VisitResult::kEnough;
   }
   if (is_large) {
     write_in_parts(entry, about);
-    return Walked::kEnough;
+    return VisitResult::kEnough;
   }
   encoder_.begin_record(about, entry.key());
   visit_items(
       entry, [this](std::string_view item) { encoder_.item(item); }, due_at(entry, database));
   encoder_.end_record();
   if (encoder_.bytes() >= limits::backup_chunk_bytes) seal_entries();
-  return encoder_.empty() ? Walked::kEnough : Walked::kGoOn;
+  return encoder_.empty() ? VisitResult::kEnough : VisitResult::kContinue;
 }
 
 void BackupJob::seal_entries() {
@@ -338,7 +338,7 @@ void BackupJob::append_pending() {
   writing_bytes_ = bytes.size();
   // Old values pile up faster than slices take them away, and writes would soon have to wait.
   const bool is_urgent = full_ || piled_bytes_ + held_ > set_aside_bytes_max() / 4;
-  if (options_.snapshot_throttle == nullptr || is_urgent || is_granted)
+  if (options_.disk_share == nullptr || is_urgent || is_granted)
     return file_->append(std::move(bytes), guarded(&BackupJob::on_appended));
   sliced_ = std::move(bytes);
   sliced_at_ = 0;
@@ -346,12 +346,12 @@ void BackupJob::append_pending() {
 }
 
 void BackupJob::append_slice() {
-  INVARIANT(options_.snapshot_throttle != nullptr);
+  INVARIANT(options_.disk_share != nullptr);
   if (sliced_at_ == sliced_.size()) {
     std::string().swap(sliced_);
     return on_appended({});
   }
-  const std::size_t allowed = options_.snapshot_throttle->begin_slice();
+  const std::size_t allowed = options_.disk_share->begin_slice();
   const bool takes_rest = full_ || granted_.count() > 0;
   std::string slice = sliced_.substr(sliced_at_, takes_rest ? limits::kDiskSliceBytesMax : allowed);
   slice_bytes_ = slice.size();
@@ -365,8 +365,8 @@ void BackupJob::on_slice_appended(const Result<void>& outcome) {
 }
 
 void BackupJob::end_slice(std::size_t bytes, void (BackupJob::*next)()) {
-  if (options_.snapshot_throttle == nullptr) return (this->*next)();
-  options_.snapshot_throttle->end_slice(bytes, guard_.wrap([this, next, attempt = attempt_] {
+  if (options_.disk_share == nullptr) return (this->*next)();
+  options_.disk_share->end_slice(bytes, guard_.wrap([this, next, attempt = attempt_] {
     if (attempt == attempt_) (this->*next)();
   }));
 }
@@ -427,8 +427,7 @@ void BackupJob::read_back_some() {
     if (read_back_->wants_bytes()) {
       is_reading_ = true;
       std::size_t bytes = limits::backup_read_bytes;
-      if (options_.snapshot_throttle != nullptr)
-        bytes = std::min(bytes, options_.snapshot_throttle->begin_slice());
+      if (options_.disk_share != nullptr) bytes = std::min(bytes, options_.disk_share->begin_slice());
       if (granted_.count() > 0) bytes = granted_bytes_max();
       spend_time(began);
       return world_.disk.read_range(replacement_.temporary_path(), read_back_->offset(), bytes,

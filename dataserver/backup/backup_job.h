@@ -71,7 +71,7 @@ class BackupJob final : private BackupObserver {
     // is then only a name for the log.
     std::function<std::unique_ptr<WritableFile>()> open_stream;
     // If set, the file is written and read back in the slices that it allows.
-    SnapshotThrottle* snapshot_throttle = nullptr;
+    SnapshotThrottle* disk_share = nullptr;
   };
   BackupJob(World world, Store& store, Options options);
   ~BackupJob() override;
@@ -167,7 +167,7 @@ class BackupJob final : private BackupObserver {
   bool is_left_out(const Entry& entry, Database database) const;
   // The key, or fields of it, are left out if they are due at this time.
   UnixMs due_at(const Entry& entry, Database database) const;
-  Walked write_entry(const Entry& entry, Database database);
+  VisitResult write_entry(const Entry& entry, Database database);
   void write_in_parts(const Entry& entry, const BackupKey& about);
   // Writes the next part of the first pending large value.
   void write_large();

@@ -62,8 +62,8 @@ std::string encode_stream_item(const StreamItem& item) {
     case StreamItem::Kind::kConsumer:
       return out.number(item.consumer).number(time).end(item.rest);
     case StreamItem::Kind::kProducerMarks: {
-      const auto [seconds, each_max, added, duplicates] = item.producer_marks;
-      return out.number(seconds).number(each_max).number(added).number(duplicates).end();
+      const auto [seconds, entries_per_producer_max, added, duplicates] = item.producer_marks;
+      return out.number(seconds).number(entries_per_producer_max).number(added).number(duplicates).end();
     }
     case StreamItem::Kind::kProduced:
       return out.id(item.id).bytes(item.producer).end(item.rest);

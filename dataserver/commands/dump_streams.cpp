@@ -50,7 +50,7 @@ void restore_group(const rdb::Group& dumped, CountedHeap& heap, StreamValue& str
 
 rdb::Producers dumped_producers(const StreamProducers& producers) {
   const ProducerMarks& marks = producers.marks;
-  rdb::Producers dumped{marks.seconds, marks.each_max, marks.added, marks.duplicates};
+  rdb::Producers dumped{marks.seconds, marks.entries_per_producer_max, marks.added, marks.duplicates};
   producers.for_each([&dumped](const ProducedEntry& entry) {
     dumped.entries.push_back({std::string(entry.producer), std::string(entry.name), dumped_id(entry.id)});
   });
@@ -58,7 +58,8 @@ rdb::Producers dumped_producers(const StreamProducers& producers) {
 }
 
 void restore_producers(const rdb::Producers& dumped, CountedHeap& heap, StreamValue& stream) {
-  stream.set_producer_marks(heap, {dumped.seconds, dumped.each_max, dumped.added, dumped.duplicates});
+  stream.set_producer_marks(
+      heap, {dumped.seconds, dumped.entries_per_producer_max, dumped.added, dumped.duplicates});
   for (const rdb::Produced& entry : dumped.entries)
     stream.add_produced(heap, {entry.producer, entry.name, restored_id(entry.id)});
 }

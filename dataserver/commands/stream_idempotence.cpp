@@ -38,7 +38,7 @@ bool can_remember(CommandContext& context, const streams::Stream& stream, std::s
   if (producers == nullptr || producers->size() < limits::kProducedEntriesMax) return true;
   const ProducerMarks& marks = producers->marks;
   return marks.is_over(producers->oldest().id, context.now) ||
-         producers->count_of(producer) >= marks.each_max ||
+         producers->count_of(producer) >= marks.entries_per_producer_max ||
          fail(context,
               fmt::format("ERR the stream remembers {} idempotent IDs already; use fewer producers, or "
                           "lower IDMP-DURATION with XCFGSET",
@@ -61,7 +61,8 @@ void remember_produced(streams::Stream& stream, const ProducedEntry& entry, Unix
     for (int i = 0; i < kForgottenAtOnce && producers.size() > 0 && marks.is_over(producers.oldest().id, now);
          ++i)
       forget(producers.oldest());
-    if (const std::size_t count = producers.count_of(entry.producer); count > 0 && count >= marks.each_max)
+    if (const std::size_t count = producers.count_of(entry.producer);
+        count > 0 && count >= marks.entries_per_producer_max)
       forget(producers.oldest_of(entry.producer));
     value.add_produced(heap, entry);
   });
@@ -73,12 +74,12 @@ namespace {
 
 // Parses the XCFGSET option at args[at]. Returns false after replying with an error.
 bool take_producer_setting(CommandContext& context, std::size_t at, std::optional<std::uint64_t>& seconds,
-                           std::optional<std::uint64_t>& each_max) {
+                           std::optional<std::uint64_t>& entries_per_producer_max) {
   const bool is_time = equals_ignore_case(context.args[at], "idmp-duration");
   if (at + 1 == context.args.size() || (!is_time && !equals_ignore_case(context.args[at], "idmp-maxsize")))
     return fail(context, errors::kSyntax);
   const std::string_view name = is_time ? "IDMP-DURATION" : "IDMP-MAXSIZE";
-  std::optional<std::uint64_t>& setting = is_time ? seconds : each_max;
+  std::optional<std::uint64_t>& setting = is_time ? seconds : entries_per_producer_max;
   if (setting) return fail(context, fmt::format("ERR {} specified multiple times", name));
   const auto number = integer_argument(context, context.args[at + 1]);
   if (!number) return false;
@@ -95,17 +96,18 @@ void xcfgset(CommandContext& context) {
   if (reply_if_wrong_type(context, stream)) return;
   if (context.args.size() == 2) return context.reply.error("ERR At least one parameter must be specified");
   std::optional<std::uint64_t> seconds;
-  std::optional<std::uint64_t> each_max;
+  std::optional<std::uint64_t> entries_per_producer_max;
   for (std::size_t at = 2; at < context.args.size(); at += 2) {
-    if (!take_producer_setting(context, at, seconds, each_max)) return;
+    if (!take_producer_setting(context, at, seconds, entries_per_producer_max)) return;
   }
   const ProducerMarks before = producer_marks_of(stream.value());
   ProducerMarks marks = before;
   marks.seconds = seconds.value_or(before.seconds);
-  marks.each_max = each_max.value_or(before.each_max);
+  marks.entries_per_producer_max = entries_per_producer_max.value_or(before.entries_per_producer_max);
   stream.edit([&](CountedHeap& heap, StreamValue& value) {
     value.set_producer_marks(heap, marks);
-    if (marks.seconds != before.seconds || marks.each_max != before.each_max) value.clear_produced(heap);
+    if (marks.seconds != before.seconds || marks.entries_per_producer_max != before.entries_per_producer_max)
+      value.clear_produced(heap);
   });
   context.reply.ok();
 }

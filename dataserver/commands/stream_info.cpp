@@ -50,7 +50,7 @@ void reply_progress(CommandContext& context, const StreamValue& stream, const St
 void reply_producers(CommandContext& context, const StreamProducers& producers) {
   const auto [names, entries] = producers.count_remembered(context.now);
   reply_field(context, "idmp-duration", producers.marks.seconds);
-  reply_field(context, "idmp-maxsize", producers.marks.each_max);
+  reply_field(context, "idmp-maxsize", producers.marks.entries_per_producer_max);
   reply_field(context, "pids-tracked", names);
   reply_field(context, "iids-tracked", entries);
   reply_field(context, "iids-added", producers.marks.added);

@@ -14,14 +14,15 @@ namespace ringhold {
 class ArchiveClaims {
  public:
   void apply(const ArchiveAck& ack);
-  // Returns true if `token` holds the claim for the archive.
+  // Returns true if the backup process that `token` identifies is the one that currently writes this shard to
+  // the archive.
   bool has(const Id128& archive, std::uint64_t token) const;
   // Returns the last log index that all archives have stored. Archives that have been silent for too long at
   // `now` are ignored. Returns nullopt if no archive remains.
   std::optional<std::uint64_t> stored_by_all(UnixMs now) const;
   // Like stored_by_all(), but considers only continuous backups.
   std::optional<std::uint64_t> stored_by_continuous_backups(UnixMs now) const;
-  // Returns true if a continuous backup has a claim.
+  // Returns true if a continuous backup is registered to receive this shard's log.
   bool is_followed() const;
   // Returns the latest point in time that some archive can restore, or 0 if there has been no backup.
   UnixMs backup_at() const { return backup_at_; }
@@ -31,7 +32,7 @@ class ArchiveClaims {
 
   bool empty() const { return claims_.empty() && backup_at_ == 0; }
   void write(WireWriter& out) const;
-  bool read(WireReader& in);  // Replaces the current claims.
+  bool read(WireReader& in);  // Replaces the current contents. Returns false if the bytes are malformed.
 
  private:
   std::map<Id128, ArchiveAck> claims_;

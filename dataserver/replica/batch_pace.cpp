@@ -10,15 +10,15 @@ namespace ringhold {
 void BatchPace::record_commit(MonoTime proposed_at, MonoTime now) {
   constexpr std::chrono::seconds kPeriod{5};
   if (now >= period_ends_) {
-    quickest_before_ = std::exchange(quickest_, MonoTime::duration::max());
+    previous_fastest_commit_ = std::exchange(fastest_commit_, MonoTime::duration::max());
     period_ends_ = now + kPeriod;
   }
-  quickest_ = std::min(quickest_, now - proposed_at);
+  fastest_commit_ = std::min(fastest_commit_, now - proposed_at);
 }
 
 bool BatchPace::may_overlap(std::size_t in_flight, MonoTime::duration age) const {
   constexpr auto kMost = static_cast<int>(limits::kBatchesInFlightMax);
-  const auto quickest = std::min(quickest_, quickest_before_);
+  const auto quickest = std::min(fastest_commit_, previous_fastest_commit_);
   if (quickest < limits::kSlowCommitTime || quickest == MonoTime::duration::max()) return false;
   // Half of the allowed batches may start at once. The other half is spread over the duration of a commit, so
   // that a burst does not use them all up.

@@ -20,9 +20,9 @@ class BatchPace {
   bool may_overlap(std::size_t in_flight, MonoTime::duration age) const;
 
  private:
-  // The fastest commit of the current period, and the fastest commit of the previous period.
-  MonoTime::duration quickest_ = MonoTime::duration::max();
-  MonoTime::duration quickest_before_ = MonoTime::duration::max();
+  // The duration of the fastest commit in the current measuring period, and in the previous period.
+  MonoTime::duration fastest_commit_ = MonoTime::duration::max();
+  MonoTime::duration previous_fastest_commit_ = MonoTime::duration::max();
   MonoTime period_ends_{};
 };
 

@@ -9,8 +9,8 @@ namespace ringhold {
 
 namespace {
 
-// Returns true if it is cheap enough to create a reader for the value in every batch. The reader of a stream
-// copies all groups, consumers and producers, and keeps destroyed groups from being freed.
+// Returns true if it is cheap enough to save the value with an ItemReader in every batch. The ItemReader of a
+// stream copies all consumer groups, consumers and producers, and keeps destroyed groups from being freed.
 bool is_cheap_to_read_slowly(const Entry& entry) {
   constexpr std::size_t kNamesMax = 256;
   if (entry.type() != ValueType::kStream) return true;
@@ -28,9 +28,10 @@ bool is_cheap_to_read_slowly(const Entry& entry) {
 
 void BatchUndo::begin(UnixMs log_time) {
   end();
-  // Below this level, LaggingWatches has state that a rollback could not restore.
-  is_complete_ = state_.level() >= kLevelOfBounds;
-  if (!is_complete_) return;
+  // Below this level a batch cannot be rolled back, because LaggingWatches has state that a rollback could
+  // not restore.
+  has_saved_everything_ = state_.level() >= kLevelOfBounds;
+  if (!has_saved_everything_) return;
   log_time_ = log_time;
   functions_version_ = state_.functions().version();
   state_.records().set_savepoint();
@@ -41,35 +42,38 @@ void BatchUndo::begin(UnixMs log_time) {
 
 void BatchUndo::before_change(const HashedKey& key) {
   constexpr std::size_t kNodeBytes = 128;
-  if (!is_complete_) return;
-  const auto [place, is_new] = keys_.try_emplace({database_of(key.slot), std::string(key.bytes)});
+  if (!has_saved_everything_) return;
+  const auto [place, is_new] = saved_keys_.try_emplace({database_of(key.slot), std::string(key.bytes)});
   if (!is_new) return;
-  held_ += kNodeBytes + key.bytes.size();
+  saved_bytes_ += kNodeBytes + key.bytes.size();
   const Entry* entry = store_.peek(key);
   const bool is_table = entry != nullptr && entry->payload() == Payload::kTable;
-  // The reader of a list or a stream records each chunk. Other readers cost nothing until the value changes.
+  // Saving a large list or stream costs memory at once, because its ItemReader records each chunk. Other
+  // large values cost nothing until they change.
   const bool is_free = entry == nullptr ||
                        (is_table && entry->type() != ValueType::kList && entry->type() != ValueType::kStream);
-  is_complete_ = is_free ? has_room(0) : has_room(entry->bytes()) && is_cheap_to_read_slowly(*entry);
-  if (entry == nullptr || !is_complete_) return;
-  Before& before = place->second;
+  has_saved_everything_ =
+      is_free ? fits_undo_limit(0) : fits_undo_limit(entry->bytes()) && is_cheap_to_read_slowly(*entry);
+  if (entry == nullptr || !has_saved_everything_) return;
+  SavedKey& before = place->second;
   before.form = {entry->type(), entry->has_field_deadlines()};
   before.deadline = entry->deadline();
   if (is_table) {
-    before.reader = std::make_unique<ItemReader>(*entry, held_);
+    before.reader = std::make_unique<ItemReader>(*entry, saved_bytes_);
   } else {
     before.copy = Entry::copy(heap_, {key.bytes, key.order, before.deadline}, *entry);
   }
 }
 
-// Give up only between commands, because a running command may still use memory that a reader keeps alive.
+// Stops saving if a rollback has become impossible. This is done only between commands, because a running
+// command may still use memory that a saved ItemReader keeps alive.
 void BatchUndo::after(const CommandRow& row) {
   const bool is_of_load = row.routing == Routing::kShard && row.id != CommandId::kTransactStep;
-  if (!is_complete_ || !has_room(0) || is_of_load) end();
+  if (!has_saved_everything_ || !fits_undo_limit(0) || is_of_load) end();
 }
 
 bool BatchUndo::can_roll_back() const {
-  return is_complete_ && has_room(0) && state_.functions().version() == functions_version_ &&
+  return has_saved_everything_ && fits_undo_limit(0) && state_.functions().version() == functions_version_ &&
          state_.changed_keys().can_roll_back();
 }
 
@@ -81,7 +85,7 @@ bool BatchUndo::roll_back() {
   // A rollback sends no keyspace notifications, because clients have never seen the changes.
   KeyEventQueue* events = store_.event_queue();
   store_.set_event_queue(nullptr);
-  for (const auto& [name, before] : keys_) restore(name, before);
+  for (const auto& [name, before] : saved_keys_) restore(name, before);
   store_.set_event_queue(events);
   state_.changed_keys().roll_back();
   if (!broken("undo-keeps-replies")) state_.records().roll_back();
@@ -89,7 +93,7 @@ bool BatchUndo::roll_back() {
   return true;
 }
 
-void BatchUndo::restore(const NamedKey& name, const Before& before) {
+void BatchUndo::restore(const NamedKey& name, const SavedKey& before) {
   if (broken("undo-keeps-new-keys") && before.copy == nullptr && before.reader == nullptr) return;
   const HashedKey key = store_.hash(name.name, name.database);
   if (const Place place = store_.find(key, store_.time_in(key.slot, log_time_), Use::kWrite))
@@ -111,20 +115,20 @@ void BatchUndo::restore(const NamedKey& name, const Before& before) {
 }
 
 void BatchUndo::end() {
-  is_complete_ = false;
+  has_saved_everything_ = false;
   store_.stop_observing(*this);
   state_.records().release_savepoint();
   state_.changed_keys().release_savepoint();
   state_.locks().release_savepoint();
-  for (const auto& [name, before] : keys_) {
+  for (const auto& [name, before] : saved_keys_) {
     if (before.copy != nullptr) Entry::destroy(heap_, before.copy);
   }
-  const bool had_keys = !keys_.empty();
-  keys_.clear();
-  // Hand the deleted values that only the readers kept alive back to the store, so that later writes free
-  // them.
+  const bool had_keys = !saved_keys_.empty();
+  saved_keys_.clear();
+  // Hand the deleted values that only the saved ItemReaders kept alive back to the store, so that later
+  // writes free them.
   if (had_keys) store_.free_slice(0);
-  held_ = 0;
+  saved_bytes_ = 0;
 }
 
 }  // namespace ringhold

@@ -2,10 +2,10 @@
 // its commit ("runs ahead"). The leader can then roll the batch back without reading its disk, if it loses
 // the leadership or a script is aborted.
 //
-// A small value is copied before its first change. A large value gets a slow reader, as in a backup. Keys
-// that expire during the batch are saved, too, because a rollback also sets the log's time back. A rollback
-// becomes impossible after a flush, a change of functions or a step of a load, and when the saved data
-// exceeds limits::undo_bytes_max.
+// A small value is copied before its first change. A large value gets an ItemReader, which keeps seeing the
+// old contents, as in a backup. Keys that expire during the batch are saved, too, because a rollback also
+// sets the log's time back. A rollback becomes impossible after a flush, a change of functions or a command
+// of a restore or import, and when the saved data exceeds limits::undo_bytes_max.
 //
 // The ReplicatedStore owns the only instance.
 #pragma once
@@ -41,28 +41,30 @@ class BatchUndo final : private KeyObserver {
 
  private:
   // The previous state of a key. If there is neither a copy nor a reader, the key did not exist.
-  struct Before {
-    Entry* copy = nullptr;  // Allocated in `heap_`.
+  struct SavedKey {
+    Entry* copy = nullptr;  // A copy of a small value, allocated in `heap_`.
     std::unique_ptr<ItemReader> reader;
     ItemForm form;
     UnixMs deadline = kNoDeadline;
   };
 
   void before_change(const HashedKey& key) override;
-  void before_flush(std::uint32_t /*first*/, std::uint32_t /*end*/) override { is_complete_ = false; }
-  bool has_room(std::size_t bytes) const {
-    return held_ + heap_.used_bytes() + bytes <= limits::undo_bytes_max;
+  void before_flush(std::uint32_t /*first*/, std::uint32_t /*end*/) override {
+    has_saved_everything_ = false;
   }
-  void restore(const NamedKey& name, const Before& before);
+  bool fits_undo_limit(std::size_t bytes) const {
+    return saved_bytes_ + heap_.used_bytes() + bytes <= limits::undo_bytes_max;
+  }
+  void restore(const NamedKey& name, const SavedKey& before);
 
   ShardState& state_;
   Store& store_;
   CountedHeap heap_{store_.options().small_blocks};
-  std::size_t held_ = 0;  // The bytes that `keys_` and its readers hold.
-  std::map<NamedKey, Before> keys_;
+  std::size_t saved_bytes_ = 0;  // The number of bytes that `saved_keys_` and its ItemReaders hold.
+  std::map<NamedKey, SavedKey> saved_keys_;
   UnixMs log_time_ = 0;
   std::uint64_t functions_version_ = 0;
-  bool is_complete_ = false;
+  bool has_saved_everything_ = false;
 };
 
 }  // namespace ringhold

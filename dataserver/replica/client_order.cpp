@@ -71,7 +71,8 @@ bool is_overtaken(const ReplyRecords& records, const BatchCommand& write, const 
   if (marks.empty()) return false;
   const KeysBySlot slots = slots_to_mark(row, args, write.database);
   for (const std::string_view mark : marks) {
-    // If the database was closed for a load, an error reply was recorded instead of the mark.
+    // Skip records that are not marks. If the database was closed for a restore or import, an error reply was
+    // recorded instead of the mark.
     WireReader in(mark);
     if (in.u8() != kOrderMark) continue;
     while (in.ok() && in.left() > 0) {

@@ -29,15 +29,16 @@ struct OrderMark {
   std::string bytes;
 };
 
-// Returns the stamp under which a mark of the write is recorded if the mark begins with slot 0.
+// Returns the lowest of the derived stamps under which the slot lists ("marks") of this write are recorded.
+// It belongs to a list that begins with slot 0.
 Stamp first_mark_of(const Stamp& stamp);
 
-// Returns the marks that must be logged after the write has been executed.
+// Returns the records that list the write's slots. They must be logged after the write has been executed.
 std::vector<OrderMark> marks_of(const BatchCommand& write, const CommandRow& row,
                                 std::span<const std::string_view> args);
 
-// Returns true if the write has not been executed yet, and a later write of its session has marked one of its
-// slots.
+// Returns true if the write has not been executed yet, and a later write of the same session has already been
+// executed on one of its slots.
 bool is_overtaken(const ReplyRecords& records, const BatchCommand& write, const CommandRow& row,
                   std::span<const std::string_view> args);
 

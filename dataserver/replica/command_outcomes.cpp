@@ -5,8 +5,8 @@
 namespace ringhold {
 
 namespace {
-// The memory for this many outcomes is kept from one round to the next.
-constexpr std::size_t kEndsKept = 16384;
+// The maximum number of outcomes for which the buffer keeps its capacity between two calls of report().
+constexpr std::size_t kOutcomeCapacityKept = 16384;
 constexpr std::size_t kLargeTextBytes = 64 * limits::kKiB;
 }  // namespace
 
@@ -16,30 +16,31 @@ void CommandOutcomes::end(PendingCommand& pending, CommandEnd end, std::string_v
   pending.counted.reset();
   ReplicaClient* client = std::exchange(pending.client, nullptr);
   if (client == nullptr) return;
-  ends_.push_back({client, pending.tag, end, texts_.size(), text.size()});
+  pending_outcomes_.push_back({client, pending.tag, end, texts_.size(), text.size()});
   if (text.size() < kLargeTextBytes) {
     texts_.append(text);
   } else {
     large_bytes_ += large_texts_.emplace_back(text).size();
   }
-  if (end == CommandEnd::kMoved) moved_.push_back(stamp);
-  if (std::exchange(reports_soon_, true)) return;
+  if (end == CommandEnd::kMoved) moved_stamps_.push_back(stamp);
+  if (std::exchange(is_report_scheduled_, true)) return;
   world_.scheduler.defer(guard_.wrap([this] { report(); }));
 }
 
-// Clients may submit more commands, or be destroyed, during these callbacks.
+// Reports all pending outcomes to their clients. Clients may submit more commands, or be destroyed, during
+// these callbacks.
 void CommandOutcomes::report() {
   rounds_.before();
-  reports_soon_ = false;
-  reporting_.swap(ends_);
+  is_report_scheduled_ = false;
+  outcomes_being_reported_.swap(pending_outcomes_);
   ByteBuffer texts = std::exchange(texts_, {});
   const Guard::Watch life = guard_.watch();
-  for (std::size_t i = 0; i < reporting_.size(); ++i) {
-    const End& end = reporting_[i];
+  for (std::size_t i = 0; i < outcomes_being_reported_.size(); ++i) {
+    const Outcome& end = outcomes_being_reported_[i];
     Stamp stamp;
     if (end.end == CommandEnd::kMoved) {
-      stamp = moved_.front();
-      moved_.pop_front();
+      stamp = moved_stamps_.front();
+      moved_stamps_.pop_front();
     }
     if (end.text_bytes >= kLargeTextBytes) {
       const std::string text = std::move(large_texts_.front());
@@ -51,17 +52,18 @@ void CommandOutcomes::report() {
     }
     if (life.expired()) return;
   }
-  // Keep the buffers for the next round, because allocating them costs more than everything else here.
-  reporting_.clear();
-  if (reporting_.capacity() > kEndsKept) reporting_ = std::vector<End>();
+  // Keep the buffers for the next call, because allocating them costs more than everything else here.
+  outcomes_being_reported_.clear();
+  if (outcomes_being_reported_.capacity() > kOutcomeCapacityKept)
+    outcomes_being_reported_ = std::vector<Outcome>();
   texts.clear();
   if (texts_.empty() && texts.capacity() <= limits::entry_payload_bytes) texts_ = std::move(texts);
   rounds_.after();
 }
 
 void CommandOutcomes::forget(const ReplicaClient& client) {
-  for (std::vector<End>* ends : {&ends_, &reporting_}) {
-    for (End& end : *ends) {
+  for (std::vector<Outcome>* ends : {&pending_outcomes_, &outcomes_being_reported_}) {
+    for (Outcome& end : *ends) {
       if (end.client == &client) end.client = nullptr;
     }
   }

@@ -32,7 +32,8 @@ enum class CommandEnd : std::uint8_t {
   kGivenUp,
   // It is unknown whether the command was executed. `text` is the reason.
   kUnknown,
-  // The command was never executed. See ReplyStatus::kChainBroken.
+  // The command was never executed, because an earlier pipelined command on which it depends was not
+  // executed. See ReplyStatus::kChainBroken.
   kChainBroken,
 };
 
@@ -60,11 +61,11 @@ struct ReplicaCommand {
   // True if the sender's later reads of these slots must see the effect of the command.
   bool is_followed = true;
   // True if the leader must execute the command before its commit to decide the outcome, as for a script, a
-  // chain or a possible refusal.
+  // chain of pipelined commands that depend on each other, or a command that may be refused.
   bool runs_ahead = false;
   // How the command may grow the store. It is needed only if memory is limited.
   Growth growth = {};
-  // See Call::noloop_client.
+  // The client that must not get tracking invalidations for this write. See Call::noloop_client.
   std::uint64_t noloop_client = 0;
 };
 
@@ -81,7 +82,7 @@ struct PendingCommand {
 
 class CommandOutcomes {
  public:
-  // These functions are called before and after each round of callbacks to clients.
+  // These functions are called before and after each series of callbacks to clients.
   struct Rounds {
     std::function<void()> before;
     std::function<void()> after;
@@ -108,11 +109,11 @@ class CommandOutcomes {
   std::size_t held_bytes() const { return texts_.size() + large_bytes_; }
 
  private:
-  struct End {
+  struct Outcome {
     ReplicaClient* client = nullptr;
     std::uint64_t tag = 0;
     CommandEnd end = CommandEnd::kDone;
-    std::size_t text_at = 0;  // The offset in `texts_`. Not used for a large text.
+    std::size_t text_at = 0;  // The offset of the outcome's text in `texts_`. Not used for a large text.
     std::size_t text_bytes = 0;
   };
 
@@ -121,16 +122,17 @@ class CommandOutcomes {
   World world_;
   Rounds rounds_;
   SlotWrites writes_;
-  std::vector<End> ends_;  // The outcomes that have not been reported yet.
-  std::vector<End> reporting_;
+  std::vector<Outcome> pending_outcomes_;  // The outcomes that have not been reported yet.
+  std::vector<Outcome> outcomes_being_reported_;
   ByteBuffer texts_;
   // Large texts have their own allocations. Each can then reuse the memory of the elements that its command
   // has removed, and is freed as soon as it has been reported.
   std::deque<std::string> large_texts_;
   std::size_t large_bytes_ = 0;
-  // The stamps of the kMoved outcomes in `reporting_` and `ends_`, in the same order.
-  std::deque<Stamp> moved_;
-  bool reports_soon_ = false;
+  // The stamps of the kMoved outcomes in `outcomes_being_reported_` and `pending_outcomes_`, in the same
+  // order.
+  std::deque<Stamp> moved_stamps_;
+  bool is_report_scheduled_ = false;
   Guard guard_;
 };
 

@@ -21,7 +21,7 @@ namespace ringhold {
 
 namespace {
 
-// The finalizer of SplitMix64.
+// Mixes a number into a digest, using the finalizer of SplitMix64.
 std::uint64_t digest_mix(std::uint64_t digest, std::uint64_t number) {
   std::uint64_t bits = (digest ^ number) + 0x9E3779B97F4A7C15U;
   bits = (bits ^ (bits >> 30U)) * 0xBF58476D1CE4E5B9U;
@@ -76,7 +76,7 @@ std::uint64_t digest_of_items(const Entry& entry, std::size_t count, std::uint64
       [&seen, type, seed](std::string_view item) {
         const bool is_second = type_row(type).has_pairs && seen.place % 2 == 1;
         const ScoreItem zero = score_item(0);
-        // The scores 0 and -0 are equal.
+        // Hash the score -0 as 0, because the two scores are equal.
         if (is_second && type == ValueType::kZset && item == score_item(-0.0).view()) item = zero.view();
         seen.before = digest_of_text(item, is_second || type == ValueType::kList ? seen.before ^ seed : seed);
         seen.sum += seen.before;

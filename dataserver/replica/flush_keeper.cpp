@@ -11,11 +11,12 @@ namespace ringhold {
 
 namespace {
 
-// Files are protected for this long after a read, because an undo reads each shard twice, and reads the other
-// shards in between.
+// The files that are kept for undo-flush are not deleted for this long after a read, because undo-flush reads
+// each shard twice, and reads the other shards in between.
 constexpr std::chrono::minutes kFlushReadTime{15};
 constexpr std::chrono::seconds kFlushCheckInterval{1};
-// A stalled log write is retried after a second. Only then is it known whether enough space was freed.
+// The minimum time between two deletions of kept files because the disk is full. A stalled log write is
+// retried after a second, and only then is it known whether enough space was freed.
 constexpr std::chrono::milliseconds kFullDiskPause{1500};
 
 std::uint64_t keys_of(const FlushRecord& flush) {
@@ -32,19 +33,19 @@ bool is_wholly_undone(const FlushRecord& flush) {
 }  // namespace
 
 FlushKeeper::FlushKeeper(Clock& clock, raft_io::Driver& driver, DiskGauge disk)
-    : clock_(clock), driver_(driver), kept_(driver.kept()), disk_(std::move(disk)) {}
+    : clock_(clock), driver_(driver), kept_(driver.kept()), measure_disk_(std::move(disk)) {}
 
-// Decodes the notes of the points that were found at startup. An unreadable note gets the time 0, so it
-// expires.
-void FlushKeeper::read_notes() {
+// Decodes the FlushRecords of the kept flushes that were found at startup. An unreadable record gets the time
+// 0, so it expires.
+void FlushKeeper::decode_new_records() {
   const std::vector<raft_io::KeptPoint>& points = kept_.list().points;
   while (flushes_.size() < points.size())
     flushes_.push_back(decode_flush_record(points[flushes_.size()].note).value_or(FlushRecord()));
 }
 
 void FlushKeeper::add(raft::Position entry, std::uint32_t number, FlushRecord flush) {
-  if (keep().count() == 0) return;
-  read_notes();
+  if (keep_duration().count() == 0) return;
+  decode_new_records();
   flush.is_unusual = is_unusual(flush, flushes_);
   const bool has_keys = flush.has_content();
   // An emptied shard would take a snapshot immediately and drop its log, and `backup --no-snapshot` would
@@ -54,15 +55,15 @@ void FlushKeeper::add(raft::Position entry, std::uint32_t number, FlushRecord fl
   flushes_.push_back(std::move(flush));
   if (has_keys) {
     stats_.newest = flushes_.back().time;
-    stats_.kept_until = stats_.newest + keep().count();
+    stats_.kept_until = stats_.newest + keep_duration().count();
   }
   if (flushes_.size() >= 2 * limits::kKeptFlushesMax) forget_surplus();
 }
 
-// A restart applies old marks again, when the list already has the flushes of later entries. Those flushes
-// must not be marked.
+// Records that a flush was undone, forgotten or completed. A restart replays old entries when the list
+// already has the flushes of later entries, and those later flushes must not be affected.
 void FlushKeeper::mark(raft::Position entry, const FlushMark& mark) {
-  read_notes();
+  decode_new_records();
   const std::vector<raft_io::KeptPoint>& points = kept_.list().points;
   for (std::size_t at = 0; at < points.size() && points[at].entry.index.value <= entry.index.value; ++at) {
     FlushRecord& flush = flushes_[at];
@@ -86,14 +87,14 @@ void FlushKeeper::mark(raft::Position entry, const FlushMark& mark) {
 }
 
 void FlushKeeper::on_read() {
-  read_until_ = clock_.turn_time() + kFlushReadTime;
+  protected_until_ = clock_.turn_time() + kFlushReadTime;
 }
 
 void FlushKeeper::tick(UnixMs now) {
-  read_notes();
+  decode_new_records();
   if (!is_being_read()) forget_expired(now);
   if (flushes_.size() > limits::kKeptFlushesMax) forget_surplus();
-  make_room();
+  free_disk_space();
   update_stats();
   kept_.tick();
 }
@@ -109,7 +110,7 @@ void FlushKeeper::forget(const std::vector<bool>& is_removed) {
 
 void FlushKeeper::forget_expired(UnixMs now) {
   const auto has_expired = [&](const FlushRecord& flush) {
-    return keep().count() == 0 || now - flush.time >= keep().count();
+    return keep_duration().count() == 0 || now - flush.time >= keep_duration().count();
   };
   if (std::none_of(flushes_.begin(), flushes_.end(), has_expired)) return;
   std::vector<bool> is_removed(flushes_.size());
@@ -134,18 +135,18 @@ void FlushKeeper::forget_surplus() {
   forget(is_removed);
 }
 
-void FlushKeeper::make_room() {
+void FlushKeeper::free_disk_space() {
   const std::vector<raft_io::KeptPoint>& points = kept_.list().points;
   const auto has_files = [](const raft_io::KeptPoint& point) { return point.has_files(); };
   const bool lacks_room = driver_.take_lack_of_room();
   if (std::none_of(points.begin(), points.end(), has_files)) return driver_.end_postponement();
   const MonoTime now = clock_.turn_time();
-  const bool is_full = lacks_room && now >= next_give_up_;
-  const std::optional<DiskSpace> disk = disk_ ? disk_() : std::nullopt;
-  const bool is_short = missing_room(disk, is_full) > 0;
+  const bool is_full = lacks_room && now >= next_deletion_at_;
+  const std::optional<DiskSpace> disk = measure_disk_ ? measure_disk_() : std::nullopt;
+  const bool is_short = missing_disk_bytes(disk, is_full) > 0;
   if (kept_.is_removing() || (!is_short && (now < next_check_at_ || is_being_read()))) return;
   next_check_at_ = now + kFlushCheckInterval;
-  if (is_full) next_give_up_ = now + kFullDiskPause;
+  if (is_full) next_deletion_at_ = now + kFullDiskPause;
 
   const std::vector<FlushRank> ranks = rank_flushes(flushes_);
   std::vector<FlushFiles> files;
@@ -191,7 +192,7 @@ void FlushKeeper::update_stats() {
     if (is_wholly_undone(flush)) continue;
     if (kept_.list().points[at].has_files()) {
       stats_.newest = flush.time;
-      stats_.kept_until = flush.time + keep().count();
+      stats_.kept_until = flush.time + keep_duration().count();
     } else if (ranks[at] != FlushRank::kRoutine && !flush.keys.empty()) {
       stats_.given_up = flush.time;
     }

@@ -27,7 +27,8 @@ class FlushKeeper {
 
   // Records a flush in the entry that is being applied.
   void add(raft::Position entry, std::uint32_t number, FlushRecord flush);
-  // Applies a mark in the entry that is being applied. Must be called after add() for the entry's flushes.
+  // Applies a status change of a flush (FlushMark) from the log entry that is being applied. Must be called
+  // after add() for the entry's flushes.
   void mark(raft::Position entry, const FlushMark& mark);
   // Must be called every limits::kHousekeepingInterval. `now` is the log time that a new entry would get.
   void tick(UnixMs now);
@@ -37,26 +38,27 @@ class FlushKeeper {
   FlushStats stats() const { return stats_; }
 
  private:
-  std::chrono::milliseconds keep() const { return kept_.list().keep; }
-  bool is_being_read() const { return clock_.turn_time() < read_until_; }
-  void read_notes();
+  std::chrono::milliseconds keep_duration() const { return kept_.list().keep; }
+  bool is_being_read() const { return clock_.turn_time() < protected_until_; }
+  void decode_new_records();
   void forget(const std::vector<bool>& is_removed);
   void forget_expired(UnixMs now);
   void forget_surplus();
-  void make_room();
+  void free_disk_space();
   void warn_of_loss(const FlushRecord& flush, std::string_view why) const;
   void update_stats();
 
   Clock& clock_;
   raft_io::Driver& driver_;
   raft_io::KeptHistory& kept_;
-  DiskGauge disk_;
-  std::vector<FlushRecord> flushes_;  // Has one element for each point of `kept_`.
+  DiskGauge measure_disk_;
+  std::vector<FlushRecord> flushes_;  // The record of each kept flush, in the order of the list in `kept_`.
   FlushStats stats_;
-  MonoTime read_until_{};
-  // When the files are next compared with their limits, unless disk space is short.
+  MonoTime protected_until_{};
+  // When the kept files are next checked against their limits of size and number. They are checked earlier if
+  // disk space is short.
   MonoTime next_check_at_{};
-  MonoTime next_give_up_{};
+  MonoTime next_deletion_at_{};
 };
 
 }  // namespace ringhold

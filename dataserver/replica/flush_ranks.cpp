@@ -48,7 +48,7 @@ std::vector<FlushRank> rank_flushes(std::span<const FlushRecord> flushes) {
   return ranks;
 }
 
-std::uint64_t missing_room(const std::optional<DiskSpace>& disk, bool is_full) {
+std::uint64_t missing_disk_bytes(const std::optional<DiskSpace>& disk, bool is_full) {
   const std::uint64_t least = is_full ? 1 : 0;
   if (!disk) return least;
   const std::uint64_t reserve =
@@ -69,7 +69,7 @@ std::vector<std::size_t> choose_files_to_delete(std::span<const FlushFiles> file
   for (const FlushFiles& one : files) routine += one.rank == FlushRank::kRoutine ? one.bytes : 0;
   std::uint64_t routine_max = limits::kRoutineFlushBytesMax;
   if (disk) routine_max = std::min(routine_max, (disk->free_bytes + routine) / 4);
-  std::uint64_t missing = missing_room(disk, is_full);
+  std::uint64_t missing = missing_disk_bytes(disk, is_full);
   std::size_t count = 0;
   for (; count < order.size() && (missing > 0 || routine > routine_max); ++count) {
     const std::uint64_t bytes = files[order[count]].bytes;

@@ -18,13 +18,14 @@ namespace limits {
 
 // To decide whether a flush is unusual, it is compared with the flushes in this period before it.
 inline constexpr std::chrono::milliseconds kUsualFlushTime = std::chrono::hours(1);
-// The files of routine flushes may use at most this much, and at most a quarter of the space that would be
-// free without them.
+// The files that are kept to undo routine flushes may use at most this many bytes, and at most a quarter of
+// the space that would be free without them.
 inline constexpr std::uint64_t kRoutineFlushBytesMax = 2 * kGiB;
 // Disk space is short if the free space is below a reserve plus two log segments. The reserve is a tenth of
 // the disk, but at most this much.
 inline constexpr std::uint64_t kDiskReserveBytesMax = kGiB;
-// This is enough for a flush every minute of a day. The list is written to disk at most once a second.
+// The maximum number of flushes that a replica lists, which is enough for a flush every minute of a day. The
+// list is written to disk at most once a second.
 inline constexpr std::size_t kKeptFlushesMax = 2048;
 
 }  // namespace limits
@@ -33,7 +34,7 @@ enum class FlushRank : std::uint8_t {
   kRoutine,
   // The newest flush of a database, or its newest flush with at least half as many keys as its largest.
   kLatest,
-  // See is_unusual().
+  // A flush that differs from the recent flushes, and so may be an accident. See is_unusual().
   kUnusual,
 };
 
@@ -55,7 +56,7 @@ struct FlushFiles {
 
 // Returns how many bytes must be freed to restore the disk's reserve. `is_full` is true if a write has failed
 // for lack of space.
-std::uint64_t missing_room(const std::optional<DiskSpace>& disk, bool is_full);
+std::uint64_t missing_disk_bytes(const std::optional<DiskSpace>& disk, bool is_full);
 // Returns the indexes of the elements of `files` that must be deleted. `files` must be in the order of the
 // log.
 std::vector<std::size_t> choose_files_to_delete(std::span<const FlushFiles> files,

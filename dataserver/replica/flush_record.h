@@ -19,9 +19,10 @@ enum class FlushCause : std::uint8_t { kCommand, kLoad, kDrop };
 struct FlushRecord {
   bool has_content() const { return !keys.empty() || libraries > 0; }
 
-  // The archive time of the flush.
+  // When the flush happened, by the clock that point-in-time restores use (ReplicatedStore::archive_time).
   UnixMs time = 0;
-  // The id is the same at all shards. It is 0 if a client sent the flush directly to this shard.
+  // Identifies the flush, and is the same at all shards. It is 0 if a client sent the flush directly to this
+  // shard.
   std::uint64_t id = 0;
   // The databases that the flush has cleared.
   DatabaseSet databases;
@@ -35,18 +36,20 @@ struct FlushRecord {
   std::map<Database, std::uint64_t> keys;
   TenantId tenant = kNoTenant;
   std::string tenant_name;
-  bool is_unusual = false;  // See is_unusual() in flush_ranks.h.
+  // True if the flush differs from the recent flushes. See is_unusual() in flush_ranks.h.
+  bool is_unusual = false;
 
   FlushCause cause = FlushCause::kCommand;
   // An encoded TenantTable with the owners of `databases`. Empty if the cause is a command.
   std::string tenants = {};
-  // The LoadSpec::name of the load that caused the flush.
+  // Identifies the restore or import that caused the flush (LoadSpec::name).
   std::uint64_t job = 0;
-  // The LoadSpec::title of that load, perhaps shortened.
+  // The description of that restore or import (LoadSpec::title), perhaps shortened.
   std::string title = {};
-  // The number of function libraries that the shard had, if the load changes functions.
+  // The number of function libraries that the shard had, if the restore or import changes functions.
   std::uint64_t libraries = 0;
-  // The next three fields are set by later entries. See FlushMark.
+  // The next three fields record what has happened to the flush since. Later log entries set them. See
+  // FlushMark.
   DatabaseSet loaded = {};
   DatabaseSet undone = {};
   bool is_forgotten = false;

@@ -4,7 +4,8 @@ namespace ringhold {
 
 namespace {
 
-// Titles are shortened, because a replica's list can hold twice limits::kKeptFlushesMax of them.
+// The descriptions of restores and imports are shortened to this size, because a replica's list of flushes
+// can hold twice limits::kKeptFlushesMax of them.
 constexpr std::size_t kKeptTitleBytesMax = 200;
 
 std::string encode_owners(const TenantTable& tenants, DatabaseSet databases) {
@@ -18,7 +19,8 @@ std::string encode_owners(const TenantTable& tenants, DatabaseSet databases) {
 
 }  // namespace
 
-FlushWatch::FlushWatch(ShardState& state, Before before) : state_(state), before_(std::move(before)) {
+FlushWatch::FlushWatch(ShardState& state, BeforeFlush before)
+    : state_(state), on_before_flush_(std::move(before)) {
   state_.store().set_flush_witness(this);
   state_.loader().set_witness(this);
 }
@@ -39,7 +41,7 @@ void FlushWatch::before_flush(DatabaseSet databases) {
 }
 
 void FlushWatch::before_load(const LoadSpec& spec, DatabaseSet databases) {
-  // A shard without units does not receive changes of functions.
+  // A shard that serves no slot and no database does not receive changes of functions.
   const bool has_libraries = spec.has_functions && state_.moves().served().any();
   add({.id = spec.flush_id(),
        .databases = databases,
@@ -85,7 +87,7 @@ void FlushWatch::add(FlushRecord record) {
     if (keys > 0) record.keys[database] = keys;
   });
   records_.push_back(std::move(record));
-  before_(static_cast<std::uint32_t>(records_.size() - 1), units);
+  on_before_flush_(static_cast<std::uint32_t>(records_.size() - 1), units);
 }
 
 }  // namespace ringhold

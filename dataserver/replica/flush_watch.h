@@ -15,10 +15,11 @@ namespace ringhold {
 
 class FlushWatch final : public FlushWitness, public DeletionWitness {
  public:
-  // Called just before `units` are cleared. `number` is the index of the flush within its entry.
-  using Before = std::function<void(std::uint32_t number, const SlotSet& units)>;
+  // Called just before the slots and unsharded databases in `units` are cleared. `number` is the index of the
+  // flush within its log entry.
+  using BeforeFlush = std::function<void(std::uint32_t number, const SlotSet& units)>;
 
-  FlushWatch(ShardState& state, Before before);
+  FlushWatch(ShardState& state, BeforeFlush before);
   ~FlushWatch() override;
   FlushWatch(const FlushWatch&) = delete;
   FlushWatch& operator=(const FlushWatch&) = delete;
@@ -41,7 +42,7 @@ class FlushWatch final : public FlushWitness, public DeletionWitness {
   void add(FlushRecord record);
 
   ShardState& state_;
-  Before before_;
+  BeforeFlush on_before_flush_;
   std::vector<FlushRecord> records_;
   std::vector<FlushMark> marks_;
 };

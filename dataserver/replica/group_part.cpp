@@ -38,9 +38,10 @@ std::vector<std::string_view> parts_in(std::string_view work) {
 
 std::string execute_group_part(std::string_view work, const SlotLock& lock, Store& store, SlotLocks& locks,
                                std::size_t logged_reply_bytes_max) {
-  // An upper bound, which is reached with small elements.
+  // An upper bound on the size of a reply relative to the memory that its elements took. It is reached with
+  // small elements.
   constexpr std::uint64_t kReplyBytesPerStoredByte = 8;
-  const std::size_t room = std::max(locks.reply_room(), limits::reply_page_bytes);
+  const std::size_t room = std::max(locks.free_reply_bytes(), limits::reply_page_bytes);
   ByteBuffer replies;
   for (const std::string_view part : parts_in(work)) {
     const std::uint64_t before = store.live_bytes();

@@ -7,10 +7,11 @@
 
 namespace ringhold::limits {
 
-// Logging a larger reply would cost more than the commit that keeping the reply saves.
+// The maximum size of a read's reply that is stored in the log for retries. Logging a larger reply would cost
+// more than the commit that storing the reply saves.
 inline constinit Knob kept_read_bytes_max = 64 * kKiB;
-// Reads are kept only while the kept replies of proxies use less than this fraction of their room, because
-// writes need the rest.
+// The replies of reads are stored for retries only while the stored replies of proxies use less than
+// 1/kKeptReadsShare of their memory limit, because writes need the rest.
 inline constexpr std::size_t kKeptReadsShare = 4;
 
 }  // namespace ringhold::limits

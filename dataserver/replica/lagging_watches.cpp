@@ -30,8 +30,8 @@ void LaggingWatches::forget_unless_current(const ChangedKeys::Moment& now, raft:
     term_ = term;
     known_from_ = now.command;
   }
-  if (unused_.size() < limits::changed_keys_max) return;
-  unused_.clear();
+  if (unused_watches_.size() < limits::changed_keys_max) return;
+  unused_watches_.clear();
   known_from_ = now.command;
 }
 
@@ -42,7 +42,7 @@ void LaggingWatches::before(const CommandRow& row, const BatchCommand& command,
   forget_unless_current(now, term);
   if (command.stamp.session == 0) {
     const bool may_be_read_only = row.id == CommandId::kScriptWrites && args[3].empty();
-    scripts_ += may_be_read_only ? 1 : 0;
+    candidate_scripts_ += may_be_read_only ? 1 : 0;
     has_unstamped_writes_ = has_unstamped_writes_ || !may_be_read_only;
   }
   if (!is_transaction(row)) return;
@@ -55,36 +55,39 @@ void LaggingWatches::before(const CommandRow& row, const BatchCommand& command,
 void LaggingWatches::after_watch(std::span<const std::string_view> keys, Database database,
                                  const ChangedKeys::Moment& now, raft::Term term) {
   forget_unless_current(now, term);
-  for (const std::string_view key : keys) unused_[{hash_of_watched(key, database), now.command}] = scripts_;
+  for (const std::string_view key : keys)
+    unused_watches_[{hash_of_watched(key, database), now.command}] = candidate_scripts_;
 }
 
 void LaggingWatches::correct(std::span<std::string_view> watched, Database database) {
-  states_.clear();
+  corrected_states_.clear();
   // Maps each number that the leader returned to its correction, because one WATCH may name many keys.
   std::map<std::uint64_t, std::uint64_t> found;
   for (std::size_t i = 0; i < watched.size(); i += 2) {
     std::string_view& state = watched[i + 1];
-    const auto told = ChangedKeys::moment_of(state);
-    if (!told || told->era != era_ || told->command < known_from_) continue;
+    const auto reported = ChangedKeys::moment_of(state);
+    if (!reported || reported->era != era_ || reported->command < known_from_) continue;
     const std::uint64_t key = hash_of_watched(watched[i], database);
-    const auto [count, is_new] = found.try_emplace(told->command);
-    if (is_new) count->second = find(key, told->command);
-    unused_.erase({key, count->second});
-    if (count->second != told->command)
-      state = states_.emplace_back(ChangedKeys::with_moment(state, {era_, count->second}));
+    const auto [count, is_new] = found.try_emplace(reported->command);
+    if (is_new) count->second = find(key, reported->command);
+    unused_watches_.erase({key, count->second});
+    if (count->second != reported->command)
+      state = corrected_states_.emplace_back(ChangedKeys::with_moment(state, {era_, count->second}));
   }
 }
 
 // The lag grows by at most one with each script. If there is a lag, clients use read-only scripts, so prefer
 // the WATCH for which all candidate scripts were read-only. Otherwise take the latest WATCH within the
 // possible lag. If there is none, the leader already lagged before the first known command.
-std::uint64_t LaggingWatches::find(std::uint64_t key, std::uint64_t told) {
-  const auto is_of_key = [&](auto watch) { return watch != unused_.end() && watch->first.first == key; };
-  const auto lag_of = [told](auto watch) { return watch->first.second - told; };
-  auto best = unused_.lower_bound({key, told});
-  if (!is_of_key(best)) return told;
+std::uint64_t LaggingWatches::find(std::uint64_t key, std::uint64_t reported) {
+  const auto is_of_key = [&](auto watch) {
+    return watch != unused_watches_.end() && watch->first.first == key;
+  };
+  const auto lag_of = [reported](auto watch) { return watch->first.second - reported; };
+  auto best = unused_watches_.lower_bound({key, reported});
+  if (!is_of_key(best)) return reported;
   const bool may_be_exact = lag_ == 0 && lag_of(best) == 0;
-  if (may_be_exact && has_unstamped_writes_) return told;
+  if (may_be_exact && has_unstamped_writes_) return reported;
   for (auto watch = best; is_of_key(watch) && lag_of(watch) <= lag_ + watch->second; ++watch) {
     const bool are_all_read_only = lag_of(watch) == watch->second;
     const std::uint64_t scripts_since = std::max(watch->second, scripts_at_lag_) - scripts_at_lag_;

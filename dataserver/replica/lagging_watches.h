@@ -42,7 +42,8 @@ class LaggingWatches {
   // numbers, they are replaced in `args` by views that are valid until the next call.
   void before(const CommandRow& row, const BatchCommand& command, std::vector<std::string_view>& args,
               const ChangedKeys::Moment& now, raft::Term term);
-  // Must be called after a WATCH, which may have begun a new era (see ChangedKeys).
+  // Must be called after a WATCH, which may have restarted the recording of changed keys (a new "era" of
+  // ChangedKeys).
   void after_watch(std::span<const std::string_view> keys, Database database, const ChangedKeys::Moment& now,
                    raft::Term term);
 
@@ -52,25 +53,25 @@ class LaggingWatches {
 
   void forget_unless_current(const ChangedKeys::Moment& now, raft::Term term);
   void correct(std::span<std::string_view> watched, Database database);
-  // Returns the true command count at the WATCH of `key` that the leader answered with `told`.
-  std::uint64_t find(std::uint64_t key, std::uint64_t told);
+  // Returns the true command count at the WATCH of `key` that the leader answered with `reported`.
+  std::uint64_t find(std::uint64_t key, std::uint64_t reported);
 
   std::uint64_t era_ = 0;
   raft::Term term_;
-  // WATCHes before this command count are not in `unused_`.
+  // WATCHes before this command count are not in `unused_watches_`.
   std::uint64_t known_from_ = 0;
   // The number of scripts since `known_from_` that may have been read-only.
-  std::uint64_t scripts_ = 0;
+  std::uint64_t candidate_scripts_ = 0;
   // True if a write without a stamp, other than such a script, has occurred since `known_from_`.
   bool has_unstamped_writes_ = false;
-  // The WATCHes that no EXEC has used yet, each with the value of `scripts_` at that WATCH.
-  std::map<Watch, std::uint64_t> unused_;
-  // The lag at the WATCH that find() returned last.
+  // The WATCHes that no EXEC has used yet, each with the value of `candidate_scripts_` at that WATCH.
+  std::map<Watch, std::uint64_t> unused_watches_;
+  // The difference between the true and the reported command count at the WATCH that find() returned last.
   std::uint64_t lag_ = 0;
-  // The value of `scripts_` at the WATCH that find() returned last.
+  // The value of `candidate_scripts_` at the WATCH that find() returned last.
   std::uint64_t scripts_at_lag_ = 0;
   // The corrected watch states of the last EXEC.
-  std::deque<std::string> states_;
+  std::deque<std::string> corrected_states_;
 };
 
 }  // namespace ringhold

@@ -23,7 +23,7 @@ std::size_t full_batch_bytes() {
 }
 // The longest time for which a batch waits for more commands. See should_keep_gathering().
 constexpr std::chrono::milliseconds kGatherTimeMax{16};
-// This is about the duration of a write to a fast disk.
+// The delay before proposing is tried again. This is about the duration of a write to a fast disk.
 constexpr std::chrono::milliseconds kPumpRetryPause{1};
 
 constexpr std::string_view kNoMajority = "no majority of the shard's replicas is answering";
@@ -34,8 +34,8 @@ std::size_t cost_of_part(const raft::Payload& part) {
   return part->size() + raft::Entry::kOverheadBytes;
 }
 
-// The command may still take effect, so its slots stay counted, and its client's later reads keep going
-// through the log.
+// Tells the client that the outcome is unknown. The command may still take effect, so its slots stay marked
+// as being written, and the client's later reads of them keep going through the log.
 void report_unknown_outcome(CommandOutcomes& outcomes, PendingCommand& command) {
   std::optional<TouchedSlots> counted = std::exchange(command.counted, std::nullopt);
   outcomes.end(command, CommandEnd::kUnknown, kNoMajority);
@@ -58,20 +58,20 @@ ProposalQueue::ProposalQueue(const World& world, Dependencies dependencies)
 // --- adding to the queue ---
 
 void ProposalQueue::submit(const ReplicaCommand& command, ReplicaClient& client, std::uint64_t tag) {
-  if (inserting_ != nullptr) [[unlikely]]
+  if (batch_for_insertions_ != nullptr) [[unlikely]]
     return insert(command, client, tag);
-  if (open_ == nullptr) open_ = &begin_batch(queued_.end());
-  Proposal& batch = *open_;
+  if (open_batch_ == nullptr) open_batch_ = &begin_batch(queued_.end());
+  Proposal& batch = *open_batch_;
   batch.write(command.command);
   batch.commands.push_back(outcomes_.begin(command, client, tag));
   batch.runs_ahead = batch.runs_ahead || command.runs_ahead;
   batch.databases.add(command.command.database);
   if (!command.growth.is_none()) {
     batch.growth.add(command.growth);
-    batch.growing.add(command.command.database);
+    batch.growing_databases.add(command.command.database);
   }
-  // One loop turn may bring many megabytes. Propose a full batch now, because splitting a larger one needs
-  // another copy.
+  // One event-loop turn may bring many megabytes. Propose a full batch now, because splitting a larger batch
+  // needs another copy.
   if (batch.writer.bytes() >= full_batch_bytes()) pump();
   pump_at_turn_end();
 }
@@ -95,7 +95,7 @@ void ProposalQueue::add(std::string payload, bool is_barrier, ProposalDone done)
 }
 
 void ProposalQueue::add_empty_batch() {
-  open_ = &begin_batch(queued_.end());
+  open_batch_ = &begin_batch(queued_.end());
 }
 
 ProposalQueue::Proposal& ProposalQueue::begin_batch(Proposals::iterator before) {
@@ -119,14 +119,14 @@ void ProposalQueue::begin_writing(Proposal& batch) {
 }
 
 void ProposalQueue::close_open_batch() {
-  if (open_ != nullptr) bytes_ += std::exchange(open_, nullptr)->writer.bytes();
+  if (open_batch_ != nullptr) bytes_ += std::exchange(open_batch_, nullptr)->writer.bytes();
 }
 
 void ProposalQueue::pump_at_turn_end() {
-  if (std::exchange(pumps_soon_, true)) return;
+  if (std::exchange(is_pump_scheduled_, true)) return;
   is_gathering_ = true;
   world_.scheduler.at_turn_end(guard_.wrap([this] {
-    pumps_soon_ = false;
+    is_pump_scheduled_ = false;
     is_gathering_ = should_keep_gathering();
     if (is_gathering_) world_.scheduler.post(guard_.wrap([this] { pump_at_turn_end(); }));
     pump();
@@ -134,12 +134,13 @@ void ProposalQueue::pump_at_turn_end() {
 }
 
 // Returns true if the open batch should wait for more commands. Clients that were answered by the previous
-// batch will send more commands, but not all in the same loop turn. Without a wait, the first command would
-// get a batch of its own, and all others would wait for that batch. So the batch stays open while every turn
-// brings more commands, but no longer than the previous batch took.
+// batch will send more commands, but not all in the same event-loop turn. Without a wait, the first command
+// would get a batch of its own, and all others would wait for that batch. So the batch stays open while every
+// turn brings more commands, but no longer than the previous batch took.
 bool ProposalQueue::should_keep_gathering() {
-  const std::size_t before = std::exchange(gathered_, open_ == nullptr ? 0 : open_->commands.size());
-  return proposed_.empty() && gathered_ != before && world_.clock.turn_time() < gather_until_;
+  const std::size_t before =
+      std::exchange(commands_at_last_check_, open_batch_ == nullptr ? 0 : open_batch_->commands.size());
+  return proposed_.empty() && commands_at_last_check_ != before && world_.clock.turn_time() < gather_until_;
 }
 
 // --- from the queue into the log ---
@@ -152,7 +153,8 @@ void ProposalQueue::pump() {
     if (life.expired()) return;
   }
   is_pumping_ = false;
-  // pump() is called again when a proposal, a loop turn or a script ends. Other obstacles need the timer.
+  // pump() is called again when a proposal, an event-loop turn or a script ends. If the queue waits for
+  // anything else, the timer must retry.
   const bool is_notified = !proposed_.empty() || is_gathering_ || state_.is_busy();
   if (!queued_.empty() && leads() && !is_notified && !retry_timer_->active())
     retry_timer_->start(kPumpRetryPause);
@@ -164,18 +166,20 @@ std::string_view ProposalQueue::obstacle() const {
   if (core()->transferring()) return "the leadership is being transferred";
   if (!first.parts.empty()) return proposed_bytes_ < limits::kProposedBytesMax ? "" : kAwaitsMajority;
   // A batch waits for more commands only if nothing is queued behind it.
-  const bool may_grow = &first == open_ && queued_.size() == 1 && first.writer.bytes() < full_batch_bytes();
+  const bool may_grow =
+      &first == open_batch_ && queued_.size() == 1 && first.writer.bytes() < full_batch_bytes();
   if (may_grow && is_gathering_) return "more commands are arriving";
   if (!must_run_ahead(first)) return may_grow && !may_overlap() ? kAwaitsMajority : "";
-  // A batch that runs ahead needs the state that results from all entries in the log.
+  // A batch that is executed before its commit needs the state that results from all entries in the log.
   if (scripts_.work == nullptr || state_.is_busy()) return kAwaitsScript;
   const bool is_at_rest =
       proposed_.empty() && core()->leads_with_all() && core()->applied() == core()->log().last_index();
   return is_at_rest ? "" : kAwaitsMajority;
 }
 
-// A batch must run ahead if one of its commands requires it, or if it may take the store beyond its memory
-// limit. Replicas count their memory differently, so only the leader can decide which commands fit.
+// Returns true if the leader must execute the batch before its commit. This is so if one of its commands
+// requires it, or if it may take the store beyond its memory limit. Replicas count their memory differently,
+// so only the leader can decide which commands fit.
 bool ProposalQueue::must_run_ahead(const Proposal& batch) const {
   if (batch.runs_ahead || batch.growth.is_none()) return batch.runs_ahead;
   if (state_.log_level() < kLevelOfScripts || broken("memory-checked-too-early")) return false;
@@ -188,7 +192,7 @@ bool ProposalQueue::must_run_ahead(const Proposal& batch) const {
   };
   const MemoryBound memory = scripts_.memory();
   bool must = may_exceed(memory, memory.refuses_above(store));
-  (batch.growing & DatabaseSet::for_tenants()).for_each([&](Database database) {
+  (batch.growing_databases & DatabaseSet::for_tenants()).for_each([&](Database database) {
     const MemoryBound quota = quota_of(store, database);
     must = must || may_exceed(quota, quota.bytes_max);
   });
@@ -203,8 +207,8 @@ bool ProposalQueue::may_overlap() const {
     ++batches;
     last = &one;
   }
-  // Do not overlap a batch that has run ahead. More scripts are likely to follow, and they would have to wait
-  // until the overlapping batch is applied.
+  // Do not propose another batch while a batch that was executed before its commit is in flight. More scripts
+  // are likely to follow, and they would have to wait until the additional batch is applied.
   return last == nullptr ||
          (!last->runs_ahead && pace_.may_overlap(batches, world_.clock.turn_time() - last->sealed_at));
 }
@@ -220,7 +224,7 @@ void ProposalQueue::advance_front() {
 void ProposalQueue::seal(Proposal& batch) {
   const UnixMs time = next_log_time_();
   if (batch.first_deadline < time) recall_late_commands(time);
-  if (&batch == open_) close_open_batch();
+  if (&batch == open_batch_) close_open_batch();
   bytes_ -= batch.writer.bytes();
   // Use the current time, and not the time at which the batch was opened. The batch may have waited for the
   // disk, and that wait would shorten the time to live of its last keys.
@@ -251,7 +255,8 @@ void ProposalQueue::propose_part() {
                   });
 }
 
-// If one part is not applied, the whole proposal fails.
+// Called when one of the log entries of a proposal has ended. If one entry is not applied, the whole proposal
+// fails.
 void ProposalQueue::on_part_end(std::uint64_t origin, std::size_t bytes, raft_io::ProposalEnd end) {
   proposed_bytes_ -= bytes;
   bytes_ -= bytes;
@@ -282,7 +287,7 @@ void ProposalQueue::record_commit(const Proposal& batch) {
   // A single client need not wait for other clients.
   if (batch.commands.size() > 1)
     gather_until_ = now + std::min<MonoTime::duration>(now - batch.sealed_at, kGatherTimeMax);
-  gathered_ = 0;
+  commands_at_last_check_ = 0;
   pace_.record_commit(batch.sealed_at, now);
   // Only a long wait counts as a backlog. Shorter waits are normal for deep pipelines on a slow disk, and
   // holding those clients back would leave the disk idle.
@@ -296,7 +301,7 @@ void ProposalQueue::run_ahead(Proposal& batch) {
   state_.let_snapshot_begin();
   batch.is_running = true;
   batch.term = core()->term();
-  has_ended_script_ = false;
+  has_aborted_script_ = false;
   const auto in_log = std::make_shared<std::string>();  // Shared by the two lambdas below.
   const auto run = [this, in_log, payload = batch.payload, term = batch.term] {
     const MonoTime began = world_.clock.tick();
@@ -316,14 +321,14 @@ void ProposalQueue::run_ahead(Proposal& batch) {
 void ProposalQueue::after_command(RunningBatch& running, std::size_t position, std::string_view reply) {
   const PendingCommand& command = queued_.front().commands[position];
   if (command.client != nullptr) command.client->on_ran_ahead(command.tag, reply);
-  inserting_ = broken("script-wakes-late") ? nullptr : &running;
+  batch_for_insertions_ = broken("script-wakes-late") ? nullptr : &running;
   on_command_ran_();
-  inserting_ = nullptr;
+  batch_for_insertions_ = nullptr;
 }
 
 void ProposalQueue::insert(const ReplicaCommand& command, ReplicaClient& client, std::uint64_t tag) {
   std::vector<PendingCommand>& commands = queued_.front().commands;
-  const auto position = static_cast<std::ptrdiff_t>(inserting_->insert(command.command));
+  const auto position = static_cast<std::ptrdiff_t>(batch_for_insertions_->insert(command.command));
   commands.insert(commands.begin() + position, outcomes_.begin(command, client, tag));
 }
 
@@ -342,8 +347,9 @@ void ProposalQueue::on_ran_ahead(std::string in_log) {
   if (!leads() || core()->term() != batch.term) {
     state_.take_back_ahead();
     PendingCommand script = cancelled ? std::exchange(batch.commands[executed - 1], {}) : PendingCommand{};
-    // A script that had to be aborted is not sent on, because it would block the next leader, too.
-    fail(batch, has_ended_script_ ? CommandEnd::kGivenUp : CommandEnd::kMoved);
+    // A script that had to be aborted is not forwarded to the next leader, because it would block that
+    // leader, too.
+    fail(batch, has_aborted_script_ ? CommandEnd::kGivenUp : CommandEnd::kMoved);
     if (cancelled) {
       // The script's client continues when it gets this reply. Return its other commands first, so that its
       // new commands cannot overtake them.
@@ -354,7 +360,7 @@ void ProposalQueue::on_ran_ahead(std::string in_log) {
   }
   // The deadline for reaching a majority starts after the scripts have run.
   for (PendingCommand& command : batch.commands) command.since = world_.clock.turn_time();
-  put_back(batch, executed);
+  requeue_unexecuted(batch, executed);
   if (broken("script-replied-before-commit")) {
     replying_batch_ = &batch;
     replies_taken_ = 0;
@@ -366,7 +372,7 @@ void ProposalQueue::on_ran_ahead(std::string in_log) {
 }
 
 // Moves the commands that were not executed into a new batch, which comes next.
-void ProposalQueue::put_back(Proposal& batch, std::size_t executed) {
+void ProposalQueue::requeue_unexecuted(Proposal& batch, std::size_t executed) {
   if (executed == batch.commands.size()) return;
   Proposal& rest = begin_batch(std::next(queued_.begin()));
   rest.runs_ahead = true;
@@ -396,7 +402,7 @@ void ProposalQueue::record_waiting() const {
 
 void ProposalQueue::end_script() {
   scripts_.runner->end_now();
-  has_ended_script_ = true;
+  has_aborted_script_ = true;
 }
 
 // --- replies ---
@@ -436,7 +442,7 @@ ProposalQueue::Proposal* ProposalQueue::find(std::uint64_t origin) {
 }
 
 ProposalQueue::Proposal ProposalQueue::remove(Proposal& proposal) {
-  if (&proposal == open_) close_open_batch();
+  if (&proposal == open_batch_) close_open_batch();
   if (&proposal == replying_batch_) replying_batch_ = nullptr;
   bytes_ -= proposal.writer.bytes();
   for (std::size_t i = proposal.parts_proposed; i < proposal.parts.size(); ++i)
@@ -469,7 +475,8 @@ void ProposalQueue::report(Proposal& entry, bool is_applied) {
   world_.scheduler.defer(guard_.wrap([done = std::move(entry.done), is_applied] { done(is_applied); }));
 }
 
-// A running batch is returned later, by on_ran_ahead().
+// Returns the queued commands to their clients. A batch that is being executed is returned later, by
+// on_ran_ahead().
 void ProposalQueue::give_back_unproposed() {
   for (auto next = queued_.begin(); next != queued_.end();) {
     Proposal& proposal = *next++;
@@ -520,7 +527,8 @@ bool ProposalQueue::was_held_up() {
          (leads() && (was_busy || driver_.has_busy_peer() || state_.is_busy()));
 }
 
-// A stamped write stays in the batch, because its sender will repeat it and has already sent later commands.
+// Drops the commands that have waited too long. A stamped write stays in the batch, because its sender will
+// repeat it and has already sent later commands.
 void ProposalQueue::drop_overdue_commands(Proposal& batch, MonoTime since) {
   const auto is_overdue = [since](const PendingCommand& command) {
     return command.since <= since && command.client != nullptr;
@@ -552,7 +560,7 @@ void ProposalQueue::recall_late_commands(UnixMs time) {
 
 void ProposalQueue::filter(Proposal& batch,
                            const std::function<bool(PendingCommand&, const BatchCommand&)>& keeps) {
-  if (&batch != open_) bytes_ -= batch.writer.bytes();
+  if (&batch != open_batch_) bytes_ -= batch.writer.bytes();
   const std::string payload = batch.writer.take();
   begin_writing(batch);
   batch.first_deadline = INT64_MAX;
@@ -564,7 +572,7 @@ void ProposalQueue::filter(Proposal& batch,
     batch.write(command);
     batch.commands.push_back(std::move(pending));
   }
-  if (&batch != open_) bytes_ += batch.writer.bytes();
+  if (&batch != open_batch_) bytes_ += batch.writer.bytes();
 }
 
 // --- state ---

@@ -44,7 +44,8 @@ class ProposalQueue {
     CommandOutcomes& outcomes;
     const ScriptMeans& scripts;
     std::function<UnixMs()> next_log_time;
-    std::function<void()> on_ran_ahead;  // See ReplicaOwner::on_ran_ahead.
+    // Called when the leader has executed a command before its commit. See ReplicaOwner::on_ran_ahead.
+    std::function<void()> on_ran_ahead;
     std::chrono::milliseconds deadline;  // The longest wait for a majority.
   };
   ProposalQueue(const World& world, Dependencies dependencies);
@@ -90,10 +91,10 @@ class ProposalQueue {
   bool has_batch() const;
   // Returns true if batches are being committed, but more slowly than commands arrive.
   bool has_backlog() const { return leads() && world_.clock.turn_time() < backlog_until_; }
-  bool will_run_ahead() const { return open_ != nullptr && open_->runs_ahead; }
+  bool will_run_ahead() const { return open_batch_ != nullptr && open_batch_->runs_ahead; }
   bool is_running_ahead() const { return !queued_.empty() && queued_.front().is_running; }
   // Returns the size of all batches and entries that have not been applied yet.
-  std::size_t bytes() const { return bytes_ + (open_ == nullptr ? 0 : open_->writer.bytes()); }
+  std::size_t bytes() const { return bytes_ + (open_batch_ == nullptr ? 0 : open_batch_->writer.bytes()); }
   void report_waits(WaitReport& waits) const;
 
  private:
@@ -101,27 +102,27 @@ class ProposalQueue {
   struct Proposal {
     std::uint64_t origin = 0;
     MonoTime since{};
-    // The log entries into which the proposal is split. Empty while a batch is not sealed, or is running
-    // ahead.
+    // The log entries into which the proposal is split. Empty while a batch still accepts commands, or is
+    // being executed before its commit.
     std::vector<raft::Payload> parts;
     std::size_t parts_proposed = 0;
     std::size_t parts_applied = 0;
     ProposalDone done;  // Null for a batch.
 
-    // Collects the commands until the batch is sealed.
+    // Collects the commands until the batch is encoded for the log ("sealed").
     BatchWriter writer;
-    // The sealed batch, with the commands as the clients have sent them.
+    // The encoded batch, with the commands as the clients have sent them.
     raft::Payload payload;
     std::vector<PendingCommand> commands;
-    // See must_run_ahead().
+    // True if the leader executes the batch before its commit. See must_run_ahead().
     bool runs_ahead = false;
-    // The combined growth of all commands.
+    // How all commands together may grow the store.
     Growth growth;
     // The databases of all commands.
     DatabaseSet databases;
     // The databases of the commands that may add data.
-    DatabaseSet growing;
-    // True while the batch is running ahead. It is not in the log yet.
+    DatabaseSet growing_databases;
+    // True while the leader is executing the batch before its commit. The batch is not in the log yet.
     bool is_running = false;
     // The term in which the batch began to run.
     raft::Term term;
@@ -160,7 +161,7 @@ class ProposalQueue {
   void insert(const ReplicaCommand& command, ReplicaClient& client, std::uint64_t tag);
   void on_ran_ahead(std::string in_log);
   void record_waiting() const;
-  void put_back(Proposal& batch, std::size_t executed);
+  void requeue_unexecuted(Proposal& batch, std::size_t executed);
 
   Proposal* find(std::uint64_t origin);
   // Removes the proposal from the queue, including its parts that have not been proposed yet.
@@ -185,34 +186,36 @@ class ProposalQueue {
 
   // The proposals that are not completely in the log. Only the first may be running, or be partly proposed.
   Proposals queued_;
-  // The proposals whose parts have all been proposed, but not all applied.
+  // The proposals whose log entries have all been proposed, but not all applied.
   Proposals proposed_;
   // The batch in `queued_` that accepts new commands, or null.
-  Proposal* open_ = nullptr;
-  // The size of the proposals in both lists, except `open_`.
+  Proposal* open_batch_ = nullptr;
+  // The size of the proposals in both lists, except `open_batch_`.
   std::size_t bytes_ = 0;
-  // The size of the parts that have been passed to the driver and have not ended.
+  // The total size of the log entries that have been passed to the Raft driver, and whose outcome is still
+  // open.
   std::size_t proposed_bytes_ = 0;
   // The batch that is being applied, and whose replies take() receives.
   Proposal* replying_batch_ = nullptr;
   // The number of replies that `replying_batch_` has received.
   std::size_t replies_taken_ = 0;
-  // Set only between two commands of a batch that is running ahead. submit() then inserts into that batch.
-  RunningBatch* inserting_ = nullptr;
+  // The batch that the leader is executing before its commit, into which submit() inserts. Set only between
+  // two of its commands.
+  RunningBatch* batch_for_insertions_ = nullptr;
 
   BatchPace pace_;
   // Retries pump() when the queue waits for something that no callback reports.
   std::unique_ptr<Timer> retry_timer_;
   bool is_pumping_ = false;
-  bool pumps_soon_ = false;
-  // True while `open_` waits for the end of this loop turn, or for more commands.
+  bool is_pump_scheduled_ = false;
+  // True while `open_batch_` waits for the end of this event-loop turn, or for more commands.
   bool is_gathering_ = false;
-  // The latest time until which `open_` may wait for more commands.
+  // The latest time until which `open_batch_` may wait for more commands.
   MonoTime gather_until_{};
-  // The number of commands in `open_` at the last check.
-  std::size_t gathered_ = 0;
+  // The number of commands in `open_batch_` at the last check.
+  std::size_t commands_at_last_check_ = 0;
   // True if end_script() has aborted a script of the running batch. That script might never have finished.
-  bool has_ended_script_ = false;
+  bool has_aborted_script_ = false;
 
   // The value of Clock::busy_time at the last call of end_overdue().
   std::chrono::microseconds busy_time_{0};

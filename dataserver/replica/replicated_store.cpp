@@ -274,11 +274,11 @@ inline const CommandRow* ReplicatedStore::decode_command(const BatchCommand& com
 // if a later write of the same client has already changed it.
 inline bool ReplicatedStore::check_slots(const BatchCommand& command, const CommandRow& row,
                                          OutcomeTaker* taker) {
-  if (state_.moves().fence() && state_.meets_fence(row, args_, command.database)) {
+  if (state_.moves().fence() && state_.touches_frozen_slot(row, args_, command.database)) {
     if (taker != nullptr) taker->take_back(command);
     return false;
   }
-  if (state_.locks().any() && state_.meets_lock(row, args_, command.database)) [[unlikely]] {
+  if (state_.locks().any() && state_.touches_locked_slot(row, args_, command.database)) [[unlikely]] {
     refuse_for_lock(command, taker);
     return false;
   }
@@ -547,7 +547,7 @@ void ReplicatedStore::save(const std::string& path, std::function<std::string()>
     return header;
   };
   options.check_header = [this](const BackupHeader& header) { return check_header(header); };
-  if (bytes() >= limits::kSlicedSnapshotBytesMin) options.snapshot_throttle = snapshot_throttle_;
+  if (bytes() >= limits::kSlicedSnapshotBytesMin) options.disk_share = disk_share_;
   job_ = std::make_unique<BackupJob>(world_, store_, std::move(options));
   job_->start(BackupJob::Pace::kGentle, [this](const Result<void>& outcome) {
     // The job is on the stack.

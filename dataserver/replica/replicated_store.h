@@ -108,7 +108,7 @@ class ReplicatedStore final : public raft_io::StateMachine {
   void hurry_save() override;
   void grant_to_save(std::chrono::microseconds time) override;
   std::uint64_t saved_millionths() const override;
-  void share_disk(SnapshotThrottle& share) override { snapshot_throttle_ = &share; }
+  void share_disk(SnapshotThrottle& share) override { disk_share_ = &share; }
   Check begin_check(std::uint64_t file_bytes) override;
   Load begin_load(const std::string& path) override;
   Result<std::string> inspect(const std::string& path, bool all) override;
@@ -292,7 +292,7 @@ class ReplicatedStore final : public raft_io::StateMachine {
   std::vector<SentMessage> messages_;   // scratch
 
   std::unique_ptr<BackupJob> job_;
-  SnapshotThrottle* snapshot_throttle_ = nullptr;
+  SnapshotThrottle* disk_share_ = nullptr;
   std::function<void(Result<void>)> saved_;
   std::uint64_t saves_ = 0;  // finished ones
   BackupState figures_;

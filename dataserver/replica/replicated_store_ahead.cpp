@@ -247,7 +247,7 @@ bool ReplicatedStore::refuse_stamp(const BatchCommand& command, const CommandRow
                                    std::span<const std::string_view> args) {
   const UnixMs now = std::max(log_time_, state_.moves().stamps_from());
   const std::string_view why = why_stamp_is_refused(state_.records(), command.stamp, now);
-  if (why.empty() || (state_.moves().fence() && state_.meets_fence(row, args, command.database)))
+  if (why.empty() || (state_.moves().fence() && state_.touches_frozen_slot(row, args, command.database)))
     return false;
   ByteBuffer error;
   ReplyWriter(error, command.resp).error(why);

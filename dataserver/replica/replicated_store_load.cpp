@@ -19,7 +19,8 @@ namespace {
 
 using LoadedOffset = Result<std::optional<std::uint64_t>>;
 
-// Limits the size of each read, because a read blocks the loop. The kernel still reads ahead between steps.
+// A file that limits the size of each read, because a read blocks the event loop. The kernel still reads
+// ahead between reads.
 class ShortReads final : public ReadableFile {
  public:
   explicit ShortReads(std::unique_ptr<ReadableFile> file) : file_(std::move(file)) {}

@@ -5,20 +5,21 @@
 namespace ringhold {
 
 bool RunningBatch::next(BatchCommand& command) {
-  if (inserted_taken_ < inserted_.size()) {
-    command = inserted_[inserted_taken_++].command;
+  if (inserted_commands_read_ < inserted_.size()) {
+    command = inserted_[inserted_commands_read_++].command;
     return true;
   }
-  const bool has_more = sent_.next(command);
-  INVARIANT(sent_.ok());
-  if (has_more) ++sent_taken_;
+  const bool has_more = payload_reader_.next(command);
+  INVARIANT(payload_reader_.ok());
+  if (has_more) ++payload_commands_read_;
   return has_more;
 }
 
 std::size_t RunningBatch::insert(const BatchCommand& command) {
-  Inserted& inserted = inserted_.emplace_back(Inserted{sent_taken_, std::string(command.arguments), command});
+  InsertedCommand& inserted = inserted_.emplace_back(
+      InsertedCommand{payload_commands_read_, std::string(command.arguments), command});
   inserted.command.arguments = inserted.arguments;
-  return sent_taken_ + inserted_.size() - 1;
+  return payload_commands_read_ + inserted_.size() - 1;
 }
 
 std::string RunningBatch::payload(ReleaseLevel level) const {
@@ -29,7 +30,7 @@ std::string RunningBatch::payload(ReleaseLevel level) const {
   std::size_t taken = 0;
   for (BatchCommand command; sent.next(command);) {
     writer.add(command);
-    for (++taken; inserted != inserted_.end() && inserted->behind == taken; ++inserted)
+    for (++taken; inserted != inserted_.end() && inserted->commands_before == taken; ++inserted)
       writer.add(inserted->command);
   }
   return writer.take();

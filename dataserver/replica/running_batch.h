@@ -1,6 +1,6 @@
 // RunningBatch supplies the commands of a batch while the leader executes the batch before its commit.
-// Wake-ups can be inserted after any command, because the elements that a script pushes are known only once
-// it has run.
+// Commands that wake blocked clients can be inserted after any command, because the elements that a script
+// pushes are known only once it has run.
 #pragma once
 
 #include <cstddef>
@@ -16,9 +16,9 @@ namespace ringhold {
 class RunningBatch {
  public:
   // `payload` must outlive this object.
-  explicit RunningBatch(std::string_view payload) : payload_(payload), sent_(payload) {}
+  explicit RunningBatch(std::string_view payload) : payload_(payload), payload_reader_(payload) {}
 
-  const BatchHead& head() const { return sent_.head(); }
+  const BatchHead& head() const { return payload_reader_.head(); }
   // Reads the next command, or returns false at the end. The command's arguments stay valid as long as this
   // object.
   bool next(BatchCommand& command);
@@ -34,17 +34,17 @@ class RunningBatch {
   std::function<void(std::size_t position, std::string_view reply)> after_command;
 
  private:
-  struct Inserted {
-    std::size_t behind = 0;  // The number of the payload's commands that precede this command.
+  struct InsertedCommand {
+    std::size_t commands_before = 0;  // The number of the payload's commands that precede this command.
     std::string arguments;
-    BatchCommand command;  // Its arguments are a view of `arguments`.
+    BatchCommand command;  // The command, whose arguments are a view of `arguments`.
   };
 
   std::string_view payload_;
-  BatchReader sent_;
-  std::size_t sent_taken_ = 0;
-  std::deque<Inserted> inserted_;
-  std::size_t inserted_taken_ = 0;
+  BatchReader payload_reader_;
+  std::size_t payload_commands_read_ = 0;
+  std::deque<InsertedCommand> inserted_;
+  std::size_t inserted_commands_read_ = 0;
 };
 
 }  // namespace ringhold

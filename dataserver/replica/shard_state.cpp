@@ -15,7 +15,7 @@ namespace {
 constexpr std::uint8_t kCacheStateHasArrivals = 1;
 }  // namespace
 
-void ShardState::execute_other(const CommandRow& row, CommandContext& context, const Stamp* shared) {
+void ShardState::execute_slow_path(const CommandRow& row, CommandContext& context, const Stamp* shared) {
   if (row.id == CommandId::kTransactStep) return apply_transaction_step(*this, context);
   if (row.routing == Routing::kShard) {
     const std::uint64_t changes = store_.changes();
@@ -28,19 +28,19 @@ void ShardState::execute_other(const CommandRow& row, CommandContext& context, c
   shared == nullptr ? run_handler(row, context) : run_part(row, context, *shared, moves_.served(), records_);
 }
 
-bool ShardState::meets_fence(const CommandRow& row, Args args, Database database) {
+bool ShardState::touches_frozen_slot(const CommandRow& row, Args args, Database database) {
   if (row.routing == Routing::kScatter) return !row.is_read_only();
-  if (!key_positions(row, args, positions_)) return false;
-  return std::any_of(positions_.begin(), positions_.end(), [&](std::uint32_t at) {
+  if (!key_positions(row, args, key_positions_)) return false;
+  return std::any_of(key_positions_.begin(), key_positions_.end(), [&](std::uint32_t at) {
     return moves_.fence()->slots[unit_of(slot_of(args[at], database))];
   });
 }
 
-bool ShardState::meets_lock(const CommandRow& row, Args args, Database database) {
+bool ShardState::touches_locked_slot(const CommandRow& row, Args args, Database database) {
   const LockScope scope = lock_scope_of(row, database);
   if (scope != LockScope::kOfKeys) return scope == LockScope::kAll;
-  if (!key_positions(row, args, positions_)) return false;
-  return std::any_of(positions_.begin(), positions_.end(),
+  if (!key_positions(row, args, key_positions_)) return false;
+  return std::any_of(key_positions_.begin(), key_positions_.end(),
                      [&](std::uint32_t at) { return locks_.locked_since(slot_of(args[at])).has_value(); });
 }
 

@@ -50,26 +50,28 @@ class ShardState {
             .changed = &changed_keys_,
             .functions = &functions_};
   }
-  // `shared` is the stamp of a command that has parts for several shards (shared_stamps.h), or null.
+  // Executes a command. If the command was split over several shards, `shared` is the stamp that all its
+  // pieces share (shared_stamps.h). Otherwise it is null.
   void execute(const CommandRow& row, CommandContext& context, const Stamp* shared) {
     const bool is_plain = shared == nullptr && !loader_.restricts() && row.routing != Routing::kShard;
-    is_plain ? run_handler(row, context) : execute_other(row, context, shared);
+    is_plain ? run_handler(row, context) : execute_slow_path(row, context, shared);
   }
-  // Returns true if the command touches a slot that is being handed over. Precondition: there is a fence.
-  bool meets_fence(const CommandRow& row, Args args, Database database);
+  // Returns true if the command touches a slot that is frozen for its hand-over to another shard.
+  // Precondition: some slots are frozen.
+  bool touches_frozen_slot(const CommandRow& row, Args args, Database database);
 
   // Returns true if the command touches a locked slot. Precondition: some slot is locked.
-  bool meets_lock(const CommandRow& row, Args args, Database database);
+  bool touches_locked_slot(const CommandRow& row, Args args, Database database);
 
-  // See ReplicatedStore::archive_time. A cache takes no part in point-in-time cuts, so its archive time is
-  // the maximum.
+  // Returns the timestamp by which point-in-time restores order this shard's entries
+  // (ReplicatedStore::archive_time). A cache takes no part in that order, so it returns the maximum.
   UnixMs archive_time() const { return archive_time_; }
   void set_archive_time(UnixMs time) { archive_time_ = time; }
 
-  // `own` is the id of this shard.
+  // Applies a topology to the shard's slots and keys. `own` is the id of this shard.
   void apply_topology(TopologyPtr topology, const Id128& own);
-  // Applies an encoded fence or import step. Returns true for a fence, because a fence changes the served
-  // slots.
+  // Applies an encoded step of a slot migration, which either freezes outgoing slots or imports keys. Returns
+  // true in the first case, because freezing changes the served slots.
   bool apply_move(std::string_view payload);
 
   // Returns the release level whose rules apply. This is the log's level, or this release's own level in a
@@ -93,7 +95,7 @@ class ShardState {
   Store& store() const { return store_; }
   SlotMoves& moves() { return moves_; }
   const SlotMoves& moves() const { return moves_; }
-  // Returns the kept replies. A cache keeps only records of flushes here.
+  // Returns the replies that are stored for retries. A cache stores only records of flushes here.
   ReplyRecords& records() { return records_; }
   const ReplyRecords& records() const { return records_; }
   SlotLocks& locks() { return locks_; }
@@ -107,7 +109,8 @@ class ShardState {
   ArchiveClaims& claims() { return claims_; }
   const ArchiveClaims& claims() const { return claims_; }
 
-  // The "transfers" in snapshots and backups are the jobs of the loader and the claims of archives.
+  // Returns true if the shard has "transfers", the name in snapshots and backups for its records of restores,
+  // imports and archives.
   bool has_transfers() const { return !loader_.jobs().empty() || !claims_.empty(); }
   void write_transfers(WireWriter& out) const;
   // Replaces the current jobs and claims. Returns false if the bytes are malformed.
@@ -123,7 +126,7 @@ class ShardState {
   bool decode_cache_state(std::string_view state, std::optional<UnixMs> log_time = std::nullopt);
 
  private:
-  void execute_other(const CommandRow& row, CommandContext& context, const Stamp* shared);
+  void execute_slow_path(const CommandRow& row, CommandContext& context, const Stamp* shared);
 
   Store& store_;
   ReleaseLevel level_;
@@ -138,7 +141,8 @@ class ShardState {
   std::size_t peer_reply_bytes_max_ = 0;
   const SubscriberCounter* subscribers_ = nullptr;
   std::uint64_t load_commands_ = 0;
-  std::vector<std::uint32_t> positions_;  // Reused between calls.
+  // A buffer for the positions of a command's keys, which is reused between calls.
+  std::vector<std::uint32_t> key_positions_;
 };
 
 }  // namespace ringhold

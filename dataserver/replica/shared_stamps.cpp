@@ -23,13 +23,13 @@ constexpr std::uint8_t kKeysRecord = 2;
 constexpr unsigned kUnitBits = 15;
 constexpr unsigned kCommandBits = 48;
 constexpr std::uint64_t kSlotSessionOffset = 0x9e3779b97f4a7c15;
-// Records are kept a little longer, because the deadlines of two parts refer to the clocks of two shards,
-// which may differ.
+// Records are kept this much longer than their deadline, because the pieces of a split command run on
+// different shards, whose clocks may differ.
 constexpr UnixMs kSlotRecordGraceMs = 1000;
 static_assert(kUnitCount < 1U << kUnitBits);
 static_assert(kSlotRecordGraceMs >= 2 * limits::kClockSkewMax.count());
 
-// The slots that earlier parts of a command have handled.
+// The slots that earlier pieces of a split command have already handled.
 struct DoneSlots {
   SlotSet flushed;
   std::map<std::uint16_t, std::uint64_t> counts;  // The number of keys counted in each slot.
@@ -109,7 +109,7 @@ void run_on_new_slots(const CommandRow& row, CommandContext& context, const Stam
   row.gather == Gather::kSum ? context.reply.integer(static_cast<std::int64_t>(sum)) : context.reply.ok();
 }
 
-// Clears the selected database except for the units in `spared`.
+// Clears the selected database, except for the slots in `spared`.
 void flush_except(CommandContext& context, const SlotSet& spared) {
   Store& store = context.store;
   const Database database = store.database();

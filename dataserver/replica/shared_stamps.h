@@ -26,15 +26,16 @@ namespace ringhold {
 // Returns true if this write must be recorded by slot when its stamp is shared.
 bool is_recorded_by_slot(const CommandRow& row, Database database);
 
-// Returns the stamp under which a record of the command is kept if the record begins with unit 0.
+// Returns the lowest of the derived stamps under which the command's handled slots are recorded. It belongs
+// to a record that begins with slot 0.
 Stamp first_record_of(const Stamp& stamp);
 
-// Like ReplyRecords::look_up, for a shared stamp. The verdict is kNew whenever run_part() has to decide which
-// slots remain.
+// Like ReplyRecords::look_up, for the stamp of a command that was split over several shards. The verdict is
+// kNew whenever run_part() has to decide which slots remain.
 ReplyRecords::Answer look_up_part(ReplyRecords& records, const Stamp& stamp, UnixMs now);
 
-// Like run_handler(), but skips the slots that earlier parts of the command have handled. `served` is the set
-// of this shard's units.
+// Executes this shard's piece of a split command like run_handler(), but skips the slots that earlier pieces
+// have handled. `served` holds this shard's slots and unsharded databases.
 void run_part(const CommandRow& row, CommandContext& context, const Stamp& stamp, const SlotSet& served,
               ReplyRecords& records);
 

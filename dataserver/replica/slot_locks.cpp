@@ -17,23 +17,23 @@ LockScope lock_scope_of(const CommandRow& row, Database database) {
                                                                          : LockScope::kNone;
 }
 
-SlotLocks::Held& SlotLocks::change() {
-  if (has_savepoint_ && !saved_) saved_ = held_;
-  return held_;
+SlotLocks::State& SlotLocks::mutable_state() {
+  if (has_savepoint_ && !savepoint_) savepoint_ = state_;
+  return state_;
 }
 
-void SlotLocks::replace(Held held) {
-  for (const auto& [attempt, lock] : held_.locks) {
+void SlotLocks::replace(State state) {
+  for (const auto& [attempt, lock] : state_.locks) {
     for (const Slot slot : lock->claim.slots) store_.resume_time(slot);
   }
-  held_ = std::move(held);
-  for (const auto& [attempt, lock] : held_.locks) {
+  state_ = std::move(state);
+  for (const auto& [attempt, lock] : state_.locks) {
     for (const Slot slot : lock->claim.slots) store_.stop_time(slot, lock->time);
   }
 }
 
 void SlotLocks::roll_back() {
-  if (saved_) replace(std::move(*saved_));
+  if (savepoint_) replace(std::move(*savepoint_));
   release_savepoint();
 }
 
@@ -47,12 +47,12 @@ std::optional<UnixMs> SlotLocks::locked_since(Slot slot) const {
 void SlotLocks::lock(SlotLock lock) {
   for (const Slot slot : lock.claim.slots) store_.stop_time(slot, lock.time);
   const Id128 attempt = lock.claim.attempt;
-  change().locks[attempt] = std::make_shared<const SlotLock>(std::move(lock));
+  mutable_state().locks[attempt] = std::make_shared<const SlotLock>(std::move(lock));
 }
 
 std::shared_ptr<const SlotLock> SlotLocks::unlock(const Id128& attempt) {
-  if (!held_.locks.contains(attempt)) return nullptr;
-  std::shared_ptr<const SlotLock> lock = std::move(change().locks.extract(attempt).mapped());
+  if (!state_.locks.contains(attempt)) return nullptr;
+  std::shared_ptr<const SlotLock> lock = std::move(mutable_state().locks.extract(attempt).mapped());
   for (const Slot slot : lock->claim.slots) store_.resume_time(slot);
   return lock;
 }
@@ -62,22 +62,23 @@ std::shared_ptr<const SlotLock> SlotLocks::unlock(const Id128& attempt) {
 const TransactionOutcome* SlotLocks::outcome_with(const Stamp& stamp) const {
   if (stamp.session == 0) return nullptr;
   const auto found = std::ranges::find_if(
-      held_.outcomes, [&stamp](const auto& one) { return one.second->member_with(stamp).has_value(); });
-  return found == held_.outcomes.end() ? nullptr : found->second.get();
+      state_.outcomes, [&stamp](const auto& one) { return one.second->member_with(stamp).has_value(); });
+  return found == state_.outcomes.end() ? nullptr : found->second.get();
 }
 
 void SlotLocks::commit(TransactionOutcome outcome) {
   const Id128 attempt = outcome.attempt;
   forget(attempt);
   if (is_ahead_) committed_ahead_.insert(attempt);
-  change().outcome_bytes += outcome.bytes();
-  held_.outcomes[attempt] = std::make_shared<const TransactionOutcome>(std::move(outcome));
+  mutable_state().outcome_bytes += outcome.bytes();
+  state_.outcomes[attempt] = std::make_shared<const TransactionOutcome>(std::move(outcome));
 }
 
 std::shared_ptr<const TransactionOutcome> SlotLocks::forget(const Id128& attempt) {
-  if (!held_.outcomes.contains(attempt)) return nullptr;
-  std::shared_ptr<const TransactionOutcome> outcome = std::move(change().outcomes.extract(attempt).mapped());
-  held_.outcome_bytes -= outcome->bytes();
+  if (!state_.outcomes.contains(attempt)) return nullptr;
+  std::shared_ptr<const TransactionOutcome> outcome =
+      std::move(mutable_state().outcomes.extract(attempt).mapped());
+  state_.outcome_bytes -= outcome->bytes();
   return outcome;
 }
 
@@ -86,7 +87,7 @@ SlotSet SlotLocks::pinned(UnixMs until) const {
   for (const auto& [slot, time] : store_.stopped_slots()) {
     if (time <= until) slots.set(slot.value);
   }
-  for (const auto& [attempt, outcome] : held_.outcomes) {
+  for (const auto& [attempt, outcome] : state_.outcomes) {
     if (outcome->time > until) continue;
     for (const TransactionOutcome::Member& member : outcome->members) slots.set(member.home_slot.value);
   }
@@ -95,8 +96,9 @@ SlotSet SlotLocks::pinned(UnixMs until) const {
 
 // --- the replies of parts ---
 
-std::size_t SlotLocks::reply_room() const {
-  return limits::part_replies_bytes_max - std::min(limits::part_replies_bytes_max, held_.reply_bytes);
+std::size_t SlotLocks::free_reply_bytes() const {
+  return limits::kept_transaction_replies_bytes_max -
+         std::min(limits::kept_transaction_replies_bytes_max, state_.reply_bytes);
 }
 
 void SlotLocks::keep_reply(std::uint64_t token, std::string_view reply, UnixMs now) {
@@ -105,30 +107,30 @@ void SlotLocks::keep_reply(std::uint64_t token, std::string_view reply, UnixMs n
 
 void SlotLocks::add_reply(std::uint64_t token, KeptReply reply) {
   drop_reply(token);
-  change().reply_bytes += reply.text.size();
-  held_.replies_checked_until = std::min(held_.replies_checked_until, reply.until);
-  held_.replies[token] = std::make_shared<const KeptReply>(std::move(reply));
+  mutable_state().reply_bytes += reply.text.size();
+  state_.replies_checked_until = std::min(state_.replies_checked_until, reply.until);
+  state_.replies[token] = std::make_shared<const KeptReply>(std::move(reply));
 }
 
 const std::string* SlotLocks::reply_of(std::uint64_t token) const {
-  const auto found = held_.replies.find(token);
-  return found == held_.replies.end() ? nullptr : &found->second->text;
+  const auto found = state_.replies.find(token);
+  return found == state_.replies.end() ? nullptr : &found->second->text;
 }
 
 void SlotLocks::drop_reply(std::uint64_t token) {
-  if (!held_.replies.contains(token)) return;
-  const std::size_t bytes = change().replies.extract(token).mapped()->text.size();
-  held_.reply_bytes -= bytes;
+  if (!state_.replies.contains(token)) return;
+  const std::size_t bytes = mutable_state().replies.extract(token).mapped()->text.size();
+  state_.reply_bytes -= bytes;
 }
 
 void SlotLocks::drop_old_replies(UnixMs now) {
   UnixMs earliest = std::numeric_limits<UnixMs>::max();
-  for (auto next = held_.replies.begin(); next != held_.replies.end();) {
+  for (auto next = state_.replies.begin(); next != state_.replies.end();) {
     const std::uint64_t token = next->first;
     const UnixMs until = (next++)->second->until;
     until < now ? drop_reply(token) : void(earliest = std::min(earliest, until));
   }
-  change().replies_checked_until = earliest;
+  mutable_state().replies_checked_until = earliest;
 }
 
 std::string_view SlotLocks::intern_event_name(std::string_view name) {
@@ -142,12 +144,12 @@ std::string_view SlotLocks::intern_event_name(std::string_view name) {
 // --- snapshots ---
 
 void SlotLocks::write(WireWriter& out) const {
-  out.varint(held_.locks.size());
-  for (const auto& [attempt, lock] : held_.locks) write_step(out, *lock);
-  out.varint(held_.outcomes.size());
-  for (const auto& [attempt, outcome] : held_.outcomes) write_step(out, *outcome);
-  out.varint(held_.replies.size());
-  for (const auto& [token, reply] : held_.replies) {
+  out.varint(state_.locks.size());
+  for (const auto& [attempt, lock] : state_.locks) write_step(out, *lock);
+  out.varint(state_.outcomes.size());
+  for (const auto& [attempt, outcome] : state_.outcomes) write_step(out, *outcome);
+  out.varint(state_.replies.size());
+  for (const auto& [token, reply] : state_.replies) {
     out.u64(token);
     out.varint(static_cast<std::uint64_t>(reply->until));
     out.bytes(reply->text);
@@ -157,7 +159,7 @@ void SlotLocks::write(WireWriter& out) const {
 bool SlotLocks::read(WireReader& in) {
   for (std::uint64_t left = in.varint(); left > 0; --left) {
     SlotLock one;
-    if (!read_step(in, one) || held_.locks.contains(one.claim.attempt)) return false;
+    if (!read_step(in, one) || state_.locks.contains(one.claim.attempt)) return false;
     lock(std::move(one));
   }
   for (std::uint64_t left = in.varint(); left > 0; --left) {

@@ -1,6 +1,7 @@
 // SlotLocks holds a shard's state for transactions across shards: the locks on its slots, the outcomes of the
-// transactions that it has committed as their home, and the replies of the parts that it has executed.
-// dataserver/transactions/README.md explains these terms.
+// transactions that it has committed as their coordinator ("home"), and the replies to the work ("parts")
+// that it has executed for transactions. An "attempt" is one try at a transaction.
+// dataserver/transactions/README.md describes the protocol.
 //
 // This is replicated state, so it depends only on the entries applied so far. Replicas may keep replies of
 // different sizes, but no write depends on them. A cache also has a SlotLocks, but does not save it in
@@ -37,48 +38,51 @@ class SlotLocks {
   explicit SlotLocks(Store& store) : store_(store) {}
 
   // --- locks, by attempt ---
-  bool any() const { return !held_.locks.empty(); }
-  const Locks& locks() const { return held_.locks; }
+  bool any() const { return !state_.locks.empty(); }
+  const Locks& locks() const { return state_.locks; }
   // Returns when the slot was locked, or nullopt if it is not locked.
   std::optional<UnixMs> locked_since(Slot slot) const;
-  // Precondition: the attempt holds no lock yet, and none of its slots is locked.
+  // Takes a lock. Precondition: the transaction holds no lock at this shard yet, and none of the slots is
+  // locked.
   void lock(SlotLock lock);
-  // Removes and returns the attempt's lock. Returns null if the attempt held no lock.
+  // Removes and returns the lock of the transaction with the id `attempt`. Returns null if it held no lock.
   std::shared_ptr<const SlotLock> unlock(const Id128& attempt);
 
   // --- outcomes, by attempt ---
-  const Outcomes& outcomes() const { return held_.outcomes; }
-  std::size_t outcome_bytes() const { return held_.outcome_bytes; }
-  // Returns the outcome that has a member with this stamp, or null.
+  const Outcomes& outcomes() const { return state_.outcomes; }
+  std::size_t outcome_bytes() const { return state_.outcome_bytes; }
+  // Returns the outcome that includes the transaction with this stamp, or null.
   const TransactionOutcome* outcome_with(const Stamp& stamp) const;
-  // Returns false if the attempt's outcome comes from a batch that the leader has executed before its commit.
+  // Returns false if the transaction's outcome comes from a batch that the leader has executed, but not
+  // committed yet.
   bool is_in_log(const Id128& attempt) const { return !committed_ahead_.contains(attempt); }
-  // Must be called with true when a batch begins to run ahead of the log, and with false when the batch is
-  // applied or rolled back.
+  // Must be called with true when the leader begins to execute a batch before its commit, and with false when
+  // the batch is applied or rolled back.
   void set_ahead(bool is_ahead) {
     is_ahead_ = is_ahead;
     committed_ahead_.clear();
   }
   void commit(TransactionOutcome outcome);
-  // Removes and returns the attempt's outcome. Returns null if the attempt had no outcome.
+  // Removes and returns the outcome of the transaction with the id `attempt`. Returns null if it had no
+  // outcome.
   std::shared_ptr<const TransactionOutcome> forget(const Id128& attempt);
 
-  // Returns the slots that must stay at this shard: the locked slots, and the home slots of the members of
-  // outcomes. Locks and outcomes that are newer than `until` are ignored.
+  // Returns the slots that must not migrate: the locked slots, and the slots under which the outcomes of
+  // unfinished transactions are stored. Locks and outcomes that are newer than `until` are ignored.
   SlotSet pinned(UnixMs until = std::numeric_limits<UnixMs>::max()) const;
 
   // --- the replies of parts, by the token of their lock ---
-  std::size_t reply_bytes() const { return held_.reply_bytes; }
-  // Returns what is left of limits::part_replies_bytes_max. keep_reply() does not check the limit, so its
-  // caller must.
-  std::size_t reply_room() const;
+  std::size_t reply_bytes() const { return state_.reply_bytes; }
+  // Returns how many bytes of limits::kept_transaction_replies_bytes_max are unused. keep_reply() does not
+  // check the limit, so its caller must.
+  std::size_t free_reply_bytes() const;
   void keep_reply(std::uint64_t token, std::string_view reply, UnixMs now);
   // Returns null if no reply is kept for the token.
   const std::string* reply_of(std::uint64_t token) const;
   void drop_reply(std::uint64_t token);
   // Drops the replies that were not fetched in time.
   void advance(UnixMs now) {
-    if (now > held_.replies_checked_until) drop_old_replies(now);
+    if (now > state_.replies_checked_until) drop_old_replies(now);
   }
 
   // Returns a copy of the name of a keyspace notification that stays valid as long as this object. Returns an
@@ -92,12 +96,12 @@ class SlotLocks {
   }
   void release_savepoint() {
     has_savepoint_ = false;
-    saved_.reset();
+    savepoint_.reset();
   }
   void roll_back();
 
   // These functions serve snapshots. Nothing has to be written if empty() is true.
-  bool empty() const { return !any() && held_.outcomes.empty() && held_.replies.empty(); }
+  bool empty() const { return !any() && state_.outcomes.empty() && state_.replies.empty(); }
   void write(WireWriter& out) const;
   // Returns false if the bytes are malformed. Precondition: empty().
   bool read(WireReader& in);
@@ -108,7 +112,7 @@ class SlotLocks {
     UnixMs until = 0;
     std::string text;
   };
-  struct Held {
+  struct State {
     Locks locks;
     Outcomes outcomes;
     std::map<std::uint64_t, std::shared_ptr<const KeptReply>> replies;
@@ -118,19 +122,19 @@ class SlotLocks {
     UnixMs replies_checked_until = std::numeric_limits<UnixMs>::max();
   };
 
-  // Returns `held_` for modification. Every change must use this function, so that the savepoint gets its
+  // Returns `state_` for modification. Every change must use this function, so that the savepoint gets its
   // copy.
-  Held& change();
-  void replace(Held held);
+  State& mutable_state();
+  void replace(State state);
   void add_reply(std::uint64_t token, KeptReply reply);
   void drop_old_replies(UnixMs now);
 
   Store& store_;
-  Held held_;
+  State state_;
   bool is_ahead_ = false;
   std::set<Id128> committed_ahead_;
   bool has_savepoint_ = false;
-  std::optional<Held> saved_;  // Copied from `held_` at the first change after the savepoint.
+  std::optional<State> savepoint_;  // Copied from `state_` at the first change after the savepoint.
   std::set<std::string, std::less<>> event_names_;
 };
 

@@ -34,8 +34,8 @@ class StepEffects {
     return answer;
   }
 
-  // A COMMIT succeeds for all members or for none, because a member may have read what an earlier member
-  // wrote.
+  // A COMMIT succeeds for all transactions that it covers or for none, because a transaction may have read
+  // what an earlier one wrote.
   StepAnswer apply(CommitStep& step) {
     TransactionOutcome& outcome = step.outcome;
     if (StepAnswer checked = check_members(outcome); checked.verdict != StepVerdict::kDone) return checked;
@@ -51,8 +51,8 @@ class StepEffects {
     return {StepVerdict::kDone};
   }
 
-  // If the lock has a different token, it comes from a LOCK that was repeated after the part had been
-  // executed. The part must not be executed again.
+  // Unlocks the slots, and executes this shard's work for the transaction. If the lock has a different token,
+  // it comes from a LOCK that was repeated after that work was done, and the work must not be executed again.
   StepAnswer apply(const UnlockStep& step) {
     for (const std::uint64_t token : step.forgotten) locks_.drop_reply(token);
     if (is_early(step.not_before) || has_early_part(step)) return {StepVerdict::kEarly};
@@ -78,7 +78,8 @@ class StepEffects {
     return {StepVerdict::kDone};
   }
 
-  // The leader has already ensured that no COMMIT of the attempt can follow this step.
+  // Answers whether a transaction is over. The leader has already ensured that no COMMIT of the transaction
+  // can follow this question.
   StepAnswer apply(const AskStep& step) {
     const bool is_open = locks_.outcomes().contains(step.attempt) && !broken("ask-overlooks-outcome");
     return {is_open ? StepVerdict::kTaken : StepVerdict::kDone};
@@ -147,13 +148,14 @@ class StepEffects {
       state_.records().record(member.stamp, reply);
   }
 
-  // Executes the parts and returns their replies. The replies are kept in case the UNLOCK is repeated.
+  // Executes this shard's work for one or more transactions, and returns the replies. The replies are kept in
+  // case the UNLOCK is repeated.
   std::string execute(std::string_view work, const SlotLock& lock) {
     const bool is_group = is_group_part(work);
     const std::size_t bound = context_.bounds.logged_reply_bytes_max;
     std::string replies = is_group ? execute_group_part(work, lock, context_.store, locks_, bound)
                                    : execute_part(work, lock, context_.store, locks_, bound);
-    if (is_group || replies.size() <= std::max(locks_.reply_room(), limits::kSmallReplyBytes))
+    if (is_group || replies.size() <= std::max(locks_.free_reply_bytes(), limits::kSmallReplyBytes))
       locks_.keep_reply(lock.token, replies, context_.now);
     return replies;
   }

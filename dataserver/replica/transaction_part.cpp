@@ -28,7 +28,9 @@ struct PartHead {
   RespVersion resp = RespVersion::k2;
   std::uint64_t reply_shares = 1;
   UnixMs time = 0;
-  std::string_view transaction;  // The encoded TRANSACT, or empty if there is none.
+  // The encoded arguments of the TRANSACT command, which wraps the commands that this shard executes. Empty
+  // if there are none.
+  std::string_view transaction;
 };
 
 PartHead read_part_head(WireReader& in, const SlotLock& lock) {
@@ -52,7 +54,7 @@ void add_keys_of_command(std::string_view encoded, std::vector<std::string_view>
   });
 }
 
-// `in` must be positioned just after the part's head.
+// Returns all keys of this shard's work for a transaction. `in` must be positioned just after `head`.
 std::vector<std::string_view> keys_of_part(const PartHead& head, WireReader& in) {
   std::vector<std::string_view> keys;
   if (!head.transaction.empty()) add_keys_of_command(head.transaction, keys);
@@ -65,7 +67,8 @@ std::vector<std::string_view> keys_of_part(const PartHead& head, WireReader& in)
   return keys;
 }
 
-// Executes the writes of a part. `context` is the context of the whole part.
+// Applies the writes that the coordinating shard has computed for this shard. `context` is the context of
+// this shard's whole work for the transaction.
 class PartWrites {
  public:
   PartWrites(CommandContext& context, SlotLocks& locks)
@@ -107,7 +110,8 @@ class PartWrites {
                        .seed = context_.seed.split(),
                        .clustered = true,
                        .bounds = context_.bounds};
-    // The home has already executed the command, so it must not be refused here for the size of its reply.
+    // The coordinating shard has already executed the command on a copy of the key, so the command must not
+    // be refused here for the size of its reply.
     one.bounds.recorded_reply_bytes_max = limits::kRequestBytesMax;
     run_nested(*row, one);
   }
@@ -119,7 +123,7 @@ class PartWrites {
     const Place place = store_.find(key, context_.now, Use::kWrite);
     store_.set_event_queue(nullptr);
     if (place) store_.erase(key, place);
-    // The result is ignored, because the home shard has produced the bundle from valid keys.
+    // The result is ignored, because the coordinating shard has produced the bundle from valid keys.
     static_cast<void>(unpack_keys(bundle, store_, context_.now));
     store_.set_event_queue(events);
   }
@@ -145,18 +149,19 @@ BareTransaction::BareTransaction(std::string_view caller)
 }
 
 void BareTransaction::add(CommandArguments command) {
-  words_.emplace_back(counts_.try_emplace(command.size(), std::to_string(command.size())).first->second);
+  words_.emplace_back(
+      argument_count_texts_.try_emplace(command.size(), std::to_string(command.size())).first->second);
   words_.insert(words_.end(), command.begin(), command.end());
-  ++commands_;
+  ++command_count_;
 }
 
-void ShareWriter::add_command(CommandArguments command) {
+void TransactionPartWriter::add_command(CommandArguments command) {
   WireWriter out(writes_);
   out.u8(static_cast<std::uint8_t>(PartWrite::kCommand));
   write_arguments(out, command);
 }
 
-void ShareWriter::add_value(std::string_view key, const Entry* entry, UnixMs now) {
+void TransactionPartWriter::add_value(std::string_view key, const Entry* entry, UnixMs now) {
   KeyBundle bundle;
   if (entry != nullptr) bundle.add(*entry, now);
   WireWriter out(writes_);
@@ -165,14 +170,14 @@ void ShareWriter::add_value(std::string_view key, const Entry* entry, UnixMs now
   out.bytes(bundle.take());
 }
 
-void ShareWriter::add_event(KeyEvent event, std::string_view key) {
+void TransactionPartWriter::add_event(KeyEvent event, std::string_view key) {
   WireWriter out(writes_);
   out.u8(static_cast<std::uint8_t>(PartWrite::kStoreEvent));
   out.bytes(key);
   out.u8(static_cast<std::uint8_t>(event));
 }
 
-void ShareWriter::add_event(std::string_view name, KeyEventClass which, std::string_view key) {
+void TransactionPartWriter::add_event(std::string_view name, KeyEventClass which, std::string_view key) {
   WireWriter out(writes_);
   out.u8(static_cast<std::uint8_t>(PartWrite::kNamedEvent));
   out.bytes(key);
@@ -180,8 +185,9 @@ void ShareWriter::add_event(std::string_view name, KeyEventClass which, std::str
   out.bytes(name);
 }
 
-std::string ShareWriter::encode(const BareTransaction& commands, RespVersion resp, std::uint64_t seed,
-                                std::size_t reply_shares, std::uint64_t after_lock_ms) const {
+std::string TransactionPartWriter::encode(const BareTransaction& commands, RespVersion resp,
+                                          std::uint64_t seed, std::size_t reply_shares,
+                                          std::uint64_t after_lock_ms) const {
   if (commands.empty() && writes_.empty()) return {};
   ByteBuffer head;
   WireWriter out(head);
@@ -231,8 +237,8 @@ std::string execute_part(std::string_view part, const SlotLock& lock, Store& sto
         std::max(reply_bytes_bound(context) / head.reply_shares, limits::kSmallReplyBytes);
   const std::uint64_t own_value_bytes_max = store.options().value_bytes_max;
   store.set_value_bytes_max(lock.value_bytes_max);
-  // The part's time may be ahead of the log's time. is_part_early() has ensured that no key expires early
-  // because of that.
+  // The transaction's time may be ahead of the log's time. is_part_early() has ensured that no key expires
+  // early because of that.
   const UnixMs kept_after = store.kept_after();
   if (head.time > lock.time) store.keep_due_after(std::max(kept_after, head.time));
   PartWrites(context, locks).run(in);

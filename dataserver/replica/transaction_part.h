@@ -23,7 +23,8 @@ namespace ringhold {
 
 using CommandArguments = std::span<const std::string_view>;
 
-// Builds a TRANSACT command without declared keys or watches, to be executed locally or as a part.
+// Builds a TRANSACT, the internal command that wraps the commands of a transaction, without declared keys or
+// watches. It is executed locally, or sent to a shard as its work for a transaction across shards.
 class BareTransaction {
  public:
   // `caller` identifies the user whose permissions apply. See kAsUser.
@@ -35,29 +36,30 @@ class BareTransaction {
   ~BareTransaction() = default;
 
   void add(CommandArguments command);
-  bool empty() const { return commands_ == 0; }
+  bool empty() const { return command_count_ == 0; }
   // The result points into this object and into the added commands.
   CommandArguments arguments() const { return words_; }
 
  private:
   std::vector<std::string_view> words_;
   // Owns the text of the argument counts in `words_`.
-  std::map<std::size_t, std::string> counts_;
-  std::size_t commands_ = 0;
+  std::map<std::size_t, std::string> argument_count_texts_;
+  std::size_t command_count_ = 0;
 };
 
-class ShareWriter {
+// Collects and encodes the writes that a transaction across shards has for one shard.
+class TransactionPartWriter {
  public:
   void add_command(CommandArguments command);
-  // `entry` is null if the key has been deleted.
+  // Adds the new value of a key. `entry` is null if the key has been deleted.
   void add_value(std::string_view key, const Entry* entry, UnixMs now);
   void add_event(KeyEvent event, std::string_view key);
   void add_event(std::string_view name, KeyEventClass which, std::string_view key);
   std::size_t bytes() const { return writes_.size(); }
 
-  // Encodes the part, or returns an empty string if there is nothing to do. The replies of `commands` are
-  // limited to 1/`reply_shares` of the usual size. `reply_shares` above 1 needs kLevelOfExactCopies, and
-  // `after_lock_ms` above 0 needs kLevelOfCommonTime.
+  // Encodes one shard's work for the transaction, or returns an empty string if there is nothing to do. The
+  // replies of `commands` are limited to 1/`reply_shares` of the usual size. `reply_shares` above 1 needs
+  // kLevelOfExactCopies, and `after_lock_ms` above 0 needs kLevelOfCommonTime.
   std::string encode(const BareTransaction& commands, RespVersion resp, std::uint64_t seed,
                      std::size_t reply_shares = 1, std::uint64_t after_lock_ms = 0) const;
 
@@ -69,13 +71,14 @@ class ShareWriter {
 // kNoDeadline.
 UnixMs next_expiry(Store& store, std::string_view key, UnixMs now);
 
-// Returns true if executing the part now would make one of its keys expire early, because the part's time
-// comes from a clock that is ahead of `now`. All replicas give the same answer.
+// `part` is this shard's work for a transaction. Returns true if executing it now would make one of its keys
+// expire early, because the transaction's time comes from a clock that is ahead of `now`. All replicas give
+// the same answer.
 bool is_part_early(std::string_view part, const SlotLock& lock, Store& store, UnixMs now);
 
-// Executes a part at the part's own time, just after its lock has been removed. Returns the replies of its
-// TRANSACT as an array. No command is refused for lack of memory. For `logged_reply_bytes_max`, see
-// CostBounds.
+// Executes `part`, this shard's work for a transaction, at the transaction's time and just after its lock has
+// been removed. Returns the replies of its commands as an array. No command is refused for lack of memory.
+// For `logged_reply_bytes_max`, see CostBounds.
 std::string execute_part(std::string_view part, const SlotLock& lock, Store& store, SlotLocks& locks,
                          std::size_t logged_reply_bytes_max);
 

@@ -7,7 +7,8 @@
 namespace ringhold {
 namespace {
 
-// Marks the outcome of a group. It takes the place of the home slot in the outcome of a single transaction.
+// Marks an encoded outcome that covers several transactions. It is written where the outcome of a single
+// transaction has a slot number.
 constexpr std::uint64_t kOutcomeOfGroup = kSlotCount;
 
 void write_time(WireWriter& out, UnixMs time) {
@@ -81,7 +82,7 @@ void read_stamp_and_shape(WireReader& in, TransactionOutcome::Member& member) {
   member.reply_shape = in.bytes();
 }
 
-// Returns the shares of a single transaction, which has one share for each part.
+// Returns the list of shards for an outcome with a single transaction, which involves every shard in `parts`.
 std::vector<TransactionOutcome::Share> share_of_each_part(const TransactionOutcome& outcome) {
   std::vector<TransactionOutcome::Share> shares(outcome.parts.size());
   for (std::size_t part = 0; part < shares.size(); ++part)

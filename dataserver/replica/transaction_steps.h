@@ -1,5 +1,7 @@
-// The steps of a transaction across shards. On links and in logs, a step is the command `TRANSACT_STEP kind
-// shard body`. dataserver/transactions/README.md describes the protocol and the formats.
+// The requests ("steps") of a transaction across shards. On links and in logs, a step is the command
+// `TRANSACT_STEP kind shard body`. The shard that coordinates a transaction is its "home", one try at the
+// transaction is an "attempt", and the work for one shard is a "part". dataserver/transactions/README.md
+// describes the protocol and the formats.
 #pragma once
 
 #include <optional>
@@ -29,12 +31,13 @@ enum class StepKind : char {
 inline constexpr std::size_t kStepKindArgument = 1;
 inline constexpr std::size_t kStepBodyArgument = 3;
 
-// Identifies the attempt that holds a lock, and the slots that it has locked.
+// Identifies the transaction that holds a lock, the shard that coordinates it, and the slots that it has
+// locked.
 struct LockClaim {
   Id128 attempt;
   Id128 home;
   Slot home_slot;
-  TopologyVersion version;  // A topology version that contains the home shard.
+  TopologyVersion version;  // A topology version that contains the coordinating shard.
   std::vector<Slot> slots;
 };
 
@@ -47,23 +50,24 @@ struct LockStep {
 struct SlotLock {
   LockClaim claim;
   // Identifies the lock, and is never 0. A LOCK that is repeated after its UNLOCK gets a new token, so that
-  // no part is executed twice.
+  // the transaction's commands are not executed twice.
   std::uint64_t token = 0;
   UnixMs time = 0;  // When the lock was taken.
   std::uint64_t value_bytes_max = 0;
 };
 
-// The work that remains to be done for a committed group of transactions. A single transaction is a group
-// with one member.
+// The work that remains to be done for one or more transactions that were committed together. Each
+// transaction is a Member, and each shard's work is a Part.
 struct TransactionOutcome {
   struct Part {
     Id128 shard;
-    Slot slot;  // The first slot that the attempt has locked at this shard.
+    Slot slot;  // The first slot that is locked at this shard.
     std::uint64_t token = 0;
-    // See transaction_part.h and group_part.h. If the work is empty, the shard only unlocks.
+    // The encoded commands and writes for this shard (transaction_part.h, group_part.h). If it is empty, the
+    // shard only unlocks.
     std::string work;
   };
-  // Refers to a shard on which a member has keys.
+  // Refers to a shard on which one of the transactions has keys.
   struct Share {
     std::size_t part = 0;  // The index of the shard in `parts`.
     bool has_work = false;
@@ -73,29 +77,31 @@ struct TransactionOutcome {
     Slot home_slot;
     Stamp stamp;  // The stamp of the client's command.
     bool is_clients_stamp = false;
-    // Describes how the replies of the shares are combined into the client's reply. If there are no shares,
+    // Describes how the replies of the shards are combined into the client's reply. If `shares` is empty,
     // this is the reply itself.
     std::string reply_shape;
-    std::vector<Share> shares;  // Empty if the member is finished by the COMMIT.
+    // The shards that the transaction uses. Empty if the COMMIT alone finishes the transaction.
+    std::vector<Share> shares;
   };
 
   Id128 attempt;
   // The time of the COMMIT.
   UnixMs time = 0;
-  // The members in their order of execution. There is at least one.
+  // The transactions in their order of execution. There is at least one.
   std::vector<Member> members;
   std::vector<Part> parts;
 
   std::size_t bytes() const;
-  // Returns the index of the member that has this stamp, or nullopt.
+  // Returns the index in `members` of the transaction that has this stamp, or nullopt.
   std::optional<std::size_t> member_with(const Stamp& stamp) const;
 };
 
-// In CommitStep, UnlockStep and ForgetStep, `not_before` is an archive time that the shard's log must have
-// reached before the step takes effect.
+// In CommitStep, UnlockStep and ForgetStep, `not_before` is a timestamp (ReplicatedStore::archive_time) that
+// the shard's log must have reached before the request takes effect. This keeps point-in-time restores
+// consistent across shards.
 struct CommitStep {
   UnixMs not_before = 0;
-  // True if the transaction is refused. It then has no parts, and its stamp may be used again.
+  // True if the transaction is refused. No shard then has work to do, and the stamp may be used again.
   bool is_refusal = false;
   TransactionOutcome outcome;
 };
@@ -103,41 +109,45 @@ struct CommitStep {
 struct UnlockStep {
   UnixMs not_before = 0;
   Id128 attempt;
-  std::uint64_t token = 0;  // The lock's token, or 0 if the attempt was abandoned.
+  std::uint64_t token = 0;  // The lock's token, or 0 if the transaction was abandoned.
   bool wants_reply = true;
   std::string_view work;
   // The tokens of earlier locks whose replies are no longer needed.
   std::vector<std::uint64_t> forgotten;
-  // For a group part, the index of the first reply to return. The home already has the earlier replies.
+  // If `work` covers several transactions, the index of the first reply to return. The coordinating shard
+  // already has the earlier replies.
   std::uint64_t first_reply = 0;
 };
 
 struct ForgetStep {
   UnixMs not_before = 0;
   Id128 attempt;
-  // The reply of each member. A reply that is too large to be kept is empty.
+  // The reply to each transaction of the outcome. A reply that is too large to be kept is empty.
   std::vector<std::string_view> replies;
 };
 
 struct AskStep {
-  // If the id is none, the step is a poll, which only asks whether the shard is working.
+  // The transaction to ask about. If the id is none, the request is a poll, which only asks whether the shard
+  // is working.
   Id128 attempt;
 };
 
-// Asks the leader to reserve memory for a part. This step is not logged.
+// Asks a shard's leader to reserve memory for a transaction's writes. This request is not logged.
 struct ReserveStep {
   Id128 attempt;
   std::uint64_t bytes = 0;
 };
 
-// Asks for a page of copied keys. This step is not logged, and needs kLevelOfGroups.
+// Asks for one page of the keys that a transaction copies from a shard. This request is not logged, and needs
+// kLevelOfGroups.
 struct CopyStep {
   Id128 attempt;
   std::uint64_t token = 0;
   std::uint64_t page = 0;
   // The keys to copy. Only the request for page 0 names keys.
   std::vector<std::string> keys;
-  // Keys that will be overwritten without being read, so that a small stand-in is enough.
+  // Keys that will be overwritten without being read, so that a small placeholder is sent instead of the
+  // value.
   std::vector<std::string> replaced;
 };
 
@@ -148,40 +158,40 @@ struct LockRequest {
   std::uint64_t wait_ms = 0;
   RespVersion resp = RespVersion::k2;
   std::uint64_t copy_bytes_max = 0;
-  std::vector<std::string> copied;  // The keys of which the home wants copies.
+  std::vector<std::string> copied;  // The keys of which the coordinating shard wants copies.
   std::vector<std::string> probes;  // Reads to execute under the lock, in the format of encode_arguments.
 
   // The remaining fields are sent from kLevelOfGroups on.
   // If true, an unavailable slot or a changed key does not fail the LOCK. The answer lists them instead.
   bool is_for_group = false;
-  // The keys whose sizes the home wants to know.
+  // The keys whose sizes the coordinating shard wants to know.
   std::vector<std::string> measured;
 };
 
 enum class StepVerdict : std::uint8_t {
   // The step may or may not have taken effect.
   kUnknown,
-  // The step has succeeded. For ASK, the attempt is over.
+  // The request has succeeded. For ASK, the transaction is over.
   kDone,
   // The transaction is refused, and `text` is the error for the client.
   kRefused,
   // LOCK: a watched key has changed.
   kChanged,
-  // LOCK: another attempt holds one of the slots. COMMIT: another attempt has the same stamp. ASK and COPY:
-  // the attempt is not over.
+  // LOCK: another transaction holds one of the slots. COMMIT: another try at the transaction has the same
+  // stamp. ASK and COPY: the transaction is not over.
   kTaken,
   // A slot does not belong to this shard, or is being handed over.
   kNotServed,
-  // The log has not reached `not_before`, or the time of a part (see is_part_early).
+  // The log's time has not reached `not_before`, or the transaction's own time (see is_part_early).
   kEarly,
-  // LOCK: the slots are locked, but the copies are too large, and `text` names the largest key. RESERVE:
-  // there is no room.
+  // LOCK: the slots are locked, but the keys are too large to copy, and `text` names the largest key.
+  // RESERVE: there is not enough memory.
   kTooLarge,
   // COMMIT: the stamp already has a reply, which is in `text`.
   kRepeated,
   // COMMIT: the stamp's deadline has passed.
   kTooLate,
-  // UNLOCK, RESERVE and COPY: the lock does not exist, and no reply of its part is kept.
+  // UNLOCK, RESERVE and COPY: the lock does not exist, and the shard has kept no reply for it.
   kLost,
 };
 
@@ -210,9 +220,10 @@ struct CopySize {
 
 struct StepAnswer {
   StepVerdict verdict = StepVerdict::kUnknown;
-  // The shard's archive time after the step.
+  // The shard's timestamp for point-in-time restores (ReplicatedStore::archive_time) after the request.
   UnixMs archive_time = 0;
-  // For UNLOCK, the replies of the part as an array, or a page of replies. See also StepVerdict.
+  // For UNLOCK, the replies of the shard's commands as an array, or a page of replies. StepVerdict lists the
+  // other uses.
   std::string text;
   // Set by the receiver if the verdict is kUnknown.
   StepFailure failure = StepFailure::kTransient;
@@ -227,36 +238,38 @@ struct StepAnswer {
   bool is_full = false;
   // The free memory up to the shard's ceiling.
   std::uint64_t room_bytes = 0;
-  // The largest step that the shard's links accept.
+  // The size of the largest request that the shard's links accept.
   std::uint64_t step_bytes_max = 0;
-  // The copied keys as a KeyBundle. For COPY, some pieces of the bundle.
+  // The copied keys as a KeyBundle. For COPY, the requested page of the bundle.
   std::string copies;
   std::vector<std::string> probe_replies;
 
   // The next three fields are sent from kLevelOfExactCopies on.
-  // The memory that the part may add without a RESERVE.
+  // The memory that the transaction may add at this shard without a RESERVE request.
   std::uint64_t reserved_bytes = UINT64_MAX;
   // The time from `lock_time` to this answer, by the shard's clock.
   std::uint64_t answered_after_ms = 0;
   // The time from the LOCK's arrival to this answer.
   std::uint64_t took_ms = 0;
 
-  // The next six fields concern groups, and are also sent from kLevelOfExactCopies on.
-  // For LOCK, the indexes of the watched keys that have changed. For COMMIT, the indexes of the failed
-  // members.
+  // The next six fields concern groups of transactions that share their locks, and are also sent from
+  // kLevelOfExactCopies on.
+  //
+  // For LOCK, the indexes of the watched keys that have changed. For COMMIT, the indexes of the transactions
+  // that have failed.
   std::vector<std::uint64_t> offenders;
   // The slots that could not be locked, in ascending order.
   std::vector<Slot> missing;
-  // The missing slots whose locks are older than a deadline.
+  // The slots that could not be locked, and whose current locks are older than --deadline.
   std::vector<Slot> stuck;
   std::vector<MeasuredKey> sizes;
-  // The room for the replies of all members.
+  // The number of bytes that are available for the replies of all transactions of the group.
   std::uint64_t reply_room_bytes = 0;
   // The size of each key that is to be copied.
   std::vector<CopySize> copy_sizes;
 
-  // The next_expiry() of each watched key, or empty if no watched key expires. Sent from kLevelOfCommonTime
-  // on.
+  // For each watched key, the next time at which the key or one of its fields expires. Empty if no watched
+  // key expires. Sent from kLevelOfCommonTime on.
   std::vector<UnixMs> watched_expiries;
 };
 

@@ -7,17 +7,17 @@ namespace ringhold {
 
 Ownership::Ownership(bool named) {
   if (!named) owned_ = shared_units();
-  slot_count_ = named ? 0 : kSlotCount;
+  count_ = named ? 0 : kSlotCount;
 }
 
 void Ownership::wait_for_topology() {
   owned_.reset();
-  slot_count_ = 0;
+  count_ = 0;
 }
 
 void Ownership::serve_alone() {
   owned_ = shared_units();
-  slot_count_ = kSlotCount;
+  count_ = kSlotCount;
 }
 
 void Ownership::update(const Topology& topology, const Address& self, const SlotSet& ready) {
@@ -25,22 +25,21 @@ void Ownership::update(const Topology& topology, const Address& self, const Slot
   // Only the first replica of a cache serves clients, because caches are not replicated.
   if (shard != nullptr && !shard->is_durable() && shard->replicas.front() != self) shard = nullptr;
   shard_ = shard == nullptr ? "" : shard->name;
-  newest_version_ = topology.version;
+  known_ = topology.version;
   const SlotSet ours = topology.units_of(shard);
-  if (ours != (owned_ | awaited_)) changed_at_ = newest_version_;
+  if (ours != (owned_ | awaited_)) changed_ = known_;
   // A new tenant's writes must not get into the log before the topology that empties its database.
   const TenantTable before = std::exchange(tenants_, TenantTable::of_users(topology.users));
   tenants_.cleared_since(before).for_each([&](Database database) {
-    if (ours[unit_of(database)]) changed_at_ = newest_version_;
+    if (ours[unit_of(database)]) changed_ = known_;
   });
-  // Without a topology, this server owned everything, so those slots need no entry in `owned_since_`.
-  for_each_unit(ours & ready & ~owned_, [this](std::uint32_t unit) {
-    owned_since_[unit] = latest_gain_ = std::max(latest_gain_, newest_version_);
-  });
+  // Without a topology, this server owned everything, so those slots need no entry in `since_`.
+  for_each_unit(ours & ready & ~owned_,
+                [this](std::uint32_t unit) { since_[unit] = latest_ = std::max(latest_, known_); });
   owned_ = ours & ready;
   awaited_ = ours & ~ready;
   // The shift discards the bits of the unsharded databases, so that only slots are counted.
-  slot_count_ = static_cast<std::uint32_t>((owned_ << kWholeDatabases).count());
+  count_ = static_cast<std::uint32_t>((owned_ << kWholeDatabases).count());
 }
 
 }  // namespace ringhold

@@ -29,22 +29,22 @@ class Ownership {
   bool is_awaited(Slot slot) const { return awaited_[unit_of(slot)]; }
   // Returns the last topology version that changed this server's slots, or the tenant of one of its
   // databases.
-  TopologyVersion changed_at() const { return changed_at_; }
+  TopologyVersion changed_at() const { return changed_; }
   // Returns true if this server has owned the slot without interruption since topology `version`. Only then
   // may it execute a command that was routed by `version`. If the slot has left and returned, earlier
   // commands of the same client may have been refused in between, and must not be overtaken.
   bool owns_since(Slot slot, const TopologyVersion& version) const {
-    // Nearly every sender knows the latest change, which avoids a look-up in owned_since_ (256 KB).
+    // Nearly every sender knows the latest change, which avoids a look-up in since_ (256 KB).
     const std::uint16_t unit = unit_of(slot);
-    return owned_[unit] && (latest_gain_ <= version || owned_since_[unit] <= version);
+    return owned_[unit] && (latest_ <= version || since_[unit] <= version);
   }
   // Returns true if topology `version` assigns this server exactly the slots that it has now. Otherwise a
   // command on all keys that was routed by `version` could miss a slot, or count it twice.
-  bool covers(TopologyVersion version) const { return changed_at_ <= version && version <= newest_version_; }
+  bool covers(TopologyVersion version) const { return changed_ <= version && version <= known_; }
   // Returns the tenants of the newest topology. The store may still have the tenants of an older topology.
   const TenantTable& tenants() const { return tenants_; }
   // Returns the number of slots that are served.
-  std::uint32_t count() const { return slot_count_; }
+  std::uint32_t count() const { return count_; }
   // Returns the shard's name in the topology, or an empty string if the topology does not list this server.
   const std::string& shard() const { return shard_; }
 
@@ -52,11 +52,11 @@ class Ownership {
   SlotSet owned_;
   SlotSet awaited_;
   TenantTable tenants_;
-  std::array<TopologyVersion, kUnitCount> owned_since_{};
-  TopologyVersion latest_gain_;     // The highest version in `owned_since_`.
-  TopologyVersion newest_version_;  // The version of the newest topology.
-  TopologyVersion changed_at_;      // See changed_at().
-  std::uint32_t slot_count_ = 0;
+  std::array<TopologyVersion, kUnitCount> since_{};
+  TopologyVersion latest_;   // The highest version in `since_`.
+  TopologyVersion known_;    // The version of the newest topology.
+  TopologyVersion changed_;  // See changed_at().
+  std::uint32_t count_ = 0;
   std::string shard_;
 };
 

@@ -20,22 +20,22 @@ class ReadGate {
  public:
   // `reopened` is called, in a later callback, when open() should be called again.
   ReadGate(Scheduler& scheduler, std::function<void()> reopened)
-      : scheduler_(scheduler), on_reopened_(std::move(reopened)) {}
+      : scheduler_(scheduler), reopened_(std::move(reopened)) {}
 
   // Returns true if the read at byte `position` of this connection's input can be served. `received` is the
   // number of input bytes that have arrived so far. Precondition: `fresh_now` was read from the clock after
   // those bytes arrived.
   bool open(LocalShard& shard, MonoTime fresh_now, std::uint64_t position, std::uint64_t received) {
-    if (position < confirmed_position_ || shard.may_read(fresh_now)) return true;
-    if (std::exchange(is_confirming_, true)) return false;
-    // The callback may run immediately, so it defers `on_reopened_` until the caller has finished.
+    if (position < granted_ || shard.may_read(fresh_now)) return true;
+    if (std::exchange(asking_, true)) return false;
+    // The callback may run immediately, so it defers `reopened_` until the caller has finished.
     shard.confirm_reads([this, received, life = guard_.watch()](bool may) {
       if (life.expired()) return;
-      if (may) confirmed_position_ = received;
+      if (may) granted_ = received;
       scheduler_.defer([this, life] {
         if (life.expired()) return;
-        is_confirming_ = false;
-        on_reopened_();
+        asking_ = false;
+        reopened_();
       });
     });
     return false;
@@ -43,9 +43,9 @@ class ReadGate {
 
  private:
   Scheduler& scheduler_;
-  std::function<void()> on_reopened_;
-  std::uint64_t confirmed_position_ = 0;  // Reads before this input position are allowed.
-  bool is_confirming_ = false;
+  std::function<void()> reopened_;
+  std::uint64_t granted_ = 0;  // Reads before this input position are allowed.
+  bool asking_ = false;
   Guard guard_;
 };
 

@@ -14,7 +14,7 @@ namespace ringhold {
 Place Store::find_due(HashedKey key, Place place, UnixMs now, Use use, const NamedFields* named) {
   const UnixMs time = expiry_time(database_of(key.slot), now);
   const UnixMs kept_after = time_in(key.slot, kept_after_);
-  // A trial must not see the key as expired, because the log may not have reached this time yet.
+  // A dry run of a write must not see the key as expired, because the log may not have reached this time yet.
   if (is_on_trial() && has_passed(first_deadline(*place.entry), time)) refuse_change();
   if (place.entry->is_due(time)) {
     if (place.entry->is_due(kept_after)) {
@@ -27,7 +27,8 @@ Place Store::find_due(HashedKey key, Place place, UnixMs now, Use use, const Nam
   const UnixMs due_by = fields_due_by(key.slot, now);
   const std::size_t due = FieldDeadlines(*place.entry).count_due(due_by);
   if (named != nullptr && due > limits::kDueFieldsAtOnce && !place.entry->is_packed()) {
-    // Remove as many expired fields as the command can add, so that writers cannot outrun the sweep.
+    // Remove as many expired fields as the command can add, so that writers cannot add fields faster than
+    // expiry removes them.
     expire_fields(key, place, due_by, named->size(), *named);
   } else if (due > 0) {
     expire_fields(key, place, due_by, due);
@@ -79,8 +80,8 @@ void Store::record_field_deadline(const HashedKey& key, Entry& entry, UnixMs dea
   if (!entry.has_field_deadlines()) {
     entry.mark_grown();
     count_timed_hash(key, entry, 1);
-    // Take the hash out of the count, because the HashEditor counts it as expiring once its whole change is
-    // done.
+    // Remove the hash from the count of hashes with expiring fields, because the HashEditor counts it again
+    // once its whole change is done.
     if (FieldDeadlines(entry).first() != kNoDeadline) count_expiring_hash(key.slot, -1);
   }
   lower_earliest(key, deadline);

@@ -1,5 +1,5 @@
-// The extra work that a Store does for a change while a backup or a trial is running, or while it has
-// observers.
+// The extra work that a Store does for a change while a backup or a dry run of a write is in progress, or
+// while it has observers.
 #include <algorithm>
 
 #include "common/base/check.h"

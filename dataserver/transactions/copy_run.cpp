@@ -212,7 +212,7 @@ void CopyRun::record_values(const CommandRow& row, CommandArguments args) {
     writes.needs.needs_room = writes.needs.needs_room || (needs_room && entry != nullptr);
   }
   for (const Event& event : events_) {
-    ShareWriter& writer = writes_of(event.key).writer;
+    TransactionPartWriter& writer = writes_of(event.key).writer;
     event.store_event == KeyEvent::kNone ? writer.add_event(event.name, event.which, event.key)
                                          : writer.add_event(event.store_event, event.key);
   }

@@ -21,7 +21,7 @@ namespace ringhold {
 
 // The writes that the coordinator has made to its copies of one shard's keys.
 struct ShareWrites {
-  ShareWriter writer;
+  TransactionPartWriter writer;
   ShareNeeds needs;
   std::int64_t growth = 0;       // The number of bytes by which the copies have grown so far.
   std::int64_t peak_growth = 0;  // The highest value of `growth` between two commands.

@@ -189,9 +189,9 @@ void Participant::add_to_grant(const LockRequest& request, StepAnswer& grant) {
   grant.step_bytes_max = world_.network.memory().message_bytes_max();
   // A lock that several transactions share gets only a fraction of the memory for replies, because other
   // locks need memory too, and the coordinator can only estimate the size of the replies.
-  const std::size_t reply_room =
-      std::min(shard_.state().locks().reply_room(), world_.network.memory().limit());
-  grant.reply_room_bytes = std::max(reply_room / 16, limits::kGroupRepliesBytesMin);
+  const std::size_t free_reply_bytes =
+      std::min(shard_.state().locks().free_reply_bytes(), world_.network.memory().limit());
+  grant.reply_room_bytes = std::max(free_reply_bytes / 16, limits::kGroupRepliesBytesMin);
   reader_.read(request, grant);
 }
 

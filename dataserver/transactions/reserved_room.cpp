@@ -14,7 +14,7 @@ std::uint64_t ReservedRoom::margin_bytes() const {
 // Returns the memory that locks have received automatically. Once that is half of margin_bytes(), further
 // locks get none.
 std::uint64_t ReservedRoom::bytes_granted_to_locks() const {
-  return std::min(shard_.state().locks().locks().size() * limits::kRoomOfLockBytes, margin_bytes() / 2);
+  return std::min(shard_.state().locks().locks().size() * limits::kReservedBytesPerLock, margin_bytes() / 2);
 }
 
 bool ReservedRoom::fits_in_memory(std::uint64_t bytes) const {
@@ -24,7 +24,8 @@ bool ReservedRoom::fits_in_memory(std::uint64_t bytes) const {
 
 std::uint64_t ReservedRoom::bytes_granted_to_new_lock() const {
   if (shard_.memory().bytes_max() == 0) return UINT64_MAX;
-  return bytes_granted_to_locks() < margin_bytes() / 2 && fits_in_memory(0) ? limits::kRoomOfLockBytes : 0;
+  return bytes_granted_to_locks() < margin_bytes() / 2 && fits_in_memory(0) ? limits::kReservedBytesPerLock
+                                                                            : 0;
 }
 
 void ReservedRoom::reserve(const ReserveStep& step, StepAnswered answered) {

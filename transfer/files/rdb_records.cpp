@@ -232,7 +232,8 @@ class RdbRecordMaker final : public rdb::FileVisitor {
   }
 
   bool add(const rdb::Producers& producers) {
-    const ProducerMarks marks{producers.seconds, producers.each_max, producers.added, producers.duplicates};
+    const ProducerMarks marks{producers.seconds, producers.entries_per_producer_max, producers.added,
+                              producers.duplicates};
     return add(StreamItem{.kind = StreamItem::Kind::kProducerMarks, .producer_marks = marks}) &&
            std::ranges::all_of(producers.entries, [this](const rdb::Produced& entry) {
              return add(StreamItem{.kind = StreamItem::Kind::kProduced,

@@ -20,7 +20,7 @@ void BackupWalk::end() {
 
 void BackupWalk::clear_slice(std::size_t count) {
   INVARIANT(!is_running());
-  walk_some(count, [](const Entry& /*entry*/, Database /*database*/) { return Walked::kGoOn; });
+  walk_some(count, [](const Entry& /*entry*/, Database /*database*/) { return VisitResult::kContinue; });
 }
 
 void BackupWalk::set_aside(const HashedKey& key, Entry& entry) {

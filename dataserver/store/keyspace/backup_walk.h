@@ -23,8 +23,8 @@ class BackupObserver {
   virtual void on_flush() = 0;
 };
 
-// A visitor's answer, which says whether the slice may go on.
-enum class Walked : std::uint8_t { kGoOn, kEnough };
+// A visitor's answer, which says whether the current call of slice() may visit more keys.
+enum class VisitResult : std::uint8_t { kContinue, kEnough };
 
 class BackupWalk {
  public:
@@ -33,8 +33,8 @@ class BackupWalk {
   // Precondition: !is_running() && is_cleared().
   void begin(BackupObserver& observer);
   bool is_running() const { return observer_ != nullptr; }
-  // Calls visit(const Entry&, Database) for about `count` entries, or until it returns Walked::kEnough. Returns
-  // false once no entry is left.
+  // Calls visit(const Entry&, Database) for about `count` entries, or until it returns Walked::kEnough.
+  // Returns false once no entry is left.
   template <typename Visit>
   bool slice(std::size_t count, Visit&& visit);
   void end();
@@ -58,7 +58,8 @@ class BackupWalk {
   }
   // Precondition: will_reach(key).
   [[gnu::noinline]] void set_aside(const HashedKey& key, Entry& entry);
-  // Takes over the table of a slot that is being cleared, and returns true, if the walk has not passed the slot.
+  // Takes over the table of a slot that is being cleared, and returns true, if the walk has not passed the
+  // slot.
   bool keep_table(Slot slot);
   template <typename Visit>
   void walk_some(std::size_t count, Visit&& visit);
@@ -71,9 +72,10 @@ class BackupWalk {
 template <typename Visit>
 bool BackupWalk::slice(std::size_t count, Visit&& visit) {
   if (!store_.dropped_.empty()) {
-    count = store_.dropped_.visit_some(
-        count, store_.free_queue_,
-        [&visit](const Entry& entry, Database database) { return visit(entry, database) == Walked::kGoOn; });
+    count = store_.dropped_.visit_some(count, store_.free_queue_,
+                                       [&visit](const Entry& entry, Database database) {
+                                         return visit(entry, database) == VisitResult::kContinue;
+                                       });
   }
   if (count > 0) walk_some(count, visit);
   return !is_cleared();
@@ -100,11 +102,11 @@ void BackupWalk::walk_some(std::size_t count, Visit&& visit) {
       }
       Entry* entry = EntryTable::entry_of(*bucket);
       const Entry& seen = *entry;
-      if (!entry->marked() && visit(seen, database) == Walked::kEnough) visited = count;
+      if (!entry->marked() && visit(seen, database) == VisitResult::kEnough) visited = count;
       entry->set_marked(false);
       if (++visited >= count) position_.order = EntryTable::order_of(*bucket, seed).value;
     }
-    ++visited;  // An empty slot is work, too.
+    ++visited;  // Count the slot itself, so that a series of empty slots also ends the call.
   }
   position_ = {};
 }

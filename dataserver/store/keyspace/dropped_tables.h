@@ -18,9 +18,10 @@ namespace ringhold {
 
 class DroppedTables {
  public:
-  // Takes over a table. `unseen` is the first bucket that the backup has not visited, or null. `bytes` is the
-  // size of the table and its entries.
-  void add(EntryTable table, const EntryTable::Bucket* unseen, std::uint64_t bytes, Database database);
+  // Takes over a table. `first_unvisited` is the first bucket that the backup has not visited, or null.
+  // `bytes` is the size of the table and its entries.
+  void add(EntryTable table, const EntryTable::Bucket* first_unvisited, std::uint64_t bytes,
+           Database database);
   bool empty() const { return tables_.empty(); }
   std::uint64_t bytes() const { return bytes_; }
   std::uint64_t recount_bytes() const;
@@ -33,15 +34,15 @@ class DroppedTables {
   void give_all_to(FreeQueue& queue);
 
  private:
-  struct Dropped {
+  struct DroppedTable {
     EntryTable table;
-    const EntryTable::Bucket* unseen;
+    const EntryTable::Bucket* first_unvisited;
     std::uint64_t bytes;
     Database database;
   };
   void give_last_to(FreeQueue& queue);
 
-  std::vector<Dropped> tables_;
+  std::vector<DroppedTable> tables_;
   std::uint64_t bytes_ = 0;
 };
 

@@ -22,11 +22,11 @@ class FlushWitness {
   virtual ~FlushWitness() = default;
   virtual void before_flush(DatabaseSet databases) = 0;
 
-  // Set while a shard executes its part of a flush of several shards.
+  // Describes the flush that is being executed, if the flush covers several shards.
   struct Part {
     // The id of the flush, which is the same at all shards.
     std::uint64_t flush = 0;
-    // The units to skip, because an earlier part has flushed them.
+    // The slots and unsharded databases to skip, because an earlier try at the same flush has cleared them.
     const std::bitset<kUnitCount>* spared = nullptr;
   };
   Part part;

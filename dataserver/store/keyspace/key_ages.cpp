@@ -1,6 +1,5 @@
-// Tracks when and how often keys were used: the forms of Entry::last_used, and the part of Store that keeps
-// them valid.
-// of long-idle keys to a coarse form before they wrap around.
+// Tracks when and how often keys were used. This file has the encodings of Entry::last_used, and the part of
+// Store that converts the timestamps of long-idle keys to a coarser encoding before they wrap around.
 #include <algorithm>
 #include <cstdint>
 
@@ -89,7 +88,8 @@ void Store::count_uses_in(DatabaseSet databases) {
   counts_any_uses_ = counts_all_uses_ || counted_.any();
 }
 
-// A use counts with Redis's odds at its default lfu-log-factor: 100 uses give about 10, a million 255.
+// Increments the key's LFU counter with the same probability as Redis at its default lfu-log-factor: 100 uses
+// give a count of about 10, and a million uses give 255.
 Place Store::count_use(Place place, UnixMs now) {
   constexpr std::uint64_t kLogFactor = 10;
   if (!counts_uses()) {

@@ -69,7 +69,8 @@ class OccupiedSlots {
 
  private:
   static constexpr std::uint32_t kGroupSlots = 64;
-  // With this size, each database begins at a block boundary.
+  // The number of slots in a block, which is the coarser level of the counts. With this size, each database
+  // begins at a block boundary.
   static constexpr std::uint32_t kBlockSlots = kSlotsOfDatabase;
   struct Group {
     std::uint64_t occupied = 0;  // Has one bit for each slot.

@@ -71,7 +71,7 @@ void step_value(Store& store, Slot slot, Place place, const TimeStep& step, cons
 }  // namespace
 
 void step_time(Store& store, const TimeStep& step, const EarlierDeadlines* earlier) {
-  // Under LFU policies, the time of last use is only this precise.
+  // Under LFU policies, the stored time of a key's last use may be off by this many milliseconds.
   constexpr UnixMs kUseErrorMs = 512;
   store.age_keys(step.from);
   store.for_each_place([&](Slot slot, Place place) {

@@ -35,9 +35,9 @@ std::optional<ValueEdit> read_value_edit(WireReader& in) {
   return in.ok() ? std::optional(edit) : std::nullopt;
 }
 
-void ValueEdits::push(Waiting edit) {
+void ValueEdits::push(QueuedEdit edit) {
   bytes_ += edit.bytes();
-  total_ += edit.bytes();
+  total_bytes_ += edit.bytes();
   edits_.push_back(std::move(edit));
 }
 
@@ -62,10 +62,10 @@ void ValueEdits::add_write(std::size_t first, std::size_t count) {
 
 void ValueEdits::take(const Entry& entry, std::size_t bytes_max, ByteBuffer& out) {
   do {
-    const Waiting edit = std::move(edits_.front());
+    const QueuedEdit edit = std::move(edits_.front());
     edits_.pop_front();
     bytes_ -= edit.bytes();
-    total_ -= edit.bytes();
+    total_bytes_ -= edit.bytes();
     if (broken("value-edit-lost") && edits_.empty()) return;
     if (edit.encoded.empty()) {
       IntText scratch;

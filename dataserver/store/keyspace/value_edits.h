@@ -76,8 +76,8 @@ std::optional<ValueEdit> read_value_edit(WireReader& in);
 class ValueEdits {
  public:
   // The size of the edits is also counted in `total`, which must outlive this object.
-  explicit ValueEdits(std::size_t& total) : total_(total) {}
-  ~ValueEdits() { total_ -= bytes_; }
+  explicit ValueEdits(std::size_t& total) : total_bytes_(total) {}
+  ~ValueEdits() { total_bytes_ -= bytes_; }
   ValueEdits(const ValueEdits&) = delete;
   ValueEdits& operator=(const ValueEdits&) = delete;
 
@@ -95,18 +95,18 @@ class ValueEdits {
   void take(const Entry& entry, std::size_t bytes_max, ByteBuffer& out);
 
  private:
-  struct Waiting {
+  struct QueuedEdit {
     std::string encoded;    // Empty for an edit from add_write().
     std::size_t first = 0;  // The offset that was passed to add_write().
     std::size_t count = 0;
-    std::size_t bytes() const { return sizeof(Waiting) + encoded.size() + count; }
+    std::size_t bytes() const { return sizeof(QueuedEdit) + encoded.size() + count; }
   };
-  void push(Waiting edit);
+  void push(QueuedEdit edit);
 
-  // A list allocates no memory while it is empty.
-  std::list<Waiting> edits_;
+  // The edits, oldest first. This is a std::list, because a list allocates no memory while it is empty.
+  std::list<QueuedEdit> edits_;
   std::size_t bytes_ = 0;
-  std::size_t& total_;
+  std::size_t& total_bytes_;
 };
 
 }  // namespace ringhold

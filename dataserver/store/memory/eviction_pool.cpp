@@ -20,12 +20,12 @@ void EvictionPool::add(const Candidate& candidate) {
     std::move(begin + 1, at, begin);
     *(at - 1) = candidate;
   }
-  if (size_ == kSize) admitted_from_ = begin->rank + 1;
+  if (size_ == kSize) min_admitted_rank_ = begin->rank + 1;
 }
 
 std::optional<EvictionPool::Candidate> EvictionPool::take() {
   if (size_ == 0) return std::nullopt;
-  admitted_from_ = 0;
+  min_admitted_rank_ = 0;
   return candidates_[--size_];
 }
 

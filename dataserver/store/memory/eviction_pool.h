@@ -16,11 +16,11 @@ class EvictionPool {
   struct Candidate {
     std::uint64_t rank = 0;  // The key's rank when it was sampled.
     std::uint32_t slot = 0;
-    std::uint32_t tag = 0;  // The tag of the key's hash. See TagTable.
+    std::uint32_t tag = 0;  // The high bits of the key's hash, by which the key is found again. See TagTable.
   };
 
   // Returns true if the pool has room, or if `rank` is above the lowest rank in the pool.
-  bool admits(std::uint64_t rank) const { return rank >= admitted_from_; }
+  bool admits(std::uint64_t rank) const { return rank >= min_admitted_rank_; }
   // Does nothing if the candidate is in the pool already. Precondition: admits(candidate.rank).
   [[gnu::noinline]] void add(const Candidate& candidate);
   // Removes and returns the candidate with the highest rank. Among equal ranks, the oldest candidate is
@@ -31,7 +31,7 @@ class EvictionPool {
   // The first `size_` elements are in use, sorted by ascending rank.
   std::array<Candidate, kSize> candidates_;
   std::size_t size_ = 0;
-  std::uint64_t admitted_from_ = 0;
+  std::uint64_t min_admitted_rank_ = 0;
 };
 
 }  // namespace ringhold

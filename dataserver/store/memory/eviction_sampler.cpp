@@ -10,17 +10,19 @@ namespace ringhold {
 
 namespace {
 
-// The length of one key on the line. In a slot with n keys, each tag therefore has the length n.
+// The length of one key on the imaginary line along which keys are sampled (see eviction_sampler.h). In a
+// slot with n keys, each hash tag therefore has the length n.
 constexpr std::uint64_t kKeyLength = std::uint64_t{1} << TagTable::kTagBits;
 
-// With 32 samples for each victim, idle keys are found fast enough as long as they are about 3% of all keys.
-// Finding a window costs as much as reading a dozen keys, so more and shorter windows would not pay.
+// A window is a series of neighbouring keys that are sampled together. With 32 samples for each evicted key,
+// idle keys are found fast enough as long as they are about 3% of all keys. Finding a window costs as much as
+// reading a dozen keys, so more and shorter windows would not pay.
 constexpr std::uint64_t kWindowKeys = 16;
 constexpr int kWindowsPerVictim = 2;
-// Once this many keys have been examined for one victim, no further window is started. This happens only
-// under a volatile policy when most keys have no expiry.
+// Sampling for one eviction stops after this many keys have been examined. This happens only under a volatile
+// policy when most keys have no expiry.
 constexpr std::int64_t kLooksPerVictim = 128;
-// A window pauses after about this many keys of one slot, to check whether the slice is over.
+// Sampling pauses after about this many keys of one slot, to check whether its work budget is used up.
 constexpr std::uint64_t kLooksAtOnce = 1024;
 
 // 2^64 divided by the golden ratio. Its multiples are spread more evenly than random numbers (Knuth, The Art
@@ -41,7 +43,7 @@ std::int64_t EvictionSampler::looks_for(std::size_t victims) {
 }
 
 std::optional<EvictionSampler::Victim> EvictionSampler::next_victim(Slice& slice) {
-  const std::uint64_t keys = store_.evictor().evictable(which_);
+  const std::uint64_t keys = store_.evictor().evictable(evictable_);
   while (keys > 0 && take_samples(slice, keys)) {
     while (const auto candidate = pool_.take()) {
       if (auto victim = confirm(slice, *candidate)) return victim;
@@ -50,36 +52,37 @@ std::optional<EvictionSampler::Victim> EvictionSampler::next_victim(Slice& slice
   return std::nullopt;
 }
 
-// Takes the samples for one victim from a line of `keys` keys. Returns false if the slice ends first.
+// Samples keys for one eviction, out of `keys` evictable keys. Returns false if the work budget in `slice` is
+// used up first.
 [[gnu::flatten]] bool EvictionSampler::take_samples(Slice& slice, std::uint64_t keys) {
   __extension__ using Wide = unsigned __int128;
   const std::uint64_t line = keys * kKeyLength;
   const std::int64_t enough_at = slice.looks_left - kLooksPerVictim;
-  // A line that is no longer than the windows is sampled as a whole.
+  // If there are no more keys than would be sampled anyway, examine them all.
   const bool is_short = keys <= kWindowKeys * kWindowsPerVictim;
   for (int window = 0; window < (is_short ? 1 : kWindowsPerVictim) && slice.looks_left > enough_at;
        ++window) {
-    if (length_left_ == 0) {
-      phase_ += kGoldenStep;
-      position_ = static_cast<std::uint64_t>((Wide{phase_} * line) >> 64U);
-      length_left_ = is_short ? line : kWindowKeys * kKeyLength;
+    if (window_length_left_ == 0) {
+      window_start_ += kGoldenStep;
+      position_ = static_cast<std::uint64_t>((Wide{window_start_} * line) >> 64U);
+      window_length_left_ = is_short ? line : kWindowKeys * kKeyLength;
     }
-    while (length_left_ > 0) {
+    while (window_length_left_ > 0) {
       if (slice.looks_left <= 0) return false;
       if (position_ >= line) position_ = 0;
       // Passing a constant gives the default policy its own copy of the loop, which does not test the policy
       // at each key.
-      if (which_.policy == EvictionPolicy::kAllKeysLru) {
+      if (evictable_.policy == EvictionPolicy::kAllKeysLru) {
         walk_window(slice, EvictionPolicy::kAllKeysLru);
       } else {
-        walk_window(slice, which_.policy);
+        walk_window(slice, evictable_.policy);
       }
     }
   }
   return true;
 }
 
-// Samples keys until the window, the slice or a database ends.
+// Samples neighbouring keys until the sample is complete, the work budget is used up, or a database ends.
 void EvictionSampler::walk_window(Slice& slice, EvictionPolicy policy) {
   const bool is_any = evicts_any_key(policy);
   const OccupiedSlots& slots = is_any ? store_.occupied_ : store_.slots_with_deadlines();
@@ -91,7 +94,7 @@ void EvictionSampler::walk_window(Slice& slice, EvictionPolicy policy) {
   const std::uint32_t end = end_slot(database_of(Slot{static_cast<std::uint16_t>(slot)}));
   // The position within the slot's part of the line.
   std::uint64_t offset = index * kKeyLength + position_ % kKeyLength;
-  std::uint64_t left = length_left_;
+  std::uint64_t left = window_length_left_;
   while (slot < end && left > 0 && slice.looks_left > 0) {
     const std::uint64_t keys = keys_in(slot);
     const std::uint64_t slot_length = keys * kKeyLength;
@@ -109,13 +112,13 @@ void EvictionSampler::walk_window(Slice& slice, EvictionPolicy policy) {
     offset = 0;
     slot = slots.next(slot + 1, end);
   }
-  position_ += length_left_ - left;
-  length_left_ = left;
+  position_ += window_length_left_ - left;
+  window_length_left_ = left;
 }
 
 void EvictionSampler::sample_tags(Slice& slice, EvictionPolicy policy, std::uint32_t slot, TagRange tags) {
   const UnixMs now = slice.now;
-  std::int64_t looks = 1;  // Accessing the table counts as one look.
+  std::int64_t looks = 1;  // Accessing the table is charged like examining one key.
   for (const EntryTable::Bucket bucket : store_.slots_[slot].table.read_ahead_tags(tags)) {
     if (!EntryTable::occupied(bucket)) continue;
     ++looks;
@@ -133,7 +136,7 @@ std::optional<EvictionSampler::Victim> EvictionSampler::confirm(const Slice& sli
                                                                 const EvictionPool::Candidate& candidate) {
   const Slot slot{static_cast<std::uint16_t>(candidate.slot)};
   if (!databases().has(database_of(slot))) return std::nullopt;
-  const EvictionPolicy policy = which_.policy;
+  const EvictionPolicy policy = evictable_.policy;
   const bool is_random =
       policy == EvictionPolicy::kAllKeysRandom || policy == EvictionPolicy::kVolatileRandom;
   const EntryTable& table = store_.slots_[slot.value].table;
@@ -153,8 +156,8 @@ bool EvictionSampler::is_excluded(const Slice& slice, std::uint32_t slot, const 
 }
 
 DatabaseSet EvictionSampler::databases() const {
-  return DatabaseSet(which_.database ? std::uint64_t{1} << which_.database->number
-                                     : ~store_.evictor().spared().bits());
+  return DatabaseSet(evictable_.database ? std::uint64_t{1} << evictable_.database->number
+                                         : ~store_.evictor().spared().bits());
 }
 
 }  // namespace ringhold

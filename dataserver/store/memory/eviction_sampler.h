@@ -30,23 +30,24 @@ class EvictionSampler {
     Place place;
   };
 
-  // The state of one slice of eviction.
+  // The state of one bounded round of eviction, between two of which the server handles commands.
   struct Slice {
     UnixMs now = 0;
-    // The number of keys that may still be examined. This limits the duration of the slice, but never
-    // shortens a sample, because an unfinished window continues in the next slice.
+    // The number of keys that may still be examined. This limits the duration of the round, but never
+    // shortens a sample, because an unfinished sample continues in the next round.
     std::int64_t looks_left = 0;
-    // The victims of this slice that are still in the store, and must not be chosen again. May be null.
+    // The keys that this round has already chosen, but that are still in the store. They must not be chosen
+    // again. May be null.
     const std::set<const Entry*>* picked = nullptr;
   };
   // Returns a value of `looks_left` that suffices for this many victims, unless few keys of a slot are
   // evictable.
   static std::int64_t looks_for(std::size_t victims);
 
-  EvictionSampler(Store& store, Evictable which) : store_(store), which_(which) {}
-  EvictionPolicy policy() const { return which_.policy; }
+  EvictionSampler(Store& store, Evictable which) : store_(store), evictable_(which) {}
+  EvictionPolicy policy() const { return evictable_.policy; }
 
-  // Returns the next key to evict, or nullopt if no key may be evicted or the slice has no looks left.
+  // Returns the next key to evict, or nullopt if no key may be evicted or `slice.looks_left` is used up.
   std::optional<Victim> next_victim(Slice& slice);
 
  private:
@@ -58,14 +59,14 @@ class EvictionSampler {
   DatabaseSet databases() const;
 
   Store& store_;
-  Evictable which_;
+  Evictable evictable_;
   EvictionPool pool_;
   // The start of the latest window, as a fraction of the line in units of 2^-64.
-  std::uint64_t phase_ = 0;
+  std::uint64_t window_start_ = 0;
   // The position at which the latest window continues, and its remaining length. Each key adds kKeyLength to
   // the line.
   std::uint64_t position_ = 0;
-  std::uint64_t length_left_ = 0;
+  std::uint64_t window_length_left_ = 0;
 };
 
 }  // namespace ringhold

@@ -49,8 +49,8 @@ std::size_t Evictor::evict_slice(UnixMs now, std::uint64_t bytes_max, std::size_
   return evicted;
 }
 
-// Backups keep idle times in whole seconds, so many keys are tied. Without the hash, the order of the slots
-// would decide among them.
+// The key's hash breaks ties between ranks. Backups keep idle times in whole seconds, so many keys are tied,
+// and the order of the slots would otherwise decide among them.
 std::optional<std::uint64_t> Evictor::rank_of(Slot slot, const Entry& entry, UnixMs now,
                                               EvictionPolicy policy) {
   constexpr unsigned kHashBits = 64 - kEvictionRankBits;
@@ -70,7 +70,8 @@ std::uint64_t Evictor::evict_exactly(UnixMs now, std::uint64_t bytes_max, Evicti
   };
   if (evictable({policy}) == 0) return 0;
   const std::uint64_t excess = store_.live_bytes() - bytes_max;
-  // The highest ranks so far that free enough, with the lowest on top.
+  // The highest-ranked keys so far that together free enough memory. The lowest-ranked of them is on top of
+  // the heap.
   std::priority_queue<Victim> victims;
   std::uint64_t bytes = 0;
   store_.for_each_place([&](Slot slot, Place place) {

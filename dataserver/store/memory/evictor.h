@@ -1,4 +1,5 @@
-// Evictor chooses the keys that have to go when memory is at its limit, and removes them. Each Store owns one.
+// Evictor chooses the keys that have to go when memory is at its limit, and removes them. Each Store owns
+// one.
 //
 // eviction_rank.h defines the order of each policy, and eviction_sampler.h explains how keys with a high rank
 // are found.
@@ -30,8 +31,8 @@ class Evictor {
     if (which.database || spared().any()) return evictable_by_database(which);
     return evicts_any_key(which.policy) ? store_.size() : store_.deadlines();
   }
-  // Evicts up to `keys_max` keys, until Store::live_bytes(which) is at most `bytes_max`. Returns how many keys
-  // it has evicted.
+  // Evicts up to `keys_max` keys, until Store::live_bytes(which) is at most `bytes_max`. Returns how many
+  // keys it has evicted.
   std::size_t evict_slice(UnixMs now, std::uint64_t bytes_max, std::size_t keys_max, Evictable which = {});
   // Ranks all keys, and evicts them in the policy's exact order until Store::live_bytes() is at most
   // `bytes_max`. Returns the lowest rank that was evicted, or 0 if the evictable keys were not enough.
@@ -55,7 +56,7 @@ class Evictor {
 
   Store& store_;
   DatabaseSet spared_;
-  // The key is Evictable::database.
+  // One sampler for each database with a quota, and one (under nullopt) for the whole shard.
   std::map<std::optional<Database>, std::unique_ptr<EvictionSampler>> samplers_;
 };
 

@@ -11,8 +11,8 @@
 namespace ringhold::jemalloc {
 
 struct UnusedMemory {
-  std::uint64_t slab_bytes = 0;   // The free blocks in slabs that are in use.
-  std::uint64_t dirty_bytes = 0;  // The free pages that are still resident.
+  std::uint64_t slab_bytes = 0;   // The total size of the free blocks in slabs that are in use.
+  std::uint64_t dirty_bytes = 0;  // The total size of the free pages that are still resident.
 };
 // This function is slow, because jemalloc adds up the statistics of all its arenas.
 UnusedMemory unused_memory();

@@ -14,8 +14,8 @@ namespace {
 constexpr int kTicksPerMeasurement = 5;
 constexpr std::uint64_t kMeasuredChurnMin = limits::kMiB;
 
-// A pass starts when the gaps exceed kGapBytesMin plus 1/kGapPart of the store. That fraction is larger than
-// the free space that a slab may have without counting as thin.
+// Compaction starts when the free space inside slabs exceeds kGapBytesMin plus 1/kGapPart of the store. That
+// fraction is larger than the free space that compaction tolerates in a slab.
 constexpr std::uint64_t kGapBytesMin = 4 * limits::kMiB;
 constexpr std::uint64_t kGapPart = 12;
 
@@ -26,7 +26,7 @@ constexpr std::uint64_t kDirtyPart = 16;
 constexpr std::chrono::milliseconds kFastDecayTime{5000};
 constexpr int kFastDecayTicks = 2 * kFastDecayTime / limits::kHousekeepingInterval;
 
-// This many steps take about 0.1 ms.
+// The amount of compaction work (see Relocator) between two checks of the time. It takes about 0.1 ms.
 constexpr std::size_t kCompactionSliceSteps = 256;
 
 }  // namespace
@@ -81,8 +81,8 @@ void MemoryReclaimer::compact(const std::function<bool()>& has_time) {
   } while (is_compacting_ && has_time());
   jemalloc::use_thread_cache(true);
   has_pass_ended_ = !is_compacting_;
-  // Trimming leaves new gaps, so it counts as churn. Merely moving blocks does not count, because each pass
-  // could otherwise trigger the next.
+  // Shrinking a value leaves new gaps, so it counts as a cause of fragmentation. Merely moving blocks does
+  // not count, because each compaction pass could otherwise trigger the next.
   if (compactor_.heap().used_bytes() >= used) churn_at_pass_ += compactor_.heap().released_bytes() - released;
 }
 

@@ -27,7 +27,8 @@ struct CompactionOptions {
 
 // A position within a value. It holds no pointer, so it stays safe however the value changes.
 struct ValueCursor {
-  std::uint32_t part = 0;            // See Relocator::part.
+  // The index of the component of the value that is being compacted. See Relocator::part.
+  std::uint32_t part = 0;
   std::uint64_t at = 0;              // A hash, a rank or an index, depending on the structure.
   std::string outer;                 // The name of a stream's group or producer.
   std::optional<std::string> inner;  // The name of a consumer, or an idempotent ID.
@@ -39,13 +40,13 @@ class Relocator {
   static constexpr std::size_t kBlockBytesMax = std::size_t{256} * 1024;
 
   Relocator(CountedHeap& heap, const CompactionOptions& options, ValueCursor& cursor, std::size_t steps)
-      : heap_(heap), options_(options), cursor_(cursor), steps_(steps) {}
+      : heap_(heap), options_(options), cursor_(cursor), steps_left_(steps) {}
 
   CountedHeap& heap() const { return heap_; }
   ValueCursor& cursor() const { return cursor_; }
   // Examining one block counts as one step, and so does copying 512 bytes.
-  void spend(std::size_t steps) { steps_ -= std::min(steps, steps_); }
-  bool is_spent() const { return steps_ == 0; }
+  void spend(std::size_t steps) { steps_left_ -= std::min(steps, steps_left_); }
+  bool is_spent() const { return steps_left_ == 0; }
   std::uint64_t moved_blocks() const { return moved_blocks_; }
   std::uint64_t skipped_bytes() const { return skipped_bytes_; }
 
@@ -111,7 +112,7 @@ class Relocator {
   CountedHeap& heap_;
   CompactionOptions options_;
   ValueCursor& cursor_;
-  std::size_t steps_;
+  std::size_t steps_left_;
   std::uint32_t parts_ = 0;  // The number of calls of part() for the current value.
   std::uint64_t moved_blocks_ = 0;
   std::uint64_t skipped_bytes_ = 0;

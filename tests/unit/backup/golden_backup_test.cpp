@@ -134,7 +134,7 @@ TEST_CASE("golden backups: version 7 has documents, producers and released entri
   CHECK(contents(store)["document"] == R"([{"a":[1,2.5,18446744073709551615],"b":"\n"}])");
   const streams::Stream stream(store, "stream", 1800000000000, Use::kRead);
   REQUIRE(stream.exists());
-  CHECK(stream.value().producers()->marks.each_max == 7);
+  CHECK(stream.value().producers()->marks.entries_per_producer_max == 7);
   CHECK(stream.value().producers()->find("producer", "first") == StreamId{1, 0});
   CHECK(stream.value().group("g")->find_pending({1, 0})->is_released());
   CHECK_FALSE(add_items(store, {ValueType::kJson}, "bad", {"[1,"}, 0).ok());

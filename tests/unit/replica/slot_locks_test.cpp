@@ -15,7 +15,7 @@ namespace {
 std::string part_with(const std::vector<std::string_view>& command) {
   BareTransaction commands;
   commands.add(command);
-  return ShareWriter().encode(commands, RespVersion::k2, 1);
+  return TransactionPartWriter().encode(commands, RespVersion::k2, 1);
 }
 
 // Each number is a member's home slot, and the sequence number of its stamp.
@@ -183,7 +183,7 @@ TEST_CASE("locks: each member of a group keeps its stamp, its home slot and its 
 
 TEST_CASE("locks: a group's parts run once and in order, and one large reply costs no other") {
   const testing::ShrunkLimit page(limits::reply_page_bytes, 100);
-  const testing::ShrunkLimit room(limits::part_replies_bytes_max, 1000);
+  const testing::ShrunkLimit room(limits::kept_transaction_replies_bytes_max, 1000);
   LockedShard shard;
   const std::string large(2000, 'v');
   shard.run({"set", "{key}large", large}, 1);

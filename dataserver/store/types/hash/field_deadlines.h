@@ -47,9 +47,9 @@ class FieldDeadlines {
   UnixMs at(std::size_t offset) const;
 
   const Entry& entry_;
-  const SortedSet* large_ = nullptr;
-  std::string_view payload_;  // Set only if the hash is packed.
-  std::size_t begin_ = 0;     // The offset of the expiry times in `payload_`.
+  const SortedSet* large_hash_deadlines_ = nullptr;
+  std::string_view payload_;          // Set only if the hash is packed.
+  std::size_t deadlines_offset_ = 0;  // The offset of the expiry times in `payload_`.
 };
 
 // Returns the earliest expiry time of a key of any type or of one of its fields, or kNoDeadline if there is

@@ -14,8 +14,8 @@ class HashEditor {
  public:
   HashEditor(Store& store, std::string_view key, UnixMs now, Use use = Use::kWrite)
       : store_(store), place_(store.find(key, now, use, key_)), now_(now) {}
-  // Use this constructor if the command touches only the `named` fields. Other expired fields may remain in
-  // the hash, and fields().size() includes them.
+  // Use this constructor if the command touches only the fields in `named`. Other expired fields may remain
+  // in the hash, and fields().size() includes them.
   HashEditor(Store& store, std::string_view key, NamedFields named, UnixMs now, Use use = Use::kWrite)
       : store_(store), place_(store.find_lazily(key, now, use, key_, named)), now_(now), is_lazy_(true) {}
   // Opens an existing hash as it is, without removing expired fields.

@@ -2,7 +2,8 @@
 
 namespace ringhold {
 
-// Estimates one node in each of the four containers, as if every entry had its own producer.
+// Estimates the memory of one remembered entry. It counts one node in each of the four containers, as if
+// every entry had its own producer.
 std::size_t StreamProducers::bytes_of(const Names& names) {
   constexpr std::size_t kNodesBytes = 368;
   return kNodesBytes + 2 * names.first.size() + names.second.size();
@@ -20,8 +21,8 @@ std::optional<StreamId> StreamProducers::find(std::string_view producer, std::st
 }
 
 std::size_t StreamProducers::count_of(std::string_view producer) const {
-  const auto found = counts_.find(producer);
-  return found == counts_.end() ? 0 : found->second;
+  const auto found = counts_by_producer_.find(producer);
+  return found == counts_by_producer_.end() ? 0 : found->second;
 }
 
 ProducedEntry StreamProducers::oldest_of(std::string_view producer) const {
@@ -30,7 +31,7 @@ ProducedEntry StreamProducers::oldest_of(std::string_view producer) const {
 }
 
 std::pair<std::size_t, std::size_t> StreamProducers::count_remembered(UnixMs now) const {
-  std::pair counts(counts_.size(), size());
+  std::pair counts(counts_by_producer_.size(), size());
   std::map<std::string_view, std::size_t> over;
   for (const auto& [id, names] : by_age_) {
     if (!marks.is_over(id, now)) break;
@@ -56,7 +57,7 @@ bool StreamProducers::add(CountedHeap& heap, const ProducedEntry& entry) {
   ids_.insert(std::move(node));
   by_age_.emplace(entry.id, names);
   by_producer_.emplace(names.first, entry.id, names.second);
-  ++counts_[std::string(names.first)];
+  ++counts_by_producer_[std::string(names.first)];
   heap.enter(bytes_of(names));
   return true;
 }
@@ -68,7 +69,8 @@ bool StreamProducers::remove(CountedHeap& heap, std::string_view producer, std::
   heap.leave(bytes_of(names));
   by_age_.erase({kept.id, names});
   by_producer_.erase({names.first, kept.id, names.second});
-  if (const auto count = counts_.find(producer); --count->second == 0) counts_.erase(count);
+  if (const auto count = counts_by_producer_.find(producer); --count->second == 0)
+    counts_by_producer_.erase(count);
   ids_.erase(found);
   return true;
 }

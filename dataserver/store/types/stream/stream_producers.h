@@ -31,7 +31,7 @@ struct ProducerMarks {
   // How long an entry is remembered, counted from the time in its ID.
   std::uint64_t seconds = 100;
   // The most entries that are remembered for one producer.
-  std::uint64_t each_max = 100;
+  std::uint64_t entries_per_producer_max = 100;
   std::uint64_t added = 0;
   std::uint64_t duplicates = 0;
 
@@ -68,7 +68,7 @@ class StreamProducers {
  private:
   using Names = std::pair<std::string_view, std::string_view>;
   // The views in `ids_`, `by_age_` and `by_producer_` all point into `bytes`.
-  struct Kept {
+  struct RememberedEntry {
     StreamId id;
     std::string bytes;
   };
@@ -76,11 +76,11 @@ class StreamProducers {
   static ProducedEntry entry_of(const ByAge& one) { return {one.second.first, one.second.second, one.first}; }
   static std::size_t bytes_of(const Names& names);
 
-  std::map<Names, Kept> ids_;
+  std::map<Names, RememberedEntry> ids_;
   std::set<ByAge> by_age_;
   std::set<std::tuple<std::string_view, StreamId, std::string_view>> by_producer_;
   // The number of entries of each producer.
-  std::map<std::string, std::size_t, std::less<>> counts_;
+  std::map<std::string, std::size_t, std::less<>> counts_by_producer_;
 };
 
 }  // namespace ringhold

@@ -7,7 +7,7 @@ namespace ringhold {
 StreamRecorder::StreamRecorder(StreamValue& stream, ValueEdits& edits)
     : stream_(stream), edits_(edits), marks_(stream.marks) {
   stream.recorder_ = this;
-  for (const auto& [name, group] : stream.groups()) follow(name, *group);
+  for (const auto& [name, group] : stream.groups()) track_group(name, *group);
 }
 
 StreamRecorder::~StreamRecorder() {
@@ -18,16 +18,16 @@ StreamRecorder::~StreamRecorder() {
   }
   for (const Group& known : groups_) {
     known.group->recorder_ = nullptr;
-    if (known.group->last != known.last || known.group->read != known.read) put(known);
+    if (known.group->last != known.last || known.group->read != known.read) record_group(known);
   }
 }
 
-void StreamRecorder::follow(std::string_view name, StreamGroup& group) {
+void StreamRecorder::track_group(std::string_view name, StreamGroup& group) {
   group.recorder_ = this;
   groups_.push_back({&group, name, group.last, group.read});
 }
 
-void StreamRecorder::put(const Group& known) {
+void StreamRecorder::record_group(const Group& known) {
   const StreamGroup& group = *known.group;
   add({ValueEdit::kPutGroup,
        {group.last.ms, group.last.number, static_cast<std::uint64_t>(group.read)},
@@ -45,8 +45,8 @@ void StreamRecorder::add(const StreamGroup& group, ValueEdit edit) {
 }
 
 void StreamRecorder::on_group_added(std::string_view name, StreamGroup& group) {
-  follow(name, group);
-  put(groups_.back());
+  track_group(name, group);
+  record_group(groups_.back());
 }
 
 void StreamRecorder::on_group_removed(StreamGroup& group) {

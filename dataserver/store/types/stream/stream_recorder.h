@@ -35,8 +35,8 @@ class StreamRecorder {
     StreamId last;
     std::int64_t read;
   };
-  void follow(std::string_view name, StreamGroup& group);
-  void put(const Group& known);
+  void track_group(std::string_view name, StreamGroup& group);
+  void record_group(const Group& known);
   std::vector<Group>::iterator find(const StreamGroup& group);
 
   StreamValue& stream_;

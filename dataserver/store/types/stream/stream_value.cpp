@@ -183,9 +183,9 @@ StreamProducers& StreamValue::made_producers(CountedHeap& heap) {
 }
 
 void StreamValue::set_producer_marks(CountedHeap& heap, const ProducerMarks& producer_marks) {
-  const auto [seconds, each_max, added, duplicates] = producer_marks;
+  const auto [seconds, entries_per_producer_max, added, duplicates] = producer_marks;
   if (recorder_ != nullptr)
-    recorder_->add({ValueEdit::kProducerMarks, {seconds, each_max, added, duplicates}});
+    recorder_->add({ValueEdit::kProducerMarks, {seconds, entries_per_producer_max, added, duplicates}});
   made_producers(heap).marks = producer_marks;
 }
 

@@ -102,7 +102,7 @@ class Formulas final : public Geometry {
   }
 
  private:
-  static constexpr double kEarthRadius = 6372797.560856;  // In metres.
+  static constexpr double kEarthRadius = 6372797.560856;  // The radius of the earth, in metres.
   static constexpr double kHalfEquator = 20037726.37;     // Half the width of the Mercator map, in metres.
 
   static double radians(double angle) { return angle * (std::numbers::pi / 180.0); }

@@ -76,9 +76,9 @@ class BackupWalkTest {
   }
 
  private:
-  Walked visit(Writer& writer, const Entry& entry, Database database) {
+  VisitResult visit(Writer& writer, const Entry& entry, Database database) {
     writer.write(entry, database);
-    return random_.one_in(10) ? Walked::kEnough : Walked::kGoOn;
+    return random_.one_in(10) ? VisitResult::kEnough : VisitResult::kContinue;
   }
   Keys everything() {
     Keys keys;
