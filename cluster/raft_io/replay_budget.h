@@ -14,8 +14,8 @@ inline constexpr auto kReplayTimeMax = std::chrono::seconds(10);
 // A snapshot runs at its normal pace until the log has grown by 1/kSnapshotHurryShare of the amount that
 // makes the next snapshot due.
 inline constexpr int kSnapshotHurryShare = 8;
-// After that, the snapshot is late, and gets this many times as much time as applying entries takes. Writing
-// and verifying a snapshot takes about three times as long as reading it.
+// A snapshot that has fallen behind (see kSnapshotHurryShare) gets this many times as much time as applying
+// entries takes. Writing and verifying a snapshot takes about three times as long as reading it.
 inline constexpr int kLateSnapshotFactor = 4;
 
 }  // namespace ringhold::limits
@@ -33,7 +33,8 @@ class ReplayBudget {
   // Called when a snapshot begins, or when the state has been replaced by a snapshot.
   void restart() { spent_ = spent_since_grant_ = {}; }
 
-  // `restore_time` is how long a restart would need to read a snapshot of the current state.
+  // Returns true if a snapshot should be taken. `restore_time` is how long a restart would need to read a
+  // snapshot of the current state.
   bool is_due(Time restore_time) const { return spent_ >= due(restore_time); }
   // Returns true if the snapshot that began at restart() should be sped up.
   bool is_late(Time restore_time) const { return spent_ >= due(restore_time) / limits::kSnapshotHurryShare; }

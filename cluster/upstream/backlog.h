@@ -15,6 +15,7 @@ struct Backlog {
   UpstreamRequest* first = nullptr;  // The head of an unordered linked list of all requests.
   // The requests that wait for earlier commands or for a retry, in no particular order.
   std::vector<UpstreamRequest*> queue;
+  // A counter that records the order in which requests enter `queue`.
   std::uint64_t next_ticket = 0;
   // The number of all requests, followed by the numbers of requests of each kind.
   std::size_t requests = 0;

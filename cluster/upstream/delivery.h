@@ -30,7 +30,8 @@ struct Delivery {
   // Set while the reply to a pop or move may have been lost. Until this time, `reply_keeper` can repeat the
   // reply.
   MonoTime reply_kept_until{};
-  std::uint64_t reply_keeper = 0;  // See ShardUpstream::reply_keeper().
+  // Identifies the shard or cache process that can repeat the reply. See ShardUpstream::reply_keeper().
+  std::uint64_t reply_keeper = 0;
   ScriptAttempts script = {};
   int retries = 0;
   // How long a transaction has waited in its coordinator's queue. 0 unless the coordinator has returned it.

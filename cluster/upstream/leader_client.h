@@ -34,7 +34,7 @@ class LeaderClient final : private PeerLinkHandler {
     // contain the time.
     std::function<std::string()> payload;
   };
-  // Called once, in a later callback.
+  // Receives the leader's answer. Called once, in a later callback.
   using Done = std::function<void(const EditResultMessage&)>;
   // Precondition: the previous request was answered.
   void ask(Request request, Done done);

@@ -17,9 +17,10 @@ namespace ringhold {
 class RecentEffects {
  public:
   struct Command {
+    // The command's sequence number among the commands of its client.
     std::uint64_t order;
     std::uint16_t shard_index;
-    std::optional<Slot> slot;  // Nullopt if the command is ordered against all commands at its shard.
+    std::optional<Slot> slot;  // Nullopt if the command may affect any slot of its shard.
   };
 
   void add(const Command& command) {

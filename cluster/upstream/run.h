@@ -28,6 +28,7 @@ inline bool fits_into_run(const CommandRow& row) {
 struct RunCommand {
   const CommandRow* row = nullptr;
   std::uint64_t tag = 0;
+  // The command's sequence number among the commands of its client.
   std::uint64_t order = 0;
   std::uint32_t end = 0;  // The offset at which this command's arguments end, within the request's arguments.
   Slot slot;

@@ -1,4 +1,5 @@
-// The limits of RecentTakes, with the reasons for their values. This memory is outside --max-memory.
+// The limits of RecentTakes, with the reasons for their values. Its memory does not count towards
+// --max-memory.
 #pragma once
 
 #include <cstddef>

@@ -30,7 +30,8 @@ SlotCopy::SlotCopy(Store& store, const SlotSet& slots) : store_(store), slots_(s
 }
 
 void SlotCopy::set_target_level(ReleaseLevel level) {
-  // An older receiver adds the clock difference to each expiry time, and a larger expiry time would overflow.
+  // Limit the expiry times for an older receiver. It adds the clock difference to each of them, which could
+  // otherwise overflow.
   if (level < kLevelOfMovedTimes)
     packer_.set_deadline_max(std::numeric_limits<UnixMs>::max() - limits::kClockSkewMax.count());
   // Below kLevelOfOneOrder, a set may contain a member twice, which the receiver stores only once. Edits

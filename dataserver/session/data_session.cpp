@@ -71,8 +71,8 @@ bool DataSession::must_wait(const CommandRow& row) {
     // Script management commands are answered or checked without the log, so they could overtake writes.
     if (submitted_count_ > 0 && row.group == CommandGroup::kScripting && !row.passes_scripts()) return true;
   }
-  // If the replica returns a command, the command is forwarded to the new leader with the client's current
-  // settings. So the settings must not change while commands are unanswered.
+  // If this server loses the leadership, the commands that it has not executed are forwarded to the new
+  // leader with the client's current settings. So the settings must not change while commands are unanswered.
   if (submitted_count_ > 0 && changes_client(row)) return true;
   // It is safe to wait while a forwarded command is in flight, because its reply will resume this session.
   const bool is_forwarding = !cluster_.idle();

@@ -68,6 +68,7 @@ class Completions {
     bool is_executed = false;
     bool is_finished = false;
   };
+  // The progress of one committed decision.
   struct Completion {
     std::shared_ptr<const TransactionOutcome> outcome;
     MonoTime started_at{};

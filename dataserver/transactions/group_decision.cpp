@@ -87,7 +87,8 @@ bool GroupDecision::may_run_on_copies(const CopyRun::Environment& environment, c
 
 void GroupDecision::drop_copies(Store& scratch) {
   for (LockGrant& grant : grants_) std::string().swap(grant.copies);
-  // If this decision loaded no copies, the store may be in use by another decision's paused script.
+  // If this object loaded no copies, leave the store alone, because another transaction's paused script may
+  // be using it.
   if (!copy_run_deadline_) return;
   for (const GroupPlan::Share& share : plan_->shares) {
     for (const std::string& key : share.copied.all()) scratch.drop_slot(slot_of(key));

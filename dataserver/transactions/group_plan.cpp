@@ -46,7 +46,8 @@ std::size_t elements_returned_by(const TransactionPlan::Command& command, const 
   return command.row->has(kFast) && !may_have_count ? command.args.size() - 1 : 0;
 }
 
-// Bitmap commands are skipped, because they return only numbers.
+// Collects the keys whose contents the transaction's reply may contain. Bitmap commands are skipped, because
+// they return only numbers.
 void find_returned_keys(GroupPlan& group, GroupPlan::Member& member) {
   const TransactionPlan& plan = member.command->plan;
   for (const TransactionPlan::Command& command : plan.commands) {

@@ -47,8 +47,11 @@ struct GroupPlan {
     bool only_reads = true;
     std::vector<std::string> watched;   // The watched keys, each followed by its state at the WATCH.
     std::vector<std::size_t> watchers;  // For each watched key, the index of the transaction that watches it.
+    // The keys that are copied to the coordinator.
     DistinctStrings copied;
+    // The encoded read commands that the shard answers together with the LOCK.
     DistinctStrings probes;
+    // The keys whose sizes the shard reports, so that the size of the replies can be estimated.
     DistinctStrings measured;
   };
   // A key whose contents may appear in a transaction's reply.
@@ -71,6 +74,7 @@ struct GroupPlan {
   // Returns what the given transaction needs from `shard`. Precondition: the transaction uses that shard.
   const TransactionPlan::Share& share_of(std::size_t member, const Id128& shard) const;
   std::size_t shares_with_copies() const;
+  // Returns true if the coordinator has to run any command itself.
   bool runs_at_home() const;
 };
 

@@ -47,6 +47,7 @@ class OpenTransaction {
   bool is_open() const { return stage_ < Stage::kCommitting; }
   const CommandRow& row() const { return row_; }
   std::size_t bytes() const { return command_->size(); }
+  // Returns the slot that routed the command here, and under which its stamp is recorded.
   Slot home_slot() const { return home_slot_; }
   const std::vector<Slot>& slots() const { return slots_; }
   // Returns the coordinating shard and the owners of slots(), according to the current topology.
@@ -56,6 +57,7 @@ class OpenTransaction {
   // Returns when the command first arrived, even if it has been returned to the proxy and resent since then.
   MonoTime first_arrived_at() const { return arrived_at_ - earlier_wait_; }
   bool has_been_sent_back() const { return earlier_wait_.count() > 0; }
+  // Returns the transaction's deadline.
   MonoTime until() const { return deadline_; }
   AttemptHistory& history() { return history_; }
   bool is_at_home() const;
