@@ -148,7 +148,7 @@ class DataServer::Impl final : private AcceptHandler,
       for (const auto& [id, peer] : peers_) peer->on_tenants_changed();
     }
     for (const auto& [id, session] : sessions_) session->on_topology_changed();
-    if (joiner_ != nullptr) joiner_->follow_topology();
+    if (joiner_ != nullptr) joiner_->apply_new_topology();
   }
 
   void adopt_users(const acl::UserSetPtr& users, bool are_first) {
@@ -288,7 +288,8 @@ class DataServer::Impl final : private AcceptHandler,
   }
 
   void invalidate(std::uint64_t link, std::string_view keys) {
-    if (link == KeyTracking::kOwnClients) return forwarder_.router().tracked_keys().on_invalidations(keys);
+    if (link == KeyTracking::kDirectClientsLink)
+      return forwarder_.router().tracked_keys().on_invalidations(keys);
     if (const auto peer = peers_.find(link); peer != peers_.end()) peer->second->invalidate(keys);
   }
 
@@ -404,7 +405,7 @@ class DataServer::Impl final : private AcceptHandler,
                        {[this](Topology first, std::function<void(bool)> done) {
                           joiner_->bootstrap_cluster(std::move(first), std::move(done));
                         },
-                        [this](ReleaseLevel level) { return control_.older_peer(level); }}};
+                        [this](ReleaseLevel level) { return control_.name_of_older_peer(level); }}};
   SlotMigrator migrator_{world_, shard_, authority_, load_};
   SlotImporter importer_{world_.clock, shard_};
   BlockedClients blocked_{world_, shard_, dispatcher_};

@@ -107,7 +107,7 @@ bool ConsistencyCheck::has_differing_voter(const Round& round) const {
   });
 }
 
-bool ConsistencyCheck::yield_if_outvoted(const Round& round) {
+bool ConsistencyCheck::report_if_outvoted(const Round& round) {
   for (const auto& [id, answer] : round.answers) {
     if (!answer.digest || answer.digest == round.own_digest) continue;
     std::vector<raft::ReplicaId> majority = voters_with_digest(round, *answer.digest);
@@ -129,7 +129,7 @@ bool ConsistencyCheck::yield_if_outvoted(const Round& round) {
 
 void ConsistencyCheck::judge_round() {
   if (is_confirmed(*round_)) return round_.reset();
-  if (yield_if_outvoted(*round_)) return;
+  if (report_if_outvoted(*round_)) return;
   const std::size_t others =
       core_.membership().voters() - (core_.membership().has_voter(core_.self()) ? 1 : 0);
   if (round_->answers.size() < others && round_->tries < limits::kCompareTries) return;
@@ -155,7 +155,7 @@ void ConsistencyCheck::judge_round() {
 }
 
 void ConsistencyCheck::judge_dispute() {
-  if (!is_confirmed(*dispute_) && (yield_if_outvoted(*dispute_) || has_differing_voter(*dispute_))) return;
+  if (!is_confirmed(*dispute_) && (report_if_outvoted(*dispute_) || has_differing_voter(*dispute_))) return;
   log::info("this replica's keys are no longer in dispute");
   dispute_.reset();
 }

@@ -64,7 +64,7 @@ class ConsistencyCheck {
   bool has_differing_voter(const Round& round) const;
   // Returns true if a majority has a different digest. In that case, checking stops and `on_outvoted_` is
   // called.
-  bool yield_if_outvoted(const Round& round);
+  bool report_if_outvoted(const Round& round);
 
   const raft::Core& core_;
   const DigestHistory& history_;

@@ -32,7 +32,7 @@ inline constexpr auto kFreeDiskPause = std::chrono::seconds(3);
 namespace ringhold::raft_io {
 
 // The disk space that the log's own files occupy.
-struct LogRoom {
+struct LogDiskUsage {
   // The number of allocated but unwritten bytes, in the current log segment and in the segment that is
   // preallocated to follow it.
   std::uint64_t allocated_bytes = 0;
@@ -46,7 +46,7 @@ struct LogRoom {
 struct DiskFacts {
   std::uint64_t free_bytes = 0;
   std::uint64_t size_bytes = 0;
-  LogRoom log;
+  LogDiskUsage log;
 
   // Returns the number of free bytes that can really be written. If preallocating the next log segment failed
   // although there seems to be space, a quota is refusing space that the file system reports as free.

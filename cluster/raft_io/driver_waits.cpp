@@ -13,10 +13,10 @@ void report_transfers(const raft::Core& core, MonoTime now, WaitReport& waits) {
     if (peer == nullptr || !peer->transfer || !peer->transfer->snapshot) continue;
     const raft::SnapshotTransfer& transfer = *peer->transfer;
     const bool is_loading = transfer.loaded > 0;
-    const WorkDone work{.from = transfer.stage_from,
-                        .done = is_loading ? transfer.loaded : transfer.next_offset,
-                        .total = transfer.snapshot->bytes,
-                        .took = now - transfer.stage_began};
+    const WorkProgress work{.from = transfer.stage_from,
+                            .done = is_loading ? transfer.loaded : transfer.next_offset,
+                            .total = transfer.snapshot->bytes,
+                            .took = now - transfer.stage_began};
     waits.add_ongoing(WaitName("catch-up"), transfer.snapshot->position.index.value,
                       "replica {} is {} a snapshot of {} MB: {}", member.address,
                       is_loading ? "loading" : "receiving", work.total / limits::kMiB,
@@ -45,7 +45,8 @@ void Driver::report_waits(WaitReport& waits) const {
   }
   const MonoTime now = world_.clock.turn_time();
   report_transfers(*core_, now, waits);
-  const WorkDone saved{.done = machine_.saved_millionths(), .total = 1'000'000, .took = now - save_began_};
+  const WorkProgress saved{
+      .done = machine_.saved_millionths(), .total = 1'000'000, .took = now - save_began_};
   if (!savers_.empty()) {
     waits.add_ongoing(WaitName("snapshot"), savers_.front().first.value,
                       "SAVE or a backup waits for the snapshot that is being written: {}",

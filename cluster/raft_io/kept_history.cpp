@@ -42,7 +42,7 @@ void KeptHistory::open(const Identity& identity) {
   find_files();
   const std::string path = fmt::format("{}/{}", directory_, kKeptListName);
   if (!world_.disk.file_exists(path)) return;
-  is_changed_ = true;
+  has_unsaved_changes_ = true;
   const Result<std::string> bytes = world_.disk.read_file(path, kKeptListBytesMax);
   std::optional<KeptList> found = bytes ? decode_kept_list(*bytes) : std::nullopt;
   if (!found) return log::warn("{} cannot be read: this replica cannot undo earlier flushes", path);
@@ -63,7 +63,7 @@ void KeptHistory::find_files() {
     if (!name.starts_with(kKeptPrefix)) continue;
     const auto file = world_.disk.open_file(directory_ + "/" + name);
     file_sizes_[name.substr(kKeptPrefix.size())] = file ? (*file)->size() : 0;
-    is_changed_ = true;
+    has_unsaved_changes_ = true;
   }
 }
 
@@ -80,7 +80,7 @@ bool KeptHistory::add(raft::Position entry, std::uint32_t number, std::string no
       std::pair(entry.index, number) <= std::pair(points.back().entry.index, points.back().number))
     return false;
   KeptPoint& point = points.emplace_back(KeptPoint{entry, number, std::move(note)});
-  is_changed_ = true;
+  has_unsaved_changes_ = true;
   if (needs_files) begin_at_newest(point);
   return true;
 }
@@ -100,12 +100,12 @@ void KeptHistory::begin_at_newest(KeptPoint& point) {
 
 void KeptHistory::set_note(std::size_t point, std::string note) {
   list_.points[point].note = std::move(note);
-  is_changed_ = true;
+  has_unsaved_changes_ = true;
 }
 
 void KeptHistory::drop_files(std::size_t point) {
   list_.points[point].state = PointState::kWithoutFiles;
-  is_changed_ = has_dropped_files_ = true;
+  has_unsaved_changes_ = has_dropped_files_ = true;
 }
 
 void KeptHistory::forget(const std::vector<bool>& is_removed) {
@@ -114,7 +114,7 @@ void KeptHistory::forget(const std::vector<bool>& is_removed) {
     if (!is_removed[at]) left.push_back(std::move(list_.points[at]));
   }
   list_.points = std::move(left);
-  is_changed_ = true;
+  has_unsaved_changes_ = true;
 }
 
 bool KeptHistory::is_shared(const KeptPoint& point) const {
@@ -148,7 +148,7 @@ void KeptHistory::unpin_unneeded() {
 void KeptHistory::find_segments(KeptPoint& point) {
   if (!point.has_files()) return;
   if (point.entry.index > core_->durable()) {
-    is_changed_ = is_changed_ || point.state == PointState::kPending;
+    has_unsaved_changes_ = has_unsaved_changes_ || point.state == PointState::kPending;
     return;
   }
   const std::optional<std::uint32_t> last = log_->segment_of(point.entry.index);
@@ -163,26 +163,26 @@ void KeptHistory::find_segments(KeptPoint& point) {
 void KeptHistory::give_up(KeptPoint& point, std::string_view why) {
   log::warn("this replica cannot keep what undoes the flush in entry {}: {}", point.entry.index.value, why);
   point.state = PointState::kWithoutFiles;
-  is_changed_ = true;
+  has_unsaved_changes_ = true;
 }
 
 // --- linking files and saving the list ---
 
 void KeptHistory::tick() {
-  if (is_changed_ && !is_in_round_ && log_ != nullptr &&
+  if (has_unsaved_changes_ && !is_saving_ && log_ != nullptr &&
       (has_dropped_files_ || world_.clock.turn_time() >= next_round_at_))
     begin_round();
 }
 
 void KeptHistory::store(std::function<void()> done) {
-  if (log_ == nullptr || (!is_changed_ && !is_in_round_) || broken("flush-not-linked")) return done();
-  (is_changed_ ? next_store_callbacks_ : store_callbacks_).push_back(std::move(done));
-  if (!is_in_round_) begin_round();
+  if (log_ == nullptr || (!has_unsaved_changes_ && !is_saving_) || broken("flush-not-linked")) return done();
+  (has_unsaved_changes_ ? next_store_callbacks_ : store_callbacks_).push_back(std::move(done));
+  if (!is_saving_) begin_round();
 }
 
 void KeptHistory::begin_round() {
-  is_in_round_ = true;
-  is_changed_ = has_dropped_files_ = false;
+  is_saving_ = true;
+  has_unsaved_changes_ = has_dropped_files_ = false;
   next_round_at_ = world_.clock.turn_time() + kKeptRoundPause;
   store_callbacks_ = std::exchange(next_store_callbacks_, {});
   std::set<std::string> needed;
@@ -232,7 +232,7 @@ void KeptHistory::on_linked(const Result<void>& outcome) {
     files_to_link_.pop_front();
     return link_next();
   }
-  is_changed_ = true;
+  has_unsaved_changes_ = true;
   if (++failed_rounds_ >= kKeptAttempts) {
     for (KeptPoint& point : list_.points) {
       const std::vector<std::string> names = point.files();
@@ -251,13 +251,13 @@ void KeptHistory::save_list() {
     return world_.disk.remove_file(path,
                                    guard_.wrap([this](const Result<void>& /*outcome*/) { end_round(); }));
   saver_.save(path, encode_kept_list(list_), [this](const Result<void>& outcome) {
-    is_changed_ = is_changed_ || !outcome;
+    has_unsaved_changes_ = has_unsaved_changes_ || !outcome;
     end_round();
   });
 }
 
 void KeptHistory::end_round() {
-  is_in_round_ = false;
+  is_saving_ = false;
   const std::vector<std::function<void()>> callers = std::exchange(store_callbacks_, {});
   if (!next_store_callbacks_.empty()) begin_round();
   const Guard::Watch life = guard_.watch();

@@ -89,11 +89,11 @@ class KeptHistory {
   std::map<std::string, std::uint64_t> file_sizes_;  // The size of each kept file, keyed by name.
   // The snapshots that are protected from deletion until they have been linked.
   std::map<raft::LogIndex, Id128> pins_;
-  bool is_changed_ = false;  // True if the list has changes whose saving has not begun yet.
+  bool has_unsaved_changes_ = false;  // True if the list has changes whose saving has not begun yet.
   bool has_dropped_files_ =
       false;  // True if some files are no longer needed, and their removal has not begun yet.
 
-  bool is_in_round_ = false;
+  bool is_saving_ = false;
   MonoTime next_round_at_{};
   int failed_rounds_ = 0;  // The number of consecutive failures to link the files and save the list.
   std::deque<std::string> files_to_remove_;

@@ -83,11 +83,11 @@ LogFigures LogStore::figures() const {
   return figures;
 }
 
-LogRoom LogStore::room() const {
+LogDiskUsage LogStore::room() const {
   const SpareSegment& spare = writer_.spare();
-  LogRoom left{.allocated_bytes = writer_.room() + spare.allocated_bytes(),
-               .lendable_bytes = spare.lendable_bytes(),
-               .lacks_spare = spare.lacks_room()};
+  LogDiskUsage left{.allocated_bytes = writer_.room() + spare.allocated_bytes(),
+                    .lendable_bytes = spare.lendable_bytes(),
+                    .lacks_spare = spare.lacks_room()};
   for (std::size_t i = 0; i + 1 < segments_.size(); ++i) left.finished_bytes += segments_[i].bytes;
   return left;
 }

@@ -105,8 +105,8 @@ class LogStore {
   std::optional<std::uint32_t> first_segment_from(raft::LogIndex index) const;
   LogFigures figures() const;
   std::uint64_t bytes_written() const { return writer_.bytes_written(); }
-  LogRoom room() const;
-  // Gives LogRoom::lendable_bytes back to the file system, in the background.
+  LogDiskUsage room() const;
+  // Gives LogDiskUsage::lendable_bytes back to the file system, in the background.
   void lend_room() { writer_.halve_spare(); }
   // The index from which compact() would keep only the current segment.
   raft::LogIndex after_finished_segments() const;

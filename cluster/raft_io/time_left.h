@@ -12,7 +12,7 @@
 namespace ringhold::raft_io {
 
 // The amounts may be in any unit, as long as all use the same unit.
-struct WorkDone {
+struct WorkProgress {
   std::uint64_t from = 0;  // The value of `done` when the measurement of `took` began.
   std::uint64_t done = 0;
   std::uint64_t total = 0;
@@ -20,7 +20,7 @@ struct WorkDone {
 };
 
 // Returns text such as "25%, about 90 s left". The time is omitted until a rate can be computed.
-inline std::string describe_time_left(const WorkDone& work) {
+inline std::string describe_time_left(const WorkProgress& work) {
   const std::uint64_t done = std::min(work.done, work.total);
   const std::uint64_t percent = 100 * done / std::max<std::uint64_t>(work.total, 1);
   if (done <= work.from) return fmt::format("{}%", percent);

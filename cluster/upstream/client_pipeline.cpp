@@ -127,7 +127,7 @@ void ClientPipeline::send_wave(std::span<UpstreamRequest* const> requests) {
   if (wave.has_sent_keys && waves_left_to_gather_ > 0) --waves_left_to_gather_;
   // Holding new commands back does not pay for a single read: waiting for its reply costs no more than
   // storing that reply.
-  if (wave.kept_reads > 1) waves_left_to_gather_ = limits::kGatheredWaves;
+  if (wave.kept_read_count > 1) waves_left_to_gather_ = limits::kGatheredWaves;
 }
 
 void ClientPipeline::send_or_hold(UpstreamRequest& request, bool is_kept) {
@@ -155,7 +155,7 @@ void ClientPipeline::send_or_hold(UpstreamRequest& request, bool is_kept) {
     wave_->has_held_message = true;
   } else {
     has_set_aside_ = true;
-    wave_->set_aside_units.add(request);
+    wave_->held_push_slots.add(request);
     wave_->add_write(request);
   }
   hold_again(request);
@@ -168,7 +168,7 @@ void ClientPipeline::send(UpstreamRequest& request, bool is_chained) {
   if (!request.is_message()) wave_->has_sent_keys = true;
   if (is_chained) {
     ++wave_->chained;
-    if (request.row->is_read_only()) ++wave_->kept_reads;
+    if (request.row->is_read_only()) ++wave_->kept_read_count;
     wave_->chained_slots.add(request.slots());
     wave_->last_chained = request.origin.order;
   } else {

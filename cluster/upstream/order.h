@@ -78,9 +78,9 @@ class Order {
     // XREAD … $ also waits for earlier writes, because it must not return its own client's earlier entries.
     if (command.row.id == CommandId::kXreadWait && waits_for_write(command)) return Verdict::kHold;
     // Rule 7. A blocking command does not overtake a push, because its client may disconnect while it waits.
-    if (wave_ != nullptr && !wave_->set_aside_units.empty()) {
+    if (wave_ != nullptr && !wave_->held_push_slots.empty()) {
       if (command.row.has(kBlocking)) return Verdict::kHold;
-      if (wave_->set_aside_units.intersects(*command.request))
+      if (wave_->held_push_slots.intersects(*command.request))
         return command.request->is_plain() ? Verdict::kSetAside : Verdict::kHold;
     }
     if (is_ordered_push(command.row) && push_waits(command)) return Verdict::kSetAside;

@@ -98,7 +98,7 @@ struct Wave {
   std::uint64_t oldest_write = UINT64_MAX;  // The sequence number of the oldest unanswered write.
   AwaitedWrites awaited_writes;             // Empty unless a push is among the commands being sent.
   // The slots and unsharded databases of the pushes that stay held, and of the commands behind those pushes.
-  UnitSet set_aside_units;
+  UnitSet held_push_slots;
   // The slots of the unanswered reads whose replies the shards do not store.
   SlotMask unkept_reads;
   SlotMask chained_slots;
@@ -106,7 +106,7 @@ struct Wave {
   std::vector<std::pair<const ShardUpstream*, Stamp>> chain_ends;
   std::optional<std::uint64_t> last_chained;  // The sequence number of the last chained command.
   std::size_t chained = 0;
-  std::size_t kept_reads = 0;
+  std::size_t kept_read_count = 0;
   bool has_sent_keys = false;  // True if any command other than PUBLISH has been sent in this pass.
   bool has_push = false;
   bool has_held_message = false;

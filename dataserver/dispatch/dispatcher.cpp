@@ -145,7 +145,8 @@ void Dispatcher::submit(const Call& call, ReplicaClient& client, std::uint64_t t
   shard_.submit(command, &call, client, tag);
 }
 
-void Dispatcher::ask_archive(const Call& call, const std::function<void(std::string_view reply)>& done) {
+void Dispatcher::answer_archive_request(const Call& call,
+                                        const std::function<void(std::string_view reply)>& done) {
   archive_.answer(call, done);
 }
 

@@ -47,7 +47,7 @@ class Dispatcher {
   // Sets the call's keys and slot. Returns Redis's error message if the arguments do not identify the keys.
   Result<void> find_keys(Call& call);
   // Returns true if find_keys() may be skipped, because this server is a standalone cache and ignores slots.
-  bool takes_any_keys() const { return !has_log_ && shard_.placement().topology().current() == nullptr; }
+  bool ignores_slots() const { return !has_log_ && shard_.placement().topology().current() == nullptr; }
   // Returns true if the command would have to wait for a script. If Backpressure::must_wait has let the
   // command through, the script has run for too long, and the command is refused.
   bool is_too_busy_for(const CommandRow& row) const { return waits_for_script(shard_.work(), row); }
@@ -91,10 +91,12 @@ class Dispatcher {
   // in the journal.
   void run_script(const Call& call, MonoTime now, const std::function<void(std::string_view reply)>& done);
   // Carries out Action::kArchive. Calls `done` with the reply, during this call or later.
-  void ask_archive(const Call& call, const std::function<void(std::string_view reply)>& done);
+  void answer_archive_request(const Call& call, const std::function<void(std::string_view reply)>& done);
   // May be called for Action::kLog before submit(). Returns the reply if the command changes nothing, and
   // otherwise an empty string. See IdleWrites.
-  std::string_view answer_if_idle(const Call& call, MonoTime now) { return idle_writes_.answer(call, now); }
+  std::string_view answer_if_unchanged(const Call& call, MonoTime now) {
+    return idle_writes_.answer(call, now);
+  }
   // Carries out Action::kLog. The outcome is passed to `client` in a later callback.
   void submit(const Call& call, ReplicaClient& client, std::uint64_t tag);
 

@@ -120,7 +120,7 @@ void Joiner::on_identity_saved(const Done& done) {
             join_address_.empty()
                 ? fmt::format("until the servers.json of a proxy lists {}", placement_.self().text())
                 : fmt::format("for the shard at {} to add it", join_address_));
-  follow_topology();
+  apply_new_topology();
   end_start(done, {});
 }
 
@@ -129,7 +129,7 @@ raft::Membership Joiner::membership_of_self() const {
 }
 
 // If this server has no shard yet, the topology may assign it to one.
-void Joiner::follow_topology() {
+void Joiner::apply_new_topology() {
   const TopologyPtr& topology = placement_.topology().current();
   // New slots are served only once the topology is in the log.
   if (shard_.leads()) write_topology();
@@ -243,7 +243,7 @@ void Joiner::tick() {
   if (on_transferred_ && now >= transfer_deadline_) std::exchange(on_transferred_, nullptr)();
   watch_directory();
   if (replica() == nullptr) {
-    follow_topology();
+    apply_new_topology();
     if (replica() == nullptr && !join_address_.empty()) connect_to_members();
     return;
   }

@@ -34,7 +34,7 @@ class Joiner final : public ShardObserver, private PeerLinkHandler {
   using Done = std::function<void(const Result<void>&)>;
   void start(const Done& done);
   // Call this when the topology has changed. The new topology may assign this server to a shard.
-  void follow_topology();
+  void apply_new_topology();
   // Writes the first topology of a cluster to this shard's log.
   void bootstrap_cluster(Topology topology, std::function<void(bool is_created)> done);
   // Called when the replica at `address` has asked this server to join its shard (MEMBER ADD).

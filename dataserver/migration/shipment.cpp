@@ -60,7 +60,7 @@ Shipment::Step Shipment::next(bool is_fenced) {
     pieces = std::max(pieces, little / limits::move_piece_bytes + 2);
   }
   take_keys(step, target_level_ >= kLevelOfRepliesAhead ? pieces : 1);
-  if (!keys_.is_walked()) {
+  if (!keys_.has_scanned_all()) {
     rounds_ = 0;
     return step;
   }
@@ -78,8 +78,8 @@ Shipment::Step Shipment::next(bool is_fenced) {
   return step;
 }
 
-void Shipment::on_taken(std::chrono::microseconds took) {
-  step_size_.record(last_step_bytes_, took, keys_.is_walked() ? rounds_ == 0 : keys_.is_behind_edits());
+void Shipment::on_accepted(std::chrono::microseconds took) {
+  step_size_.record(last_step_bytes_, took, keys_.has_scanned_all() ? rounds_ == 0 : keys_.is_behind_edits());
 }
 
 void Shipment::take_keys(Step& step, std::size_t pieces) {

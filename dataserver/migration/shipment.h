@@ -41,7 +41,7 @@ class Shipment {
   // message that carries everything remaining is marked with `is_last`.
   Step next(bool is_fenced);
   // Called when the target has accepted the previous message. `took` is the time that this needed.
-  void on_taken(std::chrono::microseconds took);
+  void on_accepted(std::chrono::microseconds took);
   std::size_t last_step_bytes() const { return last_step_bytes_; }
   // Returns how many consecutive messages have each carried everything that was left at the time.
   int rounds() const { return rounds_; }

@@ -100,7 +100,7 @@ SlotCopy::Piece SlotCopy::next(UnixMs log_time) {
   if (packer_.empty()) split_key_.reset();
   const std::size_t edit_bytes_max = limits::move_piece_bytes * limits::kMoveEditPieces;
   piece.edits = followed_.take(edit_bytes_max, split_key_);
-  is_behind_edits_ = piece.edits.size() >= edit_bytes_max;
+  has_unsent_edits_ = piece.edits.size() >= edit_bytes_max;
   previous_changed_count_ = std::exchange(last_changed_count_, changed_keys_.size());
   return piece;
 }
@@ -145,7 +145,7 @@ void SlotCopy::pack_changed(Piece& piece, UnixMs log_time) {
 }
 
 bool SlotCopy::is_nearly_done() const {
-  return is_walked() && packer_.empty() && changed_keys_.size() <= limits::move_changed_max &&
+  return has_scanned_all() && packer_.empty() && changed_keys_.size() <= limits::move_changed_max &&
          changed_bytes() <= limits::move_changed_bytes_max;
 }
 

@@ -41,11 +41,11 @@ class SlotCopy final : private KeyObserver {
   // Precondition: !is_done()
   Piece next(UnixMs log_time);
   bool is_done() const {
-    return !begins_again_ && is_walked() && changed_keys_.empty() && packer_.empty() &&
+    return !begins_again_ && has_scanned_all() && changed_keys_.empty() && packer_.empty() &&
            !followed_.has_edits();
   }
   // Returns true if every key has been sent once, so that only changes are left.
-  bool is_walked() const { return has_packed_all() && (packer_.empty() || packs_changed_); }
+  bool has_scanned_all() const { return has_packed_all() && (packer_.empty() || packs_changed_); }
   // Returns true if so little is left that it can be sent almost instantly.
   bool is_nearly_done() const;
   // Returns the size of the keys and edits that have to be sent again. This looks up every changed key.
@@ -54,10 +54,10 @@ class SlotCopy final : private KeyObserver {
   // the rest of that value.
   bool is_sending_large_value() const { return split_key_ && followed_.follows(*split_key_); }
   // Returns true if the last piece could not carry all waiting edits.
-  bool is_behind_edits() const { return is_behind_edits_; }
+  bool is_behind_edits() const { return has_unsent_edits_; }
   // Estimates how many more calls of next() are needed until only a few keys are left, assuming that each
   // call reduces the backlog as much as the last call did. Returns nullopt if the last call did not reduce
-  // the backlog. Precondition: is_walked()
+  // the backlog. Precondition: has_scanned_all()
   std::optional<std::size_t> pieces_to_catch_up() const;
 
  private:
@@ -89,7 +89,7 @@ class SlotCopy final : private KeyObserver {
   // The large values for which only edits are sent. None of these values is in `changed_keys_`.
   FollowedValues followed_{store_};
   bool sends_edits_ = false;
-  bool is_behind_edits_ = false;
+  bool has_unsent_edits_ = false;
   bool packs_changed_ = false;  // True once all keys from the scan have left `packer_`.
   bool begins_again_ = false;
 };

@@ -121,8 +121,8 @@ void SlotMigrator::report_waits(WaitReport& waits) const {
   if (must_stay_for_archive()) waits.add_ongoing(WaitName("archive"), 0, "this shard {}", kWaitsForArchive);
   const auto leader = leader_clients_.find(asked_shard_);
   const std::string why = leader != leader_clients_.end() ? leader->second->why_unanswered()
-                          : fencing_since_ ? "the fence waits for transactions, or is not committed"
-                                           : "the authority's decision is not in this shard's log";
+                          : fence_proposed_at_ ? "the fence waits for transactions, or is not committed"
+                                               : "the authority's decision is not in this shard's log";
   if (placement_.is_handing_over() && shard_.serving_term() != 0) {
     const MoveAttempt attempt = moves_.fence() ? moves_.fence()->attempt : attempt_.id;
     waits.add_ongoing(WaitName("fence"), attempt.count, "slots that are being handed over are not served: {}",
@@ -175,14 +175,15 @@ void SlotMigrator::end_overdue_step() {
   const MonoTime now = world_.clock.turn_time();
   // Time spent in a script does not count. No command could be served then anyway, and the slots are frozen
   // before the next script starts.
-  if (fencing_since_ && shard_.work().is_busy()) fencing_since_ = now;
+  if (fence_proposed_at_ && shard_.work().is_busy()) fence_proposed_at_ = now;
   const std::size_t bytes = attempt_.shipment == nullptr ? 0 : attempt_.shipment->last_step_bytes();
   const std::chrono::milliseconds transfer(bytes * 1000 / limits::kTransferBytesPerSecondMin);
   const bool is_target_late =
       !asked_shard_.is_none() && !asks_authority_ && now - asked_since_ >= limits::kFencePatience + transfer;
   if (is_target_late) brake_.stop();
   std::string why;
-  if (fencing_since_ && now - *fencing_since_ >= limits::kFencePatience && !broken("fence-left-waiting")) {
+  if (fence_proposed_at_ && now - *fence_proposed_at_ >= limits::kFencePatience &&
+      !broken("fence-left-waiting")) {
     why = "its replicas have not stored the fence in time";
   } else if (is_target_late && (placement_.is_handing_over() || is_target_full_of_deleted_keys())) {
     why = leader_clients_.at(asked_shard_)->why_unanswered();
@@ -261,7 +262,7 @@ void SlotMigrator::end_step() {
   is_in_step_ = false;
   ++step_generation_;
   asked_shard_ = {};
-  fencing_since_.reset();
+  fence_proposed_at_.reset();
 }
 
 // Keeps a LeaderClient for the authority and for the current target. The client for an earlier target is kept
@@ -306,7 +307,7 @@ void SlotMigrator::carry_out(MoveStep step) {
     case MoveStep::kEnd:
       return send_more();
     case MoveStep::kFence:
-      return fence();
+      return freeze_slots();
     case MoveStep::kCommit:
     case MoveStep::kTakeBack:
     case MoveStep::kLeave:
@@ -340,7 +341,7 @@ void SlotMigrator::send_more() {
   }
   attempt_.peak_bytes = std::max(attempt_.peak_bytes, bytes_of_moving_slots());
   Shipment::Step step = attempt_.shipment->next(placement_.is_handing_over());
-  if (attempt_.shipment->keys().is_walked() && !attempt_.scan_finished_at)
+  if (attempt_.shipment->keys().has_scanned_all() && !attempt_.scan_finished_at)
     attempt_.scan_finished_at = world_.clock.turn_time();
   leader_clients_.at(mover_.set()->to)->send_scripts(std::move(step.scripts));
   const MoveStep kind = step.is_last ? MoveStep::kEnd : MoveStep::kCopy;
@@ -369,20 +370,20 @@ void SlotMigrator::send(MoveStep step, const std::function<std::string(Arrival&)
   };
   ask(*topology.find_shard(set.to), EditAsk::kArrival, payload,
       [this, step](const EditResultMessage& result) {
-        result.status == EditStatus::kApplied ? on_taken(step, result.level)
+        result.status == EditStatus::kApplied ? on_accepted(step, result.level)
                                               : give_up_attempt(result.message);
         end_step();
         reconcile();
       });
 }
 
-void SlotMigrator::on_taken(MoveStep step, ReleaseLevel target_level) {
-  mover_.on_taken(step);
+void SlotMigrator::on_accepted(MoveStep step, ReleaseLevel target_level) {
+  mover_.on_accepted(step);
   attempt_.target_level = target_level;
   if (step == MoveStep::kOpen)
     attempt_.shipment = std::make_unique<Shipment>(shard_, mover_.set()->slots, target_level);
   if (step != MoveStep::kCopy) return;
-  attempt_.shipment->on_taken(world_.clock.turn_time() - asked_since_);
+  attempt_.shipment->on_accepted(world_.clock.turn_time() - asked_since_);
   pause_for_clients();
 }
 
@@ -416,11 +417,11 @@ bool SlotMigrator::can_catch_up(std::chrono::microseconds per_piece) const {
          done_at - *attempt_.scan_finished_at <= std::chrono::milliseconds(limits::kMovePatience) * 3 / 4;
 }
 
-void SlotMigrator::fence() {
+void SlotMigrator::freeze_slots() {
   const control::MoveSet& set = *mover_.set();
   placement_.close_slots(set.slots);
   brake_.stop();
-  fencing_since_ = world_.clock.turn_time();
+  fence_proposed_at_ = world_.clock.turn_time();
   is_fence_pending_ = true;
   const auto resume = guard_.wrap([this, step = step_generation_](bool is_applied) {
     is_fence_pending_ = false;

@@ -53,7 +53,7 @@ class SlotMigrator final : public ShardObserver {
   // Sends a message to the target shard. `encode` gets an Arrival with the fields that all these messages
   // have in common. It adds the rest and returns the encoding.
   void send(control::MoveStep step, const std::function<std::string(Arrival&)>& encode);
-  void on_taken(control::MoveStep step, ReleaseLevel target_level);
+  void on_accepted(control::MoveStep step, ReleaseLevel target_level);
   // Aborts the migration if freezing the slots or the target's answer takes too long, so that clients do not
   // have to keep waiting.
   void end_overdue_step();
@@ -64,7 +64,7 @@ class SlotMigrator final : public ShardObserver {
   // Returns true if changed keys are left, and can be sent in time at this pace. Precondition: every key has
   // been sent once.
   bool can_catch_up(std::chrono::microseconds per_piece) const;
-  void fence();
+  void freeze_slots();
   void request_hand_over(control::MoveStep step);
   // Sends a request to the leader of `shard`. `then` gets the answer, unless end_step() has been called by
   // then.
@@ -96,7 +96,7 @@ class SlotMigrator final : public ShardObserver {
   Attempt attempt_;
   WriteBrake brake_;
   // Set while the log entry that freezes the slots is waiting for its commit.
-  std::optional<MonoTime> fencing_since_;
+  std::optional<MonoTime> fence_proposed_at_;
   // True while the log entry that freezes the slots is uncommitted, even if the migration has been aborted.
   bool is_fence_pending_ = false;
   bool is_in_step_ = false;

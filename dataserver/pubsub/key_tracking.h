@@ -20,7 +20,7 @@ namespace ringhold {
 class KeyTracking final : public ShardObserver, private KeyObserver {
  public:
   // The link id that stands for the clients that are connected directly to this server.
-  static constexpr std::uint64_t kOwnClients = 0;
+  static constexpr std::uint64_t kDirectClientsLink = 0;
   // Receives the encoded invalidations for a link, which may have closed by now. Never called during a
   // command.
   using Send = std::function<void(std::uint64_t link, std::string_view invalidations)>;

@@ -105,7 +105,7 @@ std::string_view DataSession::why_not_queued(const CommandRow& row, Args args) {
 void DataSession::execute(const CommandRow& row, Args args) {
   if (row.has(kPubSub) || row.routing == Routing::kShard) {
     if (is_about_flushes(row) && args[kShardArgument] == kThisServer) {
-      return dispatcher_.ask_archive(
+      return dispatcher_.answer_archive_request(
           {.row = &row, .args = args},
           [done = reply_later()](std::string_view reply) { done(std::string(reply)); });
     }
@@ -219,7 +219,7 @@ void DataSession::execute_on_keys(const CommandRow& row, Args args) {
   // Blocking commands of direct clients go through a link to this server itself, like those of proxies.
   if (row.has(kBlocking)) {
     forwarder_.reach_itself();
-  } else if (dispatcher_.takes_any_keys()) {
+  } else if (dispatcher_.ignores_slots()) {
     return run_here(call);
   }
   if (const Result<void> found = dispatcher_.find_keys(call); !found)
@@ -265,7 +265,7 @@ void DataSession::run_here(Call& call) {
   if (verdict.action == Action::kLog) {
     // A command with a stamp from its client may be a retry, so it must go through the log.
     const std::string_view reply =
-        call.stamp->session == 0 ? dispatcher_.answer_if_idle(call, fresh_time()) : std::string_view();
+        call.stamp->session == 0 ? dispatcher_.answer_if_unchanged(call, fresh_time()) : std::string_view();
     if (!reply.empty()) return replies().write().raw(reply);
     ++submitted_count_;
     return dispatcher_.submit(call, *this, replies().defer());

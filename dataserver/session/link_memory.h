@@ -33,7 +33,7 @@ class LinkMemory {
   explicit LinkMemory(const World& world);
   void report_waits(WaitReport& waits) const;
   // Returns true if links are paused until unsent replies have left.
-  bool holds_up_links() const { return !paused_links_.empty(); }
+  bool has_paused_links() const { return !paused_links_.empty(); }
 
  private:
   bool has_room_for_replies();

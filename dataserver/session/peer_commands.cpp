@@ -81,7 +81,7 @@ void PeerSession::handle_command(const PeerCommand& command, const CommandRow* r
     return verdict.action == Action::kWait ? write_reply(message.request, ReplyStatus::kTooLate)
                                            : write_error(message, kSlotIsLocked);
   }
-  if (verdict.action == Action::kLog && !is_late && answer_if_idle(message, call)) return;
+  if (verdict.action == Action::kLog && !is_late && answer_if_unchanged(message, call)) return;
   if ((verdict.action == Action::kLog || verdict.action == Action::kWait) && !refused_writes_.empty())
       [[unlikely]] {
     refused_writes_.log_before(call);
@@ -98,7 +98,7 @@ void PeerSession::handle_command(const PeerCommand& command, const CommandRow* r
     case Action::kRunScript:
       return dispatcher_.run_script(call, command_timer_.read_at(), reply_later(message, call));
     case Action::kArchive:
-      return dispatcher_.ask_archive(call, reply_later(message, call));
+      return dispatcher_.answer_archive_request(call, reply_later(message, call));
     case Action::kLog:
       return dispatcher_.submit(call, *this, requests_.start(message, call));
     case Action::kWait:
@@ -179,12 +179,12 @@ void PeerSession::answer(std::uint64_t request, const Call& call) {
 // A write is answered without the log only the first time that it is sent, because otherwise an earlier copy
 // might still take effect after the reply. If the reply is lost, the retry either gets the same reply or is
 // the only execution.
-[[gnu::always_inline]] inline bool PeerSession::answer_if_idle(const CommandMessage& message,
-                                                               const Call& call) {
+[[gnu::always_inline]] inline bool PeerSession::answer_if_unchanged(const CommandMessage& message,
+                                                                    const Call& call) {
   if (!message.is_first_attempt || message.sharing != StampSharing::kNone || refused_writes_.is_full() ||
       message.deadline < shard_.log_time())
     return false;
-  const std::string_view reply = dispatcher_.answer_if_idle(call, command_timer_.read_at());
+  const std::string_view reply = dispatcher_.answer_if_unchanged(call, command_timer_.read_at());
   if (reply.empty()) return false;
   if (!broken("idle-write-not-logged")) refused_writes_.add(*call.stamp, reply, &call);
   write_reply(message.request, ReplyStatus::kDone, reply);

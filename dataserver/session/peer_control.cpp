@@ -301,14 +301,14 @@ void PeerControl::tick() {
     if (!peer->has_greeted || !peer->is_open()) continue;
     Stream& stream = *peer->stream;
     peer->load.record_tick(
-        {.has_input = !stream.input().empty(), .awaits_memory = process_.links.holds_up_links()});
+        {.has_input = !stream.input().empty(), .awaits_memory = process_.links.has_paused_links()});
     if (!is_busy && !peer->load.is_saturated()) continue;
     write_message(stream.output(), BusyMessage{});
     stream.flush();
   }
 }
 
-std::string PeerControl::older_peer(ReleaseLevel level) const {
+std::string PeerControl::name_of_older_peer(ReleaseLevel level) const {
   for (const auto& [id, peer] : peers_) {
     if (peer->has_greeted && peer->level < level) return peer->client.name;
   }

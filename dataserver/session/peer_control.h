@@ -77,7 +77,7 @@ class PeerControl final : public ShardObserver {
   void tick();
   // Returns the name of a connected proxy or server that does not support `level`, or an empty string if all
   // peers support it.
-  std::string older_peer(ReleaseLevel level) const;
+  std::string name_of_older_peer(ReleaseLevel level) const;
 
   void on_leader_changed() override;
   void on_load_changed() override;

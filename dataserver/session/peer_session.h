@@ -122,7 +122,7 @@ class PeerSession final : private StreamHandler,
   void answer(std::uint64_t request, const Call& call);
   // Answers a write without the log if the write changes nothing. Returns false if it must still be
   // submitted.
-  bool answer_if_idle(const CommandMessage& message, const Call& call);
+  bool answer_if_unchanged(const CommandMessage& message, const Call& call);
   void record_answer(const Call& call, std::string_view reply);
   void execute(const Call& call, ReplyWriter& reply);
   void publish(std::uint64_t request, const Call& call);

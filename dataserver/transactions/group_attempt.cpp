@@ -80,10 +80,11 @@ bool GroupAttempt::should_release_locks(const std::vector<OpenTransaction*>& par
     silent_since = std::min(silent_since, home_.watch.silent_since(share.shard));
   if (long_work_since_ && silent_since < now && now - silent_since < 2 * (silent_since - *long_work_since_))
     return false;
-  int silences = 0;
-  for (OpenTransaction* member : participants) silences = std::max(silences, member->history().silences);
-  if (silent_since > now - silences * (limits::kPollAfter + limits::kPollTimeout)) return false;
-  for (OpenTransaction* member : participants) ++member->history().silences;
+  int silent_shard_timeouts = 0;
+  for (OpenTransaction* member : participants)
+    silent_shard_timeouts = std::max(silent_shard_timeouts, member->history().silent_shard_timeouts);
+  if (silent_since > now - silent_shard_timeouts * (limits::kPollAfter + limits::kPollTimeout)) return false;
+  for (OpenTransaction* member : participants) ++member->history().silent_shard_timeouts;
   return true;
 }
 

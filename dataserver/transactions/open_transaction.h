@@ -25,7 +25,7 @@ struct AttemptHistory {
   Copies copies = Copies::kSmall;
   std::size_t group_size_max = SIZE_MAX;
   // The number of times that the transaction gave up its locks because a shard did not answer.
-  int silences = 0;
+  int silent_shard_timeouts = 0;
   bool was_blocked_by_lock = false;
   bool was_deferred = false;
   bool was_queued = false;

@@ -179,7 +179,7 @@ TEST_CASE("slot copy: a database that is flushed again and again does not keep a
   run(hand.source, "SET first value");
   REQUIRE(hand.open());
   SlotCopy copy(hand.source, hand.slots);
-  for (int round = 0; !copy.is_walked(); ++round) {
+  for (int round = 0; !copy.has_scanned_all(); ++round) {
     REQUIRE(round < 100);
     REQUIRE(hand.copy_some(copy));
     run(hand.source, "FLUSHDB");

@@ -54,7 +54,7 @@ TEST_CASE("slot copy: what arrives is what there is, however it changes meanwhil
 TEST_CASE("slot copy: it knows how many pieces it takes to catch up with the writes, or that it does not") {
   Hand hand;
   SlotCopy copy(hand.source, SlotSet().set());
-  while (!copy.is_walked()) copy.next(kNow);
+  while (!copy.has_scanned_all()) copy.next(kNow);
   int written = 0;
   const auto write = [&](int keys) {
     const std::vector<std::string> value = {std::string(100, 'v')};
@@ -93,7 +93,7 @@ TEST_CASE("slot copy: without writes, nothing is left when every key has been se
   slots.set(source.hash("{tag}").slot.value);
   SlotCopy copy(source, slots);
   std::size_t bytes = 0;
-  for (int pieces = 0; pieces < 200 && !copy.is_walked(); ++pieces) {
+  for (int pieces = 0; pieces < 200 && !copy.has_scanned_all(); ++pieces) {
     const SlotCopy::Piece piece = copy.next(kNow);
     bytes += piece.keys.entries.size() + piece.keys.part.size();
   }
