@@ -33,7 +33,7 @@ constexpr std::string_view name_of(EvictionPolicy policy) {
   return kEvictionPolicyNames[static_cast<std::size_t>(policy)];
 }
 
-// The name is not case-sensitive.
+// Returns the policy with this name, ignoring case, or nullopt if there is none.
 inline std::optional<EvictionPolicy> parse_eviction_policy(std::string_view name) {
   for (std::size_t i = 0; i < kEvictionPolicyNames.size(); ++i) {
     if (equals_ignore_case(name, kEvictionPolicyNames[i])) return static_cast<EvictionPolicy>(i);

@@ -17,7 +17,8 @@ struct MemoryBudget {
 
 enum class ServerKind : std::uint8_t { kProxy, kCache, kDurable };
 
-// A `limit_bytes` of 0 means that the cgroup has no limit.
+// Divides the cgroup's memory limit for this kind of server. A `limit_bytes` of 0 means that the cgroup has
+// no limit.
 MemoryBudget memory_budget(ServerKind kind, std::uint64_t limit_bytes);
 
 }  // namespace ringhold

@@ -21,11 +21,11 @@ void write_own_reply(ReplyWriter& reply, std::span<const std::string_view> args,
   // The reply may echo each argument with a few words about it. The session has reserved memory for that.
   std::size_t end = start + limits::kOwnReplyBytesMax;
   for (const std::string_view argument : args) end += argument.size() + limits::kBytesPerArgument / 2;
-  const std::size_t outer_end = reply.end_max();
+  const std::size_t saved_end_max = reply.end_max();
   reply.set_end_max(end);
   write();
   const bool is_too_large = reply.is_beyond_end();
-  reply.set_end_max(outer_end);
+  reply.set_end_max(saved_end_max);
   if (!is_too_large) return;
   reply.out().truncate(start);
   reply.raw(reply_too_large(/*has_changed_nothing=*/true));

@@ -47,6 +47,7 @@ class BufferMemory : public std::enable_shared_from_this<BufferMemory> {
   std::size_t message_bytes_max() const { return limits::message_bytes_max(limit_); }
   std::size_t used() const { return total_bytes_ + replication_bytes_; }
   std::size_t common_bytes() const { return common_bytes_; }
+  // Returns true if more than half of the limit is in use.
   bool is_tight() const { return total_bytes_ > limit_ / 2; }
 
   // If clients hold too much memory, chooses some of them to be closed. Does nothing while previously chosen
@@ -54,6 +55,7 @@ class BufferMemory : public std::enable_shared_from_this<BufferMemory> {
   void make_room(MonoTime now) {
     if (client_bytes_ > limit_ / 4 && !is_making_room()) choose_clients_to_close(now);
   }
+  // Returns true while clients that were chosen to be closed are still open.
   bool is_making_room() const { return chosen_count_ > 0; }
 
   // Returns an existing shared copy of `bytes`, or creates one. Returns null if there is not enough memory.
@@ -111,6 +113,7 @@ class BufferMemory::Account {
   // Returns true if the connection may allocate `bytes` more, and reserves them.
   bool reserve(std::size_t bytes);
   bool is_chosen() const { return is_chosen_; }
+  // Returns the client's own memory plus the shared texts that are queued for it, or 0 for a link.
   std::size_t weight() const { return weight_; }
   // Call this when the connection's memory has been freed. Later calls have no effect.
   void close();

@@ -25,7 +25,7 @@ class ClientTracker final : private TrackedKeys::Cache, private SubscriptionHand
       : environment_(environment), client_(client), replies_(replies), upstream_(upstream) {}
   ~ClientTracker() override { keys_.leave(client_.id); }
 
-  // Precondition: is_about_tracking(row).
+  // Executes CLIENT TRACKING or a related subcommand. Precondition: is_about_tracking(row).
   void execute(const CommandRow& row, Args args);
   void turn_off() { apply_options({}); }
   // Called when CLIENT CACHING is queued in a transaction. YES applies to the whole transaction, because its

@@ -199,6 +199,7 @@ class ReplyStream {
   // Sends a large reply without copying it, and returns true, if it is next in order. If there is no memory
   // for the reply to a read, replaces `reply` with an error.
   bool send_large(Ticket ticket, std::string_view& reply);
+  // Puts a deferred reply into its place in the client's output, and records it in the statistics.
   void deliver(Ticket ticket, std::string_view reply, MonoTime now) {
     const bool is_sent = reply.size() >= limits::kSendAtOnceBytesMin && send_large(ticket, reply);
     const ReplyQueue::Waiting command =

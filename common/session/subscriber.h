@@ -37,7 +37,7 @@ class Subscriber final : private SubscriptionHandler {
                                  ? 0
                                  : pending_change_->reply.capacity() + pending_change_->messages.capacity());
   }
-  // Precondition: changes_subscriptions(row).
+  // Executes SUBSCRIBE, UNSUBSCRIBE or one of their variants. Precondition: changes_subscriptions(row).
   void execute(const CommandRow& row, Args args);
   // Ends all subscriptions, and then answers RESET.
   void reset();

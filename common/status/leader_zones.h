@@ -25,7 +25,7 @@ class LeaderZones {
 
   const std::vector<std::string>& names() const { return names_; }
   bool empty() const { return names_.empty(); }
-  // The best zone has rank 0.
+  // Returns the zone's position in the list, or kLastRank if it is not listed. The best zone has rank 0.
   std::size_t rank_of(std::string_view zone) const;
   bool operator==(const LeaderZones&) const = default;
 

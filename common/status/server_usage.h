@@ -12,8 +12,10 @@ namespace ringhold {
 // The largest key that commands on keys of several slots have recently had to copy from its shard. It is
 // reported only if it is large.
 struct CopiedKey {
-  std::string name;         // Escaped for printing.
-  std::uint64_t bytes = 0;  // 0 means that there is no such key.
+  // The key's name, escaped for printing.
+  std::string name;
+  // The key's size, or 0 if there is no such key.
+  std::uint64_t bytes = 0;
   bool operator==(const CopiedKey&) const = default;
 
   std::string warning() const {

@@ -20,7 +20,7 @@ namespace ringhold {
 inline constexpr std::string_view kTenantsNeedCluster =
     "ERR tenants need a cluster, and this server is not part of one yet: start a proxy that lists it";
 
-// A valid name has 1 to 64 letters, digits, '.', '_' and '-'.
+// Fails unless the name consists of 1 to 64 letters, digits, '.', '_' and '-'.
 Result<void> check_tenant_name(std::string_view name);
 
 // The settings that an operator chooses for a tenant. A limit of 0 means no limit.

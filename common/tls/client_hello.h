@@ -17,15 +17,15 @@ inline bool offers_peer_protocol(std::string_view bytes) {
 // Returns true if the bytes are exactly one ordinary ClientHello in one record, with no further message (RFC
 // 8446, section 5.1).
 inline bool is_lone_client_hello(std::string_view bytes) {
-  constexpr std::size_t kRecordHead = 5;
-  constexpr std::size_t kBothHeads = 9;
+  constexpr std::size_t kRecordHeaderBytes = 5;
+  constexpr std::size_t kRecordAndMessageHeaderBytes = 9;
   constexpr std::size_t kBytesMax = 4096;
-  if (bytes.size() < kBothHeads || bytes.size() > kBytesMax) return false;
+  if (bytes.size() < kRecordAndMessageHeaderBytes || bytes.size() > kBytesMax) return false;
   const auto at = [bytes](std::size_t index) -> std::size_t {
     return static_cast<unsigned char>(bytes[index]);
   };
-  return at(0) == 22 && (at(3) << 8U | at(4)) == bytes.size() - kRecordHead && at(5) == 1 &&
-         (at(6) << 16U | at(7) << 8U | at(8)) == bytes.size() - kBothHeads;
+  return at(0) == 22 && (at(3) << 8U | at(4)) == bytes.size() - kRecordHeaderBytes && at(5) == 1 &&
+         (at(6) << 16U | at(7) << 8U | at(8)) == bytes.size() - kRecordAndMessageHeaderBytes;
 }
 
 }  // namespace ringhold

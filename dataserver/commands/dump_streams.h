@@ -17,7 +17,7 @@ void dump_stream(const StreamValue& stream, dumps::Writer& writer);
 // Returns nullopt if a field is longer than `field_bytes_max`.
 std::optional<std::uint64_t> restored_stream_bytes(const rdb::Stream& stream, std::uint64_t field_bytes_max);
 
-// Precondition: the key does not exist.
+// Creates the stream at `key`. Precondition: the key does not exist.
 void restore_stream(const rdb::Stream& stream, Store& store, std::string_view key, UnixMs now);
 
 }  // namespace ringhold

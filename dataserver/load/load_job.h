@@ -114,7 +114,9 @@ struct LoadJob {
   // merges into existing data.
   std::map<NamedKey, std::uint64_t> open_bytes = {};
 
+  // Returns true if the job has neither finished nor been aborted.
   bool is_open() const { return phase != LoadPhase::kDone && phase != LoadPhase::kAborted; }
+  // Returns true if the job currently keeps clients out of its databases.
   bool closes() const { return is_open() && spec.mode == LoadMode::kClose; }
   // Returns true if the job's databases contain only a part of their keys.
   bool is_half_loaded() const { return closes() && phase == LoadPhase::kLoading; }

@@ -66,7 +66,10 @@ class StepWriter {
   // Clears the given slots of the database, or the whole database if `slots` is null.
   void add_clear(Database database, const SlotSet* slots);
   void add_phase(LoadPhase phase);
+  // Marks this step as the job's last step for the shard.
   void add_complete();
+  // Answers the `ringhold import --finish` request with that number. `refusal` is empty if the import
+  // finishes.
   void add_answer(std::uint64_t request, std::string_view refusal);
   void add_left_out_users(LeftOutUsers left_out);
   void add_mark(const FlushMark& mark);
@@ -107,6 +110,7 @@ struct StepOperation {
   std::vector<std::string_view> items;
   std::optional<SlotSet> slots;
   LoadPhase phase = LoadPhase::kBegun;
+  // For kAnswer, the number of the FinishRequest that is answered.
   std::uint64_t request = 0;
   LeftOutUsers left_out_users = LeftOutUsers::kNone;
   FlushMark mark;

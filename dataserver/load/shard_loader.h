@@ -17,7 +17,9 @@ namespace ringhold {
 // Describes which slots and unsharded databases (together called "units") a shard has, according to its own
 // state.
 struct ShardUnits {
-  const Topology* topology = nullptr;  // Null if there is no topology.
+  // The shard's topology, or null if it has none yet.
+  const Topology* topology = nullptr;
+  // The slots and unsharded databases that the shard serves.
   SlotSet served;
   SlotSet unsettled;  // The slots and databases that are being handed over to another shard, or are arriving.
 };
@@ -26,7 +28,8 @@ class ShardLoader {
  public:
   explicit ShardLoader(Store& store) : store_(store) {}
 
-  // Precondition: the row is a subcommand of LOAD.
+  // Executes a subcommand of LOAD, the internal command of restores and imports. Precondition: `row` is such
+  // a subcommand.
   void execute(const CommandRow& row, CommandContext& context, const ShardUnits& units);
 
   // Returns true if a job may cause commands to be refused. If this is false, refusal() need not be called.

@@ -17,8 +17,8 @@
 
 namespace ringhold {
 
-// `payload` must be of PayloadKind::kCommands. `now` is the log's time after this batch, and `before` is its
-// time after the previous batch.
+// Returns the digest of the store after the batch in `payload`, which must be of PayloadKind::kCommands.
+// `now` is the log's time after this batch, and `before` is its time after the previous batch.
 std::uint64_t digest_after_batch(std::string_view payload, const Store& store, UnixMs now, UnixMs before);
 
 }  // namespace ringhold

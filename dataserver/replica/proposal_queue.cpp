@@ -534,7 +534,7 @@ void ProposalQueue::drop_overdue_commands(Proposal& batch, MonoTime since) {
     return command.since <= since && command.client != nullptr;
   };
   if (std::none_of(batch.commands.begin(), batch.commands.end(), is_overdue)) return;
-  filter(batch, [this, since](PendingCommand& pending, const BatchCommand& command) {
+  retain_commands(batch, [this, since](PendingCommand& pending, const BatchCommand& command) {
     if (pending.since > since) return true;
     const bool is_stamped = command.stamp.session != 0;
     is_stamped ? report_unknown_outcome(outcomes_, pending)
@@ -554,12 +554,12 @@ void ProposalQueue::recall_late_commands(UnixMs time) {
     return false;
   };
   for (Proposal& proposal : queued_) {
-    if (proposal.is_batch() && proposal.payload == nullptr) filter(proposal, keeps);
+    if (proposal.is_batch() && proposal.payload == nullptr) retain_commands(proposal, keeps);
   }
 }
 
-void ProposalQueue::filter(Proposal& batch,
-                           const std::function<bool(PendingCommand&, const BatchCommand&)>& keeps) {
+void ProposalQueue::retain_commands(Proposal& batch,
+                                    const std::function<bool(PendingCommand&, const BatchCommand&)>& keeps) {
   if (&batch != open_batch_) bytes_ -= batch.writer.bytes();
   const std::string payload = batch.writer.take();
   begin_writing(batch);

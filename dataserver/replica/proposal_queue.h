@@ -160,6 +160,7 @@ class ProposalQueue {
   void after_command(RunningBatch& running, std::size_t position, std::string_view reply);
   void insert(const ReplicaCommand& command, ReplicaClient& client, std::uint64_t tag);
   void on_ran_ahead(std::string in_log);
+  // Tells the TenantTimeLimit which databases have commands that wait for the running script.
   void record_waiting() const;
   void requeue_unexecuted(Proposal& batch, std::size_t executed);
 
@@ -173,7 +174,8 @@ class ProposalQueue {
   void recall_late_commands(UnixMs time);
   // Rewrites an unsealed batch without the commands for which `keeps` returns false. `keeps` must end each of
   // these commands.
-  void filter(Proposal& batch, const std::function<bool(PendingCommand&, const BatchCommand&)>& keeps);
+  void retain_commands(Proposal& batch,
+                       const std::function<bool(PendingCommand&, const BatchCommand&)>& keeps);
 
   World world_;
   raft_io::Driver& driver_;

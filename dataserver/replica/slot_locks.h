@@ -131,7 +131,9 @@ class SlotLocks {
 
   Store& store_;
   State state_;
+  // True while the state includes a batch that is not committed yet.
   bool is_ahead_ = false;
+  // The transactions whose COMMIT the leader has executed, but whose log entry is not committed yet.
   std::set<Id128> committed_ahead_;
   bool has_savepoint_ = false;
   std::optional<State> savepoint_;  // Copied from `state_` at the first change after the savepoint.

@@ -68,8 +68,8 @@ class StepEffects {
     return {.verdict = text.empty() ? StepVerdict::kLost : StepVerdict::kDone, .text = std::string(text)};
   }
 
-  // Until now, the outcome itself has made retries recognisable. So record the replies under their stamps
-  // when the outcome is dropped.
+  // Drops the stored outcome of a finished transaction. Retries were recognised by that outcome so far, so
+  // the replies are now recorded under their stamps.
   StepAnswer apply(const ForgetStep& step) {
     if (is_early(step.not_before)) return {StepVerdict::kEarly};
     const std::shared_ptr<const TransactionOutcome> outcome = locks_.forget(step.attempt);

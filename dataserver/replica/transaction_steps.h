@@ -35,18 +35,21 @@ inline constexpr std::size_t kStepBodyArgument = 3;
 // locked.
 struct LockClaim {
   Id128 attempt;
+  // The id of the shard that coordinates the transaction.
   Id128 home;
   Slot home_slot;
   TopologyVersion version;  // A topology version that contains the coordinating shard.
   std::vector<Slot> slots;
 };
 
+// Asks a shard to lock slots for a transaction.
 struct LockStep {
   LockClaim claim;
   bool only_reads = false;
   std::vector<std::string> watched;  // Each watched key is followed by its state as of WATCH.
 };
 
+// A lock that a shard has granted to a transaction.
 struct SlotLock {
   LockClaim claim;
   // Identifies the lock, and is never 0. A LOCK that is repeated after its UNLOCK gets a new token, so that
@@ -106,6 +109,7 @@ struct CommitStep {
   TransactionOutcome outcome;
 };
 
+// Asks a shard to execute its work for a transaction, and to release the transaction's lock.
 struct UnlockStep {
   UnixMs not_before = 0;
   Id128 attempt;
@@ -119,6 +123,7 @@ struct UnlockStep {
   std::uint64_t first_reply = 0;
 };
 
+// Drops the stored outcome of a transaction once all shards have executed their work.
 struct ForgetStep {
   UnixMs not_before = 0;
   Id128 attempt;
@@ -126,6 +131,8 @@ struct ForgetStep {
   std::vector<std::string_view> replies;
 };
 
+// Asks the coordinating shard whether a transaction is over, so that a lock that was left behind can be
+// released.
 struct AskStep {
   // The transaction to ask about. If the id is none, the request is a poll, which only asks whether the shard
   // is working.
@@ -218,6 +225,7 @@ struct CopySize {
   bool has_stand_in = false;
 };
 
+// A shard's answer to any request of a transaction.
 struct StepAnswer {
   StepVerdict verdict = StepVerdict::kUnknown;
   // The shard's timestamp for point-in-time restores (ReplicatedStore::archive_time) after the request.

@@ -36,6 +36,7 @@ class LockGate final : public ShardObserver {
     // LOCK of a transaction.
     std::optional<std::uint64_t> sender;
     std::vector<Slot> slots;
+    // True if the waiter needs all slots.
     bool is_for_all = false;
     // True if the waiter keeps waiting even when a lock has been held for longer than --deadline. See
     // is_stuck().
@@ -187,6 +188,7 @@ class LockGate final : public ShardObserver {
   MonoTime overloaded_until_{};
   std::function<void()> on_clear_;
   bool is_release_scheduled_ = false;
+  // True if releasing the waiters was put off because a script is running.
   bool awaits_script_ = false;
   Guard guard_;
 };

@@ -30,10 +30,10 @@ class BackupWalk {
  public:
   explicit BackupWalk(Store& store) : store_(store) {}
 
-  // Precondition: !is_running() && is_cleared().
+  // Starts a walk for a new backup. Precondition: !is_running() && is_cleared().
   void begin(BackupObserver& observer);
   bool is_running() const { return observer_ != nullptr; }
-  // Calls visit(const Entry&, Database) for about `count` entries, or until it returns Walked::kEnough.
+  // Calls visit(const Entry&, Database) for about `count` entries, or until it returns VisitResult::kEnough.
   // Returns false once no entry is left.
   template <typename Visit>
   bool slice(std::size_t count, Visit&& visit);
@@ -56,6 +56,7 @@ class BackupWalk {
     return is_running() && (position_.slot < key.slot.value ||
                             (position_.slot == key.slot.value && position_.order <= key.order.value));
   }
+  // Passes a key that is about to change to the backup, unless the backup has already received it.
   // Precondition: will_reach(key).
   [[gnu::noinline]] void set_aside(const HashedKey& key, Entry& entry);
   // Takes over the table of a slot that is being cleared, and returns true, if the walk has not passed the

@@ -40,7 +40,7 @@ std::optional<QueryName> find_utilization_query() {
 
 }  // namespace
 
-// Arena 4096 stands for all arenas (MALLCTL_ARENAS_ALL).
+// In the names of jemalloc's statistics, the arena number 4096 stands for all arenas (MALLCTL_ARENAS_ALL).
 UnusedMemory unused_memory() {
   write_control("epoch", std::uint64_t{1});
   UnusedMemory unused;

@@ -22,7 +22,7 @@ class FieldDeadlines {
   // Precondition: entry.has_field_deadlines()
   explicit FieldDeadlines(const Entry& entry);
 
-  // Precondition: the field exists.
+  // Returns the field's expiry time, or kNoDeadline. Precondition: the field exists.
   UnixMs of(std::string_view field) const;
   // Returns the earliest expiry time after `time`, or kNoDeadline.
   UnixMs first_after(UnixMs time) const;
