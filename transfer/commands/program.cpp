@@ -13,7 +13,7 @@ namespace {
 // database than at the main address.
 Result<void> adapt_to_address(Cluster& cluster, Request& request) {
   Selection& selection = request.load.selection;
-  const bool ends_job = request.abort || request.finish;
+  const bool ends_job = request.ends_job();
   const bool is_of_redis = (request.verb == Verb::kImport || request.verb == Verb::kVerify) &&
                            (!ends_job || !selection.named_databases().empty());
   // A Ringhold source has both database 0 and the one-redis database, so "0" is ambiguous.

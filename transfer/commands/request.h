@@ -29,6 +29,8 @@ inline constexpr std::string_view kNewestFlush = "newest";
 inline constexpr std::string_view kAllFlushes = "all";  // Valid only with --forget.
 
 struct Request {
+  // True if the request only ends a job that another command has begun. `export --finish` begins a job.
+  bool ends_job() const { return verb != Verb::kBackup && (abort || (finish && verb != Verb::kExport)); }
   // True if the selection allows --users. Users refer to database numbers and tenant names, so they can be
   // restored only with the whole cluster or one tenant, without renaming.
   bool may_restore_users() const {
@@ -75,7 +77,7 @@ struct Request {
   bool list = false;
   bool yes = false;  // Also for restore and import.
 
-  // Options of import and verify.
+  // Options of import and verify. An export also uses `finish`, and the user and passwords for its Redis.
   bool allows_cut_end = false;
   bool scan = false;
   bool finish = false;

@@ -38,6 +38,7 @@ struct RedisSourceOptions {
   bool scan = false;
   // Returns true after SIGTERM. An import with --follow then returns, and leaves its job open.
   std::function<bool()> is_stopping;
+  std::string_view command = "import";  // The subcommand whose --help explains the passwords.
 };
 
 Result<Report> import_redis(Cluster& cluster, Progress& progress, const LoadRequest& request,
