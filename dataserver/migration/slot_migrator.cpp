@@ -378,7 +378,7 @@ void SlotMigrator::send(MoveStep step, const std::function<std::string(Arrival&)
 }
 
 void SlotMigrator::on_accepted(MoveStep step, ReleaseLevel target_level) {
-  mover_.on_accepted(step);
+  mover_.on_taken(step);
   attempt_.target_level = target_level;
   if (step == MoveStep::kOpen)
     attempt_.shipment = std::make_unique<Shipment>(shard_, mover_.set()->slots, target_level);
