@@ -298,7 +298,8 @@ void Driver::renew_busy_signals() {
 }
 
 void Driver::note_disk() {
-  const bool stalled = log_stalled_ || disk_hangs_;
+  // The only voter keeps leading while its disk is merely slow. Nobody could take over, and reads need no disk.
+  const bool stalled = log_stalled_ || (disk_hangs_ && core_->membership().voters() > 1);
   if (stalled == disk_stalled_) return;
   disk_stalled_ = stalled;
   if (stalled) {

@@ -132,6 +132,22 @@ def disks_of_the_others_hang():
 
 
 @case(timeout=60, slow=True)
+def the_only_replica_serves_reads_while_its_disk_hangs():
+    with ReplicatedCluster(1, 1) as cluster, cluster.proxy.connect() as writer, cluster.proxy.connect() as reader:
+        server = cluster.leader()
+        assert writer.command("SET", "read", "value") == "OK"
+        with disturbed_syncs(server, "delay_enter=20000000"):
+
+            def hangs():
+                writer.send_command("INCR", "written")
+                return "the disk is not responding" in server.log()
+
+            eventually(hangs, "the server notices that its disk hangs", 10)
+            assert reader.command("GET", "read") == b"value"
+        assert cluster.leader() is server
+
+
+@case(timeout=60, slow=True)
 def slow_disk_cuts_no_time_to_live_short():
     """It runs from when the command is executed, whatever that has waited for: a client may count on all of it from when it asked."""
     with standalone("--data-dir", workspace.new_folder("log") / "data") as server, server.connect() as connection:
