@@ -14,6 +14,7 @@
 #include "client/text/status_table.h"
 #include "client/text/text_table.h"
 #include "common/base/wrapping.h"
+#include "common/status/job_status.h"
 
 namespace ringhold::client {
 
@@ -280,18 +281,20 @@ std::string job_text(const Json& job, const StatusStyle& style) {
   const std::string error = text_of(job, "error");
   const bool is_stalled = field(job, "stalled") == true;
   const std::string id = text_of(job, "id");
+  const std::string_view subcommand = subcommand_of_job(text_of(job, "title"));
   const std::string state =
-      !error.empty() ? "has failed: " + error + ". `--abort` gives it up"
-      : is_stalled   ? "has stopped sending. The same command resumes it, and `--abort` gives it up"
+      subcommand == "export" ? "has closed the cluster to clients. `ringhold export --abort` opens it again"
+      : !error.empty()       ? "has failed: " + error + ". `--abort` gives it up"
+      : is_stalled           ? "has stopped sending. The same command resumes it, and `--abort` gives it up"
       : text_of(job, "phase") == "readable"
           ? "follows its source until `ringhold import --finish`. If it was "
             "interrupted, the same command resumes it, and `--abort` gives it up"
           : "has not ended. If it was interrupted, the same command resumes it, "
             "and `--abort` gives it up";
-  const std::string text = fitted(
-      fmt::format("{}: `{}`{} {}", text_of(job, "title").starts_with("import") ? "import" : "restore",
-                  dash_if_empty(text_of(job, "title")), id.empty() ? "" : " (--job " + id + ")", state),
-      style.columns);
+  const std::string text =
+      fitted(fmt::format("{}: `{}`{} {}", subcommand, dash_if_empty(text_of(job, "title")),
+                         id.empty() ? "" : " (--job " + id + ")", state),
+             style.columns);
   return "\n" +
          (style.colours ? coloured(text, error.empty() && !is_stalled ? Colour::kYellow : Colour::kRed)
                         : text) +

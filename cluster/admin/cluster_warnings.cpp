@@ -143,10 +143,13 @@ void warn_of_placement(const std::vector<ShardStatus>& shards, Warnings& out) {
 }
 
 void warn_of_job(const JobStatus& job, Warnings& out) {
-  const std::string abort = fmt::format("give it up with `ringhold {} --abort{}`",
-                                        job.title.starts_with("import") ? "import" : "restore",
-                                        job.id.empty() ? "" : " --job " + job.id);
-  if (!job.error.empty()) {
+  const std::string abort =
+      fmt::format("give it up with `ringhold {} --abort{}`", subcommand_of_job(job.title),
+                  job.id.empty() ? "" : " --job " + job.id);
+  if (subcommand_of_job(job.title) == "export" && is_stalled(job)) {
+    out.push_back({"job", fmt::format("`{}` has closed the cluster to clients: to open it again, {}",
+                                      job.title, abort)});
+  } else if (!job.error.empty()) {
     out.push_back({"job", fmt::format("`{}` has failed: {}", job.title, abort)});
   } else if (is_stalled(job)) {
     out.push_back(

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 
 namespace ringhold {
 
@@ -20,6 +21,11 @@ struct JobStatus {
   std::uint64_t total_keys = 0;  // The number of keys in the source, for all shards. 0 means unknown.
   bool operator==(const JobStatus&) const = default;
 };
+
+// Returns the subcommand of `ringhold` that has begun the job with this title, and that can abort it.
+inline std::string_view subcommand_of_job(std::string_view title) {
+  return title.starts_with("import") ? "import" : title.starts_with("export") ? "export" : "restore";
+}
 
 // The progress of the backups that are copying a shard's snapshots.
 struct CopyProgress {

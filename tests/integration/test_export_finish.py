@@ -271,6 +271,6 @@ def a_tenant_goes_back_while_the_others_work():
         expect_words(refused(node, "export", "--abort")["error"], "several jobs")
         done(node, "export", "--abort", "--tenant", "shop")
         assert ask(shop, "GET", "key") == b"of the shop" and is_closed(node)
-        # `ringhold status` advises this command for any job.
+        expect_words(" ".join(node.ringhold("status").stdout.split()), "has closed the cluster to clients", "`ringhold export --abort` opens it")
         done(node, "restore", "--abort")
         assert ask(node, "GET", "key") == b"shared"

@@ -25,6 +25,11 @@ function transferAlerts({backup, job: only, jobs = only ? [only] : []}) {
                more: 'See whether "ringhold backup --follow" still runs, and what it reports.', page: 'metrics#the-age-of-backups'});
   }
   for (const job of jobs) {
+    if (job.title?.startsWith('export')) {
+      list.push({bad: true, title: 'An export has closed the cluster to clients', lines: [], file: job.title,
+                 more: '"ringhold export --abort" opens the cluster again.'});
+      continue;
+    }
     list.push({bad: Boolean(job.error || job.stalled),
                title: (job.title?.startsWith('import') ? 'An import' : 'A restore') + ' has ' + (job.error ? 'failed' : job.stalled ? 'stopped' : 'not ended'),
                lines: [job.error].filter(Boolean), file: job.title,
