@@ -236,6 +236,10 @@ bool ClusterClient::put_back(Args command, std::string_view reply, const std::fu
                                                                  command, reply, done);
 }
 
+void ClusterClient::report_lost_elements(std::string_view key, std::string_view why) {
+  router_.report_lost_elements(key, why);
+}
+
 void ClusterClient::abandon_blocked_command() {
   AbandonedWaits& abandoned = router_.abandoned_waits();
   if (spread_wait_ == nullptr) return abandoned.take(std::move(pipeline_), client_.database);

@@ -62,6 +62,7 @@ class ClusterClient : public Upstream, private ReplySink {
   void end_wait(Ticket ticket) override;
   void leave_wait(Ticket ticket) override;
   bool put_back(Args command, std::string_view reply, const std::function<void()>& done) override;
+  void report_lost_elements(std::string_view key, std::string_view why) override;
   void subscribe(std::uint64_t id, ChannelKind kind, std::string_view name,
                  SubscriptionHandler& handler) override;
   void unsubscribe(std::uint64_t id, SubscriptionHandler& handler) override;

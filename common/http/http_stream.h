@@ -50,6 +50,7 @@ class HttpStream final : public Stream, private StreamHandler, private ReadAhead
   void pause_reading() override;
   void resume_reading() override;
   bool has_peer_left() const override { return outer_->has_peer_left(); }
+  bool has_dropped_output() const override { return outer_->has_dropped_output(); }
   void close() override;
   void abort() override { outer_->abort(); }
 

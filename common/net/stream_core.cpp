@@ -98,6 +98,7 @@ void StreamCore::closing_step() {
 // Closes the socket now, and notifies the observer and the user.
 void StreamCore::finish(Error why) {
   why_ = std::move(why);
+  has_dropped_output_ = socket_ != nullptr && unsent() > 0;
   dispose();
   if (HandshakeObserver* observer = std::exchange(observer_, nullptr)) {
     account_.close();

@@ -93,6 +93,7 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   void pause_reading();
   void resume_reading();
   bool has_peer_left() const;
+  bool has_dropped_output() const { return has_dropped_output_; }
   void close();
   void abort(Error why);
   // The owner is being destroyed: closes at once, without callbacks.
@@ -215,6 +216,7 @@ class StreamCore : public std::enable_shared_from_this<StreamCore> {
   bool is_between_flushes_ = true;  // all output of the last flush is encrypted
   bool goodbye_due_ = false;
   bool write_broken_ = false;
+  bool has_dropped_output_ = false;
 };
 
 }  // namespace ringhold

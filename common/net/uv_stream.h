@@ -32,6 +32,7 @@ class UvStream final : public Stream {
   void pause_reading() override { core_->pause_reading(); }
   void resume_reading() override { core_->resume_reading(); }
   bool has_peer_left() const override { return core_->has_peer_left(); }
+  bool has_dropped_output() const override { return core_->has_dropped_output(); }
   void close() override { core_->close(); }
   void abort() override { core_->abort(Error{"closed by this side"}); }
 

@@ -122,6 +122,8 @@ class Stream {
   // Whether the peer's end of the connection has reached this machine, even behind input that has not been
   // read. It costs a system call.
   virtual bool has_peer_left() const { return false; }
+  // Whether the stream was closed while some of its output had not reached the kernel.
+  virtual bool has_dropped_output() const { return false; }
   // Sends the content of output() and a close notification, then closes. Discards further input. on_closed
   // follows.
   virtual void close() = 0;

@@ -44,6 +44,8 @@ class Upstream {
   // Puts back the elements that a blocking command has popped according to its `reply`, and then calls
   // `done`. If the command popped nothing, returns false and does not call `done`.
   virtual bool put_back(Args command, std::string_view reply, const std::function<void()>& done) = 0;
+  // Logs and counts that elements which were popped from `key` may not have reached their client.
+  virtual void report_lost_elements(std::string_view key, std::string_view why) = 0;
   // Subscribes to a channel or pattern at the shards. All calls must pass the same `handler`.
   virtual void subscribe(std::uint64_t id, ChannelKind kind, std::string_view name,
                          SubscriptionHandler& handler) = 0;

@@ -49,7 +49,7 @@ std::vector<std::uint32_t> BlockedCommand::awaited_keys() const {
   std::vector<std::uint32_t> positions;
   if (args.empty() || !key_positions(*row_, args, positions)) return {};
   // BLMOVE and BRPOPLPUSH wait only for their source key, not for their destination.
-  if (row_->id == CommandId::kBlmove || row_->id == CommandId::kBrpoplpush) positions.resize(1);
+  if (moves_element()) positions.resize(1);
   return positions;
 }
 
@@ -130,6 +130,18 @@ bool BlockedCommand::pops_elements() const {
   return row_->group == CommandGroup::kList || row_->group == CommandGroup::kSortedSet;
 }
 
+bool BlockedCommand::moves_element() const {
+  return row_->id == CommandId::kBlmove || row_->id == CommandId::kBrpoplpush;
+}
+
+void BlockedCommand::record_unsent_pop(std::string_view reply) {
+  if (!pops_elements() || moves_element() || is_nothing(reply) || reply.starts_with('-')) return;
+  const std::vector<std::uint32_t> positions = awaited_keys();
+  if (positions.empty()) return;
+  ++unsent_pops_;
+  unsent_key_ = std::move(args_[positions.front()]);
+}
+
 bool BlockedCommand::holds_back(std::string_view reply) {
   if (!pops_elements() || is_nothing(reply) || reply.starts_with('-') || broken("element-queued"))
     return false;
@@ -146,7 +158,11 @@ void BlockedCommand::on_replies() {
   if (!held_reply_.empty() && replies_.queue().has_passed(ticket_)) release_held_reply();
 }
 
-void BlockedCommand::on_closed() {
+void BlockedCommand::on_closed(const Error& why) {
+  for (; unsent_pops_ > 0 && replies_.stream().has_dropped_output(); --unsent_pops_) {
+    backend_.upstream().report_lost_elements(
+        unsent_key_, fmt::format("the connection was closed before the reply was sent: {}", why.message));
+  }
   if (held_reply_.empty()) return;
   const std::vector<std::string_view> args(args_.begin(), args_.end());
   backend_.upstream().put_back(args, std::exchange(held_reply_, {}), [] {});
@@ -178,6 +194,7 @@ std::string_view BlockedCommand::on_reply(Ticket /*ticket*/, std::string_view re
   if (pops_elements() && !has_client_left_ && !broken("close-unseen") && replies_.stream().has_peer_left())
     has_client_left_ = is_finishing_ = true;
   const bool is_put_back = has_client_left_ && put_back(reply);
+  if (!is_put_back) record_unsent_pop(reply);
   args_ = std::vector<std::string>();
   is_active_ = client_.is_waiting = false;
   if (is_put_back) return {};

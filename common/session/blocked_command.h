@@ -3,7 +3,8 @@
 // client's first blocking command.
 //
 // A reply with popped elements is held here until it can be written to a connection that is still open. If
-// that is not possible, the elements are put back.
+// that is not possible, the elements are put back. If the connection is closed while such a reply is still in
+// its output, the loss is logged and counted.
 #pragma once
 
 #include "common/base/guard.h"
@@ -43,7 +44,13 @@ class BlockedCommand final : private ReplyFilter {
   void watch_connection();
   // Called when earlier commands have been answered.
   void on_replies();
-  void on_closed();
+
+  // These two functions may be called at any time.
+  // Called when the connection has no unsent output.
+  void on_output_sent() {
+    if (unsent_pops_ > 0 && !replies_.stream().has_dropped_output()) unsent_pops_ = 0;
+  }
+  void on_closed(const Error& why);
 
  private:
   // Returns the positions in args_ of the keys that the command waits for.
@@ -55,6 +62,9 @@ class BlockedCommand final : private ReplyFilter {
   void end_after(std::chrono::milliseconds delay);
   void end();
   bool pops_elements() const;
+  // Returns true for BLMOVE and BRPOPLPUSH, which keep their element in a second list.
+  bool moves_element() const;
+  void record_unsent_pop(std::string_view reply);
   bool put_back(std::string_view reply);
   void release_held_reply();
 
@@ -67,6 +77,10 @@ class BlockedCommand final : private ReplyFilter {
   Ticket ticket_{};
   // A reply with popped elements, which is held until the earlier replies have been sent.
   std::string held_reply_;
+  // The number of replies with popped elements that may still be in the connection's output, and the first
+  // key of the latest of these commands.
+  std::size_t unsent_pops_ = 0;
+  std::string unsent_key_;
   std::unique_ptr<Timer> watch_timer_;    // Polls for a disconnect. See watch_connection().
   std::unique_ptr<Timer> timeout_timer_;  // Null if there is no timeout.
   std::chrono::milliseconds timeout_{0};  // 0 means no timeout.

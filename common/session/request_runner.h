@@ -54,6 +54,13 @@ class RequestRunner {
     if (tracker_ != nullptr) tracker_->on_replies();
     if (subscriber_ != nullptr) subscriber_->on_replies();
   }
+  // See BlockedCommand for these two functions.
+  void on_output_sent() {
+    if (blocked_ != nullptr) blocked_->on_output_sent();
+  }
+  void on_closed(const Error& why) {
+    if (blocked_ != nullptr) blocked_->on_closed(why);
+  }
   // Called when the session is ending. See BlockedCommand::finish().
   void finish();
   // Returns the memory that is held for the client, other than its replies and its commands at the shards.

@@ -149,7 +149,7 @@ void RespSession::on_closed(const Error& why) {
   log::debug("client {} id={} closed: {}", client_.address.text(), client_.id, why.message);
   gone_ = true;
   replies_.close();
-  if (BlockedCommand* blocked = runner_.blocked()) blocked->on_closed();
+  runner_.on_closed(why);
   on_gone();
   replies_.clear();
   environment_.owner.on_session_closed(*this);
@@ -172,7 +172,10 @@ void RespSession::resume() {
   if (processing_ || gone_) return;
   processing_ = true;
   waiting_ = false;
-  if (stream_->unsent() == 0) answered_ = consumed_;
+  if (stream_->unsent() == 0) {
+    answered_ = consumed_;
+    runner_.on_output_sent();
+  }
   if (replies_.is_writing_slowly()) write_slow_reply();
   // One allocation instead of several, each twice as large as the last.
   stream_->output().prepare(output_expected_);

@@ -108,3 +108,24 @@ def a_large_job_that_was_put_back_earlier_does_not_disturb_the_order():
                     worker.close()
             eventually(lambda: producer.command("LLEN", "jobs") == len(jobs), "the jobs are back")
             assert producer.command("LPOP", "jobs", len(jobs)) == jobs
+
+
+@case(variants=PLACES)
+def a_reply_that_the_server_drops_is_counted(make):
+    with make() as place, door(place).connect("admin") as client:
+
+        def kill_worker(reads_its_job):
+            (worker,) = start_workers(door(place), client, [encode("CLIENT", "ID") + encode("BRPOP", "jobs", 0)])
+            with worker:
+                number = worker.reply()
+                client.command("RPUSH", "jobs", b"x" * 15_000_000)  # more than the kernel takes
+                if reads_its_job:
+                    assert worker.reply()[0] == b"jobs"
+                eventually(lambda: b"blocked_clients:0\r\n" in client.command("INFO", "clients"), "the worker is served")
+                assert client.command("CLIENT", "KILL", "ID", number) == 1
+            eventually(lambda: b"connected_clients:1\r\n" in client.command("INFO", "clients"), "the worker's connection is closed")
+
+        kill_worker(reads_its_job=True)
+        kill_worker(reads_its_job=False)
+        eventually(lambda: b"elements_in_doubt:1\r\n" in client.command("INFO", "everything"), "one loss is counted", timeout=5)
+        eventually(lambda: "elements of 'jobs' may be lost" in door(place).log(), "the loss is logged")

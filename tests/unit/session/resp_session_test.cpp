@@ -45,6 +45,7 @@ class FakeStream final : public Stream {
 // The test plays the shards.
 struct FakeUpstream final : Upstream {
   void end_wait(Ticket ticket) override { ended.push_back(ticket); }
+  void report_lost_elements(std::string_view /*key*/, std::string_view /*why*/) override {}
   bool put_back(Args /*command*/, std::string_view /*reply*/,
                 const std::function<void()>& /*done*/) override {
     return false;
