@@ -26,11 +26,11 @@ std::vector<std::string_view> views(const std::vector<std::string>& strings) {
   return {strings.begin(), strings.end()};
 }
 
-// The state of collecting the reports of all workers. It is passed from each worker to the next, which wakes
-// every thread only once.
+// The state of collecting the statistics of all worker threads. It is passed from each worker to the next, so
+// that every thread is woken only once.
 struct Gathering {
   ServerNeeds needs;
-  std::vector<Worker*> remaining;                 // The next worker is at the end.
+  std::vector<Worker*> remaining;  // The workers that have not reported yet. The next worker is at the end.
   std::function<void(const WorkerReport&)> done;  // Called on the last worker's loop.
   std::optional<WorkerReport> merged;
 };
@@ -87,7 +87,7 @@ void ProxyAdminCommands::execute(const CommandRow& row, Args args) {
     case CommandId::kBgsave:
     case CommandId::kLastsave:
     case CommandId::kSave:
-      // Other programs match the text before the semicolon, so do not change it.
+      // Other programs match the error's text before the semicolon, so do not change that text.
       return replies_.error(fmt::format(
           "ERR '{}' is not available here; `ringhold backup DIR` backs up the cluster", row.name));
     case CommandId::kEvents:
@@ -350,8 +350,8 @@ void ProxyAdminCommands::answer_about_process(const DeferredCommand& deferred, c
   if (!configure_shards(deferred, context.effects.config_changes)) answer(deferred, out.view());
 }
 
-// Sends leader-zones to all replicas, and then sends the other changes to the leaders. Returns false, and
-// does nothing, if leader-zones is not among the changes.
+// Sends a CONFIG SET of leader-zones to all replicas, and then sends the command's other settings to the
+// leaders. Returns false, and does nothing, if leader-zones is not among the changes.
 bool ProxyAdminCommands::configure_leader_zones(const DeferredCommand& deferred,
                                                 const std::vector<ConfigPair>& changes) {
   const auto zones = std::ranges::find_if(changes, [](const ConfigPair& change) {

@@ -22,7 +22,7 @@ class ProxyAdminCommands {
   void execute(const CommandRow& row, Args args);
 
  private:
-  // A command that needs information from other loops.
+  // A command whose reply is deferred until other event loops have supplied information.
   struct DeferredCommand {
     const CommandRow& row;
     std::vector<std::string> args;
@@ -44,7 +44,7 @@ class ProxyAdminCommands {
   void ask_for_status(const DeferredCommand& deferred);
   void answer_status(const DeferredCommand& deferred);
   ClusterStatus with_failovers(ClusterStatus status) const;
-  // Collects the workers' reports, then answers.
+  // Collects the statistics of all worker threads, and then answers the command.
   void gather_and_answer(const DeferredCommand& deferred);
   void answer_about_process(const DeferredCommand& deferred, const WorkerReport& workers);
   bool configure_leader_zones(const DeferredCommand& deferred, const std::vector<ConfigPair>& changes);

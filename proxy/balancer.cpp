@@ -26,7 +26,8 @@ void Balancer::start(const std::string& text, std::vector<ShardStatus> shards, F
 
 Result<ServersFile> Balancer::file_to_balance(const std::string& text) const {
   if (text.empty()) {
-    // Applying the result would overwrite the pending edit.
+    // Refuse while an edit of servers.json is pending, because applying the balanced file would overwrite
+    // that edit.
     if (reconciler_.pending())
       return Error{
           "servers.json has an edit that is not applied: finish it, or take it back; see `ringhold status`"};

@@ -1,5 +1,5 @@
-// Balancer: answers CLUSTER BALANCE. It runs a WeightSearch, one step in each loop turn, and does not change
-// the cluster.
+// Balancer: answers CLUSTER BALANCE. It runs a WeightSearch, which tries one set of weights in each
+// event-loop turn, and does not change the cluster.
 //
 // Control owns it, and it runs on the control loop.
 #pragma once

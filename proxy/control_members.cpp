@@ -14,8 +14,8 @@ namespace ringhold {
 void Control::record_members(const PeerLink& link, const PongMessage& pong) {
   if (pong.members.empty() || topology() == nullptr || topology()->find_shard(pong.shard) == nullptr) return;
   KnownMembers& known = members_[pong.shard];
-  // A new leader reports no applied entry until it has its whole log, and neither does a restarted follower
-  // until it has a leader.
+  // Ignore a report that is not newer than the known one. A new leader reports 0 as its applied log index
+  // until it has applied its whole log, and so does a restarted follower until it has a leader.
   const bool is_newer = pong.applied > known.applied || (link.leads() && pong.applied != 0);
   if (std::exchange(known.is_reported, true) && !is_newer) return;
   known.applied = pong.applied;
@@ -40,7 +40,8 @@ void Control::update_members() {
   if (!members_.empty()) sync_links();
 }
 
-// One line for each member: the shard's id, the address, and "voter" or "learner".
+// Saves the Raft members for the proxy's next start. Each member has one line with the shard's id, the
+// address, and "voter" or "learner".
 void Control::store_members() {
   std::string text;
   for (const Shard& shard : topology()->shards) {

@@ -13,7 +13,7 @@ namespace ringhold {
 
 namespace {
 
-// The interval at which the current edit polls the reconciler.
+// The interval at which the proxy checks whether the cluster has applied the current edit.
 constexpr std::chrono::milliseconds kEditPollInterval{10};
 
 // Returns an error if the file is an outdated copy of CLUSTER SHOW's output. Unlike the proxy's own file,
@@ -120,7 +120,7 @@ void FileEdits::check_outcome(Edit& edit) {
     if (edit.has_saved()) pending_reports_ = edit.reports;
     return finish(fmt::format("{} {}", kEditPending, pending ? pending->note : "being applied"));
   }
-  // The file has changed again, so the reconciler's verdict is about different content.
+  // The file has changed again, so the reconciler's result does not refer to this edit.
   if (file_.reports() != edit.reports) {
     if (is_in_effect(edit)) return finish(std::string("OK"));
     return finish(Error{"servers.json was changed again meanwhile; see `ringhold cluster show`"});

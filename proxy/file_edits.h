@@ -36,7 +36,7 @@ class FileEdits {
   // Queues an edit. `done` is called exactly once, possibly before this function returns. Precondition: a
   // topology is known.
   void add(ClusterChange change, Done done);
-  // Call it when the reconciler's verdict on the file may have changed.
+  // Called when the reconciler may have applied or refused the content of the file.
   void on_file_status();
 
  private:
@@ -44,13 +44,17 @@ class FileEdits {
     ClusterChange change;
     Done done;
     MonoTime deadline{};
-    bool is_handed_over = false;  // True once the reconciler has the edit.
-    bool has_written = false;     // True if the file's content was written for this command alone.
-    std::uint64_t reports = 0;    // ServersFileKeeper::reports() when the edit was handed over.
+    // True once the edit has been passed to the reconciler, which applies it to the cluster.
+    bool is_handed_over = false;
+    bool has_written = false;  // True if the file's content was written for this command alone.
+    // The value of ServersFileKeeper::reports() when the edit was passed to the reconciler. A different value
+    // means that the file has changed again.
+    std::uint64_t reports = 0;
+    // The shards that the cluster was running before the edit.
     std::vector<ShardSpec> running_before = {};
     ServersFile wanted = {};
 
-    // CLUSTER APPLY can also apply a content that it has not saved.
+    // Returns false for a CLUSTER APPLY that has not written its content to the file.
     bool has_saved() const { return has_written || change.command != CommandId::kClusterApply; }
   };
 
@@ -60,7 +64,8 @@ class FileEdits {
   void hand_over(Edit& edit);
   void check_outcome(Edit& edit);
   void succeed();
-  // Saves the file with the epoch of its edit. `done` is also called if that is not needed, or fails.
+  // Rewrites servers.json with the epoch at which its edit was applied. `done` is also called if the rewrite
+  // is unnecessary or fails.
   void renew_epoch(const std::function<void()>& done);
   void refuse(const Error& why);
   void finish(const Result<std::string>& outcome);
@@ -73,7 +78,8 @@ class FileEdits {
   const TopologyHolder& topology_;
   std::function<void(const ServersFile&)> apply_unsaved_;
   std::deque<Edit> edits_;  // The first edit is the one in progress.
-  // The file's reports() when a command was answered with PENDING; that edit still needs renew_epoch().
+  // The value of ServersFileKeeper::reports() when a command was answered with PENDING. That command's edit
+  // still needs renew_epoch() once it is applied.
   std::optional<std::uint64_t> pending_reports_;
   std::unique_ptr<Timer> timer_;
 };

@@ -1,7 +1,7 @@
-// HiddenFile: a small file in which a proxy keeps something for its next start. It is ".NAME.SUFFIX", beside
-// the servers.json that is called NAME. A folder that cannot be written is no error.
+// HiddenFile: a small file in which a proxy keeps state for its next start. If servers.json is called NAME,
+// the file is ".NAME.SUFFIX" in the same directory. It is not an error if the directory is read-only.
 //
-// Lives on the control loop.
+// The object runs on the control loop.
 #pragma once
 
 #include <string>
@@ -17,7 +17,7 @@ class HiddenFile {
   // Reads the file.
   HiddenFile(const World& world, const std::string& servers_file, std::string_view suffix);
 
-  // What was last stored, also before a restart; empty if there is nothing.
+  // Returns the text that was last stored, even before a restart, or an empty string if there is none.
   const std::string& text() const { return text_; }
   // Saves the text in the background, if it has changed.
   void store(std::string text);

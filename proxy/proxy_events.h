@@ -35,7 +35,7 @@ class ProxyEvents final : public EventSink {
   void send_now() { exchange_.send_now(); }
 
  private:
-  // Notifies watch_ if the topology lists the link's server.
+  // Tells watch_ that the link has gone up or down, if the link's server is in the topology.
   void on_link_changed(const PeerLink& link);
 
   World world_;

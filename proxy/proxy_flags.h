@@ -16,7 +16,7 @@ namespace ringhold {
 struct ProxyFlags {
   std::optional<Address> one_redis;
   SentinelOptions sentinel;
-  std::string sentinel_peers;  // complete() parses this into `sentinel`.
+  std::string sentinel_peers;  // The text of --sentinel-peers, which complete() parses into `sentinel`.
   std::string servers = "cluster/servers.json";
   std::uint32_t conns = 10;
   std::string stop_delay = "0s";
@@ -36,7 +36,7 @@ Result<void> complete(ProxyFlags& flags);
 // complete() has succeeded.
 ProxyOptions proxy_options_from(const ServerFlags& server, const ProxyFlags& flags);
 
-// A proxy's links to data servers need a certificate with the role node.
+// Returns an error if the certificate lacks the role `node`, which a proxy needs to connect to data servers.
 Result<void> check_proxy_role(const TlsContext& context, const std::string& file);
 
 }  // namespace ringhold

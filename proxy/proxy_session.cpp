@@ -17,7 +17,7 @@ Refusals ProxySession::refusals() const {
   if (!client().database.is_whole()) return {};
   Refusals refused = worker_.router().refusals(client().database);
   // With tenants, the command must reach the shard, because the shard ends a tenant's long script only when
-  // it sees another tenant waiting.
+  // it sees that another tenant is waiting.
   refused.keys = refused.keys && worker_.users().users().tenants.all().empty();
   return refused;
 }

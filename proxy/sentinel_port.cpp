@@ -13,7 +13,8 @@ namespace ringhold {
 
 namespace {
 
-// Returns true for the connection commands that are answered as at every other address.
+// Returns true for the connection commands, such as AUTH, that the Sentinel address answers like the proxy's
+// other addresses.
 bool is_sentinel_handshake(const CommandRow& row) {
   constexpr CommandId kIds[] = {CommandId::kAuth,          CommandId::kClientGetname, CommandId::kClientId,
                                 CommandId::kClientSetinfo, CommandId::kClientSetname, CommandId::kEcho,

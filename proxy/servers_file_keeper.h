@@ -1,6 +1,6 @@
 // ServersFileKeeper: manages a proxy's servers.json on disk. It reports each version of the file together
-// with its origin, and saves new versions. It also stores the file's basis (cluster/control/file_basis.h)
-// next to the file, in ".NAME.seen".
+// with who wrote it, and saves new versions. It also stores the state of FileBasis
+// (cluster/control/file_basis.h), which detects stale edits, in ".NAME.seen" next to the file.
 //
 // Control owns it, and it runs on the control loop.
 #pragma once
@@ -26,7 +26,7 @@ class ServersFileKeeper {
   Result<ServersFile> start() { return watch_.start(); }
   void read_if_new() { watch_.read_if_new(); }
   std::uint64_t reports() const { return watch_.reports(); }
-  // Reports the file, even if it has not changed.
+  // Reads the file and passes it to `on_file`, even if it has not changed.
   void read(control::Origin origin);
   // Sets a callback for when the file is saved without a change to its content.
   void on_saved_unchanged(std::function<void()> callback) { watch_.on_saved_unchanged = std::move(callback); }
@@ -38,7 +38,7 @@ class ServersFileKeeper {
 
   // Returns the last value passed to store_basis(), even before a restart, or an empty string.
   const std::string& basis() const { return basis_.text(); }
-  // Saves the basis in the background. It is not an error if the directory is read-only.
+  // Saves the encoded FileBasis in the background. It is not an error if the directory is read-only.
   void store_basis(std::string basis);
 
  private:

@@ -37,7 +37,7 @@ class TrafficHistory {
   std::string json(MonoTime now) const;
 
  private:
-  // The totals at one time. They exclude monitoring commands.
+  // The counters' totals at one point in time. They exclude monitoring commands.
   struct Counters {
     MonoTime at;
     std::uint64_t received = 0;
@@ -47,7 +47,8 @@ class TrafficHistory {
   };
   struct Sample {
     MonoTime at;
-    std::string fields;  // Already formatted as JSON, so that a reply only copies it.
+    // The sample's values, already formatted as JSON, so that a reply only has to copy them.
+    std::string fields;
   };
   static std::string fields_between(const Counters& before, const Counters& after);
 

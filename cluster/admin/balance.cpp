@@ -13,7 +13,7 @@ namespace ringhold {
 
 namespace {
 
-// Returns the spare room of each shard that stays, in the order of the list.
+// Returns ShardForecast::spare for each shard that is not leaving the cluster, in the order of the forecast.
 std::vector<double> spare_rooms(const MemoryForecast& forecast) {
   std::vector<double> spares;
   for (const ShardForecast& shard : forecast.shards) {
@@ -22,7 +22,8 @@ std::vector<double> spare_rooms(const MemoryForecast& forecast) {
   return spares;
 }
 
-// Rounds down, because a shard with weight 2 instead of 1.5 would be full long before the others.
+// Returns weights that are proportional to the shards' spare memory. The weights are rounded down, because a
+// shard with weight 2 instead of 1.5 would be full long before the others.
 std::vector<std::uint32_t> weights_for_spares(const std::vector<double>& spares) {
   constexpr double kScale = kBalancedWeightMax + 0.5;
   const double largest = std::max(std::ranges::max(spares), 1.0);
@@ -93,8 +94,9 @@ void WeightSearch::judge(const MemoryForecast& forecast) {
   }
 }
 
-// A large slot may move back and forth with each correction. So later corrections get smaller, and converge
-// on the weights at which the slot changes its shard.
+// Computes the next candidate's weights from the forecast. A large slot may move back and forth between two
+// shards with each correction. So later corrections get smaller, and converge on the weights at which the
+// slot changes its shard.
 void WeightSearch::correct_weights(const MemoryForecast& forecast) {
   const std::vector<double> spares = spare_rooms(forecast);
   spares_.resize(spares.size());

@@ -10,28 +10,30 @@
 
 namespace ringhold {
 
-// The largest weight in a balanced list of shards.
+// The weight that balancing gives to the shard with the most spare memory.
 inline constexpr std::uint32_t kBalancedWeightMax = 100;
 // The weights are changed only if that raises the capacity of database 0 by at least this factor.
 inline constexpr double kBalanceGainMin = 1.1;
-// How often the weights may be corrected because a large slot would move.
+// The maximum number of times that the search corrects the weights because a large slot would move.
 inline constexpr int kBalanceCorrectionsMax = 8;
 
-// Returns the default weight for a new shard. That is normally 1. In a balanced list it is the largest
-// weight, because a weight of 1 would leave the shard almost empty.
+// Returns the default weight for a new shard, which is normally 1. If the shards have been balanced, it is
+// kBalancedWeightMax, because a weight of 1 would leave the new shard almost empty.
 std::uint32_t weight_of_added_shard(const std::vector<ShardSpec>& specs);
 
-// Returns an error if the shards' reports are not good enough to compute a balance. `shards` is in the order
-// of `running`.
+// Returns an error if the cluster cannot be balanced now, for example because slots are moving or a shard has
+// not reported its memory. `shards` is in the order of `running`.
 Result<void> check_balanceable(const Topology& running, const std::vector<ShardStatus>& shards);
 
 // Returns true if other weights would gain enough capacity, assuming that no large slot moves. Precondition:
 // all shards have memory limits.
 bool may_gain_by_weights(const MemoryForecast& forecast);
 
+// A servers.json with the best weights that a WeightSearch has found.
 struct Balance {
   ServersFile file;
   MemoryForecast forecast;  // The forecast for `file`.
+  // MemoryForecast::capacity() with the original weights.
   double capacity_before = 0;
   bool has_new_weights = false;
 };
@@ -47,7 +49,8 @@ class WeightSearch {
   // Passes on any error of the forecaster. Precondition: !is_done().
   Result<void> step();
   bool is_done() const { return is_done_; }
-  // Returns the best list so far. That is the original list, unless another list gains enough.
+  // Returns the best weights so far. These are the original weights, unless other weights gain enough
+  // capacity.
   const Balance& best() const { return best_; }
 
  private:

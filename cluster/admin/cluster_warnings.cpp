@@ -18,7 +18,7 @@ namespace {
 
 using Warnings = std::vector<ClusterWarning>;
 
-// A continuous backup is normally only a few seconds behind.
+// A continuous backup counts as stale after this time. It is normally only a few seconds behind.
 constexpr std::int64_t kArchiveStaleMs = 60'000;
 
 // Returns text such as "shard a" or "shards a, b and 7 more".
@@ -30,12 +30,13 @@ std::string name_shards(std::vector<std::string> names) {
                      more > 0 ? fmt::format(" and {} more", more) : "");
 }
 
-// There is no warning if the state of all replicas is unknown. That is the case when the status comes from a
-// data server, which knows nothing about other shards, nor whether other followers are up.
+// Warns if the shard has no leader. There is no warning if the state of all replicas is unknown. That happens
+// when the status comes from a data server, which knows nothing about other shards, nor whether other
+// followers are up.
 void warn_of_leader(const ShardStatus& shard, Warnings& out) {
   const std::vector<const ReplicaStatus*> servers = shard.servers();
-  // A leader that is no longer listed gets no commands. So it counts only if it can hand over to a listed
-  // replica.
+  // A leader that was removed from servers.json gets no commands. So it counts as a leader only if it can
+  // transfer its leadership to a replica that is in servers.json.
   const auto leads = [&shard](const ReplicaStatus* one) {
     return one->role == "leader" && !one->is_down() && (!one->is_leaving || has_live_leader(shard));
   };
@@ -61,7 +62,8 @@ void warn_of_members(const ShardStatus& shard, Warnings& out) {
          fmt::format("{} is no longer in servers.json, but is still a member of shard {}: {}", replica->addr,
                      shard.name, is_gone ? "keep its data until it has left" : "do not stop it yet")});
   }
-  // Earlier releases report only the number of unlisted members.
+  // Earlier releases report only how many Raft members are missing from servers.json, and not their
+  // addresses.
   if (!has_leaving && shard.unlisted_replicas > 0U)
     out.push_back({"leaving", fmt::format("shard {} still has members that are no longer in servers.json: do "
                                           "not stop them yet. MEMBER LIST at its leader shows them",
@@ -195,7 +197,8 @@ void warn_of_work(const ClusterStatus& status, Warnings& out) {
 }
 
 void warn_of_waits(const std::vector<WaitStatus>& waits, Warnings& out) {
-  // Every backup of a large shard waits for a snapshot, but that delays no client.
+  // A snapshot causes a warning only if it takes longer than this. Every backup of a large shard waits for a
+  // snapshot, but that wait delays no client.
   constexpr std::chrono::minutes kUsualSnapshotTimeMax{15};
   for (const auto& [addr, shard, wait] : waits) {
     if (wait.name == "snapshot" && wait.waited < kUsualSnapshotTimeMax) continue;
@@ -224,7 +227,7 @@ std::string zone_of_majority(const ShardStatus& shard) {
 
 std::vector<ClusterWarning> warnings_of(const ClusterStatus& status) {
   Warnings warnings;
-  // A standalone data server has no topology either, but that is no problem.
+  // A standalone data server has no topology either, but needs no warning about it.
   if (status.shards.empty() && status.pending)
     warnings.push_back({"no-topology", "there is no topology yet"});
   for (const ShardStatus& shard : status.shards) warn_of_leader(shard, warnings);

@@ -63,7 +63,7 @@ std::string why_still_needed(const ClusterStatus& status, std::string_view host)
     const auto stays = [&](const ReplicaStatus& one) {
       return !is_there(one) && !one.is_draining && one.is_fit_to_lead();
     };
-    // A member that is no longer listed still votes, and its location is unknown.
+    // A replica that was removed from servers.json may still vote, and its machine and zone are unknown.
     if (shard.unlisted_replicas > 0U)
       return fmt::format("the replicas of shard '{}' are being changed", shard.name);
     if (count_replicas(shard, is_there) == 0) continue;

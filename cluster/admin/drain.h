@@ -14,11 +14,12 @@ namespace ringhold {
 // Returns the addresses of the servers at `host`, or an error if there are none.
 Result<std::vector<std::string>> servers_at(const ClusterStatus& status, std::string_view host);
 
-// Returns an error if some shard would have no majority without these servers, so that waiting cannot help.
+// Returns an error if some shard would have no majority without the servers at `host`. Waiting for the drain
+// cannot help in that case.
 Result<void> check_dispensable(const ClusterStatus& status, std::string_view host);
 
-// Returns why the servers cannot be stopped yet. The result is empty if none of them is a leader, and each of
-// their shards has a healthy majority elsewhere.
+// Returns why the servers at `host` cannot be stopped yet. The result is empty if none of them is a leader,
+// and each of their shards has a healthy majority elsewhere.
 std::string why_still_needed(const ClusterStatus& status, std::string_view host);
 
 }  // namespace ringhold

@@ -26,7 +26,7 @@ std::set<std::string> zones_without_servers(const std::vector<ShardStatus>& shar
   return listed;
 }
 
-// Returns an empty string if the replica could take over as leader.
+// Returns why the replica cannot take over as leader, or an empty string if it can.
 std::string_view why_unfit(const ReplicaStatus& replica) {
   if (replica.state != "up") return "is not up";
   if (replica.is_draining) return "is drained";

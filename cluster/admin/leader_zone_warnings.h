@@ -9,7 +9,8 @@
 
 namespace ringhold {
 
-// Returns one warning for each listed zone without a server, and at most one warning for each shard.
+// Returns one warning for each zone in --leader-zones that has no server, and at most one warning for each
+// shard.
 std::vector<std::string> leader_zone_warnings(const std::vector<ShardStatus>& shards);
 
 }  // namespace ringhold

@@ -11,8 +11,8 @@
 
 namespace ringhold {
 
-// Returns true if the job's process has stopped sending. Clients then have to wait until an operator repeats
-// or aborts the job.
+// Returns true if the process that runs the restore or import has stopped sending keys. Clients then have to
+// wait until an operator repeats or aborts the job.
 bool is_stalled(const JobStatus& job);
 // Returns each open job once, with the worst state that any shard reports, and with the key counts of all
 // shards added up. Failed jobs come first, then stalled jobs.

@@ -11,15 +11,15 @@ namespace ringhold {
 
 namespace {
 
-// Returns the fraction of the shard's memory limit that no change of weights can free, assuming `more`
-// additional bytes of such data.
+// Returns the fraction of the shard's memory limit that is taken by data which weights cannot split between
+// shards, such as unsharded databases and large slots. `more` bytes are added to that data first.
 double unsplittable_part(const ShardForecast& shard, std::uint64_t more = 0) {
   if (shard.room == 0 || shard.leaves) return 0;
   return 1 - (shard.spare - static_cast<double>(more)) / static_cast<double>(shard.room);
 }
 
-// Returns the shard that would be least full after receiving the largest unit of `from`, or null if no shard
-// is a better place for that unit.
+// Returns the shard that would be least full after receiving the largest slot or unsharded database of
+// `from`. Returns null if moving it to another shard would be no improvement.
 const ShardForecast* better_shard_for(const MemoryForecast& forecast, const ShardForecast& from) {
   constexpr double kReliefMin = 0.05;
   const ShardForecast* best = nullptr;

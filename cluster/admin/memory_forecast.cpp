@@ -20,8 +20,8 @@ struct UnitEstimate {
   bool is_exact = false;
 };
 
-// Stores the sizes of the units that the shard has reported individually in `units`, and returns the average
-// size of its other slots.
+// Stores in `units` the sizes of the large slots and unsharded databases that the shard has reported
+// individually. Returns the average size of the shard's other slots.
 UnitEstimate take_report(const Topology& running, std::size_t index, const ShardStatus& shard,
                          std::vector<UnitEstimate>& units) {
   UnitEstimate rest{static_cast<double>(shard.keys.value_or(0)), static_cast<double>(shard.live_bytes())};
@@ -30,7 +30,7 @@ UnitEstimate take_report(const Topology& running, std::size_t index, const Shard
     const UnitEstimate exact{static_cast<double>(keys), static_cast<double>(bytes), true};
     rest.keys -= exact.keys;
     rest.bytes -= exact.bytes;
-    // The report may predate a hand-over of this unit.
+    // The slot or database may have migrated to another shard since the report was made.
     if (unit >= running.units() || running.owner_of_unit(unit) != index) return;
     units[unit] = exact;
     if (unit < kSlotCount) --slots;
@@ -102,8 +102,8 @@ std::vector<MoveStatus> estimate_moves(const Topology& next, const std::vector<U
   return moves;
 }
 
-// A tenant's queue that is empty now will still need its memory later. So tenants count with their quotas, if
-// the quotas fit.
+// Subtracts the unused part of the tenants' quotas from each shard's spare memory, if the quotas fit. A
+// tenant whose database is empty now may need its whole quota later.
 void reserve_quotas(const Topology& next, const std::vector<UnitEstimate>& units, MemoryForecast& forecast) {
   struct Reservation {
     double bytes = 0;

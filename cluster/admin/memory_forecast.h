@@ -14,28 +14,34 @@ namespace ringhold {
 
 // An unsharded database or a large slot. Weights cannot split such a unit between shards.
 struct LargeUnit {
-  std::uint32_t unit = 0;  // See slot.h.
+  std::uint32_t unit = 0;  // The number of the slot or unsharded database, as slot.h numbers them.
   std::uint64_t bytes = 0;
 };
 
 struct ShardForecast {
   std::string name;
   std::uint32_t weight = 1;
+  // True if the shard is being removed from the cluster.
   bool leaves = false;
   bool is_new = false;  // For a new shard, `room` and `evicts` are copied from the smallest running shard.
+  // True if the shard evicts keys when it is full.
   bool evicts = false;
-  std::uint64_t room = 0;                  // The memory limit, or 0 if there is none or it is unknown.
-  std::optional<std::uint64_t> bytes_now;  // Nullopt if the shard has not reported.
-  // True if the shard's release does not report large slots, so that all its slots count as equal.
+  std::uint64_t room = 0;  // The memory limit, or 0 if there is none or it is unknown.
+  // The memory that the shard's keys use now, or nullopt if the shard has not reported it.
+  std::optional<std::uint64_t> bytes_now;
+  // True if the shard runs an older release that does not report large slots. The forecast then assumes that
+  // all its slots have the same size.
   bool is_averaged = false;
   // The remaining fields describe the shard after the migrations.
   std::uint32_t slots = 0;
   double bytes = 0;
   bool receives = false;     // True if keys move to this shard.
   std::uint64_t quotas = 0;  // The sum of the quotas of the tenants' databases.
-  // The memory that is available for ordinary slots. Negative if the other data alone does not fit.
+  // The bytes of memory that are left for slots of ordinary size. The number is negative if the shard's
+  // unsharded databases and large slots alone exceed the memory limit.
   double spare = 0;
-  // The shard's largest unit. A tenant's database counts with its quota if the quota is reserved.
+  // The shard's largest slot or unsharded database. A tenant's database counts with its quota if the forecast
+  // reserves memory for that quota.
   LargeUnit largest;
 };
 

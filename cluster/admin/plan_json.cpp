@@ -14,7 +14,8 @@ namespace {
 
 using PlanJson = nlohmann::ordered_json;
 
-// Estimates the duration. Without load, a shard hands over about 40 MB/s, and all shards do so in parallel.
+// Estimates how long the slot migrations take. Without client load, a shard sends about 40 MB/s, and all
+// shards send in parallel.
 double seconds_of_moves(const std::vector<MoveStatus>& moves) {
   constexpr double kBytesPerSecond = 40e6;
   constexpr double kSlotsPerSecond = 10'000;

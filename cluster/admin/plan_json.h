@@ -10,7 +10,7 @@
 
 namespace ringhold {
 
-// The result is also part of CLUSTER STATUS.
+// Returns the slot migrations as JSON. CLUSTER STATUS includes this JSON too.
 nlohmann::ordered_json moves_json(const std::vector<MoveStatus>& moves);
 
 std::string move_plan_json(const MemoryForecast& forecast);

@@ -10,12 +10,13 @@
 
 namespace ringhold {
 
-// Returns true if a server that is up reports that it leads the shard, and at least one listed replica is not
-// down.
+// Returns true if a server that is up reports that it leads the shard, and at least one of the shard's
+// replicas in servers.json is not down.
 bool has_live_leader(const ShardStatus& shard);
 
-// Returns whether the shard keeps serving if only this server is stopped. A member that is leaving is never
-// safe to stop. Returns nullopt if the server is not up, or if the state of another voter is unknown.
+// Returns whether the shard keeps serving if only this server is stopped. A replica that is being removed
+// from the shard is never safe to stop. Returns nullopt if the server is not up, or if the state of another
+// voter is unknown.
 std::optional<bool> is_safe_to_stop(const ShardStatus& shard, const ReplicaStatus& replica);
 
 // For a shard without a leader, returns advice on how to bring it back, such as "start db-1:9443 or
@@ -26,7 +27,7 @@ std::string recovery_advice(const ShardStatus& shard);
 // keep running. Returns an empty string if the shard can lose another server.
 std::string quorum_warning(const ShardStatus& shard);
 
-// The address of a voter that is running with its data; empty if there is none.
+// Returns the address of a voter that is running and has its data, or an empty string if there is none.
 std::string running_voter(const ShardStatus& shard);
 
 }  // namespace ringhold

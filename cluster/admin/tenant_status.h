@@ -15,6 +15,7 @@ namespace ringhold {
 struct ShardStatus;
 
 struct TenantStatus {
+  // The status of one of the tenant's databases.
   struct Keys {
     int database = 0;  // The database number as the tenant sees it.
     std::string shard;
@@ -25,11 +26,11 @@ struct TenantStatus {
   bool is_full(const Keys& keys) const;
 
   Tenant tenant;
-  TenantMeter::Stats use;  // The tenant's usage of this process.
+  TenantMeter::Stats use;  // The tenant's clients and commands at this process.
   std::vector<Keys> databases;
 };
 
-// `topology` may be null.
+// Returns the status of each tenant. `topology` may be null.
 std::vector<TenantStatus> tenant_statuses(const UserDirectory& users, const Topology* topology,
                                           const std::vector<ShardStatus>& shards, MonoTime now);
 

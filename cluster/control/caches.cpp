@@ -26,7 +26,8 @@ bool is_cache_present(const ServerFacts* server, MonoTime now) {
   return server != nullptr && (server->is_up || now - server->down_since < limits::kTakeoverAfter);
 }
 
-// Returns the cluster that the backups of the listed caches come from. A cache with keys takes precedence.
+// Returns the id of the cluster in which the backup files of the caches in `specs` were written. A cache that
+// has keys takes precedence.
 Id128 cluster_of_backups(const Servers& servers, const std::vector<ShardSpec>& specs) {
   Id128 cluster;
   for (const ShardSpec& spec : specs) {
@@ -39,8 +40,8 @@ Id128 cluster_of_backups(const Servers& servers, const std::vector<ShardSpec>& s
   return cluster;
 }
 
-// If exactly one listed cache serves clients outside any cluster, returns that cache. It may receive keys at
-// any moment.
+// If exactly one cache in `specs` is serving clients as a standalone server, returns that cache. It counts
+// even while it is empty, because it may receive keys at any moment.
 std::vector<ShardFounder> cache_that_serves_alone(const Servers& servers,
                                                   const std::vector<ShardSpec>& specs) {
   std::vector<ShardFounder> caches;
@@ -117,8 +118,8 @@ std::optional<FoundingOnCaches> founding_on_caches(const Servers& servers,
                                                    const std::vector<ShardSpec>& specs) {
   if (!know_databases(servers) || broken("founding-ignores-keys")) return std::nullopt;
   const Id128 cluster = cluster_of_backups(servers, specs);
-  // The choice of the founder must not depend on the number of keys. That number changes, so two proxies
-  // could choose different founders and create two clusters.
+  // The choice of the server that creates the cluster must not depend on the number of keys. That number
+  // changes, so two proxies could choose different servers and create two clusters.
   FoundingOnCaches founding{specs.front().replicas.front(), {}};
   TopologyVersion newest;
   std::set<Id128> shards;
@@ -139,7 +140,8 @@ std::optional<FoundingOnCaches> founding_on_caches(const Servers& servers,
     }
   }
   if (founding.caches.empty()) founding.caches = cache_that_serves_alone(servers, specs);
-  // Only a cache of this release is known to understand the request.
+  // Only a cache that runs this release is known to understand a request to create a cluster from existing
+  // keys.
   if (founding.caches.empty() || cache_report_of(find(servers, founding.founder)) == nullptr)
     return std::nullopt;
   return founding;

@@ -25,8 +25,8 @@ bool has_left_its_address(const Servers& servers, const Shard& shard);
 
 // Returns the names of the caches in `running` that are up, or were up until a moment ago.
 std::vector<std::string> caches_in(const Servers& servers, const Topology& running, MonoTime now);
-// Returns the names of the caches that are down, and whose slots wait for them to return. A cache without a
-// backup file is given up instead if `next` does not list it.
+// Returns the names of the caches that are down, and whose slots cannot be reassigned until they return. A
+// cache is not included if it has no backup file and `next` does not list it, because its keys are given up.
 std::vector<std::string> absent_caches_in(const Servers& servers, const Topology& running,
                                           const std::vector<ShardSpec>& next, MonoTime now);
 
@@ -39,11 +39,12 @@ bool only_readdresses_caches(const Servers& servers, const Topology& running, st
 
 // Describes how to create a cluster from caches that already have keys. See found_topology_on_caches().
 struct FoundingOnCaches {
+  // The server that creates the cluster's first topology.
   Address founder;
   std::vector<ShardFounder> caches;
 };
-// Returns nullopt if no listed cache has any keys or state to preserve, or if the keys of the listed servers
-// do not belong together. Precondition: all listed servers have identified themselves.
+// Returns nullopt if no cache in `specs` has any keys or state to preserve, or if the keys of the servers in
+// `specs` do not belong together. Precondition: all those servers have identified themselves.
 std::optional<FoundingOnCaches> founding_on_caches(const Servers& servers,
                                                    const std::vector<ShardSpec>& specs);
 

@@ -25,13 +25,15 @@ const ShardSpec* spec_named(const Specs& specs, const std::string& name) {
   return found != specs.end() && found->name == name ? &*found : nullptr;
 }
 
-// The same shard in an earlier list, in the running list, and in a file. Each pointer may be null.
+// One shard's entry in three versions of servers.json: an earlier version, the version that the cluster runs,
+// and the file on disk. Each pointer may be null.
 struct ThreeSpecs {
   const ShardSpec* earlier;
   const ShardSpec* running;
   const ShardSpec* file;
 
-  // Returns true if the file lacks a change that was made between the earlier list and the running list.
+  // Returns true if the file lacks a change that was made between the earlier version and the running
+  // version.
   bool lacks_change() const {
     if (running == nullptr) return earlier != nullptr && file != nullptr;
     if (earlier == nullptr) return file == nullptr;
@@ -56,7 +58,8 @@ struct ThreeSpecs {
 }  // namespace
 
 std::string FileBasis::encode() const {
-  // An assumed basis is not stored, because after the next start it would look like a known basis.
+  // If begin() had to guess which version the file is based on, the guess is not stored. After the next start
+  // it would look like a known fact.
   if (lists_.empty() || is_assumed_) return {};
   std::string text = cluster_.hex() + "\n";
   for (const List& list : lists_) text += "\n" + format_servers_file({list.specs, list.epoch});
@@ -97,7 +100,7 @@ void FileBasis::on_topology(const Topology& running) {
   });
   if (own == unapplied_.end()) return;
   own->is_by_command ? catch_up_with_command(own->file) : catch_up(own->file);
-  // Later contents of the file may still be applied.
+  // Keep the versions of the file that were saved later, because the cluster may still apply them.
   unapplied_.erase(unapplied_.begin(), own + 1);
 }
 
@@ -134,7 +137,8 @@ void FileBasis::catch_up_with_command(const ServersFile& file) {
   is_assumed_ = false;
 }
 
-// An epoch that the cluster has not reached cannot have been written by a proxy, so it is ignored.
+// Returns the index in lists_ of the list on which the file is based. An epoch that the cluster has not
+// reached cannot have been written by a proxy, so it is ignored.
 std::size_t FileBasis::index_of(const ServersFile& file) const {
   std::size_t index = 0;
   if (!file.epoch || *file.epoch > epoch_) return index;
@@ -156,7 +160,8 @@ std::vector<std::string> FileBasis::undone_by(const ServersFile& file) const {
       for (const ShardSpec& spec : *specs) {
         const ThreeSpecs three{spec_named(earlier, spec.name), spec_named(running, spec.name),
                                spec_named(file.servers, spec.name)};
-        // If the shard was added in the meantime, the author cannot have seen any of its details.
+        // If the shard was added after the file's author last saw the cluster, the author cannot have seen
+        // its weight or its replicas.
         const bool is_new = three.earlier == nullptr && three.running != nullptr && three.file != nullptr;
         if (is_new ? !are_equal_specs({*three.running}, {*three.file}) : three.lacks_change())
           names.insert(spec.name);

@@ -29,23 +29,27 @@ class FileBasis {
   // invalid. Without stored state, a file that differs from the topology could be either outdated or edited.
   // It is then assumed to be outdated.
   void begin(const Topology& running, std::string_view stored, const ServersFile& at_start);
+  // Returns true if begin() had to guess that the file is outdated, and nothing has settled the question
+  // since.
   bool is_assumed() const { return is_assumed_; }
 
-  // All following functions require that begin() has been called.
+  // Called when the running topology has changed. This function and all following ones require that begin()
+  // has been called.
   void on_topology(const Topology& running);
-  // `has_request` is true if the authority may still apply an earlier content of the file. `is_by_command` is
-  // true if the proxy wrote the file, in which case an editor may still have the earlier content open.
+  // Called when the file has been saved. `has_request` is true if the authority may still apply an earlier
+  // content of the file. `is_by_command` is true if the proxy wrote the file, in which case an editor may
+  // still have the earlier content open.
   void on_saved(const ServersFile& file, bool has_request, bool is_by_command);
   // Called when the proxy has raised the epoch of a file that a command has edited. Files with an earlier
   // epoch lack that edit.
   void on_new_epoch(const ServersFile& file);
   // Records that the author of `file` has seen the running topology. A file that is based on an earlier list
-  // still counts as outdated, because it may be open in another editor.
+  // of shards still counts as outdated, because it may be open in another editor.
   void catch_up(const ServersFile& file);
 
-  // Returns true if the cluster has been edited since the list on which the file is based.
+  // Returns true if the cluster has been edited since the list of shards on which the file is based.
   bool has_missed_edits(const ServersFile& file) const { return index_of(file) + 1 < lists_.size(); }
-  // Returns true if the file contains exactly the list on which it is based.
+  // Returns true if the file contains exactly the list of shards on which it is based.
   bool is_unedited(const ServersFile& file) const;
   // Returns the changes by which the file would undo edits that it has missed, in the format of
   // describe_difference().

@@ -76,8 +76,8 @@ class Assignment {
     return {by_zone_[replica.zone], found == by_machine_.end() ? 0 : found->second.size()};
   }
 
-  // Among the replicas that may lead, returns the least loaded replica of the best rank. Returns null if none
-  // may lead.
+  // Among the shard's replicas that may lead, returns the least loaded replica in the most preferred zone.
+  // Returns null if no replica may lead.
   const Candidate* best_successor(std::size_t shard) {
     const auto order = [this](const Candidate& replica) { return std::pair(replica.rank, load_of(replica)); };
     const Candidate* best = nullptr;
@@ -104,7 +104,8 @@ class Assignment {
     return from_machine > to_machine + 1;
   }
 
-  // A machine with few leaders may have no replica of any shard that the source leads. In that case,
+  // Lowers the number of leaders on the machine of `source` by one, if that improves the balance. A machine
+  // with few leaders may have no replica of any shard that the source machine leads. In that case,
   // intermediate machines each pass on one leader, along the shortest chain.
   bool move_leader_from(const Candidate& source) {
     std::map<Machine, Hop> reached = {{machine_of(source), {}}};
@@ -137,8 +138,8 @@ class Assignment {
   std::map<Machine, std::set<std::size_t>> by_machine_;
 };
 
-// A proxy in an isolated zone still sees the replicas in that zone, although they are of no use to their
-// shards.
+// Returns true if a majority of the shard's replicas is up. A proxy in an isolated zone still sees the
+// replicas in that zone, although they are of no use to their shards.
 bool is_majority_up(const ShardCandidates& shard) {
   return 2 * std::ranges::count(shard.replicas, true, &Candidate::is_up) > std::ssize(shard.replicas);
 }
@@ -188,7 +189,7 @@ void LeaderPlan::exclude_unready_replicas(MonoTime now, ShardCandidates& shard) 
       continue;
     }
     const Record& record = found->second;
-    // A drain uses a short pause, because an operator is waiting for it.
+    // During a drain, a transfer is retried after a short pause, because an operator is waiting for it.
     const MonoTime::duration pause = is_drained ? MonoTime::duration(limits::kSpreadCalmTime) : record.pause;
     if (record.asked_at && now - *record.asked_at < pause) replica.may_lead = false;
     if (!shard.leader || is_drained || replica.rank >= shard.replicas[*shard.leader].rank) continue;

@@ -21,6 +21,7 @@
 
 namespace ringhold::control {
 
+// A replica, described as a possible leader of its shard.
 struct Candidate {
   Address address;
   std::string machine;
@@ -28,8 +29,8 @@ struct Candidate {
   bool is_up = false;
   bool may_lead = false;  // True if the replica is a voter, and has nearly all of the log.
   bool is_draining = false;
-  // The rank of the replica's zone in the replica's own --leader-zones. So all proxies see the same ranks,
-  // even while the lists differ.
+  // The position of the replica's zone in the --leader-zones option of the replica itself. A lower rank is
+  // preferred. All proxies therefore see the same ranks, even while the servers have different options.
   std::size_t rank = LeaderZones::kLastRank;
 };
 
@@ -57,10 +58,11 @@ class LeaderPlan {
  private:
   // The history of one replica since it came up.
   struct Record {
-    std::optional<MonoTime> up_since;  // Since when the replica and a majority of its shard have been up.
+    // The time since which the replica and a majority of its shard have been up.
+    std::optional<MonoTime> up_since;
     std::optional<MonoTime> leads_since;
-    std::optional<MonoTime> asked_at;  // When the replica was last asked to take over.
-    MonoTime::duration pause{};        // How long to wait before asking it again.
+    std::optional<MonoTime> asked_at;  // The time at which the replica was last asked to become the leader.
+    MonoTime::duration pause{};        // How long to wait before asking the replica again.
   };
 
   void observe(MonoTime now, const std::vector<ShardCandidates>& shards);
@@ -70,7 +72,8 @@ class LeaderPlan {
   bool is_leader_stable(MonoTime now, const ShardCandidates& shard) const;
 
   std::map<Address, Record> records_;
-  std::vector<std::uint64_t> terms_;  // The leader's term for each shard.
+  std::vector<std::uint64_t> terms_;  // The Raft term of each shard's leader at the last step().
+  // The last time at which a replica came up, a leader changed, or a transfer was requested.
   MonoTime stable_since_{};
 };
 

@@ -27,8 +27,8 @@ void Reconciler::begin_basis() {
 
 void Reconciler::tell_basis_of_wanted() {
   if (!wanted_ || wanted_->origin == Origin::kGiven || topology_ == nullptr) return;
-  // The wanted content is applied even if the file has become unreadable since. It must not count as an edit
-  // from elsewhere then.
+  // The last content that was read is applied even if servers.json has become unreadable since. So basis_
+  // must learn of that content, or it would take the change for an edit that was made at another proxy.
   const Result<ServersFile> file = resolve_short_form(*topology_, wanted_->file);
   if (!file || (wanted_->origin == Origin::kStart && basis_.is_unedited(*file))) return;
   if (wanted_->origin == Origin::kConfirmed && basis_.is_assumed() && !file->revision) basis_.catch_up(*file);
@@ -137,7 +137,8 @@ ServersFile Reconciler::file_to_edit() const {
   ServersFile next = is_waiting && wanted_->origin != Origin::kGiven ? *file
                      : is_waiting                                    ? wanted_->file
                                                                      : running_file();
-  // The epoch distinguishes this file from an earlier copy that may be open in an editor.
+  // Write the current epoch, which distinguishes this file from an earlier copy that may be open in an
+  // editor.
   if (!basis_.has_missed_edits(*file)) next.epoch = topology_->version.epoch.value;
   next.revision.reset();
   if (file->revision) next.revision = std::max(*file->revision, topology_->revision) + 1;

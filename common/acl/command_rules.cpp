@@ -20,16 +20,18 @@ bool is_rest(std::string_view name) {
   return name.substr(0, name.find('|')) == "rest";
 }
 
-// Returns the row of the command that a rule names, or null. A short form yields the row of its full command.
+// Returns the command table's row for the command that a rule names, or null. For an abbreviated command, it
+// returns the row of the full command.
 const CommandRow* row_of_rule(std::string_view name) {
   const CommandRow* row = find_row(name);
   if (row == nullptr || row->has(kInternal)) return nullptr;
   return row->is_short_form() ? find_row(row->rewrite.substr(0, row->rewrite.find(' '))) : row;
 }
 
-// Older releases refuse rules for commands that they do not know. But every release keeps a rule that allows
-// a command with a specific first argument, and METRICS takes no argument. So the harmless rule
-// "+metrics|-hotkeys/get" can carry the rule "-hotkeys|get" through an older release.
+// A prefix that disguises a rule for a new command, so that older releases keep the rule. Older releases
+// refuse rules for commands that they do not know. But every release keeps a rule that allows a command with
+// a specific first argument, and METRICS takes no argument. So the harmless rule "+metrics|-hotkeys/get" can
+// carry the rule "-hotkeys|get" through an older release.
 constexpr std::string_view kCarrier = "+metrics|";
 
 std::string carrier_of(std::string rule) {
@@ -37,7 +39,8 @@ std::string carrier_of(std::string rule) {
   return std::string(kCarrier) + rule;
 }
 
-// If `rule` carries a rule whose name this release knows, returns the carried rule. Otherwise returns `rule`.
+// If `rule` is a rule that was disguised with kCarrier, and this release knows its command, returns the
+// original rule. Otherwise returns `rule`.
 std::string without_carrier(std::string rule) {
   if (!rule.starts_with(kCarrier) || rule.find_first_of("+-", kCarrier.size()) != kCarrier.size())
     return rule;

@@ -19,8 +19,8 @@ using CommandSet = std::bitset<kCommandCount>;
 
 inline constexpr const char* kRuleSyntaxError = "Syntax error";
 
-// The reader for whom rules are written as text. Peers may run an older release, so they get a form that
-// every release accepts (see README.md).
+// Says who will read the rules that are written as text. Other servers (kPeers) may run an older release, so
+// they get a form that every release accepts (see README.md).
 enum class Audience : std::uint8_t { kPeople, kPeers };
 
 // Returns the commands of each ACL category. The map's keys are the category names without '@'.

@@ -7,7 +7,8 @@
 
 namespace ringhold::acl {
 
-// `name` is in lower case: a command, "command|subcommand" or "@category".
+// Returns true if `name` is one of these commands or categories. `name` is in lower case, and has the form
+// "command", "command|subcommand" or "@category".
 bool is_foreign_name(std::string_view name);
 
 }  // namespace ringhold::acl

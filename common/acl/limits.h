@@ -14,7 +14,7 @@ inline constexpr std::size_t kUserNameBytesMax = 256;
 // A rule that takes rights away makes a user's text longer. Such rules may therefore grow the encoded users
 // beyond kUsersBytesMax, up to this size.
 inline constexpr std::size_t kNarrowedUsersBytesMax = 4 * kUsersBytesMax;
-// Revoked certificate keys have a separate limit, which allows twenty for each user. Each takes 79 bytes.
+// The maximum number of revoked certificate keys, which allows twenty for each user. Each takes 79 bytes.
 inline constexpr std::size_t kRevocationsMax = 32'768;
 static_assert(kNarrowedUsersBytesMax + 79 * kRevocationsMax + 480 * kKiB <= kEncodedUsersBytesMax);
 // The users file may be larger than the encoded users, because it can contain comments and escapes, and can
@@ -28,8 +28,8 @@ inline constexpr std::size_t kDeletedUsersMax = 256;
 inline constexpr std::size_t kUserRequestsMax = 128;
 // The number of user changes that may wait for the authority in one process.
 inline constexpr std::size_t kUserChangesMax = 1024;
-// A leader rejects a link's commands because of outdated users at most once in this interval. Otherwise a
-// series of changes could keep a distant proxy from ever catching up.
+// A leader rejects a proxy's commands if the proxy has an outdated version of the users, but at most once in
+// this interval. Otherwise a series of changes could keep a distant proxy from ever catching up.
 inline constexpr std::chrono::milliseconds kUsersCheckPause{250};
 inline constexpr std::size_t kAclLogEntriesMax = 10'000;
 inline constexpr std::size_t kAclLogTextBytesMax = 1024;  // The longest key or name in an ACL LOG entry.
@@ -37,8 +37,8 @@ inline constexpr std::size_t kAclLogTextBytesMax = 1024;  // The longest key or 
 // A tenant may use this much time's worth of its rate limit in one burst, so that short pipelines do not
 // wait.
 inline constexpr std::chrono::milliseconds kTenantBurst{100};
-// A pipeline that exceeds the rate limit advances by at most this many commands at a time. Smaller steps
-// would cost more CPU time, and larger steps would delay other tenants.
+// A tenant's pipeline that exceeds the rate limit advances by at most this many commands at a time. Smaller
+// batches would cost more CPU time, and larger batches would delay other tenants.
 inline constexpr std::size_t kTenantStepCommandsMax = 16;
 
 }  // namespace ringhold::limits

@@ -138,7 +138,7 @@ bool Selector::allows_database(std::int64_t number) const {
 
 Denial Selector::check_keys(const Request& request) const {
   const auto& [row, args, database] = request;
-  // The commands of backups and restores can access any key.
+  // The commands that address a whole shard, for backups and restores, can access any key.
   if (row.routing == Routing::kShard) return {Reason::kKey, 0, "*"};
   thread_local std::vector<std::uint32_t> positions;
   if (!key_positions(row, args, positions)) return {Reason::kArguments, 0, row.name};
@@ -222,7 +222,7 @@ bool Selector::covers(const std::vector<Pattern>& wide, const std::vector<Patter
 std::string Selector::keys_text() const {
   std::string text = has_all_keys_ ? "~*" : "";
   for (const Pattern& one : keys_) {
-    // No other pattern may follow ~*.
+    // Write the pattern * as %RW~*, because the parser accepts no other pattern after ~*.
     const char* both = one.text == "*" ? "%RW~" : "~";
     append_word(text, (one.rights == kBothRights  ? both
                        : one.rights == kReadRight ? "%R~"

@@ -16,7 +16,8 @@
 
 namespace ringhold::acl {
 
-// A command to check. Short forms have been expanded, and the number of arguments has been validated.
+// A command to check. An abbreviated command has been expanded, and the number of arguments has been
+// validated.
 struct Request {
   const CommandRow& row;
   Words args;

@@ -17,7 +17,8 @@ namespace ringhold::acl {
 
 namespace {
 
-// For each value type, the command whose permission REST GET needs.
+// For each value type, the command that a user must be allowed to run in order to read such a value with REST
+// GET.
 constexpr std::pair<ValueType, CommandId> kWholeReads[] = {{ValueType::kString, CommandId::kGet},
                                                            {ValueType::kList, CommandId::kLrange},
                                                            {ValueType::kHash, CommandId::kHgetall},
@@ -149,7 +150,8 @@ Denial User::check(const Request& request) const {
     return {Denial::Reason::kCommand, 0, request.row.name};
   switch (request.row.id) {
     case CommandId::kClientStamp:
-      return {};  // Always allowed, because the next write could be executed twice without its stamp.
+      // CLIENT STAMP is always allowed, because the next write could be executed twice without its stamp.
+      return {};
     case CommandId::kRestPut:
       return check_as(request, CommandId::kSet);
     case CommandId::kRestDelete:

@@ -41,7 +41,8 @@ class User {
   bool is_admin() const { return is_admin_; }
   // Returns the name of the user's tenant, or an empty string if the user has no tenant.
   const std::string& tenant() const { return tenant_; }
-  // Compares in constant time, so the duration does not reveal how much of the password is right.
+  // Returns true if `password` is one of the user's passwords. It compares in constant time, so the duration
+  // does not reveal how much of the password is right.
   bool has_password(std::string_view password) const;
 
   Denial check(const Request& request) const;
@@ -82,7 +83,9 @@ class User {
   bool needs_no_password_ = false;
   bool by_certificate_ = false;
   bool is_admin_ = false;
-  bool skips_sanitizing_ = false;  // This flag is only displayed. RESTORE always validates its payload.
+  // True after the rule skip-sanitize-payload. The flag is only displayed, because RESTORE always validates
+  // its payload.
+  bool skips_sanitizing_ = false;
   std::vector<std::string> hashes_;
   std::vector<Selector> selectors_{1};
   std::string caller_text_;

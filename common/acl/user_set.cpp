@@ -29,8 +29,8 @@ bool decode_user(Words words, UserSet& set) {
   return is_understood;
 }
 
-// Times are stored in the list of request ids, because every release preserves that list. A time is
-// recognised by its range.
+// Returns true if an element of UserSet::requests is a time and not a request id. Times are stored in the
+// list of request ids, because every release preserves that list. A time is recognised by its range.
 bool is_request_time(std::uint64_t number) {
   return number >> 32U != 0 && number >> 44U == 0;
 }

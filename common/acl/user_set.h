@@ -22,17 +22,17 @@ namespace ringhold::acl {
 struct UserSet {
   struct Entry {
     UserPtr user;
-    // The number of the change that created the user. With it, a process can tell that a user was deleted and
-    // created again, even if the process never saw the set in between.
+    // The value of UserSet::change when the user was created. With it, a process can tell that a user was
+    // deleted and created again, even if the process never saw the set in between.
     std::uint64_t created = 0;
-    bool is_edited = false;  // True if a command has changed the user since a file was last applied.
+    bool is_edited = false;  // True if a command has changed the user since the users file was last applied.
   };
 
   std::uint64_t change = 0;    // The number of changes so far. It is 0 if no user has ever been defined.
   std::uint64_t revision = 0;  // The highest revision of any users file that was applied.
   std::map<std::string, Entry, std::less<>> users;
   TenantTable tenants;
-  // The users that commands have deleted since a file was last applied, oldest first.
+  // The users that commands have deleted since the users file was last applied, oldest first.
   std::vector<std::string> deleted;
   // The revoked public keys, each as "sha256:" and the key's hash.
   std::set<std::string, std::less<>> revoked;
@@ -42,9 +42,9 @@ struct UserSet {
   bool is_partial = false;
 
   bool empty() const { return users.empty() && revoked.empty() && tenants.all().empty(); }
-  // Returns true if commands have changed users or tenants since a file was last applied.
+  // Returns true if commands have changed users or tenants since the users file was last applied.
   bool has_edits() const;
-  // Returns true if an operator has since defined the users or revocations that a restore left out.
+  // Returns true if this set has users or revocations that replace those which a restore left out.
   bool has_replacement_for(LeftOutUsers left_out) const;
   // Returns null if there is no such user. The user `default` always exists. Unless it has been defined, it
   // may do everything and needs no password.

@@ -119,7 +119,7 @@ Result<void> parse_users_line(std::string_view line, UserSet& set) {
   return {};
 }
 
-// The thing that a line defines: its kind ("user" or "tenant") and its name.
+// Identifies what a line of the users file defines, by its kind ("user" or "tenant") and its name.
 using Subject = std::pair<std::string_view, std::string>;
 constexpr std::string_view kTenantWord = "tenant";
 

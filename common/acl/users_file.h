@@ -9,10 +9,11 @@
 
 namespace ringhold::acl {
 
-// `bytes` may be in any encoding that read_text() supports. An error names the line and the cause, but never
-// contains a password.
+// Parses the content of a users file. `bytes` may be in any encoding that read_text() supports. An error
+// names the line and the cause, but never contains a password.
 Result<UserSet> parse_users_file(std::string_view bytes);
-// A `revision` of 0 omits the revision line. A line that is not valid text is written with escapes.
+// Returns the content of a users file for the set. A `revision` of 0 omits the revision line. A line that is
+// not valid text is written with escapes.
 std::string format_users_file(const UserSet& set, std::uint64_t revision);
 
 // A file that contains this line always counts as newer than the running users, as if it had a higher

@@ -17,6 +17,7 @@ namespace ringhold {
 std::optional<std::uint64_t> parse_bit_offset(std::string_view text, std::uint64_t bytes_max,
                                               unsigned field_bits = 0);
 
+// One GET, SET or INCRBY operation of a BITFIELD command.
 struct BitfieldStep {
   enum class Action : std::uint8_t { kGet, kSet, kAdd };
   Action action = Action::kGet;

@@ -47,8 +47,8 @@ Effects effects_of(const CommandRow& row, std::span<const std::string_view> args
     const Effects one = effects_of_plain(inner, command);
     all.level = std::max(all.level, one.level);
     all.growth.add(one.growth);
-    // A blocking command already passed the memory check when it arrived, so only transactions are checked
-    // here.
+    // A blocking command inside an internal command already passed the memory check when it arrived. So only
+    // the commands of a transaction are checked here.
     all.needs_room = all.needs_room || (one.needs_room && is_transaction(row));
   });
   return all;

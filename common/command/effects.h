@@ -40,10 +40,11 @@ struct Effects {
   bool is_valid = true;  // False if the command will fail regardless of what its keys hold.
   bool only_reads = false;
   bool needs_room = false;            // True if the command is refused once --max-memory is reached.
-  std::uint16_t first_key_flags = 0;  // KeyFlag bits.
+  std::uint16_t first_key_flags = 0;  // The KeyFlag bits that say how the command uses its first key.
   std::uint16_t other_key_flags = 0;
   Growth growth;
-  // The number of elements that the command may add to its first key, or 0 if the arguments do not tell.
+  // The number of elements that the command may add to its first key, or 0 if the arguments do not give the
+  // number.
   std::size_t pushed = 0;
 
   std::uint16_t flags_of_key(std::size_t number) const {
@@ -51,8 +52,9 @@ struct Effects {
   }
 };
 
-// Returns the effects of a command. For an envelope (envelopes.h), it combines the effects of all commands
-// inside. A script's calls are not included, because they are checked when the script makes them.
+// Returns the effects of a command. For an internal command that carries other commands (envelopes.h), it
+// combines the effects of all commands inside. A script's calls are not included, because they are checked
+// when the script makes them.
 Effects effects_of(const CommandRow& row, std::span<const std::string_view> args);
 
 // Returns true if the command is too new to be written to a log of the given level.
@@ -71,8 +73,8 @@ inline bool stores_nothing(const CommandRow& row, std::span<const std::string_vi
 void for_each_pushed_key(const CommandRow& row, std::span<const std::string_view> args,
                          const std::function<void(std::string_view key, std::size_t count)>& visit);
 
-// Effects functions for commands that need no parser. The first is for commands like LPUSH and ZADD, and the
-// second for RENAME.
+// These two functions are used as CommandRow::effects by commands that need no parser. The first is for
+// commands like LPUSH and ZADD, and the second is for RENAME.
 void push_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
 void rename_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);
 

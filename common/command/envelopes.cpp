@@ -12,7 +12,8 @@ Envelope::Envelope(const CommandRow& row, Args args) {
   if (is_transaction(row)) {
     layout_ = Layout::kCounted;
     rest_ = args.subspan(1);
-    take_counted(1);  // Skip the keys. The session that built the envelope knows them.
+    // Skip the list of keys, because the client session that built this command already knows them.
+    take_counted(1);
     watched_ = take_counted(2);
     if (ok_ && rest_.size() >= 3 && rest_[1] == kAsUser && rest_[0] == "2") caller_ = take_counted(1)[1];
   } else if (row.id == CommandId::kScriptWrites) {
@@ -92,7 +93,8 @@ std::vector<Slot> named_slots(const CommandRow& row, Envelope::Args args) {
     if (!key_positions(one, words, positions)) return;
     for (const std::uint32_t at : positions) slots.push_back(slot_of(words[at]));
   };
-  // The key list of a TRANSACT already covers all the slots of its commands.
+  // The key list of TRANSACT, which wraps a transaction, already covers the slots of all commands in the
+  // transaction.
   is_transaction(*outer.row) ? add_keys(*outer.row, outer.args)
                              : for_each_command(*outer.row, outer.args, add_keys);
   std::sort(slots.begin(), slots.end());

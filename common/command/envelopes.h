@@ -19,9 +19,9 @@
 
 namespace ringhold {
 
-// Marks the caller of a script whose rights are restricted, and is followed by acl::User::caller_text(). The
-// pair precedes the script in CALL_SCRIPT, and is the first command of a transaction that contains scripts.
-// No real command has this name.
+// The marker that precedes a script's caller, as acl::User::caller_text(), if the caller's rights are
+// restricted. The marker and the text precede the script in CALL_SCRIPT, and form the first command of a
+// transaction that contains scripts. No real command has this name.
 inline constexpr std::string_view kAsUser = "as_user";
 
 inline bool is_envelope(const CommandRow& row) {
@@ -30,14 +30,15 @@ inline bool is_envelope(const CommandRow& row) {
           row.id == CommandId::kTakeTurn || is_atomic(row));
 }
 
-// Reads an envelope. All results are views into its arguments.
+// Reads the commands inside an internal command that carries other commands. All results are views into its
+// arguments.
 class Envelope {
  public:
   using Args = std::span<const std::string_view>;
 
   // `args` begins with the name. Precondition: is_envelope(row), and the arity was checked.
   Envelope(const CommandRow& row, Args args);
-  // Returns the keys that a transaction watches, each followed by its state.
+  // Returns the keys that a transaction watches. Each key is followed by the state that it had at WATCH.
   Args watched() const { return watched_; }
   // Returns the text after kAsUser, or an empty string if the envelope names no caller.
   std::string_view caller() const { return caller_; }
@@ -63,30 +64,33 @@ class Envelope {
   bool ok_ = true;
 };
 
-// Returns the command inside CALL_SCRIPT, TAKE_TURN or ATOMIC.
+// Returns the command inside CALL_SCRIPT, TAKE_TURN or ATOMIC. Each of these internal commands wraps exactly
+// one command.
 inline Envelope::Args only_command_in(const CommandRow& row, Envelope::Args args) {
   Envelope::Args command;
   Envelope(row, args).next(command);
   return command;
 }
 
-// A command with its row.
+// A command's arguments, together with its row in the command table.
 struct KnownCommand {
   const CommandRow* row = nullptr;
   Envelope::Args args;
 };
-// Returns the command inside an ATOMIC, or any other command unchanged. The row is null if the inner command
-// is unknown.
+// Unwraps the internal command ATOMIC, which wraps a command whose keys are on several shards. Any other
+// command is returned unchanged. The row is null if the inner command is unknown.
 inline KnownCommand without_atomic(const CommandRow& row, Envelope::Args args) {
   if (!is_atomic(row)) return {&row, args};
   const Envelope::Args inner = only_command_in(row, args);
   return {find_command_row(inner), inner};
 }
-// Returns the arguments of an ATOMIC that contains the command: the envelope's name, `key`, and then `args`.
+// Wraps the command in the internal command ATOMIC, and returns the arguments: the name "ATOMIC", `key`, and
+// then `args`.
 std::vector<std::string_view> wrap_in_atomic(const CommandRow& row, Envelope::Args args,
                                              std::string_view key);
 
-// Calls visit(row, args) for each known command in an envelope, or else for the command itself.
+// Calls visit(row, args) for each known command that `args` carries. If `args` is an ordinary command,
+// `visit` is called for that command itself.
 template <typename Visit>
 void for_each_command(const CommandRow& row, Envelope::Args args, const Visit& visit) {
   const KnownCommand outer = without_atomic(row, args);

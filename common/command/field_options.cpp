@@ -104,7 +104,9 @@ class FieldOptionReader : public OptionReader {
   UnixMs now_;
   FieldOptions& options_;
   bool has_several_rules_ = false;
-  bool is_replicated_ = false;  // A replicated command may repeat options, and its expiry is capped.
+  // True if the command was replicated from another server. It may then repeat options, and its expiry is
+  // capped.
+  bool is_replicated_ = false;
 };
 
 // Returns the error that Redis 7.4 gives for invalid arguments after the time of HEXPIRE. That version

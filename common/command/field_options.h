@@ -30,17 +30,19 @@ struct ExpireRule {
 struct FieldOptions : ParsedOptions {
   std::span<const std::string_view> fields;  // In HSETEX, each field is followed by its value.
   std::optional<UnixMs> deadline;
-  bool persists = false;               // PERSIST
-  bool keeps_deadlines = false;        // KEEPTTL
-  std::optional<bool> must_exist;      // FXX or FNX
-  std::optional<bool> key_must_exist;  // XX or NX in HSETEX
+  bool persists = false;         // True if PERSIST was given.
+  bool keeps_deadlines = false;  // True if KEEPTTL was given.
+  // True after FXX, which requires all fields to exist, and false after FNX, which requires that none exists.
+  std::optional<bool> must_exist;
+  std::optional<bool> key_must_exist;  // True after XX and false after NX in HSETEX.
   ExpireRule rule;
 };
 
 // Parses `key FIELDS numfields field ...`, and returns the fields.
 Result<std::span<const std::string_view>> parse_plain_fields(std::span<const std::string_view> args);
 
-// These commands take options before or after the fields. Relative times count from `now`.
+// Parses the arguments of HEXPIRE and its variants, which take options before or after the fields. Relative
+// times count from `now`.
 FieldOptions parse_hexpire(std::span<const std::string_view> args, TimeUnit unit, TimeBase base, UnixMs now,
                            ReleaseLevel level);
 // The command that parse_field_access() parses: HGETEX, HSETEX, or an HSETEX that is replicated from another

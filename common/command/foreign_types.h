@@ -8,11 +8,13 @@
 namespace ringhold {
 
 struct ForeignType {
+  // The type's name in the singular, such as "an array".
   std::string_view one;
+  // The type's name in the plural, such as "arrays".
   std::string_view many;
-  // The next two fields are lists that are separated by spaces.
-  std::string_view module_types;  // The type's names in RDB files.
-  std::string_view commands;  // The type's commands. A word that ends in a dot is a prefix of command names.
+  std::string_view module_types;  // The type's names in RDB files, separated by spaces.
+  // The type's commands, separated by spaces. A word that ends in a dot is a prefix of command names.
+  std::string_view commands;
 
   // Returns the end of the message "the key does not fit: ...".
   std::string unsupported_reason() const;

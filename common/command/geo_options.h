@@ -24,7 +24,9 @@ struct GeoSearch : ParsedOptions {
   bool with_position = false;
   Order order = Order::kNone;
   std::int64_t count = 0;  // 0 means no limit.
+  // True if ANY was given, so that the search stops at the first `count` matches.
   bool takes_any = false;
+  // The destination key of STORE or STOREDIST.
   std::optional<std::string_view> store_at;
   bool stores_distances = false;
 };

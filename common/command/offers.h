@@ -18,16 +18,22 @@
 
 namespace ringhold {
 
+// The `mode` argument of OFFER, the internal command that asks a leader to report when a key has an element.
 enum class OfferMode : char {
-  kFirst = 'f',  // The first offer for a key. A key of the wrong type is an error.
-  kAgain = 'a',  // A repeated offer: a take found nothing, or a later key is about to be taken from.
-  kLook = 'l',   // An offer for a command that does not block. Its first answer is final.
-  kShard = 's',  // An offer for the first of several keys that has an element. It needs kLevelOfShardOffers.
+  kFirst = 'f',  // The client's first OFFER for the key. A key of the wrong type is an error.
+  // A repeated OFFER, because a pop found nothing, or because the proxy is about to pop from a later key.
+  kAgain = 'a',
+  kLook = 'l',  // An OFFER for a command that does not block. Its first answer is final.
+  // One OFFER for several keys of a shard, which reports the first key that has an element. It needs
+  // kLevelOfShardOffers.
+  kShard = 's',
 };
+// The index of the argument `shown` in an OFFER.
 inline constexpr std::size_t kOfferShownArgument = 3;
 
-// The events that an OFFER reports. An XREAD removes nothing, so its entries are returned as the OFFER's
-// reply instead.
+// The events with which a leader answers the internal command OFFER: the key has no element, or it has an
+// element for this client. An XREAD removes nothing, so its entries are returned as the OFFER's reply
+// instead.
 inline constexpr std::string_view kKeyIsEmpty = "empty";
 inline constexpr std::string_view kKeyIsOffered = "offered";
 // With OfferMode::kShard, the text of an event is the index of one of the command's keys. kKeyIsEmpty means
@@ -41,18 +47,22 @@ inline constexpr std::string_view kKeyIsOfferedWithoutLocks = "offered-without-l
 
 inline constexpr std::string_view kMalformedTurn = "ERR malformed turn of a waiting command";
 
-// Returns true for an OFFER with OfferMode::kShard. A leader accepts this command even if its slots are
-// locked or owned elsewhere, because the command checks each key itself.
+// Returns true for an internal OFFER command that waits on several keys of one shard (OfferMode::kShard). A
+// leader accepts this command even if its slots are locked or owned elsewhere, because the command checks
+// each key itself.
 bool is_shard_offer(const CommandRow& row, std::span<const std::string_view> args);
 
+// A client's blocking command, and how it was wrapped on its way to the shard.
 struct WaitingCommand {
   const CommandRow* row = nullptr;
   std::span<const std::string_view> args;
+  // Set if the command was wrapped in OFFER, which reports an element without popping it.
   std::optional<OfferMode> offer;
+  // True if the command was wrapped in TAKE_TURN, which pops without blocking.
   bool is_take = false;
 };
-// Returns the command inside an OFFER or a TAKE_TURN, or any other command unchanged. The row is null if the
-// command is malformed.
+// Returns the blocking command inside the internal command OFFER or TAKE_TURN, or any other command
+// unchanged. The row is null if the command is malformed.
 WaitingCommand unwrap_waiting(const CommandRow& row, std::span<const std::string_view> args);
 
 // Returns true if the command pops from, or reads, whichever of its keys has data.
@@ -66,7 +76,7 @@ inline bool chooses_among_keys(const CommandRow& row) {
 // views into the command's arguments.
 class KeyByKey {
  public:
-  // An error's message is the reply for the client. Stream IDs are not validated.
+  // Parses the command. An error's message is the reply for the client. Stream IDs are not validated.
   static Result<KeyByKey> parse(const CommandRow& row, std::span<const std::string_view> args);
 
   std::size_t size() const { return keys_.size(); }

@@ -29,13 +29,14 @@ inline bool has_keyword(std::span<const std::string_view> words, std::string_vie
 
 class OptionReader {
  public:
-  // Options above `level` count as unknown, as they did in the releases of that level.
+  // Options that need a higher release level than `level` count as unknown, as they did in the releases of
+  // that level.
   OptionReader(std::span<const std::string_view> words, ReleaseLevel level, ParsedOptions& parsed)
       : words_(words), level_(level), parsed_(parsed) {}
 
   std::size_t left() const { return words_.size(); }
   bool has_more() const { return !words_.empty() && parsed_.error.empty(); }
-  // Precondition: at least `count` words are left.
+  // Consumes and returns the next `count` words. Precondition: at least `count` words are left.
   std::span<const std::string_view> next(std::size_t count) {
     return std::exchange(words_, words_.subspan(count)).first(count);
   }

@@ -31,8 +31,9 @@ const char* take_counted_keys(const CommandRow& row, std::span<const std::string
   return options.size() > 2 ? errors::kSyntax : nullptr;
 }
 
-// Popping many elements counts as costly. The reply may be several times larger than the stored elements, and
-// one batch may contain thousands of such commands.
+// Returns true if the count is so large that the command's memory use must be checked (Growth::is_costly).
+// The reply may be several times larger than the stored elements, and one batch may contain thousands of such
+// commands.
 bool takes_many(std::int64_t count) {
   return count > static_cast<std::int64_t>(limits::kFewElements);
 }

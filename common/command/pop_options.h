@@ -18,7 +18,8 @@ struct PopOptions {
   std::int64_t count = 1;
 };
 
-// Also validates the timeout, but does not return it. Use wait_time() for that.
+// Parses the command. It also validates the timeout, but does not return it. Use wait_time() to get the
+// timeout.
 Result<PopOptions> parse_pop(const CommandRow& row, std::span<const std::string_view> args);
 
 void pop_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects);

@@ -27,7 +27,8 @@ inline constexpr std::size_t kPutBackSideAt = 1;
 inline constexpr std::size_t kPutBackCountAt = 3;
 inline constexpr std::size_t kPutBackItemsAt = 4;
 
-// A moved element is removed from its target list last, so a failure partway through cannot lose the element.
+// The Lua script that returns popped elements to their key. A moved element is removed from its target list
+// last, so a failure partway through cannot lose the element.
 inline constexpr std::string_view kPutBackScript = R"(-- Ringhold: put back what a client has not received
 local key, target, side, rank, last = KEYS[1], KEYS[2], ARGV[2], ARGV[3], 4 + ARGV[4]
 if side == 'EXPIRY' then

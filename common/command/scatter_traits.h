@@ -15,7 +15,7 @@ inline bool changes_functions(const CommandRow& row) {
 }
 
 // Returns true if the command changes state that migrates with slots. Such a command must wait while slots
-// are handed over.
+// are being handed over to another shard.
 inline bool changes_migrating_state(const CommandRow& row) {
   return !row.is_read_only() || row.id == CommandId::kScriptLoad || row.id == CommandId::kScriptFlush;
 }

@@ -26,15 +26,16 @@ struct Comparison {
   bool wants_equal = true;
   bool by_digest = false;
   bool operator==(const Comparison&) const = default;
-  // IFEQ needs a lower release level than the other comparisons.
+  // Returns true for IFEQ, which needs a lower release level than the other comparisons.
   bool is_ifeq() const { return wants_equal && !by_digest; }
 };
 std::optional<Comparison> comparison_named(std::string_view word);
 
 struct StringOptions {
-  bool only_new = false;       // NX
-  bool only_existing = false;  // XX
+  bool only_new = false;       // True if NX was given.
+  bool only_existing = false;  // True if XX was given.
   std::optional<Comparison> comparison;
+  // The value or digest that follows IFEQ, IFNE, IFDEQ or IFDNE.
   std::string_view compared;
   bool get = false;
   bool keep_deadline = false;
@@ -58,7 +59,8 @@ struct IncrementOptions {
   bool saturates = false;
   std::optional<ExpireArgument> expire;
   bool persist = false;
-  bool keeps_deadline = false;  // ENX: `expire` applies only to a key that has no expiry yet.
+  // True if ENX was given, so that `expire` applies only to a key that has no expiry yet.
+  bool keeps_deadline = false;
 };
 std::optional<IncrementOptions> parse_increx_options(std::span<const std::string_view> words);
 

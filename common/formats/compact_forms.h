@@ -12,6 +12,7 @@
 
 namespace ringhold::rdb {
 
+// The base class of the readers. It consumes the bytes of one encoded collection.
 class CompactForm {
  public:
   bool ok() const { return ok_; }

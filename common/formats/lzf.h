@@ -16,6 +16,7 @@ inline constexpr std::size_t kLzfWindowBytes = 8192;
 // The size of the longest literal run, including its control byte.
 inline constexpr std::size_t kLzfStepBytesMax = 33;
 
+// The conditions under which unpack_lzf() stops, so that a string can be decompressed in pieces.
 struct LzfStop {
   std::size_t packed_left = 0;  // Stop when at most this many input bytes are left.
   std::size_t out_above = 0;    // Stop when the output is longer than this.

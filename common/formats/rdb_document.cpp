@@ -37,7 +37,7 @@ void read_document(Input& in, std::uint64_t encoding, ValueVisitor& visitor) {
   in.text(stored);
   stored.keep();
   skip_module_parts(in);
-  // Reserve more for CBOR, because one byte of it can expand to five bytes of text.
+  // Reserve more memory for CBOR, because one byte of CBOR can expand to five bytes of text.
   in.take_room(stored.view().size() * (encoding == kCborEncoding ? 2 : 1));
   if (!in.ok()) return;
   const auto floats =

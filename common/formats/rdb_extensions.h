@@ -25,8 +25,8 @@ enum ModulePart : std::uint8_t {
   kDoublePart,
   kStringPart
 };
-// Skips the rest of a module's data, in which an opcode precedes each part. Returns the first two integers
-// among the parts.
+// Skips the rest of a module's data, which is a sequence of numbers and strings, each preceded by a
+// ModulePart opcode. Returns the first two integers in the data.
 std::vector<std::uint64_t> skip_module_parts(Input& in);
 // Skips the metadata that modules have attached to the next key.
 void skip_key_metadata(Input& in);

@@ -11,12 +11,13 @@ namespace ringhold::rdb {
 inline constexpr std::uint16_t kVersion = 10;
 // The version of Redis 7.4. It is used for the payload of a hash whose fields can expire.
 inline constexpr std::uint16_t kVersionOfTimedHashes = 12;
-// The version of Redis 8.8. It is used for the payload of a stream with producers or released entries.
+// The version of Redis 8.8. It is used for the payload of a stream that has idempotent producers (XADD IDMP),
+// or pending entries that XNACK has released.
 inline constexpr std::uint16_t kVersionOfReleasedEntries = 14;
 // A DUMP payload with this version or a higher one comes from Valkey.
 inline constexpr std::uint16_t kFirstValkeyVersion = 80;
 
-// From 22 on, Redis and Valkey give different meanings to the same type bytes.
+// The server that wrote the data. Redis and Valkey give different meanings to the type bytes from 22 on.
 enum class Dialect : std::uint8_t { kRedis, kValkey };
 
 // The type of a value, regardless of its encoding. Each number is the type byte with which Ringhold writes

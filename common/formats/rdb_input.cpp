@@ -36,7 +36,7 @@ std::uint64_t Input::checksum() const {
   return crc64(chunk_.substr(0, chunk_.size() - left_.size()), chunk_checksum_);
 }
 
-// Precondition: the chunk is used up.
+// Reads the next chunk of the input. Precondition: the current chunk has been consumed.
 bool Input::refill() {
   if (!ok()) return false;
   Result<std::string> more = read_more_ ? read_more_() : std::string();
@@ -124,7 +124,8 @@ Input::Head Input::read_head(std::uint64_t bytes_max) {
     head.kind = Head::Kind::kCompressed;
     head.stored = length();
     head.size = length();
-    // In the worst case, LZF stores each byte as a separate run of two bytes.
+    // In the worst case, LZF takes two bytes for each byte of the original, so a larger compressed size is
+    // malformed.
     if (head.stored / 2 > head.size) fail(kBadLzf);
     if (head.size > options_.unpacked_bytes_max - unpacked_) fail("the strings unpack to too many bytes");
     unpacked_ += head.size;

@@ -29,17 +29,18 @@ struct ReadOptions {
   // The maximum total size of all compressed strings after decompression. It guards against a small input
   // that expands hugely.
   std::uint64_t unpacked_bytes_max = std::numeric_limits<std::uint64_t>::max();
-  // The memory that may be used to read a value.
+  // The number of bytes of memory that may be used to read a value.
   std::uint64_t room_bytes = std::numeric_limits<std::uint64_t>::max();
   // If this is not 0, a string value is delivered in pieces of about this size, and may have any length. If
   // it is 0, the value is delivered whole.
   std::size_t piece_bytes = 0;
   Scope scope = Scope::kAll;
-  // This is false for logs below kLevelOfRedis88. Then JSON documents are rejected, streams lose their
-  // producers, and released entries are given to a consumer with an empty name.
+  // True if the features of Redis 8.8 are kept. It is false for logs below kLevelOfRedis88. Then JSON
+  // documents are rejected, streams lose their idempotent producers, and entries that XNACK has released are
+  // given to a consumer with an empty name.
   bool keeps_redis88 = true;
-  // This is false for logs below kLevelOfJsonFilters. Then packed floats lose digits, and a document that is
-  // not UTF-8 counts as damaged.
+  // True if JSON documents are read exactly. It is false for logs below kLevelOfJsonFilters. Then packed
+  // floats lose digits, and a document that is not UTF-8 counts as damaged.
   bool has_exact_documents = true;
 };
 
@@ -96,6 +97,7 @@ class Input {
     left_.remove_prefix(1);
     return first;
   }
+  // These two functions read an integer of `bytes` bytes in little-endian and in big-endian order.
   std::uint64_t little(unsigned bytes);
   std::uint64_t big(unsigned bytes);
   // Reads a number in RDB's length encoding.

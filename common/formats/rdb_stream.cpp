@@ -89,8 +89,8 @@ class StreamParser {
     stream_.added = std::max(in_.length(), length_);
   }
 
-  // Form::kStream1 has no counters. Like Redis, this derives them where possible, assuming that no entry was
-  // deleted.
+  // Returns the number of entries that a group has read. Form::kStream1 does not store this number. Like
+  // Redis, this function derives it where possible, assuming that no entry was deleted.
   std::int64_t derived_read(const EntryId& last) const {
     if (length_ == 0 || last == stream_.last) return static_cast<std::int64_t>(stream_.added);
     if (last > first_) return -1;
@@ -122,7 +122,7 @@ class StreamParser {
     assign_pending(group, group.consumers.size() - 1, in_.length());
   }
 
-  // XNACK leaves entries pending without a consumer.
+  // Reads the pending entries that have no consumer, because XNACK has released them.
   void read_released(Group& group) {
     assign_pending(group, Pending::kReleased, in_.length());
     if (!in_.options().keeps_redis88) group.assign_released_to_unnamed_consumer();

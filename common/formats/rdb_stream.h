@@ -47,7 +47,8 @@ struct Pending {
   EntryId id;
   // An index into the group's consumers, or kReleased if XNACK has taken the entry from its consumer.
   std::size_t consumer = 0;
-  // For a released entry, this is not a time, and only gives the order of release.
+  // The time of the last delivery. For an entry that XNACK has released, the value only gives the order of
+  // release.
   std::int64_t delivered_at = 0;
   std::uint64_t deliveries = 0;
 
@@ -57,7 +58,8 @@ struct Pending {
 struct Group {
   std::string name;
   EntryId last;
-  std::int64_t read = -1;  // The number of entries up to `last`, or -1 if it is unknown.
+  // The number of entries that the group has read, up to `last`, or -1 if the number is unknown.
+  std::int64_t read = -1;
   std::vector<Consumer> consumers = {};
   std::vector<Pending> pending = {};  // Sorted by ID.
 
@@ -73,7 +75,9 @@ struct Produced {
   std::string name;
   EntryId id;
 };
+// A stream's settings and records for idempotent producers (XADD IDMP).
 struct Producers {
+  // The time for which a producer's records are kept.
   std::uint64_t seconds = 100;
   std::uint64_t entries_per_producer_max = 100;
   std::uint64_t added = 0;
@@ -94,7 +98,7 @@ struct StreamState {
   Form form() const;
 };
 
-// The information in the input that a StreamState cannot hold.
+// Says which information in the input was lost, because a StreamState cannot hold it.
 struct StreamLosses {
   bool active_times = false;
   // True if the stated length differs from the number of entries. Redis loads such streams.

@@ -24,6 +24,7 @@ struct Item {
   std::int64_t deadline = -1;
 };
 
+// The reason why Ringhold cannot store a value.
 enum class Unfit : std::uint8_t { kOtherType, kTooLarge, kNotExact };
 
 // Receives a value. Depending on its type, a value causes calls of string_piece(), item(), stream() or
@@ -41,6 +42,7 @@ class ValueVisitor {
   // Called when the value was skipped because Ringhold cannot store it. `detail` is a clause such as "the
   // stream is too large".
   virtual bool unfit(Unfit reason, std::string_view detail) = 0;
+  // Called when the value was skipped because it has a Redis type that Ringhold lacks.
   virtual bool foreign(const ForeignType& type) {
     return unfit(Unfit::kOtherType, type.unsupported_reason());
   }

@@ -14,8 +14,8 @@ void HttpStream::begin_tunnel() {
   plan_ = {};
 }
 
-// The flush is deferred, because the session may be in the middle of a reply and must not be given its next
-// command there.
+// Schedules the sending of the session's output. The flush is deferred, because the session may be in the
+// middle of a reply, and must not be given its next command at that point.
 void HttpStream::flush_tunnel() {
   if (std::exchange(tunnel_->is_flush_due, true)) return;
   world_.scheduler.defer(guard_.wrap([this] {

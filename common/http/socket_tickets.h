@@ -22,6 +22,7 @@ class SocketTickets {
     bool operator==(const Login&) const = default;
   };
 
+  // Returns a new single-use ticket for the login.
   std::string issue(const Login& login, Rng& rng, MonoTime now);
   // Returns the authorization of the ticket's login, and invalidates the ticket. Returns nullopt if the
   // ticket is unknown, has expired, or was issued to another certificate.

@@ -12,8 +12,8 @@ namespace ringhold::json {
 
 class Budget {
  public:
-  // The resource that ran out. Steps and matches run out at the same point on all replicas. Memory is limited
-  // only where a single server decides the outcome.
+  // The resource that ran out. Steps, which are units of work (limits.h), and matches run out at the same
+  // point on all replicas. Memory is limited only where a single server decides the command's outcome.
   enum class Shortage : std::uint8_t { kNothing, kSteps, kMatches, kMemory };
 
   explicit Budget(std::uint64_t memory_bytes = UINT64_MAX) : bytes_(memory_bytes) {}

@@ -31,8 +31,8 @@ std::size_t digits_end(std::string_view text, std::size_t at) {
   return at;
 }
 
-// A quick test that is true for most numbers, and saves converting them. It relies on a double preserving any
-// 15 decimal digits.
+// Returns true if the number is certainly in canonical form. This quick test succeeds for most numbers, and
+// saves converting them. It relies on a double preserving any 15 decimal digits.
 bool is_surely_canonical(std::string_view number) {
   const bool is_negative = number.starts_with('-');
   if (is_negative) number.remove_prefix(1);
@@ -111,8 +111,8 @@ class NameHashes {
   std::size_t count_ = 0;
 };
 
-// Input that is already canonical is not copied. The output so far is `out_`, followed by the input from
-// `kept_` on.
+// Validates a JSON text and converts it to canonical form. Input that is already canonical is not copied. The
+// output so far is `out_`, followed by the input from `kept_` on.
 class Canonicalizer {
  public:
   explicit Canonicalizer(std::string_view text) : in_(text) {}

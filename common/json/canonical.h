@@ -15,8 +15,8 @@ namespace ringhold::json {
 
 class Canonical {
  public:
-  // An error is a clause such as "expected ',' or '}' at line 1 column 7". If `text` is already canonical,
-  // the result is a view into it.
+  // Validates `text` and returns its canonical form. An error is a clause such as "expected ',' or '}' at
+  // line 1 column 7". If `text` is already canonical, the result is a view into it.
   static Result<Canonical> of(std::string_view text);
 
   std::string_view text() const { return rewritten_.empty() ? original_ : rewritten_; }

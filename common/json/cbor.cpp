@@ -58,7 +58,7 @@ constexpr NarrowFloat kHalf{5, 10};
 constexpr NarrowFloat kBrainHalf{8, 7};
 constexpr NarrowFloat kSingle{8, 23};
 
-// The private functions return false after an error.
+// Converts one CBOR value to JSON text. The private functions return false after an error.
 class CborReader {
  public:
   CborReader(std::string_view cbor, PackedFloats floats) : in_(cbor), floats_(floats) {}

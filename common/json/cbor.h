@@ -14,7 +14,7 @@ namespace ringhold::json {
 // values. It is used only for logs below kLevelOfJsonFilters.
 enum class PackedFloats : std::uint8_t { kExact, kShortened };
 
-// The result is not validated yet, so pass it to Canonical::of().
+// Converts CBOR to JSON text. The result is not validated yet, so pass it to Canonical::of().
 Result<std::string> text_of_cbor(std::string_view cbor, PackedFloats floats = PackedFloats::kExact);
 
 }  // namespace ringhold::json

@@ -10,7 +10,8 @@
 
 namespace ringhold::limits {
 
-// A document is read, migrated and backed up in one piece, and must fit into one log entry.
+// The maximum size of a document. A document is read, migrated and backed up in one piece, and must fit into
+// one log entry.
 inline constexpr std::size_t kDocumentBytesMax = 16 * kMiB;
 // The nesting depth of arrays and objects, as in Redis. The functions in this folder recurse once for each
 // level.
@@ -18,7 +19,7 @@ inline constexpr std::uint32_t kDocumentDepthMax = 128;
 // The beginning of the error message for exceeding either of the two limits above.
 inline constexpr std::string_view kBeyondDocumentLimits =
     "a document may have at most 16 MB, and 128 arrays and objects within each other";
-// This is enough for a union of a few thousand names.
+// The maximum length of a path, which is enough for a union of a few thousand names.
 inline constexpr std::size_t kPathBytesMax = 64 * kKiB;
 // The nesting depth of filters and parentheses. Each level may recurse through the full depth of a document.
 inline constexpr std::uint32_t kFilterDepthMax = 16;
@@ -29,19 +30,20 @@ inline constexpr std::size_t kPathMatchesMax = 4 * kMiB;
 // it examines costs kValueSteps. The limit equals 32 passes over the largest document, or about a second.
 inline constexpr std::uint64_t kPathStepsMax = 32 * kDocumentBytesMax;
 inline constexpr std::uint64_t kValueSteps = 8;
-// A path may make kPathPasses passes over its document, plus kPassesPerPathPart for each of its selectors,
-// expressions and operands, up to kPathPassesMax. That is enough to examine each value once for each part. It
-// stops paths such as `$..*..*..*..*`, which reach the same values again and again.
+// A path may scan its document kPathPasses times, plus kPassesPerPathPart times for each of its selectors,
+// expressions and operands, up to kPathPassesMax times. That is enough for each selector, expression and
+// operand to examine each value once. The limit stops paths such as `$..*..*..*..*`, which reach the same
+// values again and again.
 inline constexpr std::uint64_t kPathPasses = 64;
 inline constexpr std::uint64_t kPassesPerPathPart = 16;
 inline constexpr std::uint64_t kPathPassesMax = 4096;
 // A filter may compare every pair of values, and `$..a..b` visits a value once for each ancestor. So a path
-// with at most this many `..` segments and unions also gets kPairSteps times the square of its document's
-// size.
+// with at most this many `..` segments and unions may do additional work: kPairSteps times the square of its
+// document's size.
 inline constexpr std::size_t kRepeatingSegmentsMax = 2;
 inline constexpr std::uint64_t kPairSteps = 16;
-// Each further `..` or union can multiply the work. A path with more of them gets only the square of its
-// document's size, capped at this number of steps (about 50 ms).
+// Each further `..` or union can multiply the work. So a path with more than kRepeatingSegmentsMax of them
+// may do less additional work: the square of its document's size, capped at this number (about 50 ms).
 inline constexpr std::uint64_t kRepeatedStepsMax = 8 * kMiB;
 
 }  // namespace ringhold::limits

@@ -100,7 +100,8 @@ void merge_into(std::string_view document, Matches values, std::string_view patc
     const std::string after = take_merged(document, left, patch, budget);
     if ((added += after.size()) > limits::kDocumentBytesMax)
       return splices.replace_by_copy(value.at, value.end, after);
-    // Replace only the bytes that differ, because only the replacement is sent if the key is being migrated.
+    // Replace only the bytes that differ. While the key migrates to another shard, only the replaced bytes
+    // are sent there.
     const std::string_view before = value.in(document);
     const auto front = static_cast<std::size_t>(std::ranges::mismatch(before, after).in1 - before.begin());
     std::size_t back = 0;

@@ -11,8 +11,9 @@ namespace ringhold::json {
 // Returns the result of applying `patch` to `value`. An empty `value` stands for a missing value.
 std::string merged(std::string_view value, std::string_view patch, Budget& budget);
 
-// Merges the patch into each of the values, innermost first. If the document would exceed its size limit, the
-// function stops early. The splices that it has added then exceed the limit too, so the caller notices.
+// Merges the patch into each of the values, innermost first, and adds the resulting text replacements to
+// `splices`. If the document would exceed its size limit, the function stops early. The replacements that it
+// has added then exceed the limit too, so the caller notices.
 void merge_into(std::string_view document, Matches values, std::string_view patch, Splices& splices,
                 Budget& budget);
 

@@ -15,7 +15,7 @@ namespace ringhold::json {
 
 namespace {
 
-// The private functions return false after an error.
+// A recursive descent parser for paths. The private functions return false after an error.
 class PathParser {
  public:
   explicit PathParser(std::string_view text) : in_(text), is_legacy_(Path::is_legacy(text)) {}
@@ -180,8 +180,8 @@ class PathParser {
     return true;
   }
 
-  // The result is clamped to 2^32 in magnitude. That is beyond the end of any array, and sums of such values
-  // cannot overflow.
+  // Consumes an integer, and clamps it to 2^32 in magnitude. That is beyond the end of any array, and sums of
+  // such values cannot overflow.
   std::optional<std::int64_t> take_integer() {
     constexpr std::int64_t kFar = std::int64_t{1} << 32U;
     skip_blanks();

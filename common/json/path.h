@@ -41,7 +41,7 @@ struct Expression {
 };
 
 struct Path {
-  // The error is a clause such as "expected ']' at position 4"; positions count from 1.
+  // Parses a path. An error is a clause such as "expected ']' at position 4", where positions count from 1.
   static Result<Path> parse(std::string_view text);
   // Returns true for a legacy path. A legacy path yields one value, whereas a JSONPath yields an array of all
   // matches.
@@ -60,8 +60,8 @@ struct Path {
   // first element selects the first element. If false, neither case matches, as in RFC 9535 and in logs below
   // kLevelOfJsonFilters.
   bool is_lenient = true;
-  // If true, the path's steps are limited in proportion to the document's size. If false, as in logs below
-  // kLevelOfJsonFilters, the path may use its command's whole budget.
+  // If true, the work of evaluating the path is limited in proportion to the document's size. If false, as in
+  // logs below kLevelOfJsonFilters, the path may use its command's whole Budget.
   bool is_bounded = true;
 };
 

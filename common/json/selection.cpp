@@ -33,8 +33,8 @@ class ContainerEnds {
         ends_.emplace_back(at, 0);
       } else if ((text[at] == '}' || text[at] == ']') && !open.empty()) {
         ends_[open.back()].second = static_cast<std::uint32_t>(at + 1);
-        // The entries of all containers inside a small container have been dropped, so its own entry is the
-        // last.
+        // A small container is not indexed. Its entry is the last, because the containers inside it are
+        // smaller still, and have already been dropped.
         if (at - ends_[open.back()].first < kBytesMin) {
           ends_.pop_back();
         } else if (!budget.hold_item<End>()) {
@@ -59,8 +59,8 @@ class ContainerEnds {
 
 using ValueTest = std::function<bool(std::string_view)>;
 
-// Receives the values that a walk finds. If `all` is set, it collects them all. Otherwise the walk ends at
-// the first value that passes `test`.
+// Receives the values that the evaluation of a path finds. If `all` is set, it collects them all. Otherwise
+// the evaluation ends at the first value that passes `test`.
 struct Found {
   Matches* all = nullptr;
   const ValueTest* test = nullptr;  // If null, every value passes.
@@ -117,9 +117,9 @@ class Walk {
     return for_children(value, [&](const Match& child) { return follow(child, steps, found); });
   }
 
-  // Applies the remaining steps to a scalar, which only filters can pass. A filter after `..` is excluded,
-  // because it has already tested the scalar as a child of its parent. This is a loop and not a recursion,
-  // because a path may have thousands of consecutive filters.
+  // Applies the remaining selectors to a scalar, which only filters can select. A filter after `..` is
+  // excluded, because it has already tested the scalar as a child of its parent. This is a loop and not a
+  // recursion, because a path may have thousands of consecutive filters.
   bool follow_scalar(const Match& value, Steps steps, Found& found) {
     const auto passes = [&](const Selector& step) {
       return step.kind == Selector::Kind::kFilter && step.ends_segment && !step.descends &&
@@ -148,7 +148,7 @@ class Walk {
     return !budget_.is_spent();
   }
 
-  // Follows the first child for which `is_wanted(children)` is true.
+  // Continues the evaluation at the first child for which `is_wanted(children)` is true.
   template <typename IsWanted>
   bool follow_one(const Match& parent, Steps rest, Found& found, IsWanted&& is_wanted) {
     for (Children children(text_, parent.at); enter(children); children.leave_at(end_of(children.at()))) {
@@ -180,7 +180,8 @@ class Walk {
     });
   }
 
-  // Indexes and slices of a union share one list of the elements.
+  // Applies the selectors of a union to `parent`. Its indexes and slices share one list of the array's
+  // elements.
   bool choose_among_all(const Match& parent, Steps selectors, Steps rest, Found& found) {
     std::optional<Matches> elements;
     for (const Selector& selector : selectors) {
@@ -290,8 +291,8 @@ class Walk {
 
 std::size_t repeating_segments(const Path& path, Steps steps);
 
-// Counts the repeating segments in a filter. The work of a comparison's two sides multiplies, so their counts
-// are added. The work of the terms of `&&` and `||` only adds up, so the maximum is taken.
+// Counts the `..` segments and unions in a filter. The work of a comparison's two sides multiplies, so their
+// counts are added. The work of the terms of `&&` and `||` only adds up, so the maximum is taken.
 std::size_t repeating_in_filter(const Path& path, std::size_t index) {
   const Expression& expression = path.expressions[index];
   const bool has_operands = expression.kind >= Expression::Kind::kExists;
@@ -332,9 +333,9 @@ std::uint64_t path_steps_max(std::string_view document, const Path& path) {
   return passes * bytes + limits::kValueSteps * parts + for_pairs;
 }
 
-// Returns the total size of the matches beyond what is possible without duplicates, where a byte is in at
-// most one match for each depth. This size is charged because the command goes on to read or change each
-// match.
+// Returns the number of bytes by which the matches are larger than they could be without duplicates. Without
+// duplicates, each byte of the document is in at most one match for each depth. These bytes are charged to
+// the budget, because the command goes on to read or change each match.
 std::uint64_t repeated_bytes(std::string_view document, const Matches& matches) {
   std::uint64_t bytes = 0;
   for (const Match& match : matches) bytes += match.end - match.at;

@@ -13,6 +13,7 @@ namespace ringhold::json {
 // The position of a value in its document.
 struct Match {
   std::uint32_t start = 0;  // The offset of the value's name, or equal to `at` if it has no name.
+  // The offset of the value's first byte.
   std::uint32_t at = 0;
   std::uint32_t end = 0;
   std::uint32_t depth = 0;  // The number of arrays and objects that enclose the value.

@@ -15,7 +15,7 @@ namespace ringhold::json {
 
 enum class Kind : std::uint8_t { kNull, kBoolean, kNumber, kString, kArray, kObject };
 
-// `value` may be followed by further text.
+// Returns the kind of the value at the beginning of `value`, which may be followed by further text.
 inline Kind kind_of(std::string_view value) {
   switch (value.empty() ? 'n' : value.front()) {
     case '{':
@@ -97,7 +97,7 @@ inline std::size_t value_end(std::string_view text, std::size_t at) {
 // Steps through the elements of an array, or the members of an object.
 class Children {
  public:
-  // The container begins at `at`.
+  // `at` is the offset in `text` of the array's or object's opening bracket.
   explicit Children(std::string_view text, std::size_t at = 0)
       : text_(text), has_names_(text[at] == '{'), end_(at) {}
 

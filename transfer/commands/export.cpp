@@ -1,5 +1,5 @@
-// ringhold export: writes a cut of an archive to an RDB file or a running Redis. transfer/export/README.md has
-// the order of the steps, and what a failure of each leaves behind.
+// ringhold export: writes the keys of one point in time to an RDB file or a running Redis.
+// transfer/export/README.md lists the steps, and what a failure of each step leaves behind.
 #include <fmt/format.h>
 
 #include <optional>
@@ -19,7 +19,7 @@ bool has_succeeded(const Result<Report>& report) {
   return report && report->failure.empty();
 }
 
-// `closing` is null without --finish.
+// Runs the steps of an export. `closing` closes the cluster to clients, and is null without --finish.
 Result<Report> export_keys(const Context& context, ExportDestination& destination, ClosingJob* closing) {
   const bool is_dry_run = context.request.load.is_dry_run;
   Result<std::optional<Report>> prepared = destination.prepare();

@@ -1,4 +1,5 @@
-// ExportDestination: where an export goes, which is a file or a running Redis. For code in one task.
+// ExportDestination: the RDB file or the running Redis that an export writes to. Its functions block, so they
+// must be called from a single task (transfer/base/tasks.h).
 #pragma once
 
 #include <memory>
@@ -14,22 +15,24 @@ namespace ringhold::transfer {
 class ExportDestination {
  public:
   virtual ~ExportDestination() = default;
-  // Checks what does not depend on the keys. Returns a report if there is nothing left to do.
+  // Makes the checks that do not depend on the keys. Returns a report if there is nothing left to do.
   virtual Result<std::optional<Report>> prepare() = 0;
-  // Reads all keys, and reports what write() would do. It changes nothing, and may be left out.
+  // Reads all keys, and reports what write() would do. It changes nothing, and calling it is optional.
   virtual Result<Report> rehearse(ExportSource& source) = 0;
-  // Writes all keys, but the destination does not count as complete yet.
+  // Writes all keys. The destination does not count as complete until commit() is called.
   virtual Result<Report> write(ExportSource& source) = 0;
+  // Marks the destination as complete.
   virtual Result<void> commit() = 0;
-  // Cleans up after a failure of any step. Returns a sentence if the destination is left incomplete.
+  // Cleans up after any of the functions above has failed. If the destination is left incomplete, returns a
+  // sentence that tells the user so. Otherwise returns an empty string.
   virtual std::string give_up() = 0;
 };
 
 std::unique_ptr<ExportDestination> make_file_destination(const Context& context);
-// `closing` is null if the export reads an archive.
+// Returns a destination for a running Redis. `closing` is null if the export reads an archive.
 std::unique_ptr<ExportDestination> make_redis_destination(const Context& context, ClosingJob* closing);
 
-// "wrote 5 keys and 0 libraries to dump.rdb (1 KB), as of ..."
+// Returns a report with a line such as "wrote 5 keys and 0 libraries to dump.rdb (1 KB), as of ...".
 Report export_report(std::string_view verb, std::string_view destination, const ExportSource::Counts& counts,
                      std::uint64_t bytes, UnixMs time);
 

@@ -1,4 +1,5 @@
-// An RDB file as the destination of an export. It is written under another name, and renamed when it is whole.
+// An RDB file as the destination of an export. The file is written under a temporary name, and is renamed
+// when it is complete.
 #include <fmt/format.h>
 
 #include <optional>
@@ -52,7 +53,8 @@ class FileDestination final : public ExportDestination {
 
   Result<std::optional<Report>> prepare() override {
     if (const Result<void> free = check_free(); !free) return free.error();
-    // A directory that cannot be written must show before the cluster is closed.
+    // Create the file now, so that a directory that cannot be written is noticed before the cluster is closed
+    // to clients.
     if (!context_.request.load.is_dry_run) {
       if (const auto created = create(); !created) return created.error();
     }
@@ -108,7 +110,7 @@ class FileDestination final : public ExportDestination {
         [this](auto done) { disk_.create_file(replacement_.temporary_path(), std::move(done)); });
   }
 
-  // Without a file, it only counts the bytes.
+  // Encodes all keys in the RDB format. If `file` is null, it only counts the bytes.
   Result<void> encode(ExportSource& source, FileWriter* file) {
     bytes_ = 0;
     const auto append = [this, file](std::string bytes) {

@@ -1,5 +1,5 @@
-// A running Redis as the destination of an export. All keys are encoded twice: first to find what the server
-// cannot hold, and then to send them.
+// A running Redis as the destination of an export. All keys are encoded twice: first to find the keys that
+// the server cannot hold, and then to send the keys.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -18,18 +18,21 @@ namespace ringhold::transfer {
 
 namespace {
 
-// What one reading of the source has found.
+// The keys and libraries that one pass over the export's source has found.
 struct ExportContents {
   struct Keys {
     std::uint64_t all = 0;
-    std::uint64_t lasting = 0;  // those that cannot expire
+    std::uint64_t lasting = 0;  // The number of keys that cannot expire.
   };
   std::array<Keys, kSelectableDatabases> keys{};
   std::vector<std::string> libraries;
   std::uint64_t bytes = 0;
-  std::map<Misfit, std::uint64_t> misfits;  // by cause, without those that --skip leaves out
-  std::vector<std::string> named;           // a line for each of the first misfits
+  // The number of keys that the server cannot hold, by reason. Keys that --skip leaves out are not counted.
+  std::map<Misfit, std::uint64_t> misfits;
+  std::vector<std::string> named;  // One line of text for each of the first keys that the server cannot hold.
+  // The same keys as JSON objects, for the machine-readable report.
   std::vector<JsonObject> named_fields;
+  // The number of keys that --skip leaves out.
   std::uint64_t skipped = 0;
 };
 
@@ -95,7 +98,7 @@ std::string misfit_advice(Misfit reason, std::uint64_t keys) {
                      keys == 1 ? "it" : "them", misfit_name(reason));
 }
 
-// The databases of the destination that the command line allows the export to fill.
+// Returns the databases of the destination that the command line allows the export to fill.
 DatabaseSet destination_databases(const Request& request) {
   DatabaseSet databases = request.load.selection.targets(/*with_one_redis=*/true);
   if (databases.has(kOneRedis))
@@ -140,7 +143,7 @@ class RedisDestination final : public ExportDestination {
     });
     if (fits && !contents_.misfits.empty()) return misfit_report();
     if (fits) fits = check_again();
-    // The answer may take hours, so everything is checked once more after it.
+    // The user may take hours to confirm, so all checks are repeated after each confirmation.
     while (fits && needs_agreement()) {
       agreed_.add(emptied());
       const std::string question = fmt::format("Delete {} of {}?", describe_existing(emptied()), name());
@@ -189,7 +192,8 @@ class RedisDestination final : public ExportDestination {
     return fmt::format("{} in {}", counted(keys, "key"), describe(databases));
   }
 
-  // After a successful --finish, the applications write to a Redis, and the cluster's keys are outdated.
+  // Returns true if applications may already be writing to the destination. After a successful --finish, the
+  // applications use a Redis, and the cluster's keys are outdated.
   bool may_be_in_use() const {
     return closing_ != nullptr && closing_->finished() != nullptr && filled_.any() && !marked_.any() &&
            !request_.load.again;
@@ -218,7 +222,8 @@ class RedisDestination final : public ExportDestination {
           "--database {1}=N",
           name(), number)};
     }
-    // Redis needs more memory than the payloads take, except for values that it packs very well.
+    // This test catches only a server that is certainly too small. Redis needs more memory than the RESTORE
+    // payloads take, except for values that it stores very compactly.
     if (target_->memory_bytes_max() == 0 || contents_.bytes <= target_->memory_bytes_max()) return {};
     return Error{fmt::format("the keys take about {}, and {} has room for {}: raise its maxmemory",
                              format_bytes(contents_.bytes), name(),
@@ -237,8 +242,9 @@ class RedisDestination final : public ExportDestination {
                  " has other libraries of functions; --replace overwrites those that have the same names"};
   }
 
-  // A database in which the export has no keys may belong to another application, so it is left alone unless
-  // the user has named it. One that had keys in an earlier rehearsal stays chosen.
+  // Chooses the databases whose keys the export replaces. A database in which the export has no keys may
+  // belong to another application, so it is left alone unless the user has named it. A database that an
+  // earlier call has chosen stays chosen.
   void choose_written() {
     written_.add(marked_);
     allowed_.for_each([this](Database database) {
@@ -256,7 +262,8 @@ class RedisDestination final : public ExportDestination {
     return request_.load.confirm && !request_.load.is_dry_run && without(emptied(), agreed_).any();
   }
 
-  // Meanwhile, the server may have changed or dropped the idle connection, or another export may have finished.
+  // Reconnects, and repeats all checks of the destination. Since the last check, the server may have changed
+  // or dropped the idle connection, or another export may have finished.
   Result<void> check_again() {
     Result<void> fits = closing_ != nullptr ? closing_->refresh() : Result<void>();
     if (fits) fits = connect();
@@ -281,7 +288,8 @@ class RedisDestination final : public ExportDestination {
   Result<void> send_keys(ExportSource& source) {
     std::vector<std::uint32_t> numbers;
     written_.for_each([&numbers](Database database) { numbers.push_back(database.number); });
-    // The lowest database has the marker, so a running export to this server stops at the first flush.
+    // The lowest database holds kExportMarker and is flushed first. So another export that is still writing
+    // to this server stops at the first flush.
     for (const std::uint32_t number : replaces() ? numbers : std::vector<std::uint32_t>()) {
       if (Result<void> selected = target_->select(number); !selected) return selected;
       if (const Result<ReplyValue> flushed = target_->call({"FLUSHDB", "SYNC"}); !flushed)
@@ -301,7 +309,7 @@ class RedisDestination final : public ExportDestination {
       if (whole)
         whole = check_key_count(number, sent->keys[number], /*markers=*/number == numbers.front() ? 1 : 0);
     }
-    // The sender expects the database of its marker.
+    // Select the database of kExportMarker again, because the sender assumes that it is selected.
     return whole ? target_->select(numbers.front()) : whole;
   }
 
@@ -358,12 +366,12 @@ class RedisDestination final : public ExportDestination {
   std::optional<RedisTarget> target_;
   std::optional<RedisSender> sender_;
   ExportContents contents_;
-  // Databases of the destination.
-  DatabaseSet allowed_;  // the command line selects them
-  DatabaseSet filled_;   // they have keys
-  DatabaseSet marked_;   // they have the marker of an unfinished export
-  DatabaseSet written_;  // the export replaces their keys
-  DatabaseSet agreed_;   // the user has agreed to empty them
+  // The following sets hold databases of the destination.
+  DatabaseSet allowed_;  // The databases that the command line selects.
+  DatabaseSet filled_;   // The databases that already have keys.
+  DatabaseSet marked_;   // The databases that have the marker key of an unfinished export.
+  DatabaseSet written_;  // The databases whose keys the export replaces.
+  DatabaseSet agreed_;   // The databases that the user has agreed to empty.
   bool has_changed_keys_ = false;
 };
 

@@ -13,7 +13,8 @@ namespace ringhold::transfer {
 
 namespace {
 
-// Passes on what is selected, in the databases that it has in the export.
+// Passes on the records that the command line selects, with the database numbers that they get in the
+// destination.
 class ExportFilter final : public RecordSink {
  public:
   ExportFilter(const Context& context, Selection selection, RecordSink& out)
@@ -117,7 +118,8 @@ Result<void> ExportSource::open() {
   return {};
 }
 
-// Each further attempt has one snapshot less to choose from.
+// The loop ends, because it repeats only after another snapshot was found to be damaged, and that snapshot is
+// not tried again.
 Result<void> ExportSource::try_snapshots(const std::function<Result<void>()>& attempt) {
   for (;;) {
     const std::size_t known = damaged_.size();

@@ -1,6 +1,6 @@
-// ExportSource: the keys that an export takes, in the databases that they have in its destination. They come
-// from the archive of --from, or from a backup of the running cluster in the work directory. For code in one
-// task.
+// ExportSource: reads the keys that an export selects, with the database numbers that they get in the
+// destination. The keys come from the archive of --from, or from a backup of the running cluster in the work
+// directory. Its functions block, so they must be called from a single task (transfer/base/tasks.h).
 #pragma once
 
 #include <cstdint>
@@ -22,13 +22,15 @@ class ExportSource {
 
   explicit ExportSource(const Context& context) : context_(context) {}
 
-  // Takes a backup with every write that has been acknowledged so far, in place of the previous backup.
+  // Takes a backup with every write that has been acknowledged so far, which replaces the previous backup.
+  // With --from, it only opens that archive.
   Result<void> refresh();
-  // Chooses a cut, and calls `attempt`, which reads it. If a snapshot turns out to be damaged and an older one
-  // can stand in, it does both again. Precondition: refresh() has succeeded.
+  // Chooses the snapshots and logs for the export's point in time, and calls `attempt`, which reads them. If
+  // a snapshot turns out to be damaged, both steps are repeated without that snapshot. Precondition:
+  // refresh() has succeeded.
   Result<void> try_snapshots(const std::function<Result<void>()>& attempt);
 
-  // These two refer to the cut that try_snapshots() has chosen last.
+  // time() and read() refer to the point in time that try_snapshots() has chosen last.
   UnixMs time() const { return source_->time_by_clock(); }
   Result<Counts> read(RecordSink& sink, std::string_view stage);
 

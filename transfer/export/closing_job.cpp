@@ -20,7 +20,8 @@ Result<ClosingJob> ClosingJob::look(Cluster& cluster, const std::string& destina
       return Error{fmt::format("the cluster has no tenant '{}': `ringhold tenant list` names them", name)};
     selection.read_from(*tenant);
   }
-  // The name lacks the destination, so that an export to another one takes over without a gap.
+  // The job's name does not depend on the destination. So an export to another destination takes over the
+  // same job, and the cluster stays closed in between.
   LoadSpec spec{.name = checksum(fmt::format("export {}", selection.sources().bits())),
                 .databases = selection.sources(),
                 .has_functions = !selection.is_partial(),
@@ -70,7 +71,9 @@ bool ClosingJob::is_finished_here() const {
   return is_closed() && finished() != nullptr && finished()->finish.number == destination_id_;
 }
 
-// The source of an import may be the export's target. The import would then copy the flush of --replace.
+// Fails if a restore or import conflicts with the export. An import that follows a Redis always conflicts:
+// that Redis may be the export's destination, and the import would then copy the flush of --replace into the
+// cluster.
 Result<void> ClosingJob::check_no_load() const {
   for (const LoadSpec& other : target_.all_open_jobs()) {
     if (is_export(other) || !(other.has_commands || other.databases.meets(spec_.databases))) continue;
@@ -89,7 +92,8 @@ Result<void> ClosingJob::check_can_close() const {
 
 Result<void> ClosingJob::close(Progress& progress) {
   if (Result<void> asked = refresh(); !asked) return asked;
-  // A new run would forget that an export has succeeded.
+  // Keep the job's run id, because beginning the job again would erase the record that an export has
+  // succeeded.
   if (is_closed() && finished() != nullptr) {
     spec_.run = target_.open_job()->spec.run;
     return {};

@@ -1,11 +1,12 @@
-// ClosingJob: closes databases to their clients for `ringhold export --finish`, and keeps all their keys. For
-// code in one task.
+// ClosingJob: closes databases to their clients for `ringhold export --finish`, and keeps all their keys. Its
+// functions block, so they must be called from a single task (transfer/base/tasks.h).
 //
-// It is a load job that never gets a step (dataserver/load/README.md). Clients get -LOADING, also after a
-// failover, the slots do not move, and an abort deletes nothing. A shard begins a job only while it has no
-// locks, and grants none afterwards, so every transaction across shards is either whole or refused.
+// To the shards it looks like a restore that never sends any keys (dataserver/load/README.md). Clients get
+// -LOADING, even after a failover. The slots do not move, and an abort deletes nothing. A shard begins a job
+// only while it holds no locks for transactions, and grants no locks afterwards. So every transaction across
+// shards is either complete or refused.
 //
-// The job outlasts this process. Only `ringhold export --abort`, or reopen(), ends it.
+// The job outlasts this process. Only `ringhold export --abort` or reopen() ends it.
 #pragma once
 
 #include <cstdint>
@@ -19,31 +20,35 @@ namespace ringhold::transfer {
 
 class ClosingJob {
  public:
-  // Asks all shards for their jobs, as refresh() does. `destination` is a URL or a path.
+  // Asks all shards for their jobs, as refresh() does, and closes nothing yet. `destination` is a URL or a
+  // path.
   static Result<ClosingJob> look(Cluster& cluster, const std::string& destination, Selection selection);
 
-  // Asks all shards again. It fails if a restore or import is changing these databases, or any import follows
-  // a source.
+  // Asks all shards for their jobs again. It fails if a restore or import is changing the exported databases,
+  // or if any import is following a Redis.
   Result<void> refresh();
 
-  // These three describe the cluster as it was when the shards were last asked.
+  // The next three functions describe the cluster as it was when the shards were last asked. is_closed()
+  // returns true if the exported databases are closed at every shard.
   bool is_closed() const;
-  // The job of an earlier --finish that has succeeded for some of these databases, or null.
+  // Returns the job of an earlier --finish that has succeeded for some of the exported databases, or null.
   const LoadJob* finished() const;
-  // Whether the last --finish had this destination, has succeeded, and still keeps every shard closed.
+  // Returns true if the last --finish had the same destination, has succeeded, and still keeps every shard
+  // closed.
   bool is_finished_here() const;
 
-  // The error that close() would have.
+  // Returns the error with which close() would fail, without closing anything.
   Result<void> check_can_close() const;
-  // Waits for a resize, and takes the job over from an export that has not succeeded.
+  // Closes the databases to clients. It first waits for a running slot migration to end. If an earlier export
+  // has not succeeded, this export takes over its job.
   Result<void> close(Progress& progress);
   // Fails unless every shard has stayed closed since close().
   Result<void> check_still_closed();
   // Records at all shards that the destination has every key.
   Result<void> mark_finished();
-  // After a failure: opens the databases, unless they were closed before this process came, or somebody may
-  // have begun to use the destination. Returns a sentence about the cluster's state, or nothing if it was
-  // never closed.
+  // Opens the databases again after a failed export. They stay closed if they were closed before this process
+  // started, or if somebody may have begun to use the destination. Returns a sentence about the cluster's
+  // state, or an empty string if the cluster was never closed.
   std::string reopen();
 
  private:
@@ -54,7 +59,7 @@ class ClosingJob {
         target_(std::move(target)) {}
 
   Result<void> check_no_load() const;
-  // Whether the shard owns any slots that the job closes.
+  // Returns true if the shard owns any slots that the job closes.
   bool matters(std::size_t shard) const;
   bool is_closed_by(std::uint64_t run) const;
 
@@ -66,8 +71,8 @@ class ClosingJob {
   bool may_reopen_ = false;
 };
 
-// `ringhold export --abort`. It ends no restore or import, and opens the shards that answer even if others do
-// not.
+// Implements `ringhold export --abort`, which opens a closed cluster again. It ends no restore or import. The
+// shards that answer are opened even if other shards do not answer.
 Result<Report> abort_export(Cluster& cluster, const JobChoice& choice);
 
 }  // namespace ringhold::transfer

@@ -20,7 +20,8 @@ void add_restore(const Record& record, UnixMs deadline, dumps::Writer payload, C
            std::move(payload).finish(), "ABSTTL", "IDLETIME", std::to_string(record.idle_s)});
 }
 
-// It must follow all commands that build the value, or one of them could recreate a key that has expired.
+// Adds the command that sets the key's expiry. It must follow all commands that build the value, because a
+// later command could recreate a key that has expired.
 void add_key_deadline(const Record& record, CommandList& out) {
   if (record.deadline != kNoDeadline) out.add({"PEXPIREAT", record.key, std::to_string(record.deadline)});
 }
@@ -61,7 +62,8 @@ std::string entry_id_text(const rdb::EntryId& id) {
   return fmt::format("{}-{}", id.ms, id.number);
 }
 
-// Restores the groups into an empty stream, and lets the server encode the entries in its own way.
+// Adds commands that restore the consumer groups into an empty stream, and then add each entry with XADD, so
+// that the server chooses the entries' encoding.
 Result<void> add_stream_by_entries(const Record& record, const ExportedValue& value, CommandList& out) {
   rdb::Input in(value.body.bytes(), {.text_bytes_max = value.body.bytes().size()});
   const rdb::Stream stream = rdb::read_stream(in, rdb::Form::kStream2);

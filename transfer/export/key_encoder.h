@@ -1,8 +1,8 @@
-// KeyEncoder: turns records into the commands that create their keys in a Redis. Pure.
+// KeyEncoder: turns records into the commands that create their keys in a Redis. It does no I/O.
 //
-// A value travels as a RESTORE payload of Redis 7.0, which every later Redis and Valkey loads. What that
-// encoding lacks follows as ordinary commands: expiry times of fields, JSON documents, and the entries of a
-// stream that has no portable encoding.
+// A value is sent as a RESTORE payload of Redis 7.0, which every later Redis and Valkey can load. Ordinary
+// commands send the data that this encoding cannot hold: expiry times of hash fields, JSON documents, and the
+// entries of a stream that has no portable encoding.
 #pragma once
 
 #include <cstddef>
@@ -21,15 +21,15 @@ namespace ringhold::transfer {
 // The key that marks a Redis as incomplete while an export writes to it.
 inline constexpr std::string_view kExportMarker = "ringhold:unfinished-export";
 
-// What a Redis can hold.
+// The features and size limits of the Redis that an export writes to.
 struct RedisAbilities {
   bool has_field_deadlines = false;
   bool has_documents = false;
   std::size_t argument_bytes_max = limits::kRedisArgumentBytesMax;
-  std::size_t request_bytes_max = limits::kRedisRequestBytesMax;  // of one transaction
+  std::size_t request_bytes_max = limits::kRedisRequestBytesMax;  // The maximum size of one transaction.
 };
 
-// Commands in RESP.
+// A sequence of commands, encoded in RESP.
 class CommandList {
  public:
   void add(Words words);
@@ -38,7 +38,8 @@ class CommandList {
 
   std::string_view bytes() const { return bytes_; }
   std::size_t largest_argument() const { return largest_argument_; }
-  // For errors: the name of each command, and the beginning of its first argument.
+  // Returns one label for each command, for use in error messages. A label is the command's name and the
+  // beginning of its first argument.
   const std::vector<std::string>& labels() const { return labels_; }
 
  private:
@@ -48,19 +49,23 @@ class CommandList {
 };
 
 struct EncodedKey {
-  CommandList commands;               // they expect that the key does not exist
-  std::optional<MisfitCause> misfit;  // if it is set, the commands must not be sent
+  CommandList commands;  // The commands that create the key. They assume that the key does not exist.
+  // Set if the server cannot hold the key. The commands must not be sent then.
+  std::optional<MisfitCause> misfit;
   bool may_expire = false;
-  bool has_losses = false;  // see ExportedStream
+  // True if the key is a stream that loses information in the export. See ExportedStream::finish().
+  bool has_losses = false;
 };
 
 class KeyEncoder {
  public:
-  // With `drops_field_deadlines`, fields that are due at `now` are left out, and the others never expire.
+  // If `drops_field_deadlines` is true, hash fields that have expired at `now` are left out, and the other
+  // fields never expire.
   KeyEncoder(const RedisAbilities& abilities, UnixMs now, bool drops_field_deadlines)
       : abilities_(abilities), now_(now), drops_field_deadlines_(drops_field_deadlines) {}
 
-  // Returns the key if this record completes it, unless its value is an empty collection.
+  // Adds a record, which is a key or a piece of a large key. Returns the encoded key if this record is its
+  // last piece, unless the value is an empty collection.
   Result<std::optional<EncodedKey>> take(const Record& record);
   Result<void> check_all_whole() const { return values_.check_all_whole(); }
 

@@ -10,11 +10,13 @@ namespace ringhold::limits {
 
 // A transaction is sent once it has this size. Redis executes it in some tens of milliseconds.
 inline constexpr std::size_t kExportRoundBytes = kMiB;
-// Redis answers nothing while it restores a value of 512 MB, or empties a large database.
+// How long to wait for a reply. Redis answers nothing while it restores a value of 512 MB or empties a large
+// database.
 inline constexpr auto kExportReplySilenceMax = std::chrono::minutes(2);
-// Fields in one HPEXPIREAT.
+// The maximum number of hash fields in one HPEXPIREAT.
 inline constexpr std::size_t kExportFieldsAtOnce = 1000;
-// Redis's defaults of proto-max-bulk-len and client-query-buffer-limit, for a server that hides its settings.
+// Redis's defaults for proto-max-bulk-len and client-query-buffer-limit. They are assumed if a server hides
+// its settings.
 inline constexpr std::size_t kRedisArgumentBytesMax = 512 * kMiB;
 inline constexpr std::size_t kRedisRequestBytesMax = 1024 * kMiB;
 

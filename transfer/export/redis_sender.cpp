@@ -25,7 +25,8 @@ Result<void> RedisSender::send(std::uint32_t database, CommandList commands) {
 
 Result<void> RedisSender::drain() {
   Result<void> done = send_round();
-  // The last round may have taken the server beyond its maxmemory, and only a further write shows that.
+  // The last transaction may have taken the server beyond its maxmemory, and only a further write reveals
+  // that.
   round_.add({"SET", kExportMarker, token_});
   if (done) done = send_round();
   return done ? await_round() : done;
@@ -33,7 +34,7 @@ Result<void> RedisSender::drain() {
 
 Result<void> RedisSender::end() {
   round_.add({"DEL", kExportMarker});
-  token_.clear();  // as the reply to GET will be
+  token_.clear();  // Once the marker is deleted, the GET in await_watch() must return an empty reply.
   const Result<void> sent = send_round();
   return sent ? await_round() : sent;
 }
@@ -56,7 +57,8 @@ Result<void> RedisSender::send_round() {
 Result<void> RedisSender::await_round() {
   if (!sent_) return {};
   const std::vector<std::string> labels = *std::exchange(sent_, std::nullopt);
-  // MULTI and each command are answered at once, and then EXEC has the commands' real replies.
+  // MULTI and each queued command are answered at once. The reply to EXEC then holds the commands' real
+  // replies.
   for (std::size_t i = 0; i <= labels.size(); ++i) {
     const Result<ReplyValue> queued = target_.receive();
     if (!queued) return queued.error();
@@ -72,7 +74,8 @@ Result<void> RedisSender::await_round() {
   return await_watch();
 }
 
-// EXEC ends a WATCH, and the GET shows whether the marker has changed before the next one.
+// Watches the marker key again, because EXEC ends a WATCH. The GET reveals whether the marker has changed
+// between that EXEC and this WATCH.
 void RedisSender::send_watch() {
   CommandList commands;
   commands.add({"WATCH", kExportMarker});

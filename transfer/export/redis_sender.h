@@ -1,10 +1,11 @@
-// RedisSender: writes commands to a RedisTarget in rounds, each of which is one transaction. For code in one
-// task.
+// RedisSender: writes commands to a RedisTarget in a series of MULTI/EXEC transactions. Its functions block,
+// so they must be called from a single task (transfer/base/tasks.h).
 //
-// From begin() to end(), the server has the key kExportMarker with this sender's token. Every round watches
-// that key, so a sender stops as soon as another export has taken over, or somebody has flushed the server.
-// One round is under way while the next is collected. After any error the sender is of no more use, and the
-// marker stays, which tells people and later exports that the server is incomplete.
+// From begin() to end(), the server has the marker key kExportMarker, whose value is this sender's token.
+// Every transaction watches that key, so a sender stops as soon as another export has taken over, or somebody
+// has flushed the server. One transaction is in flight while the next is collected. After any error the
+// sender cannot be used any more. The marker key then stays, and tells operators and later exports that the
+// server is incomplete.
 #pragma once
 
 #include <cstdint>
@@ -22,13 +23,14 @@ class RedisSender {
   RedisSender(RedisTarget& target, std::uint32_t marker_database, std::string token)
       : target_(target), marker_database_(marker_database), token_(std::move(token)) {}
 
-  // Sets the marker. It fails if there is one.
+  // Creates the marker key. It fails if the key exists already.
   Result<void> begin();
-  // The commands of one call are in the same round. Precondition: the target has the database.
+  // Queues the commands, which will all be in the same transaction. Precondition: the target has the
+  // database.
   Result<void> send(std::uint32_t database, CommandList commands);
-  // Waits until the server has executed all commands, and checks that it still takes writes.
+  // Waits until the server has executed all commands, and checks that the server still accepts writes.
   Result<void> drain();
-  // Deletes the marker. Precondition: drain() has succeeded, and nothing was sent since.
+  // Deletes the marker key. Precondition: drain() has succeeded, and nothing was sent since.
   Result<void> end();
 
  private:
@@ -43,8 +45,9 @@ class RedisSender {
   std::uint32_t marker_database_;
   std::string token_;
   CommandList round_;
-  std::uint32_t selected_ = marker_database_;     // at the end of round_
-  std::optional<std::vector<std::string>> sent_;  // the labels of the round that is under way
+  std::uint32_t selected_ = marker_database_;  // The database that is selected after the commands in round_.
+  // The labels of the commands in the transaction that is in flight, if there is one.
+  std::optional<std::vector<std::string>> sent_;
 };
 
 }  // namespace ringhold::transfer

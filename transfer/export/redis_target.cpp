@@ -58,7 +58,8 @@ Result<void> RedisTarget::check_server() {
   return {};
 }
 
-// Some services leave the keyspace out of INFO, and hide the number of their databases.
+// Counts the keys by selecting each database in turn. Some hosted services leave the keyspace out of INFO,
+// and hide the number of their databases.
 Result<void> RedisTarget::read_databases() {
   for (std::uint32_t number = 0; number < kSelectableDatabases; ++number) {
     const Result<ReplyValue> selected = node_.try_call({"SELECT", std::to_string(number)});
@@ -73,7 +74,8 @@ Result<void> RedisTarget::read_databases() {
   return {};
 }
 
-// A server queues a command only if it knows the command, and the user may run it. Nothing is executed.
+// Finds out which commands the server accepts, by queueing them in a transaction that is then discarded. A
+// server queues a command only if it knows the command and the user may run it.
 Result<void> RedisTarget::try_commands() {
   const std::string_view key = kExportMarker;
   const std::pair<std::vector<std::string_view>, bool*> trials[] = {
@@ -88,7 +90,8 @@ Result<void> RedisTarget::try_commands() {
     node_.connection().send(words);
     const Result<ReplyValue> reply = receive();
     if (!reply) return reply.error();
-    // A full server has room again once it has been emptied.
+    // An OOM error does not count as a refusal, because a full server accepts the command once it has been
+    // emptied.
     const bool is_accepted = !reply->is_error() || has_code(*reply, "OOM");
     if (!is_accepted && ability == nullptr) return refusal(words.front(), *reply);
     if (ability != nullptr) *ability = is_accepted;
@@ -104,7 +107,7 @@ void RedisTarget::read_size_limits() {
   };
   read("proto-max-bulk-len", abilities_.argument_bytes_max);
   read("client-query-buffer-limit", abilities_.request_bytes_max);
-  // The server also counts its own bookkeeping for each queued argument.
+  // Use only half of the limit, because the server also counts its own bookkeeping for each queued argument.
   abilities_.request_bytes_max /= 2;
 }
 

@@ -1,7 +1,7 @@
-// RedisTarget: one connection to the Redis that an export writes to, and what that server can hold. For code
-// in one task.
+// RedisTarget: one connection to the Redis that an export writes to, together with that server's features and
+// limits. Its functions block, so they must be called from a single task (transfer/base/tasks.h).
 //
-// The connection is never made again, because a server that has restarted may have lost what it was sent.
+// The object never reconnects, because a server that has restarted may have lost the keys that it was sent.
 #pragma once
 
 #include <cstdint>
@@ -18,33 +18,35 @@ class RedisTarget {
  public:
   struct DatabaseState {
     std::uint64_t keys = 0;
-    bool has_marker = false;  // see kExportMarker
+    bool has_marker = false;  // True if the database has the key kExportMarker of an unfinished export.
   };
 
-  // Connects, and changes nothing. It refuses every server that could lose or reject what it is sent: a
-  // Ringhold, a Redis Cluster, a replica, a release before 7.0, and a server that evicts keys.
+  // Connects to the server without changing it. It refuses every server that could lose or reject the
+  // exported keys: a Ringhold, a Redis Cluster, a replica, a release before 7.0, and a server that evicts
+  // keys.
   static Result<RedisTarget> open(Tasks& tasks, const RedisSourceOptions& options);
 
-  // The URL, without user and password.
+  // Returns the server's URL, without user and password.
   const std::string& name() const { return name_; }
   const RedisAbilities& abilities() const { return abilities_; }
-  // As of open(). A server that has fewer than 16 databases has fewer entries.
+  // Returns the state of each database at the time of open(). A server that has fewer than 16 databases has
+  // fewer entries.
   const std::vector<DatabaseState>& databases() const { return databases_; }
-  // Its maxmemory, or 0 if it has no limit.
+  // Returns the server's maxmemory, or 0 if it has no limit.
   std::uint64_t memory_bytes_max() const { return memory_bytes_max_; }
 
-  // The code of its libraries of functions.
+  // Returns the code of the server's function libraries.
   Result<std::vector<std::string>> libraries();
   // Fails if the server has evicted a key since open().
   Result<void> check_nothing_evicted();
 
   void send(std::string_view commands);
-  // An error reply is a result.
+  // Waits for the next reply. An error reply from the server is returned as a value.
   Result<ReplyValue> receive();
-  // An error reply is an error.
+  // Sends a command and waits for its reply. An error reply from the server is returned as an Error.
   Result<ReplyValue> call(std::initializer_list<std::string_view> words);
   Result<void> select(std::uint32_t database);
-  // The error reply to a command, with advice.
+  // Turns the server's error reply to a command into an Error that includes advice for the user.
   Error refusal(std::string_view command, const ReplyValue& reply) const;
 
  private:

@@ -40,7 +40,7 @@ std::uint64_t exported_count(const Record& record) {
 bool export_items(const Record& record, rdb::Writer& out) {
   for (std::size_t i = 0; i < record.items.size(); ++i) {
     const std::string_view item = record.items[i];
-    // A score has the same 8 bytes in both formats.
+    // A score is copied unchanged, because it has the same 8 bytes in a record and in the RDB encoding.
     const bool is_score = record.type == ValueType::kZset && i % 2 == 1;
     if (is_score && item.size() != sizeof(double)) return false;
     if (is_score || record.type == ValueType::kString) {

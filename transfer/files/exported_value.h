@@ -1,4 +1,5 @@
-// Turns records into values in the encoding of Redis 7.0, for an RDB file or a RESTORE payload. Pure.
+// Turns records into values in the encoding of Redis 7.0, for an RDB file or a RESTORE payload. This code
+// does no I/O.
 #pragma once
 
 #include <cstdint>
@@ -15,21 +16,24 @@
 namespace ringhold::transfer {
 
 rdb::Type exported_type(ValueType type);
-// The length that precedes a value: the bytes of a string, or the elements of a collection.
+// Returns the length that precedes a value: the number of bytes in a string, or of elements in a collection.
 std::uint64_t exported_count(const Record& record);
-// Returns false if the items are malformed. Precondition: the record is not a stream.
+// Writes the record's items to `out`. Returns false if the items are malformed. Precondition: the record is
+// not a stream.
 bool export_items(const Record& record, rdb::Writer& out);
-// Fails if a field lacks its value, or a member its score.
+// Fails if a hash field lacks its value, or a member of a sorted set lacks its score.
 Result<void> check_pairs(const Record& record);
 Error cannot_export(std::string_view key, std::string_view why);
-// The warning for a stream that has_losses().
+// Returns the warning for a stream for which ExportedStream::has_losses() is true.
 std::string stream_losses_warning(std::string_view key);
 
+// Collects the items of a stream, and encodes the stream as Redis 7.0 does.
 class ExportedStream {
  public:
-  // Returns false if the item is malformed, or out of place.
+  // Adds one encoded StreamItem. Returns false if the item is malformed or out of order.
   bool add(std::string_view bytes);
-  // Writes the form of Redis 7.0, which has neither producers nor released entries.
+  // Writes the stream in the encoding of Redis 7.0. That encoding cannot hold idempotent producers, or
+  // pending entries that XNACK has released. has_losses() then returns true if the stream had either.
   void finish(rdb::Writer& out);
   bool has_losses() const { return has_losses_; }
   bool has_unportable_field() const { return writer_.has_unportable_field(); }
@@ -46,15 +50,17 @@ class ExportedStream {
   bool has_losses_ = false;
 };
 
+// One key's value, which is assembled from the key's records.
 struct ExportedValue {
-  // These two return false if the items are malformed.
+  // These two functions add the record's items, and return false if the items are malformed.
   bool add(const Record& record);
   bool add_timed_items(const Record& record);
-  // Leaves out the fields that are due at `now`, and forgets `earliest`.
+  // Removes the hash fields that have expired at `now`, and resets `earliest`, so that the other fields are
+  // exported without an expiry.
   void drop_field_deadlines(UnixMs now);
 
-  std::uint64_t count = 0;  // see exported_count()
-  rdb::Writer body;         // the items, unless they are in `timed_items`
+  std::uint64_t count = 0;  // The sum of exported_count() over the value's records.
+  rdb::Writer body;         // The encoded items, unless they are in `timed_items`.
   ExportedStream stream;
   // The items of a hash with expiring fields. They are buffered, because the encoding depends on all expiry
   // times.
@@ -62,12 +68,13 @@ struct ExportedValue {
   UnixMs earliest = kNoDeadline;  // The earliest expiry time in `timed_items`.
 };
 
-// Keeps each value in memory until its last part has come, because the encoding begins with its size.
+// Keeps each value in memory until its last record has arrived, because the encoding begins with the value's
+// size.
 class ExportedValues {
  public:
   // Returns the value if this record completes it.
   Result<std::optional<ExportedValue>> add(const Record& record);
-  // Fails if a value still lacks its last part.
+  // Fails if a value still lacks its last record.
   Result<void> check_all_whole() const;
 
  private:
