@@ -28,14 +28,14 @@ std::vector<std::string_view> views(const std::vector<std::string>& strings) {
 
 // The state of collecting the statistics of all worker threads. It is passed from each worker to the next, so
 // that every thread is woken only once.
-struct Gathering {
+struct ReportCollection {
   ServerNeeds needs;
   std::vector<Worker*> remaining;  // The workers that have not reported yet. The next worker is at the end.
   std::function<void(const WorkerReport&)> done;  // Called on the last worker's loop.
   std::optional<WorkerReport> merged;
 };
 
-void gather(const std::shared_ptr<Gathering>& gathering) {
+void gather(const std::shared_ptr<ReportCollection>& gathering) {
   Worker& worker = *gathering->remaining.back();
   gathering->remaining.pop_back();
   worker.post([&worker, gathering] {
@@ -264,22 +264,23 @@ ClusterStatus ProxyAdminCommands::with_failovers(ClusterStatus status) const {
 
 void ProxyAdminCommands::gather_and_answer(const DeferredCommand& deferred) {
   const ServerNeeds needs = needs_of(deferred.row);
-  if (needs.none()) return answer_about_process(deferred, worker_.report(needs));
+  if (needs.none()) return answer_from_worker_reports(deferred, worker_.report(needs));
   replies_.hold();  // The command's changes must take effect before this client's next command.
   std::vector<Worker*> workers = {&worker_};
   for (const auto& worker : worker_.host().workers()) {
     if (worker.get() != &worker_) workers.push_back(worker.get());
   }
   const auto answer_with = guard_.wrap([this, deferred](const WorkerReport& merged) {
-    answer_about_process(deferred, merged);
+    answer_from_worker_reports(deferred, merged);
     replies_.release();
   });
-  auto gathering =
-      std::make_shared<Gathering>(Gathering{needs, std::move(workers), answer_with, std::nullopt});
+  auto gathering = std::make_shared<ReportCollection>(
+      ReportCollection{needs, std::move(workers), answer_with, std::nullopt});
   worker_.host().gatherings().add([gathering = std::move(gathering)] { gather(gathering); });
 }
 
-void ProxyAdminCommands::answer_about_process(const DeferredCommand& deferred, const WorkerReport& workers) {
+void ProxyAdminCommands::answer_from_worker_reports(const DeferredCommand& deferred,
+                                                    const WorkerReport& workers) {
   ClusterFigures cluster;
   cluster.enabled = !sees_standalone(client_);
   cluster.is_whole = true;

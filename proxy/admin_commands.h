@@ -46,7 +46,7 @@ class ProxyAdminCommands {
   ClusterStatus with_failovers(ClusterStatus status) const;
   // Collects the statistics of all worker threads, and then answers the command.
   void gather_and_answer(const DeferredCommand& deferred);
-  void answer_about_process(const DeferredCommand& deferred, const WorkerReport& workers);
+  void answer_from_worker_reports(const DeferredCommand& deferred, const WorkerReport& workers);
   bool configure_leader_zones(const DeferredCommand& deferred, const std::vector<ConfigPair>& changes);
   bool configure_shards(const DeferredCommand& deferred, const std::vector<ConfigPair>& changes);
 

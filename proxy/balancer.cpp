@@ -14,11 +14,12 @@ Balancer::Balancer(Scheduler& scheduler, const control::Reconciler& reconciler,
 
 void Balancer::start(const std::string& text, std::vector<ShardStatus> shards, FileEdits::Done done) {
   if (search_) return done(Error{fmt::format("{} another balance is being computed", kTryAgain)});
-  basis_ = topology_.current();
+  topology_at_start_ = topology_.current();
   Result<ServersFile> file = file_to_balance(text);
   if (!file) return done(file.error());
-  if (const Result<void> good = check_balanceable(*basis_, shards); !good) return done(good.error());
-  shards_ = std::move(shards);
+  if (const Result<void> good = check_balanceable(*topology_at_start_, shards); !good)
+    return done(good.error());
+  shard_reports_ = std::move(shards);
   done_ = std::move(done);
   search_.emplace(std::move(*file), [this](const ServersFile& candidate) { return forecast(candidate); });
   step();
@@ -36,30 +37,31 @@ Result<ServersFile> Balancer::file_to_balance(const std::string& text) const {
     return running;
   }
   Result<ServersFile> file = parse_servers_file(text);
-  if (file) file = resolve_short_form(*basis_, *file);
+  if (file) file = resolve_short_form(*topology_at_start_, *file);
   if (!file) return file;
-  if (std::string why = why_revision_refused(*basis_, *file); !why.empty()) return Error{std::move(why)};
+  if (std::string why = why_revision_refused(*topology_at_start_, *file); !why.empty())
+    return Error{std::move(why)};
   // A file that equals the running configuration is up to date, whatever its epoch says.
-  if (file->epoch && describe_difference(basis_->specs(), file->servers).empty())
-    file->epoch = basis_->version.epoch.value;
+  if (file->epoch && describe_difference(topology_at_start_->specs(), file->servers).empty())
+    file->epoch = topology_at_start_->version.epoch.value;
   return file;
 }
 
 Result<MemoryForecast> Balancer::forecast(const ServersFile& file) const {
-  if (topology_.version() != basis_->version)
+  if (topology_.version() != topology_at_start_->version)
     return Error{fmt::format("{} the topology has changed meanwhile", kTryAgain)};
   const Result<Topology> next = reconciler_.preview(file);
   if (!next) return next.error();
-  return forecast_memory(*basis_, shards_, *next);
+  return forecast_memory(*topology_at_start_, shard_reports_, *next);
 }
 
 void Balancer::step() {
   const Result<void> stepped = search_->step();
   if (stepped && !search_->is_done()) return scheduler_.post(guard_.wrap([this] { step(); }));
   const Result<std::string> outcome =
-      stepped ? Result<std::string>(balance_json(search_->best(), *basis_)) : stepped.error();
+      stepped ? Result<std::string>(balance_json(search_->best(), *topology_at_start_)) : stepped.error();
   search_.reset();
-  shards_.clear();
+  shard_reports_.clear();
   std::exchange(done_, nullptr)(outcome);
 }
 

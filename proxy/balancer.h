@@ -33,8 +33,8 @@ class Balancer {
   const control::Reconciler& reconciler_;
   const TopologyHolder& topology_;
   // The following fields are the state of the running search.
-  TopologyPtr basis_;
-  std::vector<ShardStatus> shards_;
+  TopologyPtr topology_at_start_;
+  std::vector<ShardStatus> shard_reports_;
   std::optional<WeightSearch> search_;
   FileEdits::Done done_;
   Guard guard_;

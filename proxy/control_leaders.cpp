@@ -123,7 +123,7 @@ void Control::drain(const ClusterChange& change, ChangeDone done) {
   const ClusterStatus before = status();
   const Result<std::vector<std::string>> addresses = servers_at(before, change.shard);
   if (!addresses) return done(addresses.error());
-  if (const Result<void> possible = check_dispensable(before, change.shard); drains && !possible)
+  if (const Result<void> possible = check_majorities_survive(before, change.shard); drains && !possible)
     return done(possible.error());
   for (const std::string& address : *addresses) {
     PeerLink& link = *servers_.at(*parse_address(address)).link;

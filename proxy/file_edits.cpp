@@ -37,28 +37,28 @@ FileEdits::FileEdits(const World& world, ServersFileKeeper& file, const control:
       reconciler_(reconciler),
       topology_(topology),
       apply_unsaved_(std::move(apply_unsaved)),
-      timer_(world.scheduler.make_timer([this] { proceed(); })) {}
+      poll_timer_(world.scheduler.make_timer([this] { advance_first_edit(); })) {}
 
 void FileEdits::add(ClusterChange change, Done done) {
   if (edits_.size() == limits::kFileEditsMax)
     return done(Error{fmt::format("{} too many changes of the cluster wait", kTryAgain)});
   edits_.push_back({std::move(change), std::move(done), world_.clock.turn_time() + limits::kEditPatience});
-  if (edits_.size() == 1) proceed();
+  if (edits_.size() == 1) advance_first_edit();
 }
 
 void FileEdits::on_file_status() {
-  if (pending_reports_ && !timer_->active()) timer_->start(kEditPollInterval);
+  if (file_reports_at_pending_reply_ && !poll_timer_->active()) poll_timer_->start(kEditPollInterval);
 }
 
-void FileEdits::proceed() {
-  if (pending_reports_ && !reconciler_.has_unsettled_edit() && !file_.is_saving()) {
-    if (std::exchange(pending_reports_, std::nullopt) == file_.reports()) renew_epoch([] {});
+void FileEdits::advance_first_edit() {
+  if (file_reports_at_pending_reply_ && !reconciler_.has_unsettled_edit() && !file_.is_saving()) {
+    if (std::exchange(file_reports_at_pending_reply_, std::nullopt) == file_.reports()) renew_epoch([] {});
   }
   if (edits_.empty()) return;
-  timer_->start(kEditPollInterval);
+  poll_timer_->start(kEditPollInterval);
   if (file_.is_saving()) return;
   Edit& edit = edits_.front();
-  if (edit.is_handed_over) return check_outcome(edit);
+  if (edit.is_submitted) return check_outcome(edit);
   file_.read_if_new();
   edit.running_before = running().specs();
   edit.change.command == CommandId::kClusterApply ? begin_apply(edit) : begin_command(edit);
@@ -67,18 +67,19 @@ void FileEdits::proceed() {
 void FileEdits::begin_command(Edit& edit) {
   edit.wanted = reconciler_.file_to_edit();
   Result<std::vector<ShardSpec>> specs = changed(edit.wanted.servers, edit.change);
-  if (!specs) return refuse(specs.error());
+  if (!specs) return refuse_and_restore_file(specs.error());
   edit.wanted.servers = std::move(*specs);
   if (const Result<void> harmless = reconciler_.check_replacing(edit.wanted); !harmless)
-    return refuse(harmless.error());
+    return refuse_and_restore_file(harmless.error());
   const std::string text = format_servers_file(edit.wanted);
-  if (const Result<ServersFile> parsed = parse_servers_file(text); !parsed) return refuse(parsed.error());
+  if (const Result<ServersFile> parsed = parse_servers_file(text); !parsed)
+    return refuse_and_restore_file(parsed.error());
   // If this edit builds on a pending edit, retrying or restoring the file would drop the pending edit.
   const bool is_alone = !reconciler_.has_unsettled_edit();
   file_.save(text, control::Origin::kCommand, [this, &edit, is_alone](const Result<void>& saved) {
     if (!saved) return finish(saved.error());
     edit.has_written = is_alone;
-    hand_over(edit);
+    submit_to_reconciler(edit);
   });
 }
 
@@ -88,7 +89,7 @@ void FileEdits::begin_apply(Edit& edit) {
         Error{fmt::format("the cluster was edited after epoch {}; nothing was changed", *edit.change.epoch)});
   if (edit.change.text.empty()) {
     file_.read(control::Origin::kConfirmed);
-    return hand_over(edit);
+    return submit_to_reconciler(edit);
   }
   Result<ServersFile> file = parse_servers_file(edit.change.text);
   if (!file) return finish(file.error());
@@ -102,12 +103,12 @@ void FileEdits::begin_apply(Edit& edit) {
     if (!saved && !edit.wanted.revision) return finish(saved.error());
     if (!saved) apply_unsaved_(edit.wanted);
     edit.has_written = saved.ok();
-    hand_over(edit);
+    submit_to_reconciler(edit);
   });
 }
 
-void FileEdits::hand_over(Edit& edit) {
-  edit.is_handed_over = true;
+void FileEdits::submit_to_reconciler(Edit& edit) {
+  edit.is_submitted = true;
   edit.reports = file_.reports();
 }
 
@@ -117,7 +118,7 @@ void FileEdits::check_outcome(Edit& edit) {
   const bool is_refused = pending && !pending->error.empty();
   if (reconciler_.has_unsettled_edit() && !is_refused) {
     if (!is_late) return;
-    if (edit.has_saved()) pending_reports_ = edit.reports;
+    if (edit.has_saved()) file_reports_at_pending_reply_ = edit.reports;
     return finish(fmt::format("{} {}", kEditPending, pending ? pending->note : "being applied"));
   }
   // The file has changed again, so the reconciler's result does not refer to this edit.
@@ -125,13 +126,13 @@ void FileEdits::check_outcome(Edit& edit) {
     if (is_in_effect(edit)) return finish(std::string("OK"));
     return finish(Error{"servers.json was changed again meanwhile; see `ringhold cluster show`"});
   }
-  if (!is_refused) return succeed();
+  if (!is_refused) return finish_with_ok();
   const bool is_overtaken = running().specs() != edit.running_before;
   if (is_overtaken && edit.has_written && edit.change.command != CommandId::kClusterApply && !is_late) {
-    edit.is_handed_over = false;
-    return proceed();
+    edit.is_submitted = false;
+    return advance_first_edit();
   }
-  refuse(Error{fmt::format("servers.json: {}", pending->error)});
+  refuse_and_restore_file(Error{fmt::format("servers.json: {}", pending->error)});
 }
 
 bool FileEdits::is_in_effect(const Edit& edit) const {
@@ -141,7 +142,7 @@ bool FileEdits::is_in_effect(const Edit& edit) const {
   return resolved && describe_difference(running().specs(), resolved->servers).empty();
 }
 
-void FileEdits::succeed() {
+void FileEdits::finish_with_ok() {
   if (!edits_.front().has_saved()) return finish(std::string("OK"));
   renew_epoch([this] { finish(std::string("OK")); });
 }
@@ -154,7 +155,7 @@ void FileEdits::renew_epoch(const std::function<void()>& done) {
 }
 
 // Fails the current edit, and restores the file so that it does not keep the refused edit.
-void FileEdits::refuse(const Error& why) {
+void FileEdits::refuse_and_restore_file(const Error& why) {
   const Edit& edit = edits_.front();
   if (!edit.has_written || file_.reports() != edit.reports) return finish(why);
   ServersFile file = reconciler_.running_file();

@@ -45,7 +45,7 @@ class FileEdits {
     Done done;
     MonoTime deadline{};
     // True once the edit has been passed to the reconciler, which applies it to the cluster.
-    bool is_handed_over = false;
+    bool is_submitted = false;
     bool has_written = false;  // True if the file's content was written for this command alone.
     // The value of ServersFileKeeper::reports() when the edit was passed to the reconciler. A different value
     // means that the file has changed again.
@@ -58,16 +58,16 @@ class FileEdits {
     bool has_saved() const { return has_written || change.command != CommandId::kClusterApply; }
   };
 
-  void proceed();
+  void advance_first_edit();
   void begin_command(Edit& edit);
   void begin_apply(Edit& edit);
-  void hand_over(Edit& edit);
+  void submit_to_reconciler(Edit& edit);
   void check_outcome(Edit& edit);
-  void succeed();
+  void finish_with_ok();
   // Rewrites servers.json with the epoch at which its edit was applied. `done` is also called if the rewrite
   // is unnecessary or fails.
   void renew_epoch(const std::function<void()>& done);
-  void refuse(const Error& why);
+  void refuse_and_restore_file(const Error& why);
   void finish(const Result<std::string>& outcome);
   bool is_in_effect(const Edit& edit) const;
   const Topology& running() const { return *topology_.current(); }
@@ -80,8 +80,8 @@ class FileEdits {
   std::deque<Edit> edits_;  // The first edit is the one in progress.
   // The value of ServersFileKeeper::reports() when a command was answered with PENDING. That command's edit
   // still needs renew_epoch() once it is applied.
-  std::optional<std::uint64_t> pending_reports_;
-  std::unique_ptr<Timer> timer_;
+  std::optional<std::uint64_t> file_reports_at_pending_reply_;
+  std::unique_ptr<Timer> poll_timer_;
 };
 
 }  // namespace ringhold

@@ -1,4 +1,4 @@
-// OneAtATime: runs asynchronous tasks one after another, even if they move between event loops. It is
+// SerialTaskQueue: runs asynchronous tasks one after another, even if they move between event loops. It is
 // thread-safe.
 #pragma once
 
@@ -9,7 +9,7 @@
 
 namespace ringhold {
 
-class OneAtATime {
+class SerialTaskQueue {
  public:
   // Calls `begin` now, or later on the thread that ends the previous task. Each task must call end() exactly
   // once.

@@ -295,7 +295,7 @@ class Proxy::Impl final : private WorkerHost {
   AclLog& acl_log() override { return acl_log_; }
   TenantMeters& tenant_meters() override { return tenant_meters_; }
   Pause& pause() override { return pause_; }
-  OneAtATime& gatherings() override { return gatherings_; }
+  SerialTaskQueue& gatherings() override { return gatherings_; }
   WaitWatch& wait_watch() override { return wait_watch_; }
   const TrafficHistory& history() const override { return history_; }
   StoreFigures cluster_figures() const override {
@@ -323,7 +323,7 @@ class Proxy::Impl final : private WorkerHost {
   TenantMeters tenant_meters_;
   Pause pause_;
   SocketTickets tickets_;
-  OneAtATime gatherings_;
+  SerialTaskQueue gatherings_;
   WaitWatch wait_watch_;
   WaitReport waits_{world_.clock};  // of the control loop
   const std::unique_ptr<Timer> waits_timer_ = world_.scheduler.make_timer([this] { report_waits(); });

@@ -68,8 +68,8 @@ void ProxyEvents::on_topology_changed(const Topology& before) {
 }
 
 void ProxyEvents::on_refusal(const std::string& why) {
-  if (why == refusal_) return;
-  refusal_ = why;
+  if (why == refusal_reason_) return;
+  refusal_reason_ = why;
   if (!why.empty()) log_.record(events::refused_edit_event(topology_.current().get(), why));
 }
 

@@ -43,7 +43,7 @@ class ProxyEvents final : public EventSink {
   events::EventLog log_{world_};
   events::EventExchange exchange_{world_, log_};
   events::ServerWatch watch_{world_.clock, log_};
-  std::string refusal_;
+  std::string refusal_reason_;
 };
 
 }  // namespace ringhold

@@ -10,12 +10,12 @@ ServersFileKeeper::ServersFileKeeper(World world, std::string path, OnFile on_fi
       watch_(
           world_, path_,
           [this, on_file = std::move(on_file)](const Result<ServersFile>& file, const std::string& /*text*/) {
-            on_file(file, std::exchange(origin_, control::Origin::kSaved));
+            on_file(file, std::exchange(next_origin_, control::Origin::kSaved));
           }),
       basis_(world_, path_, "seen") {}
 
 void ServersFileKeeper::read(control::Origin origin) {
-  origin_ = origin;
+  next_origin_ = origin;
   watch_.read();
 }
 

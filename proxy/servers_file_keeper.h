@@ -44,7 +44,8 @@ class ServersFileKeeper {
  private:
   World world_;
   std::string path_;
-  control::Origin origin_ = control::Origin::kSaved;  // The origin of the next version that watch_ reports.
+  control::Origin next_origin_ =
+      control::Origin::kSaved;  // The origin of the next version that watch_ reports.
   ServersWatch watch_;
   std::unique_ptr<FileSaver> saver_;
   HiddenFile basis_;

@@ -76,14 +76,14 @@ void TrafficHistory::add(MonoTime now, const ServerStats& stats, Shards shards) 
     if (!is_monitoring(row.id)) counters.latency.add(stats.command(row.id).latency);
   }
   const std::scoped_lock lock(mutex_);
-  if (last_) {
-    samples_.push_back({now, fields_between(*last_, counters)});
-    bytes_ += samples_.back().fields.size();
+  if (last_counters_) {
+    samples_.push_back({now, fields_between(*last_counters_, counters)});
+    sample_bytes_ += samples_.back().fields.size();
   }
-  last_ = std::move(counters);
+  last_counters_ = std::move(counters);
   while (!samples_.empty() && (now - samples_.front().at > limits::kTrafficHistoryAge ||
-                               bytes_ > limits::kTrafficHistoryBytesMax)) {
-    bytes_ -= samples_.front().fields.size();
+                               sample_bytes_ > limits::kTrafficHistoryBytesMax)) {
+    sample_bytes_ -= samples_.front().fields.size();
     samples_.pop_front();
   }
 }

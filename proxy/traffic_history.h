@@ -53,9 +53,9 @@ class TrafficHistory {
   static std::string fields_between(const Counters& before, const Counters& after);
 
   mutable std::mutex mutex_;
-  std::optional<Counters> last_;
+  std::optional<Counters> last_counters_;
   std::deque<Sample> samples_;
-  std::size_t bytes_ = 0;
+  std::size_t sample_bytes_ = 0;
 };
 
 }  // namespace ringhold

@@ -79,7 +79,7 @@ class WorkerHost {
   virtual TenantMeters& tenant_meters() = 0;
   virtual Pause& pause() = 0;
   // For gathering the reports of all workers, each of which may have a copy of every client's state.
-  virtual OneAtATime& gatherings() = 0;
+  virtual SerialTaskQueue& gatherings() = 0;
   virtual WaitWatch& wait_watch() = 0;
   virtual const TrafficHistory& history() const = 0;
 };

@@ -14,7 +14,7 @@ namespace ringhold {
 namespace {
 
 // Returns ShardForecast::spare for each shard that is not leaving the cluster, in the order of the forecast.
-std::vector<double> spare_rooms(const MemoryForecast& forecast) {
+std::vector<double> spare_bytes_by_shard(const MemoryForecast& forecast) {
   std::vector<double> spares;
   for (const ShardForecast& shard : forecast.shards) {
     if (!shard.leaves) spares.push_back(shard.spare);
@@ -61,7 +61,7 @@ Result<void> check_balanceable(const Topology& running, const std::vector<ShardS
 }
 
 bool may_gain_by_weights(const MemoryForecast& forecast) {
-  const std::vector<double> spares = spare_rooms(forecast);
+  const std::vector<double> spares = spare_bytes_by_shard(forecast);
   const std::vector<std::uint32_t> weights = weights_for_spares(spares);
   double per_weight = std::numeric_limits<double>::max();
   for (std::size_t i = 0; i < spares.size(); ++i) per_weight = std::min(per_weight, spares[i] / weights[i]);
@@ -75,17 +75,17 @@ WeightSearch::WeightSearch(ServersFile file, Forecaster forecaster)
 Result<void> WeightSearch::step() {
   const Result<MemoryForecast> forecast = forecaster_(candidate_);
   if (!forecast) return forecast.error();
-  judge(*forecast);
+  keep_candidate_if_best(*forecast);
   const std::vector<ShardSpec> tried = candidate_.servers;
   correct_weights(*forecast);
-  is_done_ = candidate_.servers == tried || steps_ > kBalanceCorrectionsMax;
-  ++steps_;
+  is_done_ = candidate_.servers == tried || steps_done_ > kBalanceCorrectionsMax;
+  ++steps_done_;
   return {};
 }
 
-void WeightSearch::judge(const MemoryForecast& forecast) {
+void WeightSearch::keep_candidate_if_best(const MemoryForecast& forecast) {
   const double capacity = forecast.capacity();
-  if (steps_ == 0) {
+  if (steps_done_ == 0) {
     best_ = {candidate_, forecast, capacity, false};
     capacity_to_beat_ = forecast.fits() ? capacity * kBalanceGainMin : 0;
   } else if (forecast.fits() && capacity > capacity_to_beat_) {
@@ -98,11 +98,11 @@ void WeightSearch::judge(const MemoryForecast& forecast) {
 // shards with each correction. So later corrections get smaller, and converge on the weights at which the
 // slot changes its shard.
 void WeightSearch::correct_weights(const MemoryForecast& forecast) {
-  const std::vector<double> spares = spare_rooms(forecast);
-  spares_.resize(spares.size());
+  const std::vector<double> spares = spare_bytes_by_shard(forecast);
+  spare_bytes_.resize(spares.size());
   for (std::size_t i = 0; i < spares.size(); ++i)
-    spares_[i] += (spares[i] - spares_[i]) / std::max(steps_, 1);
-  const std::vector<std::uint32_t> weights = weights_for_spares(spares_);
+    spare_bytes_[i] += (spares[i] - spare_bytes_[i]) / std::max(steps_done_, 1);
+  const std::vector<std::uint32_t> weights = weights_for_spares(spare_bytes_);
   for (std::size_t i = 0; i < weights.size(); ++i) candidate_.servers[i].weight = weights[i];
 }
 

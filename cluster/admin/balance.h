@@ -54,7 +54,7 @@ class WeightSearch {
   const Balance& best() const { return best_; }
 
  private:
-  void judge(const MemoryForecast& forecast);
+  void keep_candidate_if_best(const MemoryForecast& forecast);
   void correct_weights(const MemoryForecast& forecast);
 
   ServersFile candidate_;
@@ -62,8 +62,8 @@ class WeightSearch {
   Balance best_;
   double capacity_to_beat_ = 0;
   // The spare memory of each shard, from which the candidate's weights were computed.
-  std::vector<double> spares_;
-  int steps_ = 0;
+  std::vector<double> spare_bytes_;
+  int steps_done_ = 0;
   bool is_done_ = false;
 };
 

@@ -43,7 +43,7 @@ Result<std::vector<std::string>> servers_at(const ClusterStatus& status, std::st
                   printable(host))};
 }
 
-Result<void> check_dispensable(const ClusterStatus& status, std::string_view host) {
+Result<void> check_majorities_survive(const ClusterStatus& status, std::string_view host) {
   for (const ShardStatus& shard : status.shards) {
     const std::size_t others =
         count_replicas(shard, [host](const ReplicaStatus& one) { return !runs_at(one, host); });

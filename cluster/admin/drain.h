@@ -16,7 +16,7 @@ Result<std::vector<std::string>> servers_at(const ClusterStatus& status, std::st
 
 // Returns an error if some shard would have no majority without the servers at `host`. Waiting for the drain
 // cannot help in that case.
-Result<void> check_dispensable(const ClusterStatus& status, std::string_view host);
+Result<void> check_majorities_survive(const ClusterStatus& status, std::string_view host);
 
 // Returns why the servers at `host` cannot be stopped yet. The result is empty if none of them is a leader,
 // and each of their shards has a healthy majority elsewhere.

@@ -27,7 +27,7 @@ std::set<std::string> zones_without_servers(const std::vector<ShardStatus>& shar
 }
 
 // Returns why the replica cannot take over as leader, or an empty string if it can.
-std::string_view why_unfit(const ReplicaStatus& replica) {
+std::string_view why_cannot_lead(const ReplicaStatus& replica) {
   if (replica.state != "up") return "is not up";
   if (replica.is_draining) return "is drained";
   if (replica.cannot_lead || replica.differs)
@@ -39,10 +39,10 @@ std::string why_not_led_from(const std::string& zone, const ShardStatus& shard) 
   std::string why = "no replica is known there";
   for (const ReplicaStatus& replica : shard.replicas) {
     if (replica.zone != zone) continue;
-    if (why_unfit(replica).empty())
+    if (why_cannot_lead(replica).empty())
       return shard.is_occupied ? "it is moving slots, changing its replicas, or running a long command"
                                : replica.addr + " was down lately, or has failed to take over";
-    why = fmt::format("{} {}", replica.addr, why_unfit(replica));
+    why = fmt::format("{} {}", replica.addr, why_cannot_lead(replica));
   }
   return why;
 }

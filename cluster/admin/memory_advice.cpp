@@ -13,7 +13,7 @@ namespace {
 
 // Returns the fraction of the shard's memory limit that is taken by data which weights cannot split between
 // shards, such as unsharded databases and large slots. `more` bytes are added to that data first.
-double unsplittable_part(const ShardForecast& shard, std::uint64_t more = 0) {
+double unsplittable_fraction(const ShardForecast& shard, std::uint64_t more = 0) {
   if (shard.room == 0 || shard.leaves) return 0;
   return 1 - (shard.spare - static_cast<double>(more)) / static_cast<double>(shard.room);
 }
@@ -23,9 +23,9 @@ double unsplittable_part(const ShardForecast& shard, std::uint64_t more = 0) {
 const ShardForecast* better_shard_for(const MemoryForecast& forecast, const ShardForecast& from) {
   constexpr double kReliefMin = 0.05;
   const ShardForecast* best = nullptr;
-  double least = std::min(kNearlyFull, unsplittable_part(from) - kReliefMin);
+  double least = std::min(kNearlyFull, unsplittable_fraction(from) - kReliefMin);
   for (const ShardForecast& shard : forecast.shards) {
-    const double part = unsplittable_part(shard, from.largest.bytes);
+    const double part = unsplittable_fraction(shard, from.largest.bytes);
     if (shard.leaves || !shard.bytes_now || part >= least) continue;
     least = part;
     best = &shard;
@@ -53,7 +53,7 @@ std::string advice_on_largest(const MemoryForecast& forecast, const ShardForecas
 
 // Returns true if unsharded databases and large slots take up most of the shard's memory limit.
 bool is_filled_by_large_units(const ShardForecast& shard) {
-  return unsplittable_part(shard) > 0.5 && shard.largest.bytes > shard.room / 100;
+  return unsplittable_fraction(shard) > 0.5 && shard.largest.bytes > shard.room / 100;
 }
 
 std::string advice_for_shard(const MemoryForecast& forecast, const ShardForecast& shard, bool weights_help) {
@@ -133,8 +133,8 @@ std::string balance_summary(const Balance& balance) {
                          ? "the weights stay: others would not let database 0 grow by a tenth more"
                          : "the keys do not fit, with these weights or others";
   const ShardForecast& tightest = *std::ranges::max_element(
-      forecast.shards, {}, [](const ShardForecast& shard) { return unsplittable_part(shard); });
-  const bool is_obstacle = unsplittable_part(tightest) > kNearlyFull || may_gain_by_weights(forecast);
+      forecast.shards, {}, [](const ShardForecast& shard) { return unsplittable_fraction(shard); });
+  const bool is_obstacle = unsplittable_fraction(tightest) > kNearlyFull || may_gain_by_weights(forecast);
   if (is_obstacle && tightest.largest.bytes > 0) text += "; " + advice_on_largest(forecast, tightest);
   return text;
 }

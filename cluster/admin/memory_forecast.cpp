@@ -22,8 +22,8 @@ struct UnitEstimate {
 
 // Stores in `units` the sizes of the large slots and unsharded databases that the shard has reported
 // individually. Returns the average size of the shard's other slots.
-UnitEstimate take_report(const Topology& running, std::size_t index, const ShardStatus& shard,
-                         std::vector<UnitEstimate>& units) {
+UnitEstimate record_reported_sizes(const Topology& running, std::size_t index, const ShardStatus& shard,
+                                   std::vector<UnitEstimate>& units) {
   UnitEstimate rest{static_cast<double>(shard.keys.value_or(0)), static_cast<double>(shard.live_bytes())};
   double slots = shard.slots;
   const auto take = [&](std::uint32_t unit, std::uint64_t keys, std::uint64_t bytes) {
@@ -48,7 +48,8 @@ UnitEstimate take_report(const Topology& running, std::size_t index, const Shard
 std::vector<UnitEstimate> estimate_units(const Topology& running, const std::vector<ShardStatus>& shards) {
   std::vector<UnitEstimate> units(kUnitCount);
   std::vector<UnitEstimate> averages(shards.size());
-  for (std::size_t i = 0; i < shards.size(); ++i) averages[i] = take_report(running, i, shards[i], units);
+  for (std::size_t i = 0; i < shards.size(); ++i)
+    averages[i] = record_reported_sizes(running, i, shards[i], units);
   for (std::uint32_t slot = 0; slot < kSlotCount; ++slot) {
     if (!units[slot].is_exact) units[slot] = averages[running.slots[slot]];
   }
@@ -58,11 +59,11 @@ std::vector<UnitEstimate> estimate_units(const Topology& running, const std::vec
 ShardForecast describe_shard_now(const Shard& shard, const Topology& running,
                                  const std::vector<ShardStatus>& shards) {
   const Shard* same = running.find_shard(shard.name);
-  const auto by_room = [](const ShardStatus& one) {
+  const auto by_memory_limit = [](const ShardStatus& one) {
     return std::pair(one.memory.room == 0, one.memory.room);
   };
   const ShardStatus& report = same != nullptr ? shards[static_cast<std::size_t>(same - running.shards.data())]
-                                              : *std::ranges::min_element(shards, {}, by_room);
+                                              : *std::ranges::min_element(shards, {}, by_memory_limit);
   ShardForecast forecast;
   forecast.name = shard.name;
   forecast.weight = shard.weight;

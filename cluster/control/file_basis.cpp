@@ -27,7 +27,7 @@ const ShardSpec* spec_named(const Specs& specs, const std::string& name) {
 
 // One shard's entry in three versions of servers.json: an earlier version, the version that the cluster runs,
 // and the file on disk. Each pointer may be null.
-struct ThreeSpecs {
+struct ShardSpecVersions {
   const ShardSpec* earlier;
   const ShardSpec* running;
   const ShardSpec* file;
@@ -60,9 +60,9 @@ struct ThreeSpecs {
 std::string FileBasis::encode() const {
   // If begin() had to guess which version the file is based on, the guess is not stored. After the next start
   // it would look like a known fact.
-  if (lists_.empty() || is_assumed_) return {};
+  if (shard_lists_.empty() || is_assumed_) return {};
   std::string text = cluster_.hex() + "\n";
-  for (const List& list : lists_) text += "\n" + format_servers_file({list.specs, list.epoch});
+  for (const ShardList& list : shard_lists_) text += "\n" + format_servers_file({list.specs, list.epoch});
   return text;
 }
 
@@ -73,93 +73,97 @@ void FileBasis::restore(std::string_view stored) {
     stored.remove_prefix(at + kGap.size());
     at = stored.find(kGap);
     Result<ServersFile> file = parse_servers_file(stored.substr(0, at));
-    if (!file || !file->epoch || lists_.size() == limits::kFileBasisListsMax) return lists_.clear();
-    lists_.push_back({*file->epoch, std::move(file->servers)});
+    if (!file || !file->epoch || shard_lists_.size() == limits::kFileBasisListsMax)
+      return shard_lists_.clear();
+    shard_lists_.push_back({*file->epoch, std::move(file->servers)});
   }
 }
 
 void FileBasis::begin(const Topology& running, std::string_view stored, const ServersFile& at_start) {
   cluster_ = running.cluster;
   restore(stored);
-  is_assumed_ = lists_.empty() && !are_equal_specs(running.specs(), at_start.servers);
+  is_assumed_ = shard_lists_.empty() && !are_equal_specs(running.specs(), at_start.servers);
   if (is_assumed_) {
-    lists_.push_back({0, at_start.servers});
-    unapplied_.push_back({at_start});
+    shard_lists_.push_back({0, at_start.servers});
+    unapplied_files_.push_back({at_start});
   }
   on_topology(running);
 }
 
 void FileBasis::on_topology(const Topology& running) {
-  epoch_ = running.version.epoch.value;
+  running_epoch_ = running.version.epoch.value;
   Specs specs = running.specs();
-  if (!lists_.empty() && are_equal_specs(lists_.back().specs, specs)) return;
-  if (lists_.size() == limits::kFileBasisListsMax) lists_.erase(lists_.begin() + 1);
-  lists_.push_back({running.edited_at().epoch.value, std::move(specs)});
-  const auto own = std::find_if(unapplied_.begin(), unapplied_.end(), [this](const Saved& said) {
-    return are_equal_specs(said.file.servers, lists_.back().specs);
-  });
-  if (own == unapplied_.end()) return;
+  if (!shard_lists_.empty() && are_equal_specs(shard_lists_.back().specs, specs)) return;
+  if (shard_lists_.size() == limits::kFileBasisListsMax) shard_lists_.erase(shard_lists_.begin() + 1);
+  shard_lists_.push_back({running.edited_at().epoch.value, std::move(specs)});
+  const auto own =
+      std::find_if(unapplied_files_.begin(), unapplied_files_.end(), [this](const SavedFile& said) {
+        return are_equal_specs(said.file.servers, shard_lists_.back().specs);
+      });
+  if (own == unapplied_files_.end()) return;
   own->is_by_command ? catch_up_with_command(own->file) : catch_up(own->file);
   // Keep the versions of the file that were saved later, because the cluster may still apply them.
-  unapplied_.erase(unapplied_.begin(), own + 1);
+  unapplied_files_.erase(unapplied_files_.begin(), own + 1);
 }
 
 void FileBasis::on_saved(const ServersFile& file, bool has_request, bool is_by_command) {
-  if (are_equal_specs(file.servers, lists_.back().specs)) {
+  if (are_equal_specs(file.servers, shard_lists_.back().specs)) {
     if (has_missed_edits(file)) catch_up(file);
     if (broken("update-hides-stale-edit")) catch_up({});
-    if (!has_request) unapplied_.clear();
+    if (!has_request) unapplied_files_.clear();
     return;
   }
-  if (!unapplied_.empty() && unapplied_.back().file.servers == file.servers) unapplied_.pop_back();
-  if (unapplied_.size() == limits::kFileBasisListsMax) unapplied_.pop_front();
-  unapplied_.push_back({file, is_by_command});
+  if (!unapplied_files_.empty() && unapplied_files_.back().file.servers == file.servers)
+    unapplied_files_.pop_back();
+  if (unapplied_files_.size() == limits::kFileBasisListsMax) unapplied_files_.pop_front();
+  unapplied_files_.push_back({file, is_by_command});
 }
 
 void FileBasis::on_new_epoch(const ServersFile& file) {
-  const std::size_t index = index_of(file);
-  if (index > 0 && file.epoch && is_unedited(file)) lists_[index].epoch = *file.epoch;
+  const std::size_t index = basis_index_of(file);
+  if (index > 0 && file.epoch && is_unedited(file)) shard_lists_[index].epoch = *file.epoch;
 }
 
 void FileBasis::catch_up(const ServersFile& file) {
-  const auto basis = lists_.begin() + static_cast<std::ptrdiff_t>(index_of(file));
-  lists_.back().epoch = basis->epoch;
-  lists_.erase(basis, lists_.end() - 1);
+  const auto basis = shard_lists_.begin() + static_cast<std::ptrdiff_t>(basis_index_of(file));
+  shard_lists_.back().epoch = basis->epoch;
+  shard_lists_.erase(basis, shard_lists_.end() - 1);
   is_assumed_ = false;
 }
 
 void FileBasis::catch_up_with_command(const ServersFile& file) {
-  const std::size_t basis = index_of(file);
-  if (!file.epoch || *file.epoch > epoch_ || *file.epoch < lists_[basis].epoch || basis + 1 == lists_.size())
+  const std::size_t basis = basis_index_of(file);
+  if (!file.epoch || *file.epoch > running_epoch_ || *file.epoch < shard_lists_[basis].epoch ||
+      basis + 1 == shard_lists_.size())
     return catch_up(file);
-  lists_.back().epoch = *file.epoch;
-  lists_.erase(lists_.begin() + static_cast<std::ptrdiff_t>(basis) + 1, lists_.end() - 1);
+  shard_lists_.back().epoch = *file.epoch;
+  shard_lists_.erase(shard_lists_.begin() + static_cast<std::ptrdiff_t>(basis) + 1, shard_lists_.end() - 1);
   is_assumed_ = false;
 }
 
-// Returns the index in lists_ of the list on which the file is based. An epoch that the cluster has not
+// Returns the index in shard_lists_ of the list on which the file is based. An epoch that the cluster has not
 // reached cannot have been written by a proxy, so it is ignored.
-std::size_t FileBasis::index_of(const ServersFile& file) const {
+std::size_t FileBasis::basis_index_of(const ServersFile& file) const {
   std::size_t index = 0;
-  if (!file.epoch || *file.epoch > epoch_) return index;
-  while (index + 1 < lists_.size() && lists_[index + 1].epoch <= *file.epoch) ++index;
+  if (!file.epoch || *file.epoch > running_epoch_) return index;
+  while (index + 1 < shard_lists_.size() && shard_lists_[index + 1].epoch <= *file.epoch) ++index;
   return index;
 }
 
 bool FileBasis::is_unedited(const ServersFile& file) const {
-  return are_equal_specs(lists_[index_of(file)].specs, file.servers);
+  return are_equal_specs(shard_lists_[basis_index_of(file)].specs, file.servers);
 }
 
 std::vector<std::string> FileBasis::undone_by(const ServersFile& file) const {
   if (broken("stale-file-applied")) return {};
-  const Specs& running = lists_.back().specs;
+  const Specs& running = shard_lists_.back().specs;
   std::set<std::string> names;
-  for (std::size_t index = index_of(file); index + 1 < lists_.size(); ++index) {
-    const Specs& earlier = lists_[index].specs;
+  for (std::size_t index = basis_index_of(file); index + 1 < shard_lists_.size(); ++index) {
+    const Specs& earlier = shard_lists_[index].specs;
     for (const Specs* specs : {&earlier, &running}) {
       for (const ShardSpec& spec : *specs) {
-        const ThreeSpecs three{spec_named(earlier, spec.name), spec_named(running, spec.name),
-                               spec_named(file.servers, spec.name)};
+        const ShardSpecVersions three{spec_named(earlier, spec.name), spec_named(running, spec.name),
+                                      spec_named(file.servers, spec.name)};
         // If the shard was added after the file's author last saw the cluster, the author cannot have seen
         // its weight or its replicas.
         const bool is_new = three.earlier == nullptr && three.running != nullptr && three.file != nullptr;

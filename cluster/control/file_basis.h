@@ -48,7 +48,9 @@ class FileBasis {
   void catch_up(const ServersFile& file);
 
   // Returns true if the cluster has been edited since the list of shards on which the file is based.
-  bool has_missed_edits(const ServersFile& file) const { return index_of(file) + 1 < lists_.size(); }
+  bool has_missed_edits(const ServersFile& file) const {
+    return basis_index_of(file) + 1 < shard_lists_.size();
+  }
   // Returns true if the file contains exactly the list of shards on which it is based.
   bool is_unedited(const ServersFile& file) const;
   // Returns the changes by which the file would undo edits that it has missed, in the format of
@@ -56,12 +58,12 @@ class FileBasis {
   std::vector<std::string> undone_by(const ServersFile& file) const;
 
  private:
-  struct List {
+  struct ShardList {
     std::uint64_t epoch = 0;  // Files with this or a later epoch are based on this list.
     std::vector<ShardSpec> specs;
   };
 
-  struct Saved {
+  struct SavedFile {
     ServersFile file;
     bool is_by_command = false;
   };
@@ -69,12 +71,13 @@ class FileBasis {
   void restore(std::string_view stored);
   // Like catch_up(), but files with an earlier epoch than `file` still count as outdated.
   void catch_up_with_command(const ServersFile& file);
-  std::size_t index_of(const ServersFile& file) const;
+  std::size_t basis_index_of(const ServersFile& file) const;
 
   Id128 cluster_;
-  std::uint64_t epoch_ = 0;      // The epoch of the running topology.
-  std::deque<List> lists_;       // Oldest first. The last element is the running list.
-  std::deque<Saved> unapplied_;  // The saved contents of the file that have not been applied, oldest first.
+  std::uint64_t running_epoch_ = 0;    // The epoch of the running topology.
+  std::deque<ShardList> shard_lists_;  // Oldest first. The last element is the running list.
+  std::deque<SavedFile>
+      unapplied_files_;  // The saved contents of the file that have not been applied, oldest first.
   bool is_assumed_ = false;
 };
 

@@ -39,7 +39,7 @@ class Assignment {
   }
 
   // Moves up to `moves_max` leaders to more preferred zones, and returns how many were moved.
-  std::size_t promote(std::size_t moves_max) {
+  std::size_t move_to_preferred_zones(std::size_t moves_max) {
     std::size_t moves = 0;
     for (std::size_t shard = 0; shard < shards_.size() && moves < moves_max; ++shard) {
       const Candidate* best = leaders_[shard] == nullptr ? nullptr : best_successor(shard);
@@ -51,7 +51,7 @@ class Assignment {
   }
 
   // Moves one leader away from a machine that has too many. Returns false if there is no better assignment.
-  bool improve() {
+  bool improve_balance() {
     std::vector<const Candidate*> sources;
     for (const auto& [machine, shards] : by_machine_) {
       if (!shards.empty()) sources.push_back(leaders_[*shards.begin()]);
@@ -97,7 +97,7 @@ class Assignment {
   }
 
   // Returns true if moving one leader from `from` to `to` improves the balance.
-  bool is_gain(const Candidate& from, const Candidate& to) {
+  bool improves_balance(const Candidate& from, const Candidate& to) {
     const auto [from_zone, from_machine] = load_of(from);
     const auto [to_zone, to_machine] = load_of(to);
     if (from.zone != to.zone && from_zone != to_zone + 1) return from_zone > to_zone;
@@ -118,7 +118,8 @@ class Assignment {
           if (one.rank != leaders_[shard]->rank && !broken("spread-undoes-rank")) continue;
           if (!one.may_lead || !reached.try_emplace(machine_of(one), Hop{shard, &one}).second) continue;
           next.push_back(machine_of(one));
-          if (is_gain(source, one) && (best == nullptr || load_of(one) < load_of(*best))) best = &one;
+          if (improves_balance(source, one) && (best == nullptr || load_of(one) < load_of(*best)))
+            best = &one;
         }
       }
       if (best == nullptr) continue;
@@ -146,8 +147,8 @@ bool is_majority_up(const ShardCandidates& shard) {
 
 }  // namespace
 
-void LeaderPlan::observe(MonoTime now, const std::vector<ShardCandidates>& shards) {
-  std::map<Address, Record> before = std::exchange(records_, {});
+void LeaderPlan::update_histories(MonoTime now, const std::vector<ShardCandidates>& shards) {
+  std::map<Address, ReplicaHistory> before = std::exchange(histories_, {});
   std::vector<std::uint64_t> terms;
   for (const ShardCandidates& shard : shards) {
     terms.push_back(shard.leader ? shard.term : 0);
@@ -155,18 +156,18 @@ void LeaderPlan::observe(MonoTime now, const std::vector<ShardCandidates>& shard
       if (!replica.is_up || replica.is_draining) continue;
       const auto [known, is_new] = before.try_emplace(replica.address);
       if (is_new) stable_since_ = now;
-      Record& record = records_[replica.address] = known->second;
+      ReplicaHistory& record = histories_[replica.address] = known->second;
       record.up_since = is_majority_up(shard) ? std::optional(record.up_since.value_or(now)) : std::nullopt;
       const bool leads = shard.leader && &replica == &shard.replicas[*shard.leader];
       record.leads_since = leads ? std::optional(record.leads_since.value_or(now)) : std::nullopt;
-      if (leads && now - *record.leads_since >= limits::kLeaderProvenAfter) record.pause = {};
+      if (leads && now - *record.leads_since >= limits::kLeaderProvenAfter) record.retry_pause = {};
     }
   }
-  if (std::exchange(terms_, terms) != terms) stable_since_ = now;
+  if (std::exchange(leader_terms_, terms) != terms) stable_since_ = now;
 }
 
 void LeaderPlan::on_link_down(const Address& address) {
-  if (const auto found = records_.find(address); found != records_.end()) found->second.up_since.reset();
+  if (const auto found = histories_.find(address); found != histories_.end()) found->second.up_since.reset();
 }
 
 bool LeaderPlan::is_leader_stable(MonoTime now, const ShardCandidates& shard) const {
@@ -174,8 +175,8 @@ bool LeaderPlan::is_leader_stable(MonoTime now, const ShardCandidates& shard) co
     return at && now - *at < limits::kSpreadCalmTime;
   };
   return std::ranges::none_of(shard.replicas, [&](const Candidate& replica) {
-    const auto found = records_.find(replica.address);
-    return found != records_.end() &&
+    const auto found = histories_.find(replica.address);
+    return found != histories_.end() &&
            (is_recent(found->second.leads_since) || is_recent(found->second.asked_at));
   });
 }
@@ -183,15 +184,16 @@ bool LeaderPlan::is_leader_stable(MonoTime now, const ShardCandidates& shard) co
 void LeaderPlan::exclude_unready_replicas(MonoTime now, ShardCandidates& shard) const {
   const bool is_drained = shard.leader && shard.replicas[*shard.leader].is_draining;
   for (Candidate& replica : shard.replicas) {
-    const auto found = records_.find(replica.address);
-    if (found == records_.end() || (shard.is_occupied && !is_drained)) {
+    const auto found = histories_.find(replica.address);
+    if (found == histories_.end() || (shard.is_occupied && !is_drained)) {
       replica.may_lead = false;
       continue;
     }
-    const Record& record = found->second;
+    const ReplicaHistory& record = found->second;
     // During a drain, a transfer is retried after a short pause, because an operator is waiting for it.
-    const MonoTime::duration pause = is_drained ? MonoTime::duration(limits::kSpreadCalmTime) : record.pause;
-    if (record.asked_at && now - *record.asked_at < pause) replica.may_lead = false;
+    const MonoTime::duration retry_pause =
+        is_drained ? MonoTime::duration(limits::kSpreadCalmTime) : record.retry_pause;
+    if (record.asked_at && now - *record.asked_at < retry_pause) replica.may_lead = false;
     if (!shard.leader || is_drained || replica.rank >= shard.replicas[*shard.leader].rank) continue;
     const bool is_steady = (record.up_since && now - *record.up_since >= limits::kReplicaSteadyAfter) ||
                            broken("flapping-replica-leads");
@@ -200,13 +202,13 @@ void LeaderPlan::exclude_unready_replicas(MonoTime now, ShardCandidates& shard) 
 }
 
 std::vector<LeaderTransfer> LeaderPlan::step(MonoTime now, std::vector<ShardCandidates> shards) {
-  observe(now, shards);
+  update_histories(now, shards);
   for (ShardCandidates& shard : shards) exclude_unready_replicas(now, shard);
   Assignment assignment(shards);
   const bool has_drained = assignment.drain();
-  std::size_t steps = assignment.promote(limits::kTransfersAtOnce);
+  std::size_t steps = assignment.move_to_preferred_zones(limits::kTransfersAtOnce);
   if (!has_drained && now - stable_since_ >= limits::kSpreadCalmTime) {
-    while (steps < limits::kTransfersAtOnce && assignment.improve()) ++steps;
+    while (steps < limits::kTransfersAtOnce && assignment.improve_balance()) ++steps;
   }
   std::vector<LeaderTransfer> transfers;
   for (std::size_t index = 0; index < shards.size(); ++index) {
@@ -214,10 +216,10 @@ std::vector<LeaderTransfer> LeaderPlan::step(MonoTime now, std::vector<ShardCand
     const Candidate* next = assignment.leader(index);
     if (next == nullptr || next == &shard.replicas[*shard.leader]) continue;
     transfers.push_back({shard.replicas[*shard.leader].address, shard.term, next->address});
-    Record& record = records_.at(next->address);
+    ReplicaHistory& record = histories_.at(next->address);
     record.asked_at = stable_since_ = now;
-    record.pause = std::clamp<MonoTime::duration>(2 * record.pause, limits::kTransferPauseMin,
-                                                  limits::kTransferPauseMax);
+    record.retry_pause = std::clamp<MonoTime::duration>(2 * record.retry_pause, limits::kTransferPauseMin,
+                                                        limits::kTransferPauseMax);
   }
   return transfers;
 }

@@ -57,22 +57,22 @@ class LeaderPlan {
 
  private:
   // The history of one replica since it came up.
-  struct Record {
+  struct ReplicaHistory {
     // The time since which the replica and a majority of its shard have been up.
     std::optional<MonoTime> up_since;
     std::optional<MonoTime> leads_since;
     std::optional<MonoTime> asked_at;  // The time at which the replica was last asked to become the leader.
-    MonoTime::duration pause{};        // How long to wait before asking the replica again.
+    MonoTime::duration retry_pause{};  // How long to wait before asking the replica again.
   };
 
-  void observe(MonoTime now, const std::vector<ShardCandidates>& shards);
+  void update_histories(MonoTime now, const std::vector<ShardCandidates>& shards);
   // Clears `may_lead` for the replicas that should not be asked now.
   void exclude_unready_replicas(MonoTime now, ShardCandidates& shard) const;
   // Returns true if the shard's leader has not changed recently, and no transfer was requested recently.
   bool is_leader_stable(MonoTime now, const ShardCandidates& shard) const;
 
-  std::map<Address, Record> records_;
-  std::vector<std::uint64_t> terms_;  // The Raft term of each shard's leader at the last step().
+  std::map<Address, ReplicaHistory> histories_;
+  std::vector<std::uint64_t> leader_terms_;  // The Raft term of each shard's leader at the last step().
   // The last time at which a replica came up, a leader changed, or a transfer was requested.
   MonoTime stable_since_{};
 };

@@ -97,7 +97,7 @@ bool ClusterClient::try_spread_wait(const ClientCommand& command, Ticket ticket)
   const auto refuse = [&](std::string_view error) {
     replies_.complete_with(ticket, [error](ReplyWriter& writer) { writer.error(error); });
   };
-  const Result<KeyByKey> keys = KeyByKey::parse(row, command.args);
+  const Result<PerKeyCommands> keys = PerKeyCommands::parse(row, command.args);
   if (!keys) {
     refuse(keys.error().message);
   } else if (keys->size() > limits::kSpreadKeysMax) {

@@ -28,7 +28,7 @@ SpreadWait::SpreadWait(Router& router, Sender& sender, const ClientCommand& comm
       is_ending_(!blocks()) {
   encode_arguments(arguments_, command.args);
   args_ = sink_arguments(arguments_.view());
-  commands_ = *KeyByKey::parse(row_, args_);
+  commands_ = *PerKeyCommands::parse(row_, args_);
   keys_.resize(commands_.size());
   // Begin immediately, so that commands which other clients send later do not overtake this command.
   if (hooks_.may_begin()) begin();

@@ -137,7 +137,7 @@ class SpreadWait final : private ReplySink {
   Role role_;
   ByteBuffer arguments_;
   std::vector<std::string_view> args_;
-  KeyByKey commands_;
+  PerKeyCommands commands_;
   std::vector<KeyWait> keys_;
   std::map<std::uint64_t, ShardOffer> shard_offers_;  // Keyed by tag.
   std::uint64_t shard_offers_sent_ = 0;

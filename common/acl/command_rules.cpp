@@ -32,19 +32,20 @@ const CommandRow* row_of_rule(std::string_view name) {
 // refuse rules for commands that they do not know. But every release keeps a rule that allows a command with
 // a specific first argument, and METRICS takes no argument. So the harmless rule "+metrics|-hotkeys/get" can
 // carry the rule "-hotkeys|get" through an older release.
-constexpr std::string_view kCarrier = "+metrics|";
+constexpr std::string_view kDisguisePrefix = "+metrics|";
 
 std::string carrier_of(std::string rule) {
   std::replace(rule.begin(), rule.end(), '|', '/');
-  return std::string(kCarrier) + rule;
+  return std::string(kDisguisePrefix) + rule;
 }
 
-// If `rule` is a rule that was disguised with kCarrier, and this release knows its command, returns the
+// If `rule` is a rule that was disguised with kDisguisePrefix, and this release knows its command, returns the
 // original rule. Otherwise returns `rule`.
-std::string without_carrier(std::string rule) {
-  if (!rule.starts_with(kCarrier) || rule.find_first_of("+-", kCarrier.size()) != kCarrier.size())
+std::string without_disguise(std::string rule) {
+  if (!rule.starts_with(kDisguisePrefix) ||
+      rule.find_first_of("+-", kDisguisePrefix.size()) != kDisguisePrefix.size())
     return rule;
-  std::string carried = rule.substr(kCarrier.size());
+  std::string carried = rule.substr(kDisguisePrefix.size());
   std::replace(carried.begin(), carried.end(), '/', '|');
   const std::string name = carried.substr(1);
   const bool is_known = is_foreign_name(name) || row_of_rule(name) != nullptr ||
@@ -75,12 +76,12 @@ const std::map<std::string, CommandSet, std::less<>>& categories() {
 }
 
 Result<void> CommandRules::apply(std::string_view given) {
-  const std::string rule = without_carrier(to_lower(given));
+  const std::string rule = without_disguise(to_lower(given));
   const bool is_allowed = rule.front() == '+';
   const std::string name = rule.substr(1);
   if (name == "@all") {
     set(CommandSet().set(), is_allowed);
-    begins_with_all_ = is_allowed;
+    starts_from_all_commands_ = is_allowed;
     rules_.clear();
     return {};
   }
@@ -113,29 +114,29 @@ Result<void> CommandRules::allow_first_argument(const std::string& name) {
   if (bar + 1 == name.size()) return Error{kRuleSyntaxError};
   // In Redis, DEBUG has arguments rather than subcommands.
   if (!subcommands_of(*row).empty() && row->id != CommandId::kDebug) return Error{kUnknownName};
-  first_arguments_.emplace(row->id, name.substr(bar + 1));
+  allowed_first_arguments_.emplace(row->id, name.substr(bar + 1));
   return {};
 }
 
 void CommandRules::set(const CommandSet& commands, bool is_allowed) {
   allowed_ = is_allowed ? allowed_ | commands : allowed_ & ~commands;
-  std::erase_if(first_arguments_,
+  std::erase_if(allowed_first_arguments_,
                 [&commands](const auto& one) { return commands[static_cast<std::size_t>(one.first)]; });
 }
 
 bool CommandRules::allows_with(CommandId id, std::string_view first) const {
-  return !first_arguments_.empty() && first_arguments_.contains({id, to_lower(first)});
+  return !allowed_first_arguments_.empty() && allowed_first_arguments_.contains({id, to_lower(first)});
 }
 
 bool CommandRules::allows_all_of(const CommandRules& other) const {
   return (other.allowed_ & ~allowed_).none() &&
-         std::ranges::all_of(other.first_arguments_, [this](const auto& one) {
-           return allows(one.first) || first_arguments_.contains(one);
+         std::ranges::all_of(other.allowed_first_arguments_, [this](const auto& one) {
+           return allows(one.first) || allowed_first_arguments_.contains(one);
          });
 }
 
 std::string CommandRules::text(Audience audience) const {
-  std::string text = begins_with_all_ ? "+@all" : "-@all";
+  std::string text = starts_from_all_commands_ ? "+@all" : "-@all";
   for (const std::string& rule : rules_) {
     const std::string_view name = std::string_view(rule).substr(1);
     const bool is_carried = audience == Audience::kPeers && is_foreign_name(name);

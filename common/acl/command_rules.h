@@ -35,7 +35,7 @@ class CommandRules {
   bool allows(CommandId id) const { return allowed_[static_cast<std::size_t>(id)]; }
   // Returns true if a rule such as +select|1 allows the command with this first argument.
   bool allows_with(CommandId id, std::string_view first) const;
-  bool allows_all() const { return begins_with_all_ && rules_.empty(); }
+  bool allows_all() const { return starts_from_all_commands_ && rules_.empty(); }
   bool allows_all_of(const CommandRules& other) const;
   // Returns a list of rules that allows the same commands, for example "-@all +get".
   std::string text(Audience audience = Audience::kPeople) const;
@@ -45,8 +45,8 @@ class CommandRules {
   void set(const CommandSet& commands, bool is_allowed);
 
   CommandSet allowed_;
-  std::set<std::pair<CommandId, std::string>> first_arguments_;
-  bool begins_with_all_ = false;
+  std::set<std::pair<CommandId, std::string>> allowed_first_arguments_;
+  bool starts_from_all_commands_ = false;
   // The rules since the last +@all or -@all. A rule is dropped when a later rule replaces it.
   std::vector<std::string> rules_;
 };

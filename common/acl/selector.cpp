@@ -42,13 +42,13 @@ Result<void> Selector::apply(std::string_view rule) {
   if (rule.empty() || rule.find_first_of(kBlanks) != std::string_view::npos) return Error{kRuleSyntaxError};
   if (is("allkeys") || is("~*") || is("resetkeys")) {
     has_all_keys_ = !is("resetkeys");
-    keys_.clear();
-    prefixes_.clear();
+    key_patterns_.clear();
+    key_prefixes_.clear();
   } else if (is("allchannels") || is("&*") || is("resetchannels")) {
     has_all_channels_ = !is("resetchannels");
-    channels_.clear();
+    channel_patterns_.clear();
   } else if (is("alldbs") || is("resetdbs")) {
-    is("alldbs") ? databases_.set() : databases_.reset();
+    is("alldbs") ? allowed_databases_.set() : allowed_databases_.reset();
   } else if (is("allcommands") || is("nocommands")) {
     return commands_.apply(is("allcommands") ? "+@all" : "-@all");
   } else if (rule.front() == '+' || rule.front() == '-') {
@@ -57,7 +57,7 @@ Result<void> Selector::apply(std::string_view rule) {
     return add_keys(rule);
   } else if (rule.front() == '&') {
     if (has_all_channels_) return pattern_after_all("channels", "channels");
-    return add_pattern(channels_, rule.substr(1), kBothRights);
+    return add_pattern(channel_patterns_, rule.substr(1), kBothRights);
   } else if (equals_ignore_case(rule.substr(0, 3), "db=")) {
     return set_databases(rule.substr(3));
   } else {
@@ -75,11 +75,11 @@ Result<void> Selector::add_keys(std::string_view rule) {
   if (!has_both && head != "%R" && head != "%W") return Error{kRuleSyntaxError};
   const unsigned rights = has_both ? kBothRights : head == "%R" ? kReadRight : kWriteRight;
   const std::string_view text = rule.substr(std::min(tilde + 1, rule.size()));
-  const std::size_t known = keys_.size();
-  Result<void> added = add_pattern(keys_, text, rights);
+  const std::size_t known = key_patterns_.size();
+  Result<void> added = add_pattern(key_patterns_, text, rights);
   const std::string_view plain = literal_prefix(text);
-  if (keys_.size() > known && has_both && !plain.empty() && text.substr(plain.size()) == "*")
-    prefixes_.emplace_back(plain);
+  if (key_patterns_.size() > known && has_both && !plain.empty() && text.substr(plain.size()) == "*")
+    key_prefixes_.emplace_back(plain);
   return added;
 }
 
@@ -98,12 +98,12 @@ Result<void> Selector::add_pattern(std::vector<Pattern>& patterns, std::string_v
 }
 
 Result<void> Selector::set_databases(std::string_view list) {
-  databases_.reset();
+  allowed_databases_.reset();
   for (const std::string_view word : split_at(list, ',')) {
     const auto number = parse_uint64(word);
     if (!number) return Error{kRuleSyntaxError};
-    if (*number >= databases_.size()) return Error{"The provided database ID is out of range"};
-    databases_.set(*number);
+    if (*number >= allowed_databases_.size()) return Error{"The provided database ID is out of range"};
+    allowed_databases_.set(*number);
   }
   return {};
 }
@@ -112,7 +112,7 @@ Result<void> Selector::set_databases(std::string_view list) {
 
 Denial Selector::check(const Request& request, CommandId checked_as) const {
   const CommandRow& row = request.row;
-  if (!databases_.all() && !allows_databases_of(request)) return {Reason::kDatabase, 0, row.name};
+  if (!allowed_databases_.all() && !allows_databases_of(request)) return {Reason::kDatabase, 0, row.name};
   if (!commands_.allows(checked_as) &&
       !(request.args.size() > 1 && commands_.allows_with(row.id, request.args[1])))
     return {Reason::kCommand, 0, command_row(checked_as).name};
@@ -133,7 +133,7 @@ bool Selector::allows_databases_of(const Request& request) const {
 }
 
 bool Selector::allows_database(std::int64_t number) const {
-  return number >= 0 && number < kSelectableDatabases && databases_[static_cast<std::size_t>(number)];
+  return number >= 0 && number < kSelectableDatabases && allowed_databases_[static_cast<std::size_t>(number)];
 }
 
 Denial Selector::check_keys(const Request& request) const {
@@ -154,7 +154,8 @@ bool Selector::allows_key(std::string_view key, std::uint16_t flags) const {
   unsigned needed = 0;
   if ((flags & kKeyAccess) != 0) needed |= kReadRight;
   if ((flags & (kKeyInsert | kKeyUpdate | kKeyDelete)) != 0) needed |= kWriteRight;
-  return has_all_keys_ || std::any_of(keys_.begin(), keys_.end(), [key, needed](const Pattern& pattern) {
+  return has_all_keys_ ||
+         std::any_of(key_patterns_.begin(), key_patterns_.end(), [key, needed](const Pattern& pattern) {
            return (pattern.rights & needed) == needed && pattern.glob.matches(key);
          });
 }
@@ -162,7 +163,7 @@ bool Selector::allows_key(std::string_view key, std::uint16_t flags) const {
 // The BY and GET patterns of SORT can lead to any key, so they need the right to read all keys.
 Denial Selector::check_sort(Words args) const {
   const auto reads_all = [](const Pattern& one) { return one.text == "*" && (one.rights & kReadRight) != 0; };
-  if (std::any_of(keys_.begin(), keys_.end(), reads_all)) return {};
+  if (std::any_of(key_patterns_.begin(), key_patterns_.end(), reads_all)) return {};
   for (std::size_t i = 2; i + 1 < args.size(); ++i) {
     if (args[i + 1].find('*') == std::string_view::npos) continue;
     for (const std::string_view option : {"BY", "GET"}) {
@@ -184,19 +185,22 @@ Denial Selector::check_channels(const Request& request) const {
 }
 
 bool Selector::allows_channel(std::string_view name, bool is_pattern) const {
-  return has_all_channels_ || std::any_of(channels_.begin(), channels_.end(), [=](const Pattern& pattern) {
+  return has_all_channels_ ||
+         std::any_of(channel_patterns_.begin(), channel_patterns_.end(), [=](const Pattern& pattern) {
            return is_pattern ? pattern.text == name : pattern.glob.matches(name);
          });
 }
 
 bool Selector::allows_everything() const {
-  return commands_.allows_all() && has_all_keys_ && has_all_channels_ && databases_.all();
+  return commands_.allows_all() && has_all_keys_ && has_all_channels_ && allowed_databases_.all();
 }
 
 bool Selector::allows_all_of(const Selector& other) const {
-  return commands_.allows_all_of(other.commands_) && (other.databases_ & ~databases_).none() &&
-         (has_all_keys_ || (!other.has_all_keys_ && covers(keys_, other.keys_))) &&
-         (has_all_channels_ || (!other.has_all_channels_ && covers(channels_, other.channels_)));
+  return commands_.allows_all_of(other.commands_) &&
+         (other.allowed_databases_ & ~allowed_databases_).none() &&
+         (has_all_keys_ || (!other.has_all_keys_ && covers(key_patterns_, other.key_patterns_))) &&
+         (has_all_channels_ ||
+          (!other.has_all_channels_ && covers(channel_patterns_, other.channel_patterns_)));
 }
 
 // Returns true if each pattern in `narrow` is covered by a pattern in `wide`. A pattern is covered by an
@@ -221,7 +225,7 @@ bool Selector::covers(const std::vector<Pattern>& wide, const std::vector<Patter
 
 std::string Selector::keys_text() const {
   std::string text = has_all_keys_ ? "~*" : "";
-  for (const Pattern& one : keys_) {
+  for (const Pattern& one : key_patterns_) {
     // Write the pattern * as %RW~*, because the parser accepts no other pattern after ~*.
     const char* both = one.text == "*" ? "%RW~" : "~";
     append_word(text, (one.rights == kBothRights  ? both
@@ -234,15 +238,15 @@ std::string Selector::keys_text() const {
 
 std::string Selector::channels_text() const {
   std::string text = has_all_channels_ ? "&*" : "";
-  for (const Pattern& one : channels_) append_word(text, "&" + one.text);
+  for (const Pattern& one : channel_patterns_) append_word(text, "&" + one.text);
   return text;
 }
 
 std::string Selector::databases_text() const {
-  if (databases_.all()) return {};
+  if (allowed_databases_.all()) return {};
   std::string text;
-  for (std::size_t number = 0; number < databases_.size(); ++number) {
-    if (databases_[number]) text += fmt::format("{}{}", text.empty() ? "db=" : ",", number);
+  for (std::size_t number = 0; number < allowed_databases_.size(); ++number) {
+    if (allowed_databases_[number]) text += fmt::format("{}{}", text.empty() ? "db=" : ",", number);
   }
   return text.empty() ? "resetdbs" : text;
 }

@@ -41,10 +41,11 @@ class Selector {
     const bool has_one_key =
         keys.first == 1 && keys.last == 1 && keys.numkeys_at == 0 && keys.store_flags == 0 && !keys.patterns;
     if (!has_one_key || request.row.routing != Routing::kKeys || !commands_.allows(request.row.id) ||
-        !databases_[static_cast<std::size_t>(request.database)])
+        !allowed_databases_[static_cast<std::size_t>(request.database)])
       return false;
     const std::string_view key = request.args[1];
-    return has_all_keys_ || std::any_of(prefixes_.begin(), prefixes_.end(), [key](const std::string& prefix) {
+    return has_all_keys_ ||
+           std::any_of(key_prefixes_.begin(), key_prefixes_.end(), [key](const std::string& prefix) {
              return key.starts_with(prefix.front()) && key.starts_with(prefix);
            });
   }
@@ -86,11 +87,11 @@ class Selector {
   CommandRules commands_;
   bool has_all_keys_ = false;
   bool has_all_channels_ = false;
-  std::vector<Pattern> keys_;
+  std::vector<Pattern> key_patterns_;
   // The prefixes of the key patterns that have the form PREFIX* and allow both reading and writing.
-  std::vector<std::string> prefixes_;
-  std::vector<Pattern> channels_;
-  std::bitset<kSelectableDatabases> databases_ = std::bitset<kSelectableDatabases>().set();
+  std::vector<std::string> key_prefixes_;
+  std::vector<Pattern> channel_patterns_;
+  std::bitset<kSelectableDatabases> allowed_databases_ = std::bitset<kSelectableDatabases>().set();
 };
 
 }  // namespace ringhold::acl

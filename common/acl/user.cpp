@@ -19,10 +19,10 @@ namespace {
 
 // For each value type, the command that a user must be allowed to run in order to read such a value with REST
 // GET.
-constexpr std::pair<ValueType, CommandId> kWholeReads[] = {{ValueType::kString, CommandId::kGet},
-                                                           {ValueType::kList, CommandId::kLrange},
-                                                           {ValueType::kHash, CommandId::kHgetall},
-                                                           {ValueType::kJson, CommandId::kJsonGet}};
+constexpr std::pair<ValueType, CommandId> kReadCommandByType[] = {{ValueType::kString, CommandId::kGet},
+                                                                  {ValueType::kList, CommandId::kLrange},
+                                                                  {ValueType::kHash, CommandId::kHgetall},
+                                                                  {ValueType::kJson, CommandId::kJsonGet}};
 
 }  // namespace
 
@@ -72,12 +72,12 @@ Result<void> User::apply_rule(std::string_view rule) {
   constexpr std::tuple<std::string_view, std::string_view, bool User::*> kSwitches[] = {
       {"on", "off", &User::is_on_},
       {"nopass", "resetpass", &User::needs_no_password_},
-      {"cert", "nocert", &User::by_certificate_},
+      {"cert", "nocert", &User::logs_in_by_certificate_},
       {"admin", "noadmin", &User::is_admin_},
       {"skip-sanitize-payload", "sanitize-payload", &User::skips_sanitizing_}};
   const auto is = [rule](std::string_view word) { return equals_ignore_case(rule, word); };
   if (rule.empty()) return {};
-  if (is("nopass") || is("resetpass")) hashes_.clear();
+  if (is("nopass") || is("resetpass")) password_hashes_.clear();
   for (const auto& [sets, clears, flag] : kSwitches) {
     if (!is(sets) && !is(clears)) continue;
     this->*flag = is(sets);
@@ -113,13 +113,14 @@ Result<void> User::change_password(std::string_view rule) {
     return Error{
         "The password hash must be exactly 64 characters and contain only lowercase hexadecimal characters"};
   if (sign == '<' || sign == '!') {
-    if (std::erase(hashes_, hash) == 0)
+    if (std::erase(password_hashes_, hash) == 0)
       return Error{"The password you are trying to remove from the user does not exist"};
     return {};
   }
-  if (std::find(hashes_.begin(), hashes_.end(), hash) == hashes_.end()) hashes_.push_back(hash);
+  if (std::find(password_hashes_.begin(), password_hashes_.end(), hash) == password_hashes_.end())
+    password_hashes_.push_back(hash);
   needs_no_password_ = false;
-  if (hashes_.size() <= limits::kAclPatternsMax) return {};
+  if (password_hashes_.size() <= limits::kAclPatternsMax) return {};
   return Error{fmt::format("A user has at most {} passwords", limits::kAclPatternsMax)};
 }
 
@@ -140,7 +141,7 @@ Result<void> User::add_selector(std::string_view rules) {
 
 bool User::has_password(std::string_view password) const {
   const std::string given = sha256_hex(password);
-  return std::any_of(hashes_.begin(), hashes_.end(), [&given](const std::string& hash) {
+  return std::any_of(password_hashes_.begin(), password_hashes_.end(), [&given](const std::string& hash) {
     return CRYPTO_memcmp(hash.data(), given.data(), given.size()) == 0;
   });
 }
@@ -158,7 +159,7 @@ Denial User::check(const Request& request) const {
       return check_as(request, CommandId::kDel);
     case CommandId::kRestGet:
     case CommandId::kRestHead:
-      for (const auto& [type, read] : kWholeReads) {
+      for (const auto& [type, read] : kReadCommandByType) {
         if (!check_as(request, read)) return {};
       }
       return check_as(request, CommandId::kGet);
@@ -181,7 +182,7 @@ Denial User::check_as(const Request& request, CommandId id) const {
 std::string User::hidden_types(const Request& request) const {
   std::string types;
   if (request.row.id != CommandId::kRestGet && request.row.id != CommandId::kRestHead) return types;
-  for (const auto& [type, read] : kWholeReads) {
+  for (const auto& [type, read] : kReadCommandByType) {
     if (check_as(request, read)) types.append(types.empty() ? "" : ",").append(type_row(type).name);
   }
   return types;
@@ -217,7 +218,7 @@ std::vector<std::string_view> User::flags() const {
   std::vector<std::string_view> flags = {is_on_ ? "on" : "off"};
   if (needs_no_password_) flags.emplace_back("nopass");
   flags.emplace_back(skips_sanitizing_ ? "skip-sanitize-payload" : "sanitize-payload");
-  if (by_certificate_) flags.emplace_back("cert");
+  if (logs_in_by_certificate_) flags.emplace_back("cert");
   if (is_admin_) flags.emplace_back("admin");
   return flags;
 }
@@ -233,7 +234,7 @@ std::string User::rules_text(Audience audience) const {
   std::string text;
   for (const std::string_view flag : flags()) text.append(text.empty() ? "" : " ").append(flag);
   if (!tenant_.empty()) text += " tenant=" + tenant_;
-  for (const std::string& hash : hashes_) text.append(" #").append(hash);
+  for (const std::string& hash : password_hashes_) text.append(" #").append(hash);
   return text + " " + selectors_text(audience);
 }
 

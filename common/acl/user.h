@@ -37,7 +37,7 @@ class User {
   const std::string& name() const { return name_; }
   bool is_on() const { return is_on_; }
   bool needs_no_password() const { return needs_no_password_; }
-  bool logs_in_by_certificate() const { return by_certificate_; }
+  bool logs_in_by_certificate() const { return logs_in_by_certificate_; }
   bool is_admin() const { return is_admin_; }
   // Returns the name of the user's tenant, or an empty string if the user has no tenant.
   const std::string& tenant() const { return tenant_; }
@@ -58,7 +58,7 @@ class User {
   bool allows_all_of(const User& other) const;
 
   std::vector<std::string_view> flags() const;
-  const std::vector<std::string>& password_hashes() const { return hashes_; }
+  const std::vector<std::string>& password_hashes() const { return password_hashes_; }
   // The first selector holds the rules that were given outside parentheses.
   const std::vector<Selector>& selectors() const { return selectors_; }
   // Returns the user's line in ACL LIST and in the users file.
@@ -81,12 +81,12 @@ class User {
   std::string tenant_;
   bool is_on_ = false;
   bool needs_no_password_ = false;
-  bool by_certificate_ = false;
+  bool logs_in_by_certificate_ = false;
   bool is_admin_ = false;
   // True after the rule skip-sanitize-payload. The flag is only displayed, because RESTORE always validates
   // its payload.
   bool skips_sanitizing_ = false;
-  std::vector<std::string> hashes_;
+  std::vector<std::string> password_hashes_;
   std::vector<Selector> selectors_{1};
   std::string caller_text_;
 };

@@ -11,61 +11,62 @@ namespace ringhold {
 Envelope::Envelope(const CommandRow& row, Args args) {
   if (is_transaction(row)) {
     layout_ = Layout::kCounted;
-    rest_ = args.subspan(1);
+    unread_args_ = args.subspan(1);
     // Skip the list of keys, because the client session that built this command already knows them.
-    take_counted(1);
-    watched_ = take_counted(2);
-    if (ok_ && rest_.size() >= 3 && rest_[1] == kAsUser && rest_[0] == "2") caller_ = take_counted(1)[1];
+    take_counted_args(1);
+    watched_ = take_counted_args(2);
+    if (ok_ && unread_args_.size() >= 3 && unread_args_[1] == kAsUser && unread_args_[0] == "2")
+      caller_ = take_counted_args(1)[1];
   } else if (row.id == CommandId::kScriptWrites) {
     layout_ = Layout::kEncoded;
-    encoded_ = args[3];
+    unread_writes_ = args[3];
   } else {
-    rest_ = args.subspan(2);
-    if (!runs_scripts(row) || rest_.size() <= 2 || rest_[0] != kAsUser) return;
-    caller_ = rest_[1];
-    rest_ = rest_.subspan(2);
+    unread_args_ = args.subspan(2);
+    if (!runs_scripts(row) || unread_args_.size() <= 2 || unread_args_[0] != kAsUser) return;
+    caller_ = unread_args_[1];
+    unread_args_ = unread_args_.subspan(2);
   }
 }
 
 bool Envelope::next(Args& command) {
-  if (!ok_ || (rest_.empty() && encoded_.empty())) return false;
-  command = layout_ == Layout::kCounted   ? take_counted(1)
-            : layout_ == Layout::kEncoded ? take_encoded()
-                                          : std::exchange(rest_, {});
+  if (!ok_ || (unread_args_.empty() && unread_writes_.empty())) return false;
+  command = layout_ == Layout::kCounted   ? take_counted_args(1)
+            : layout_ == Layout::kEncoded ? take_encoded_command()
+                                          : std::exchange(unread_args_, {});
   ok_ = ok_ && !command.empty();
   return ok_;
 }
 
-Envelope::Args Envelope::take_counted(std::size_t factor) {
-  const auto count = rest_.empty() ? std::nullopt : parse_uint64(rest_.front());
-  ok_ = ok_ && count && *count <= (rest_.size() - 1) / factor;
+Envelope::Args Envelope::take_counted_args(std::size_t factor) {
+  const auto count = unread_args_.empty() ? std::nullopt : parse_uint64(unread_args_.front());
+  ok_ = ok_ && count && *count <= (unread_args_.size() - 1) / factor;
   if (!ok_) return {};
   const std::size_t size = static_cast<std::size_t>(*count) * factor;
-  const Args taken = rest_.subspan(1, size);
-  rest_ = rest_.subspan(1 + size);
+  const Args taken = unread_args_.subspan(1, size);
+  unread_args_ = unread_args_.subspan(1 + size);
   return taken;
 }
 
 // Decodes one command in the format of dataserver/commands/command_writes.h.
-Envelope::Args Envelope::take_encoded() {
-  decoded_.clear();
+Envelope::Args Envelope::take_encoded_command() {
+  decoded_command_.clear();
   for (std::size_t left = take_varint(); left > 0 && ok_; --left) {
     const std::size_t size = take_varint();
-    decoded_.push_back(encoded_.substr(0, size));
-    encoded_.remove_prefix(size);
+    decoded_command_.push_back(unread_writes_.substr(0, size));
+    unread_writes_.remove_prefix(size);
   }
-  return decoded_;
+  return decoded_command_;
 }
 
 // Reads a count or a length. A value greater than the number of remaining bytes is malformed.
 std::size_t Envelope::take_varint() {
   std::size_t number = 0;
-  for (unsigned shift = 0; shift < 64 && !encoded_.empty(); shift += 7) {
-    const auto byte = static_cast<unsigned char>(encoded_.front());
-    encoded_.remove_prefix(1);
+  for (unsigned shift = 0; shift < 64 && !unread_writes_.empty(); shift += 7) {
+    const auto byte = static_cast<unsigned char>(unread_writes_.front());
+    unread_writes_.remove_prefix(1);
     number |= std::size_t{byte & 0x7FU} << shift;
     if (byte >= 0x80U) continue;
-    if (number <= encoded_.size()) return number;
+    if (number <= unread_writes_.size()) return number;
     break;
   }
   ok_ = false;

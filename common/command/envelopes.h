@@ -51,14 +51,14 @@ class Envelope {
   enum class Layout : std::uint8_t { kOne, kCounted, kEncoded };
 
   // Consumes a count, and then returns the next count * `factor` arguments.
-  Args take_counted(std::size_t factor);
-  Args take_encoded();
+  Args take_counted_args(std::size_t factor);
+  Args take_encoded_command();
   std::size_t take_varint();
 
   Layout layout_ = Layout::kOne;
-  Args rest_;
-  std::string_view encoded_;  // The unread part of the writes in SCRIPT_WRITES.
-  std::vector<std::string_view> decoded_;
+  Args unread_args_;
+  std::string_view unread_writes_;  // The unread part of the writes in SCRIPT_WRITES.
+  std::vector<std::string_view> decoded_command_;
   Args watched_;
   std::string_view caller_;
   bool ok_ = true;

@@ -21,7 +21,7 @@ class FieldOptionReader : public OptionReader {
       : OptionReader(args.subspan(2), level, options), command_(args[0]), now_(now), options_(options) {}
 
   void read_expire_option() {
-    if (take("fields")) {
+    if (take_keyword("fields")) {
       if (options_.fields.empty() && left() < 2)
         return fail("ERR FIELDS requires at least numfields and one field argument");
       return read_fields(1, kNoFieldsToExpire);
@@ -36,13 +36,14 @@ class FieldOptionReader : public OptionReader {
   void read_access_option(FieldAccess access) {
     const bool sets = access != FieldAccess::kGet;
     is_replicated_ = access == FieldAccess::kReplicatedSet;
-    if (take("fields")) return read_fields(sets ? 2 : 1, "ERR invalid number of fields");
+    if (take_keyword("fields")) return read_fields(sets ? 2 : 1, "ERR invalid number of fields");
     if (!sets) return read_expiry("PERSIST", options_.persists);
-    if (const bool fxx = take("fxx"); fxx || take("fnx")) {
+    if (const bool fxx = take_keyword("fxx"); fxx || take_keyword("fnx")) {
       if (options_.must_exist && !is_replicated_)
         fail("ERR Only one of FXX or FNX arguments can be specified");
       options_.must_exist = fxx;
-    } else if (const bool xx = take("xx", 0, kLevelOfRedis88); xx || take("nx", 0, kLevelOfRedis88)) {
+    } else if (const bool xx = take_keyword("xx", 0, kLevelOfRedis88);
+               xx || take_keyword("nx", 0, kLevelOfRedis88)) {
       if (options_.key_must_exist == !xx) fail(errors::kSyntax);
       options_.key_must_exist = xx;
     } else {

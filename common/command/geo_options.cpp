@@ -38,33 +38,34 @@ class GeoSearchReader : OptionReader {
   bool is_search() const { return id_ == CommandId::kGeosearch || id_ == CommandId::kGeosearchstore; }
 
   bool take_flag() {
-    if (take("withdist")) return search_.with_distance = true;
-    if (take("withhash")) return search_.with_score = true;
-    if (take("withcoord")) return search_.with_position = true;
-    if (take("any")) return search_.takes_any = true;
-    if (id_ == CommandId::kGeosearchstore && take("storedist")) return search_.stores_distances = true;
-    const bool ascends = take("asc");
-    if (!ascends && !take("desc")) return false;
+    if (take_keyword("withdist")) return search_.with_distance = true;
+    if (take_keyword("withhash")) return search_.with_score = true;
+    if (take_keyword("withcoord")) return search_.with_position = true;
+    if (take_keyword("any")) return search_.takes_any = true;
+    if (id_ == CommandId::kGeosearchstore && take_keyword("storedist"))
+      return search_.stores_distances = true;
+    const bool ascends = take_keyword("asc");
+    if (!ascends && !take_keyword("desc")) return false;
     search_.order = ascends ? GeoSearch::Order::kNearest : GeoSearch::Order::kFarthest;
     return true;
   }
 
   void read_option() {
-    if (take("count", 1)) return read_count();
+    if (take_keyword("count", 1)) return read_count();
     if (is_search() && search_.area.polygon.empty()) return read_area();
     if (id_ != CommandId::kGeoradius && id_ != CommandId::kGeoradiusbymember) return fail(errors::kSyntax);
-    search_.stores_distances = take("storedist", 1);
-    if (!search_.stores_distances && !take("store", 1)) return fail(errors::kSyntax);
+    search_.stores_distances = take_keyword("storedist", 1);
+    if (!search_.stores_distances && !take_keyword("store", 1)) return fail(errors::kSyntax);
     search_.store_at = next();
   }
 
   void read_area() {
-    if (!has_position_ && take("frommember", 1)) return read_member();
-    if (!has_member_ && take("fromlonlat", 2)) return read_center();
-    if (!search_.area.is_box && take("byradius", 2)) return read_radius();
-    if (!has_radius_ && take("bybox", 3)) return read_box();
+    if (!has_position_ && take_keyword("frommember", 1)) return read_member();
+    if (!has_member_ && take_keyword("fromlonlat", 2)) return read_center();
+    if (!search_.area.is_box && take_keyword("byradius", 2)) return read_radius();
+    if (!has_radius_ && take_keyword("bybox", 3)) return read_box();
     const bool is_first = !has_position_ && !has_member_ && !has_radius_ && !search_.area.is_box;
-    take("bypolygon", 1, kLevelOfRedis88) && is_first ? read_polygon() : fail(errors::kSyntax);
+    take_keyword("bypolygon", 1, kLevelOfRedis88) && is_first ? read_polygon() : fail(errors::kSyntax);
   }
 
   void read_count() {

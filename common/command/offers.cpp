@@ -35,7 +35,7 @@ WaitingCommand unwrap_waiting(const CommandRow& row, std::span<const std::string
   if (command.row == nullptr || !command.row->has(kBlocking) || !chooses_among_keys(*command.row) ||
       (!is_take && !command.offer))
     return {};
-  const Result<KeyByKey> keys = KeyByKey::parse(*command.row, inner);
+  const Result<PerKeyCommands> keys = PerKeyCommands::parse(*command.row, inner);
   if (!keys || keys->size() == 0 || keys->key(0) != args[1]) return {};
   if (command.offer == OfferMode::kShard) {
     const bool is_pop = command.row->id == CommandId::kBlpop || command.row->id == CommandId::kBzpopmin;
@@ -45,8 +45,8 @@ WaitingCommand unwrap_waiting(const CommandRow& row, std::span<const std::string
   return keys->size() == 1 && stays_in_slot ? command : WaitingCommand();
 }
 
-Result<KeyByKey> KeyByKey::parse(const CommandRow& row, std::span<const std::string_view> args) {
-  KeyByKey parsed;
+Result<PerKeyCommands> PerKeyCommands::parse(const CommandRow& row, std::span<const std::string_view> args) {
+  PerKeyCommands parsed;
   parsed.row_ = &row;
   parsed.args_ = args;
   if (row.group == CommandGroup::kStream) {
@@ -61,7 +61,7 @@ Result<KeyByKey> KeyByKey::parse(const CommandRow& row, std::span<const std::str
   return parsed;
 }
 
-std::size_t KeyByKey::bytes() const {
+std::size_t PerKeyCommands::bytes() const {
   const auto sum = [](std::span<const std::string_view> words) {
     std::size_t bytes = 0;
     for (const std::string_view word : words) bytes += word.size();
@@ -71,7 +71,7 @@ std::size_t KeyByKey::bytes() const {
          keys_.size() * sum(args_.first(static_cast<std::size_t>(keys_.data() - args_.data())));
 }
 
-void KeyByKey::append_command(std::size_t index, std::vector<std::string_view>& to) const {
+void PerKeyCommands::append_command(std::size_t index, std::vector<std::string_view>& to) const {
   const auto first_key = args_.begin() + (keys_.data() - args_.data());
   const auto rest = first_key + static_cast<std::ptrdiff_t>(keys_.size());
   to.push_back(blocking_form_of(*row_).name);

@@ -74,10 +74,10 @@ inline bool chooses_among_keys(const CommandRow& row) {
 
 // Splits a command for which chooses_among_keys() is true into one command for each key. The object holds
 // views into the command's arguments.
-class KeyByKey {
+class PerKeyCommands {
  public:
   // Parses the command. An error's message is the reply for the client. Stream IDs are not validated.
-  static Result<KeyByKey> parse(const CommandRow& row, std::span<const std::string_view> args);
+  static Result<PerKeyCommands> parse(const CommandRow& row, std::span<const std::string_view> args);
 
   std::size_t size() const { return keys_.size(); }
   std::string_view key(std::size_t index) const { return keys_[index]; }

@@ -43,7 +43,7 @@ class OptionReader {
   std::string_view next() { return next(1).front(); }
 
   // Consumes the next word if it is `name`, and at least `values` words follow it.
-  bool take(std::string_view name, std::size_t values = 0, ReleaseLevel since = kFirstLevel) {
+  bool take_keyword(std::string_view name, std::size_t values = 0, ReleaseLevel since = kFirstLevel) {
     if (left() <= values || !is_keyword(words_.front(), name) || level_ < since) return false;
     parsed_.level = std::max(parsed_.level, since);
     next();

@@ -34,7 +34,7 @@ const char* take_counted_keys(const CommandRow& row, std::span<const std::string
 // Returns true if the count is so large that the command's memory use must be checked (Growth::is_costly).
 // The reply may be several times larger than the stored elements, and one batch may contain thousands of such
 // commands.
-bool takes_many(std::int64_t count) {
+bool pops_many_elements(std::int64_t count) {
   return count > static_cast<std::int64_t>(limits::kFewElements);
 }
 
@@ -61,12 +61,12 @@ Result<PopOptions> parse_pop(const CommandRow& row, std::span<const std::string_
 void pop_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects) {
   const Result<PopOptions> pop = parse_pop(row, args);
   effects.is_valid = pop.ok();
-  effects.growth.is_costly = pop && takes_many(pop->count);
+  effects.growth.is_costly = pop && pops_many_elements(pop->count);
 }
 
 void counted_pop_effects(const CommandRow& /*row*/, std::span<const std::string_view> args,
                          Effects& effects) {
-  effects.growth.is_costly = args.size() == 3 && takes_many(parse_int64(args[2]).value_or(0));
+  effects.growth.is_costly = args.size() == 3 && pops_many_elements(parse_int64(args[2]).value_or(0));
 }
 
 }  // namespace ringhold

@@ -25,10 +25,10 @@ void read_weights(OptionReader& in, ZsetCombination& parsed) {
 }
 
 zsets::Aggregate read_aggregate(OptionReader& in) {
-  if (in.take("min")) return zsets::Aggregate::kMin;
-  if (in.take("max")) return zsets::Aggregate::kMax;
-  if (in.take("count", 0, kLevelOfRedis88)) return zsets::Aggregate::kCount;
-  if (!in.take("sum")) in.fail(errors::kSyntax);
+  if (in.take_keyword("min")) return zsets::Aggregate::kMin;
+  if (in.take_keyword("max")) return zsets::Aggregate::kMax;
+  if (in.take_keyword("count", 0, kLevelOfRedis88)) return zsets::Aggregate::kCount;
+  if (!in.take_keyword("sum")) in.fail(errors::kSyntax);
   return zsets::Aggregate::kSum;
 }
 
@@ -42,13 +42,13 @@ ZsetCombination parse_zset_combination(std::span<const std::string_view> args, Z
   OptionReader in(args.subspan(target == ZsetTarget::kKey ? 2 : 1), level, parsed);
   read_source_keys(in, args[0], parsed);
   while (in.has_more()) {
-    if (combines_scores && in.take("weights", parsed.keys.size())) {
+    if (combines_scores && in.take_keyword("weights", parsed.keys.size())) {
       read_weights(in, parsed);
-    } else if (combines_scores && in.take("aggregate", 1)) {
+    } else if (combines_scores && in.take_keyword("aggregate", 1)) {
       parsed.aggregate = read_aggregate(in);
-    } else if (target == ZsetTarget::kReply && !counts && in.take("withscores")) {
+    } else if (target == ZsetTarget::kReply && !counts && in.take_keyword("withscores")) {
       parsed.with_scores = true;
-    } else if (counts && in.take("limit", 1)) {
+    } else if (counts && in.take_keyword("limit", 1)) {
       parsed.limit = parse_int64(in.next()).value_or(-1);
       if (parsed.limit < 0) in.fail("ERR LIMIT can't be negative");
     } else {

@@ -26,15 +26,15 @@ void Reader::feed(std::string_view bytes) {
 
 void Reader::drop_command() {
   if (words_.empty()) return;
-  buffer_.consume(at_);
-  offset_ += std::exchange(at_, 0);
+  buffer_.consume(parsed_bytes_);
+  offset_ += std::exchange(parsed_bytes_, 0);
   words_.clear();
   word_ranges_.clear();
 }
 
 Result<bool> Reader::next() {
   drop_command();
-  if (at_ == 0) {
+  if (parsed_bytes_ == 0) {
     if (Result<bool> skipped = skip_annotations(); !skipped || !*skipped) return skipped;
     const auto count = read_header('*', "a command");
     if (!count) return count.error();
@@ -62,26 +62,26 @@ Result<bool> Reader::skip_annotations() {
 }
 
 Result<std::optional<std::uint64_t>> Reader::read_header(char mark, std::string_view what) {
-  const std::string_view line = buffer_.view().substr(at_, kHeaderBytesMax);
+  const std::string_view line = buffer_.view().substr(parsed_bytes_, kHeaderBytesMax);
   if (line.empty()) return std::optional<std::uint64_t>();
   if (line.front() != mark)
-    return error_at(
-        at_, fmt::format("{} must begin with '{}', not '{}'", what, mark, printable(line.substr(0, 1))));
+    return error_at(parsed_bytes_, fmt::format("{} must begin with '{}', not '{}'", what, mark,
+                                               printable(line.substr(0, 1))));
   std::size_t end = 1;
   while (end < line.size() && line[end] >= '0' && line[end] <= '9') ++end;
   const std::string_view rest = line.substr(end, kLineEnd.size());
   if (rest != kLineEnd && kLineEnd.starts_with(rest) && line.size() < kHeaderBytesMax)
     return std::optional<std::uint64_t>();
-  if (rest.starts_with('\n')) return error_at(at_ + end, "a line ends with LF, not with CR LF");
+  if (rest.starts_with('\n')) return error_at(parsed_bytes_ + end, "a line ends with LF, not with CR LF");
   std::uint64_t number = 0;
   if (rest != kLineEnd || std::from_chars(line.data() + 1, line.data() + end, number).ec != std::errc())
-    return error_at(at_, fmt::format("the length of {} is no number", what));
-  at_ += end + kLineEnd.size();
+    return error_at(parsed_bytes_, fmt::format("the length of {} is no number", what));
+  parsed_bytes_ += end + kLineEnd.size();
   return std::optional(number);
 }
 
 Result<bool> Reader::read_word() {
-  const std::size_t begin = at_;
+  const std::size_t begin = parsed_bytes_;
   const auto length = read_header('$', "a word");
   if (!length) return length.error();
   if (!*length) return false;
@@ -89,16 +89,16 @@ Result<bool> Reader::read_word() {
   if (size > limits_.word_bytes_max)
     return error_at(begin,
                     fmt::format("a word claims {} bytes; the limit is {}", size, limits_.word_bytes_max));
-  if (at_ + size > limits_.command_bytes_max)
+  if (parsed_bytes_ + size > limits_.command_bytes_max)
     return error_at(0, fmt::format("a command is longer than {} bytes", limits_.command_bytes_max));
-  if (buffer_.size() < at_ + size + kLineEnd.size()) {
-    at_ = begin;
+  if (buffer_.size() < parsed_bytes_ + size + kLineEnd.size()) {
+    parsed_bytes_ = begin;
     return false;
   }
-  if (buffer_.view().substr(at_ + size, kLineEnd.size()) != kLineEnd)
-    return error_at(at_ + size, fmt::format("a word does not end after its {} bytes", size));
-  word_ranges_.emplace_back(at_, size);
-  at_ += size + kLineEnd.size();
+  if (buffer_.view().substr(parsed_bytes_ + size, kLineEnd.size()) != kLineEnd)
+    return error_at(parsed_bytes_ + size, fmt::format("a word does not end after its {} bytes", size));
+  word_ranges_.emplace_back(parsed_bytes_, size);
+  parsed_bytes_ += size + kLineEnd.size();
   return true;
 }
 

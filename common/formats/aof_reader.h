@@ -55,7 +55,7 @@ class Reader {
   ByteBuffer buffer_;  // Begins with the current command.
   std::uint64_t offset_;
   ReaderLimits limits_;
-  std::size_t at_ = 0;            // The number of bytes in buffer_ that have been parsed.
+  std::size_t parsed_bytes_ = 0;  // The number of bytes in buffer_ that have been parsed.
   std::uint64_t words_left_ = 0;  // The number of words that the current command still lacks.
   // The offset in buffer_ and the size of each word of the current command.
   std::vector<std::pair<std::size_t, std::size_t>> word_ranges_;

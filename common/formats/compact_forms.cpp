@@ -3,12 +3,12 @@
 namespace ringhold::rdb {
 
 std::string_view CompactForm::take(std::uint64_t bytes) {
-  if (bytes > left_.size()) {
+  if (bytes > unread_.size()) {
     fail();
     return {};
   }
-  const std::string_view taken(left_.data(), bytes);
-  left_.remove_prefix(bytes);
+  const std::string_view taken(unread_.data(), bytes);
+  unread_.remove_prefix(bytes);
   return taken;
 }
 

@@ -20,13 +20,13 @@ class CompactForm {
  protected:
   static constexpr std::uint8_t kEnd = 0xFF;
 
-  explicit CompactForm(std::string_view bytes) : left_(bytes) {}
+  explicit CompactForm(std::string_view bytes) : unread_(bytes) {}
   void fail() {
     ok_ = false;
-    left_ = {};
+    unread_ = {};
   }
-  std::size_t left() const { return left_.size(); }
-  bool is_next(char byte) const { return left_.starts_with(byte); }
+  std::size_t left() const { return unread_.size(); }
+  bool is_next(char byte) const { return unread_.starts_with(byte); }
   // Consumes and returns the next bytes. If too few are left, it fails and returns an empty view.
   std::string_view take(std::uint64_t bytes);
   std::uint8_t byte() { return static_cast<std::uint8_t>(little(1)); }
@@ -34,7 +34,7 @@ class CompactForm {
   std::int64_t little_signed(unsigned bytes) { return with_sign(little(bytes), bytes); }
 
  private:
-  std::string_view left_;
+  std::string_view unread_;
   bool ok_ = true;
 };
 

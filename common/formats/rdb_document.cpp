@@ -15,11 +15,12 @@ constexpr std::uint64_t kCborEncoding = 4;
 
 void refuse_document(Input& in, ValueVisitor& visitor, const Error& error) {
   if (in.options().has_exact_documents && json::is_unsupported_value(error))
-    return stop_unless(
-        visitor.unfit(Unfit::kNotExact, "Ringhold cannot hold this JSON document: " + error.message), in);
+    return stop_unless(visitor.unsupported_value(UnsupportedReason::kNotExact,
+                                                 "Ringhold cannot hold this JSON document: " + error.message),
+                       in);
   if (!error.message.starts_with(limits::kBeyondDocumentLimits))
     return in.fail("a JSON document is damaged: " + error.message);
-  stop_unless(visitor.unfit(Unfit::kTooLarge, limits::kBeyondDocumentLimits), in);
+  stop_unless(visitor.unsupported_value(UnsupportedReason::kTooLarge, limits::kBeyondDocumentLimits), in);
 }
 
 }  // namespace
@@ -29,7 +30,7 @@ void read_document(Input& in, std::uint64_t encoding, ValueVisitor& visitor) {
     skip_module_parts(in);
     const std::string detail = fmt::format(
         "it is a JSON document in encoding {} of its module, and Ringhold reads 2 to 4", encoding);
-    if (in.ok()) stop_unless(visitor.unfit(Unfit::kOtherType, detail), in);
+    if (in.ok()) stop_unless(visitor.unsupported_value(UnsupportedReason::kOtherType, detail), in);
     return;
   }
   if (in.length() != kStringPart) return in.fail("a JSON document does not begin with a string");
@@ -38,7 +39,7 @@ void read_document(Input& in, std::uint64_t encoding, ValueVisitor& visitor) {
   stored.keep();
   skip_module_parts(in);
   // Reserve more memory for CBOR, because one byte of CBOR can expand to five bytes of text.
-  in.take_room(stored.view().size() * (encoding == kCborEncoding ? 2 : 1));
+  in.reserve_memory(stored.view().size() * (encoding == kCborEncoding ? 2 : 1));
   if (!in.ok()) return;
   const auto floats =
       in.options().has_exact_documents ? json::PackedFloats::kExact : json::PackedFloats::kShortened;

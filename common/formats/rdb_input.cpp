@@ -29,11 +29,11 @@ bool StoredText::unpack(Text& text) const {
 
 void Input::fail(std::string_view cause) {
   if (!error_) error_ = fmt::format("at byte {}: {}", offset(), cause);
-  left_ = {};
+  unread_ = {};
 }
 
 std::uint64_t Input::checksum() const {
-  return crc64(chunk_.substr(0, chunk_.size() - left_.size()), chunk_checksum_);
+  return crc64(chunk_.substr(0, chunk_.size() - unread_.size()), chunk_checksum_);
 }
 
 // Reads the next chunk of the input. Precondition: the current chunk has been consumed.
@@ -47,7 +47,7 @@ bool Input::refill() {
   chunk_checksum_ = checksum();
   chunk_offset_ = offset();
   buffer_ = std::move(*more);
-  left_ = chunk_ = buffer_;
+  unread_ = chunk_ = buffer_;
   return true;
 }
 
@@ -64,27 +64,27 @@ std::uint64_t Input::big(unsigned bytes) {
 }
 
 void Input::skip(std::uint64_t bytes) {
-  while (bytes > 0 && (!left_.empty() || refill())) {
-    const std::size_t count = std::min<std::uint64_t>(bytes, left_.size());
-    left_.remove_prefix(count);
+  while (bytes > 0 && (!unread_.empty() || refill())) {
+    const std::size_t count = std::min<std::uint64_t>(bytes, unread_.size());
+    unread_.remove_prefix(count);
     bytes -= count;
   }
 }
 
 void Input::append(std::uint64_t bytes, std::string& out) {
-  while (bytes > 0 && (!left_.empty() || refill())) {
-    const std::size_t count = std::min<std::uint64_t>(bytes, left_.size());
-    out.append(left_.data(), count);
-    left_.remove_prefix(count);
+  while (bytes > 0 && (!unread_.empty() || refill())) {
+    const std::size_t count = std::min<std::uint64_t>(bytes, unread_.size());
+    out.append(unread_.data(), count);
+    unread_.remove_prefix(count);
     bytes -= count;
   }
 }
 
 void Input::raw(std::uint64_t bytes, Text& text) {
-  if (bytes > left_.size()) [[unlikely]]
+  if (bytes > unread_.size()) [[unlikely]]
     return append(bytes, text.own());
-  text.set(std::string_view(left_.data(), bytes));
-  left_.remove_prefix(bytes);
+  text.set(std::string_view(unread_.data(), bytes));
+  unread_.remove_prefix(bytes);
 }
 
 Input::Length Input::read_length() {
@@ -127,9 +127,10 @@ Input::Head Input::read_head(std::uint64_t bytes_max) {
     // In the worst case, LZF takes two bytes for each byte of the original, so a larger compressed size is
     // malformed.
     if (head.stored / 2 > head.size) fail(kBadLzf);
-    if (head.size > options_.unpacked_bytes_max - unpacked_) fail("the strings unpack to too many bytes");
-    unpacked_ += head.size;
-    if (head.size <= bytes_max) take_room(head.size);
+    if (head.size > options_.unpacked_bytes_max - unpacked_bytes_)
+      fail("the strings unpack to too many bytes");
+    unpacked_bytes_ += head.size;
+    if (head.size <= bytes_max) reserve_memory(head.size);
   }
   if (const std::uint64_t size = std::max(first.value, head.size); size > bytes_max)
     fail(fmt::format("a string claims {} bytes, and the limit is {}", size, bytes_max));
@@ -143,8 +144,8 @@ void Input::read_body(const Head& head, Text& text) {
     INVARIANT(bytes > 0);
     return text.set(with_sign(little(bytes), bytes));
   }
-  raw(head.stored, packed_);
-  if (!ok() || !unpack_whole(packed_.view(), head.size, text.own())) fail(kBadLzf);
+  raw(head.stored, compressed_text_);
+  if (!ok() || !unpack_whole(compressed_text_.view(), head.size, text.own())) fail(kBadLzf);
 }
 
 void Input::text(Text& text) {

@@ -61,7 +61,7 @@ class Input {
   using ReadMore = std::function<Result<std::string>()>;
 
   Input(std::string_view bytes, const ReadOptions& options)
-      : options_(options), chunk_(bytes), left_(bytes) {}
+      : options_(options), chunk_(bytes), unread_(bytes) {}
   Input(ReadMore read_more, const ReadOptions& options)
       : options_(options), read_more_(std::move(read_more)) {}
   Input(const Input&) = delete;
@@ -72,29 +72,29 @@ class Input {
   // Returns the error, which begins with "at byte N: ". Precondition: !ok().
   Error error() const { return {error_.value_or("")}; }
   void fail(std::string_view cause);
-  void fail_for_room() {
-    if (ok()) lacks_room_ = true;
+  void fail_out_of_memory() {
+    if (ok()) is_out_of_memory_ = true;
     fail("there is too little memory to read it");
   }
-  bool lacks_room() const { return lacks_room_; }
+  bool is_out_of_memory() const { return is_out_of_memory_; }
   // Charges `bytes` against ReadOptions::room_bytes, and fails if too little is left. Call it before keeping
   // the bytes. They are charged four times, to allow for growing buffers and copies.
-  void take_room(std::uint64_t bytes) {
-    if (bytes > options_.room_bytes / 4) return fail_for_room();
+  void reserve_memory(std::uint64_t bytes) {
+    if (bytes > options_.room_bytes / 4) return fail_out_of_memory();
     options_.room_bytes -= 4 * bytes;
   }
 
-  std::uint64_t offset() const { return chunk_offset_ + chunk_.size() - left_.size(); }
+  std::uint64_t offset() const { return chunk_offset_ + chunk_.size() - unread_.size(); }
   // Returns the checksum of all bytes before offset().
   std::uint64_t checksum() const;
   // Returns the bytes after offset() that have already arrived.
-  std::string_view rest() const { return left_; }
+  std::string_view rest() const { return unread_; }
 
   std::uint8_t byte() {
-    if (left_.empty() && !refill()) [[unlikely]]
+    if (unread_.empty() && !refill()) [[unlikely]]
       return 0;
-    const auto first = static_cast<std::uint8_t>(left_.front());
-    left_.remove_prefix(1);
+    const auto first = static_cast<std::uint8_t>(unread_.front());
+    unread_.remove_prefix(1);
     return first;
   }
   // These two functions read an integer of `bytes` bytes in little-endian and in big-endian order.
@@ -139,14 +139,14 @@ class Input {
   ReadMore read_more_;
   std::string buffer_;
   std::string_view chunk_;
-  std::string_view left_;  // The unread part of chunk_.
+  std::string_view unread_;  // The unread part of chunk_.
   std::uint64_t chunk_offset_ = 0;
   std::uint64_t chunk_checksum_ = 0;  // The checksum of all bytes before chunk_.
-  std::uint64_t unpacked_ = 0;
-  Text packed_;
+  std::uint64_t unpacked_bytes_ = 0;
+  Text compressed_text_;
   Text piece_;
   std::optional<std::string> error_;
-  bool lacks_room_ = false;
+  bool is_out_of_memory_ = false;
 };
 
 }  // namespace ringhold::rdb

@@ -43,7 +43,7 @@ class StreamParser {
 
   void hold(std::size_t bytes) {
     held_ += bytes;
-    in_.take_room(bytes);
+    in_.reserve_memory(bytes);
     if (held_ > stream_bytes_max) in_.fail("the groups of a stream are too large to be read");
   }
 
@@ -60,14 +60,15 @@ class StreamParser {
     StreamNode node{.base = {big_endian(base.substr(0, 8)), big_endian(base.substr(8))},
                     .listpack = in_.stored_text(limits::kBulkBytesMax)};
     if (!in_.ok()) return;
-    in_.take_room(sizeof node + node.listpack.bytes.size() / 4);
+    in_.reserve_memory(sizeof node + node.listpack.bytes.size() / 4);
     constexpr std::uint64_t kBytesOfField = 256;
-    nodes_.fields_with_room = in_.options().room_bytes / kBytesOfField;
+    nodes_.fields_max = in_.options().room_bytes / kBytesOfField;
     const bool is_right = nodes_.read(node, [this](const EntryId& entry, std::span<const std::string_view>) {
       if (length_++ == 0) first_ = entry;
       return std::exchange(top_, entry) < entry;
     });
-    if (!is_right) return nodes_.lacks_room ? in_.fail_for_room() : in_.fail("a node of a stream is damaged");
+    if (!is_right)
+      return nodes_.is_out_of_memory ? in_.fail_out_of_memory() : in_.fail("a node of a stream is damaged");
     if (stream_.is_too_large) return;
     held_ += sizeof node + node.listpack.bytes.size();
     stream_.nodes.push_back(std::move(node));
@@ -91,7 +92,7 @@ class StreamParser {
 
   // Returns the number of entries that a group has read. Form::kStream1 does not store this number. Like
   // Redis, this function derives it where possible, assuming that no entry was deleted.
-  std::int64_t derived_read(const EntryId& last) const {
+  std::int64_t derive_entries_read(const EntryId& last) const {
     if (length_ == 0 || last == stream_.last) return static_cast<std::int64_t>(stream_.added);
     if (last > first_) return -1;
     return static_cast<std::int64_t>(stream_.added - length_ + (last == first_ ? 1 : 0));
@@ -99,7 +100,8 @@ class StreamParser {
 
   void read_group() {
     Group group{.name = name(sizeof(Group)), .last = id()};
-    group.read = form_ == Form::kStream1 ? derived_read(group.last) : static_cast<std::int64_t>(in_.length());
+    group.read =
+        form_ == Form::kStream1 ? derive_entries_read(group.last) : static_cast<std::int64_t>(in_.length());
     if (group.read < 0 || group.read == std::numeric_limits<std::int64_t>::max()) group.read = -1;
     for (std::uint64_t left = in_.length(); left > 0 && in_.ok(); --left) {
       hold(sizeof(Pending));

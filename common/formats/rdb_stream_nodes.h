@@ -21,19 +21,19 @@ class NodeReader {
   // false.
   bool read(const StreamNode& node, const VisitEntry& visit);
 
-  // If an entry has more fields than this, read() fails and sets `lacks_room`.
-  std::uint64_t fields_with_room = kEntryFieldsMax;
-  bool lacks_room = false;
+  // If an entry has more fields than this, read() fails and sets `is_out_of_memory`.
+  std::uint64_t fields_max = kEntryFieldsMax;
+  bool is_out_of_memory = false;
 
  private:
-  bool number(Listpack& items, std::int64_t& value);
-  bool texts(Listpack& items, std::int64_t count, std::vector<Text>& out);
+  bool read_number(Listpack& items, std::int64_t& value);
+  bool read_texts(Listpack& items, std::int64_t count, std::vector<Text>& out);
   bool read_fields(Listpack& items, bool has_node_names);
 
   Text bytes_;
   Text number_;
   std::vector<Text> names_;
-  std::vector<Text> own_;
+  std::vector<Text> entry_texts_;
   std::vector<std::string_view> fields_;
 };
 

@@ -111,17 +111,18 @@ void put_producers(Writer& out, const Producers& producers) {
 
 void StreamWriter::add(const EntryId& id, std::span<const std::string_view> fields) {
   const std::size_t pairs = fields.size() / 2;
-  if (length_++ == 0) first_ = id;
+  if (stream_length_++ == 0) first_id_ = id;
   if (entry_count_++ == 0) {
-    base_ = id;
-    for (std::size_t i = 0; i < pairs; ++i) names_.emplace_back(fields[2 * i]);
+    node_base_id_ = id;
+    for (std::size_t i = 0; i < pairs; ++i) node_field_names_.emplace_back(fields[2 * i]);
   }
-  bool has_node_names = pairs == names_.size();
-  for (std::size_t i = 0; i < pairs && has_node_names; ++i) has_node_names = fields[2 * i] == names_[i];
+  bool has_node_names = pairs == node_field_names_.size();
+  for (std::size_t i = 0; i < pairs && has_node_names; ++i)
+    has_node_names = fields[2 * i] == node_field_names_[i];
 
   put_listpack_number(entries_, static_cast<std::uint64_t>(has_node_names ? kEntryHasNodeNames : 0));
-  put_listpack_number(entries_, id.ms - base_.ms);
-  put_listpack_number(entries_, id.number - base_.number);
+  put_listpack_number(entries_, id.ms - node_base_id_.ms);
+  put_listpack_number(entries_, id.number - node_base_id_.number);
   if (!has_node_names) put_listpack_number(entries_, pairs);
   for (std::size_t i = 0; i < fields.size(); ++i) {
     if (!has_node_names || i % 2 == 1) put_listpack_text(entries_, fields[i]);
@@ -139,21 +140,21 @@ void StreamWriter::close_node() {
   Writer head;
   put_listpack_number(head, entry_count_);
   put_listpack_number(head, 0);
-  put_listpack_number(head, names_.size());
-  for (const std::string& name : names_) put_listpack_text(head, name);
+  put_listpack_number(head, node_field_names_.size());
+  for (const std::string& name : node_field_names_) put_listpack_text(head, name);
   put_listpack_number(head, 0);
 
   const std::size_t size = kFrameBytes + head.bytes().size() + entries_.bytes().size();
   nodes_.length(sizeof(EntryId));
-  put_raw_entry_id(nodes_, base_);
+  put_raw_entry_id(nodes_, node_base_id_);
   nodes_.length(size);
   nodes_.little(size, 4);
-  nodes_.little(std::min(4 + names_.size() + item_count_, kCountUnknown), 2);
+  nodes_.little(std::min(4 + node_field_names_.size() + item_count_, kCountUnknown), 2);
   nodes_.raw(head.bytes());
   nodes_.raw(entries_.take());
   nodes_.little(0xFF, 1);
   ++node_count_;
-  names_.clear();
+  node_field_names_.clear();
   entry_count_ = item_count_ = 0;
 }
 
@@ -161,9 +162,9 @@ void StreamWriter::finish(const StreamState& state, Writer& out) {
   if (entry_count_ > 0) close_node();
   out.length(node_count_);
   out.raw(nodes_.take());
-  out.length(length_);
+  out.length(stream_length_);
   put_entry_id(out, state.last);
-  put_entry_id(out, first_);
+  put_entry_id(out, first_id_);
   put_entry_id(out, state.max_deleted);
   out.length(state.added);
   out.length(state.groups.size());

@@ -14,37 +14,38 @@ namespace ringhold::rdb {
 class Text {
  public:
   std::string_view view() const {
-    if (place_ == Place::kInput) return view_;
-    return place_ == Place::kOwn ? std::string_view(own_) : std::string_view(digits_.data(), digit_count_);
+    if (storage_ == Storage::kInput) return view_;
+    return storage_ == Storage::kOwn ? std::string_view(owned_)
+                                     : std::string_view(digits_.data(), digit_count_);
   }
   void set(std::string_view view) {
     view_ = view;
-    place_ = Place::kInput;
+    storage_ = Storage::kInput;
   }
   void set(std::int64_t number) {
     const char* const end = std::to_chars(digits_.data(), digits_.data() + digits_.size(), number).ptr;
     digit_count_ = static_cast<std::uint8_t>(end - digits_.data());
-    place_ = Place::kDigits;
+    storage_ = Storage::kDigits;
   }
   // Returns the owned buffer, emptied, for the caller to fill.
   std::string& own() {
-    place_ = Place::kOwn;
-    own_.clear();
-    return own_;
+    storage_ = Storage::kOwn;
+    owned_.clear();
+    return owned_;
   }
   // Copies the bytes if they are a view, so that they stay valid after the next read.
   void keep() {
-    if (place_ == Place::kInput) own().append(view_);
+    if (storage_ == Storage::kInput) own().append(view_);
   }
 
  private:
-  enum class Place : std::uint8_t { kInput, kOwn, kDigits };
+  enum class Storage : std::uint8_t { kInput, kOwn, kDigits };
 
-  std::string own_;
+  std::string owned_;
   std::string_view view_;
   std::array<char, 20> digits_{};
   std::uint8_t digit_count_ = 0;
-  Place place_ = Place::kInput;
+  Storage storage_ = Storage::kInput;
 };
 
 inline std::uint64_t little_endian(std::string_view bytes) {

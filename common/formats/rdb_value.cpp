@@ -72,8 +72,8 @@ class ValueParser {
   void give_foreign(const ForeignType& type) {
     if (in_.ok()) stop_unless(visitor_.foreign(type), in_);
   }
-  void give_unfit(Unfit reason, std::string_view detail) {
-    if (in_.ok()) stop_unless(visitor_.unfit(reason, detail), in_);
+  void report_unsupported(UnsupportedReason reason, std::string_view detail) {
+    if (in_.ok()) stop_unless(visitor_.unsupported_value(reason, detail), in_);
   }
 
   double parse_score(std::string_view text) {
@@ -187,7 +187,8 @@ class ValueParser {
   void give_stream() {
     const Stream stream = read_stream(in_, form_);
     if (stream.is_too_large)
-      return give_unfit(Unfit::kTooLarge, fmt::format("the stream has more than {} bytes", stream_bytes_max));
+      return report_unsupported(UnsupportedReason::kTooLarge,
+                                fmt::format("the stream has more than {} bytes", stream_bytes_max));
     if (in_.ok()) stop_unless(visitor_.stream(stream), in_);
   }
 
@@ -208,7 +209,8 @@ class ValueParser {
       return read_document(in_, encoding, visitor_);
     skip_module_parts(in_);
     if (const ForeignType* known = foreign_type_of_module(name)) return give_foreign(*known);
-    give_unfit(Unfit::kOtherType, fmt::format("it is a value of the module type {}", name));
+    report_unsupported(UnsupportedReason::kOtherType,
+                       fmt::format("it is a value of the module type {}", name));
   }
 
   Input& in_;

@@ -25,7 +25,7 @@ struct Item {
 };
 
 // The reason why Ringhold cannot store a value.
-enum class Unfit : std::uint8_t { kOtherType, kTooLarge, kNotExact };
+enum class UnsupportedReason : std::uint8_t { kOtherType, kTooLarge, kNotExact };
 
 // Receives a value. Depending on its type, a value causes calls of string_piece(), item(), stream() or
 // document(). An empty collection causes no call. Views are valid only during the call. Returning false stops
@@ -41,10 +41,10 @@ class ValueVisitor {
   virtual void original_document(std::string_view /*text*/) {}
   // Called when the value was skipped because Ringhold cannot store it. `detail` is a clause such as "the
   // stream is too large".
-  virtual bool unfit(Unfit reason, std::string_view detail) = 0;
+  virtual bool unsupported_value(UnsupportedReason reason, std::string_view detail) = 0;
   // Called when the value was skipped because it has a Redis type that Ringhold lacks.
   virtual bool foreign(const ForeignType& type) {
-    return unfit(Unfit::kOtherType, type.unsupported_reason());
+    return unsupported_value(UnsupportedReason::kOtherType, type.unsupported_reason());
   }
   // Called when reading a DUMP payload failed because it exceeded ReadOptions::room_bytes.
   virtual void out_of_room() {}

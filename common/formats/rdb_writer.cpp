@@ -56,13 +56,13 @@ std::string Writer::take() {
 }
 
 void Writer::timed_hash(std::uint64_t fields, std::int64_t earliest) {
-  earliest_ = earliest;
+  earliest_expiry_ = earliest;
   little(static_cast<std::uint64_t>(earliest), sizeof(earliest));
   length(fields);
 }
 
 void Writer::timed_field(std::string_view name, std::string_view value, std::int64_t deadline) {
-  length(deadline < 0 ? 0 : static_cast<std::uint64_t>(deadline - earliest_ + 1));
+  length(deadline < 0 ? 0 : static_cast<std::uint64_t>(deadline - earliest_expiry_ + 1));
   text(name);
   text(value);
 }

@@ -40,7 +40,7 @@ class Writer {
 
  private:
   std::string out_;
-  std::int64_t earliest_ = 0;  // The earliest expiry that was last passed to timed_hash().
+  std::int64_t earliest_expiry_ = 0;  // The earliest expiry that was last passed to timed_hash().
 };
 
 // Packs the entries of a stream into nodes.
@@ -60,12 +60,12 @@ class StreamWriter {
 
   Writer nodes_;  // The encoded nodes that are complete.
   std::uint64_t node_count_ = 0;
-  std::uint64_t length_ = 0;
-  EntryId first_;
+  std::uint64_t stream_length_ = 0;
+  EntryId first_id_;
   bool has_unportable_field_ = false;
   // The following fields describe the node that is being filled.
-  EntryId base_;
-  std::vector<std::string> names_;
+  EntryId node_base_id_;
+  std::vector<std::string> node_field_names_;
   Writer entries_;
   std::size_t entry_count_ = 0;
   std::size_t item_count_ = 0;

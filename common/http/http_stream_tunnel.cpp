@@ -43,7 +43,7 @@ bool HttpStream::read_frame() {
     case WebSocketReader::Status::kNeedMore:
       if (!has_input_ended_) return false;
       break;
-    case WebSocketReader::Status::kGoOn:
+    case WebSocketReader::Status::kContinue:
       if (input().size() > before) give_to_session();
       return true;
     case WebSocketReader::Status::kError:

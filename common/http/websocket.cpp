@@ -54,12 +54,12 @@ void append_websocket_frame(ByteBuffer& out, WebSocketOpcode opcode, std::string
 WebSocketReader::Status WebSocketReader::step(ByteBuffer& in, ByteBuffer& data, ByteBuffer& out) {
   if (in.empty()) return Status::kNeedMore;
   if (payload_left_ == 0) {
-    if (const Status status = read_head(in, out); status != Status::kGoOn) return status;
+    if (const Status status = read_head(in, out); status != Status::kContinue) return status;
   }
   const auto bytes = static_cast<std::size_t>(std::min<std::uint64_t>(payload_left_, in.size()));
   unmask(in, bytes, data);
   payload_left_ -= bytes;
-  return Status::kGoOn;
+  return Status::kContinue;
 }
 
 // Reads a frame's header. A control frame is short, so its payload is read here too.
@@ -83,17 +83,17 @@ WebSocketReader::Status WebSocketReader::read_head(ByteBuffer& in, ByteBuffer& o
   for (std::size_t at = 2; at < mask_begin; ++at) length = length << 8U | byte(at);
   if (length > INT64_MAX) return Status::kError;
   head.copy(mask_.data(), mask_.size(), mask_begin);
-  mask_at_ = 0;
+  mask_index_ = 0;
   in.consume(mask_begin + mask_.size());
   if (!is_control) {
     payload_left_ = length;
     is_in_message_ = !is_final;
-    return Status::kGoOn;
+    return Status::kContinue;
   }
   ByteBuffer payload;
   unmask(in, mark, payload);
   if (opcode == WebSocketOpcode::kPing) append_websocket_frame(out, WebSocketOpcode::kPong, payload.view());
-  return opcode == WebSocketOpcode::kClose ? Status::kClose : Status::kGoOn;
+  return opcode == WebSocketOpcode::kClose ? Status::kClose : Status::kContinue;
 }
 
 void WebSocketReader::unmask(ByteBuffer& in, std::size_t bytes, ByteBuffer& to) {
@@ -101,8 +101,8 @@ void WebSocketReader::unmask(ByteBuffer& in, std::size_t bytes, ByteBuffer& to) 
   const std::string_view masked = in.view();
   char* plain = to.prepare(bytes);
   for (std::size_t i = 0; i < bytes; ++i)
-    plain[i] = static_cast<char>(masked[i] ^ mask_[(mask_at_ + i) % mask_.size()]);
-  mask_at_ = (mask_at_ + bytes) % mask_.size();
+    plain[i] = static_cast<char>(masked[i] ^ mask_[(mask_index_ + i) % mask_.size()]);
+  mask_index_ = (mask_index_ + bytes) % mask_.size();
   to.commit(bytes);
   in.consume(bytes);
 }

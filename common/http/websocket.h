@@ -38,7 +38,7 @@ class WebSocketReader {
  public:
   enum class Status : std::uint8_t {
     kNeedMore,  // The input is incomplete, and nothing was consumed.
-    kGoOn,
+    kContinue,
     kClose,  // The client has closed the connection.
     kError,  // The client has violated the protocol.
   };
@@ -53,7 +53,7 @@ class WebSocketReader {
 
   std::uint64_t payload_left_ = 0;
   std::array<char, 4> mask_{};
-  std::size_t mask_at_ = 0;
+  std::size_t mask_index_ = 0;
   bool is_in_message_ = false;  // True if the next data frame must be a continuation frame.
 };
 

@@ -112,7 +112,7 @@ class NameHashes {
 };
 
 // Validates a JSON text and converts it to canonical form. Input that is already canonical is not copied. The
-// output so far is `out_`, followed by the input from `kept_` on.
+// output so far is `out_`, followed by the input from `uncopied_from_` on.
 class Canonicalizer {
  public:
   explicit Canonicalizer(std::string_view text) : in_(text) {}
@@ -121,8 +121,8 @@ class Canonicalizer {
     if (!read_value(0)) return false;
     skip_blanks();
     if (at_ < in_.size()) return fail("trailing characters");
-    if (kept_ > 0) flush(at_);
-    return (kept_ > 0 ? out_.size() : at_) <= limits::kDocumentBytesMax ||
+    if (uncopied_from_ > 0) flush(at_);
+    return (uncopied_from_ > 0 ? out_.size() : at_) <= limits::kDocumentBytesMax ||
            fail(limits::kBeyondDocumentLimits);
   }
 
@@ -144,11 +144,11 @@ class Canonicalizer {
   bool expected(std::string_view cause) { return fail(at_ < in_.size() ? cause : "unexpected end of text"); }
 
   void flush(std::size_t end) {
-    if (kept_ == 0) out_.reserve(std::min(in_.size(), limits::kDocumentBytesMax));
-    out_.append(in_.data() + kept_, end - kept_);
-    kept_ = end;
+    if (uncopied_from_ == 0) out_.reserve(std::min(in_.size(), limits::kDocumentBytesMax));
+    out_.append(in_.data() + uncopied_from_, end - uncopied_from_);
+    uncopied_from_ = end;
   }
-  std::size_t output_size() const { return out_.size() + (at_ - kept_); }
+  std::size_t output_size() const { return out_.size() + (at_ - uncopied_from_); }
 
   void skip_blanks() {
     const auto is_blank = [](char byte) {
@@ -158,7 +158,7 @@ class Canonicalizer {
       return;
     flush(at_);
     while (is_blank(peek())) ++at_;
-    kept_ = at_;
+    uncopied_from_ = at_;
   }
 
   bool read_value(std::uint32_t depth) {
@@ -196,7 +196,7 @@ class Canonicalizer {
       if (!number) return fail(kNumberOutOfRange);
       flush(at_);
       number->append_to(out_);
-      kept_ = *end;
+      uncopied_from_ = *end;
     }
     at_ = *end;
     return true;
@@ -228,7 +228,7 @@ class Canonicalizer {
     }
     flush(at_);
     if (!read_escape(in_, at_, out_)) return fail(kInvalidEscape);
-    kept_ = at_;
+    uncopied_from_ = at_;
     return out_.size() <= limits::kDocumentBytesMax || fail(limits::kBeyondDocumentLimits);
   }
 
@@ -238,7 +238,7 @@ class Canonicalizer {
     const std::size_t start = at_;
     const std::size_t output_start = output_size();
     if (!read_string()) return false;
-    const bool was_rewritten = kept_ > start;
+    const bool was_rewritten = uncopied_from_ > start;
     if (was_rewritten) flush(at_);
     names_.add(was_rewritten ? std::string_view(out_).substr(output_start) : in_.substr(start, at_ - start));
     skip_blanks();
@@ -268,7 +268,7 @@ class Canonicalizer {
 
   std::string_view in_;
   std::size_t at_ = 0;
-  std::size_t kept_ = 0;
+  std::size_t uncopied_from_ = 0;
   std::string out_;
   std::string_view cause_;
   std::uint32_t deepest_ = 0;

@@ -61,7 +61,7 @@ using ValueTest = std::function<bool(std::string_view)>;
 
 // Receives the values that the evaluation of a path finds. If `all` is set, it collects them all. Otherwise
 // the evaluation ends at the first value that passes `test`.
-struct Found {
+struct MatchSink {
   Matches* all = nullptr;
   const ValueTest* test = nullptr;  // If null, every value passes.
   bool has_passed = false;
@@ -69,13 +69,14 @@ struct Found {
 
 // Evaluates a path depth first. A value's `end` stays 0 until it is needed, so `$.a.b` reads nothing after
 // `b`. The private functions return false to end the walk.
-class Walk {
+class PathEvaluator {
  public:
-  Walk(std::string_view text, const Path& path, Budget& budget) : text_(text), path_(path), budget_(budget) {}
+  PathEvaluator(std::string_view text, const Path& path, Budget& budget)
+      : text_(text), path_(path), budget_(budget) {}
 
   Matches matches_of(Steps steps) {
     Matches matches;
-    Found found{.all = &matches};
+    MatchSink found{.all = &matches};
     if (!text_.empty()) follow(root(), steps, found);
     return matches;
   }
@@ -92,7 +93,7 @@ class Walk {
     return static_cast<std::uint32_t>(end);
   }
 
-  bool arrive(Match value, Found& found) {
+  bool arrive(Match value, MatchSink& found) {
     if (value.end == 0 && (found.all != nullptr || found.test != nullptr)) value.end = end_of(value.at);
     if (found.all == nullptr) {
       found.has_passed = found.test == nullptr || (*found.test)(value.in(text_));
@@ -103,7 +104,7 @@ class Walk {
     return true;
   }
 
-  bool follow(const Match& value, Steps steps, Found& found) {
+  bool follow(const Match& value, Steps steps, MatchSink& found) {
     if (!budget_.step(limits::kValueSteps)) return false;
     if (steps.empty()) return arrive(value, found);
     if (!is_container(kind_of(text_.substr(value.at)))) return follow_scalar(value, steps, found);
@@ -120,7 +121,7 @@ class Walk {
   // Applies the remaining selectors to a scalar, which only filters can select. A filter after `..` is
   // excluded, because it has already tested the scalar as a child of its parent. This is a loop and not a
   // recursion, because a path may have thousands of consecutive filters.
-  bool follow_scalar(const Match& value, Steps steps, Found& found) {
+  bool follow_scalar(const Match& value, Steps steps, MatchSink& found) {
     const auto passes = [&](const Selector& step) {
       return step.kind == Selector::Kind::kFilter && step.ends_segment && !step.descends &&
              holds(static_cast<std::size_t>(step.first.value_or(0)), value);
@@ -150,14 +151,14 @@ class Walk {
 
   // Continues the evaluation at the first child for which `is_wanted(children)` is true.
   template <typename IsWanted>
-  bool follow_one(const Match& parent, Steps rest, Found& found, IsWanted&& is_wanted) {
+  bool follow_one(const Match& parent, Steps rest, MatchSink& found, IsWanted&& is_wanted) {
     for (Children children(text_, parent.at); enter(children); children.leave_at(end_of(children.at()))) {
       if (is_wanted(children)) return follow(child_of(parent, children), rest, found);
     }
     return !budget_.is_spent();
   }
 
-  bool choose(const Match& parent, const Selector& selector, Steps rest, Found& found) {
+  bool choose(const Match& parent, const Selector& selector, Steps rest, MatchSink& found) {
     const bool is_array = text_[parent.at] == '[';
     if (selector.kind == Selector::Kind::kName) {
       return is_array || follow_one(parent, rest, found, [&selector](const Children& children) {
@@ -182,7 +183,7 @@ class Walk {
 
   // Applies the selectors of a union to `parent`. Its indexes and slices share one list of the array's
   // elements.
-  bool choose_among_all(const Match& parent, Steps selectors, Steps rest, Found& found) {
+  bool choose_among_all(const Match& parent, Steps selectors, Steps rest, MatchSink& found) {
     std::optional<Matches> elements;
     for (const Selector& selector : selectors) {
       if (!budget_.step(limits::kValueSteps)) return false;
@@ -207,7 +208,7 @@ class Walk {
   }
 
   // Applies an index or a slice. See RFC 9535, section 2.3.4.2.2.
-  bool choose_elements(const Matches& elements, const Selector& selector, Steps rest, Found& found) {
+  bool choose_elements(const Matches& elements, const Selector& selector, Steps rest, MatchSink& found) {
     const auto size = static_cast<std::int64_t>(elements.size());
     const auto from_front = [size](std::int64_t index) { return index < 0 ? size + index : index; };
     const auto take = [&](std::int64_t index) {
@@ -239,11 +240,11 @@ class Walk {
     const auto passes = [&](std::string_view value) { return test == nullptr || (*test)(value); };
     if (operand.kind == Operand::Kind::kLiteral) return passes(operand.literal);
     if (operand.kind == Operand::Kind::kFromCurrent) {
-      Found found{.test = test};
+      MatchSink found{.test = test};
       follow(current, operand.selectors, found);
       return found.has_passed;
     }
-    const auto [known, is_new] = from_root_.try_emplace(index);
+    const auto [known, is_new] = root_operand_matches_.try_emplace(index);
     if (is_new) known->second = matches_of(operand.selectors);
     for (const Match& value : known->second) {
       if (!budget_.step(limits::kValueSteps)) return false;
@@ -286,7 +287,7 @@ class Walk {
   Budget& budget_;
   ContainerEnds ends_;
   // The matches of operands that begin with `$`, by operand index. Each is evaluated only once.
-  std::map<std::size_t, Matches> from_root_;
+  std::map<std::size_t, Matches> root_operand_matches_;
 };
 
 std::size_t repeating_segments(const Path& path, Steps steps);
@@ -343,9 +344,9 @@ std::uint64_t repeated_bytes(std::string_view document, const Matches& matches) 
 }
 
 Matches walk_within_bound(std::string_view document, const Path& path, Steps steps, Budget& budget) {
-  if (!path.is_bounded) return Walk(document, path, budget).matches_of(steps);
+  if (!path.is_bounded) return PathEvaluator(document, path, budget).matches_of(steps);
   const std::uint64_t aside = budget.set_aside_steps_above(path_steps_max(document, path));
-  Matches matches = Walk(document, path, budget).matches_of(steps);
+  Matches matches = PathEvaluator(document, path, budget).matches_of(steps);
   // Clear the matches, because some callers sort them before they check the budget.
   if (!budget.step(repeated_bytes(document, matches))) matches.clear();
   budget.give_back_steps(aside);

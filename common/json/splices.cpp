@@ -16,9 +16,9 @@ void Splices::replace(std::size_t at, std::size_t end, std::string_view added) {
 
 void Splices::replace_by_copy(std::size_t at, std::size_t end, std::string_view added) {
   if (!budget_.step(added.size()) || !budget_.hold(3 * added.size())) return;
-  add({static_cast<std::uint32_t>(at), static_cast<std::uint32_t>(end), nullptr, copies_.size(),
+  add({static_cast<std::uint32_t>(at), static_cast<std::uint32_t>(end), nullptr, copied_bytes_.size(),
        added.size()});
-  copies_ += added;
+  copied_bytes_ += added;
 }
 
 // Adjacent values are removed as one range. The range includes the comma after it or, if there is none, the
@@ -47,31 +47,31 @@ std::uint64_t Splices::finish() {
       return one.at != other.at ? one.at < other.at : one.end > other.end;
     });
   }
-  size_ = document_.size();
+  final_size_ = document_.size();
   std::size_t kept = 0;
   for (const Splice& splice : splices_) {
     if (kept > 0 && (splice.at < splices_[kept - 1].end || splice.at == splices_[kept - 1].at)) continue;
     if (kept > 0 && broken("json-half-applied")) break;
-    size_ = size_ - (splice.end - splice.at) + splice.size;
+    final_size_ = final_size_ - (splice.end - splice.at) + splice.size;
     splices_[kept++] = splice;
   }
   splices_.resize(kept);
-  return size_;
+  return final_size_;
 }
 
 Replacement Splices::replacement() {
   const std::size_t first = splices_.front().at;
   const std::size_t removed = splices_.back().end - first;
   if (splices_.size() == 1) return {first, removed, bytes_of(splices_.front())};
-  const std::size_t size = size_ + removed - document_.size();
+  const std::size_t size = final_size_ + removed - document_.size();
   if (!budget_.hold(size)) return {};
-  joined_.reserve(size);
+  joined_replacement_.reserve(size);
   std::size_t at = first;
   for (const Splice& splice : splices_) {
-    joined_.append(document_.substr(at, splice.at - at)).append(bytes_of(splice));
+    joined_replacement_.append(document_.substr(at, splice.at - at)).append(bytes_of(splice));
     at = splice.end;
   }
-  return {first, removed, joined_};
+  return {first, removed, joined_replacement_};
 }
 
 }  // namespace ringhold::json

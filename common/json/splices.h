@@ -47,21 +47,21 @@ class Splices {
   struct Splice {
     std::uint32_t at;
     std::uint32_t end;
-    const char* bytes;   // Null if the bytes are in copies_.
-    std::size_t offset;  // The position of the bytes in copies_.
+    const char* bytes;   // Null if the bytes are in copied_bytes_.
+    std::size_t offset;  // The position of the bytes in copied_bytes_.
     std::size_t size;
   };
   void add(const Splice& splice);
   std::string_view bytes_of(const Splice& splice) const {
-    return {splice.bytes != nullptr ? splice.bytes : copies_.data() + splice.offset, splice.size};
+    return {splice.bytes != nullptr ? splice.bytes : copied_bytes_.data() + splice.offset, splice.size};
   }
 
   std::string_view document_;
   Budget& budget_;
   std::vector<Splice> splices_;
-  std::string copies_;
-  std::string joined_;
-  std::uint64_t size_ = 0;
+  std::string copied_bytes_;
+  std::string joined_replacement_;
+  std::uint64_t final_size_ = 0;
 };
 
 }  // namespace ringhold::json

@@ -103,7 +103,7 @@ void BlockedClients::Offers::end_old_claims() {
 
 void BlockedClients::Offers::check_keys(Id id, const WaitingCommand& command) {
   Client& client = clients_.at(id);
-  const KeyByKey keys = *KeyByKey::parse(*command.row, command.args);
+  const PerKeyCommands keys = *PerKeyCommands::parse(*command.row, command.args);
   const QueueKind kind = command.row->group == CommandGroup::kList ? QueueKind::kList : QueueKind::kSortedSet;
   queues_.reserve(id, keys.size());
   client.key_indexes.reserve(keys.size());

@@ -116,14 +116,15 @@ struct PayloadSize final : rdb::ValueVisitor {
     has_value = size.has_value();
     // DUMP has the same limit. It also holds without --max-memory, where repeated names could fill any
     // memory.
-    return bytes <= limits::kBulkBytesMax || unfit(rdb::Unfit::kTooLarge, "the stream is too large");
+    return bytes <= limits::kBulkBytesMax ||
+           unsupported_value(rdb::UnsupportedReason::kTooLarge, "the stream is too large");
   }
   bool document(std::string_view text) override {
     bytes = text.size();
     has_value = bytes <= field_bytes_max;
-    return has_value || unfit(rdb::Unfit::kTooLarge, "the document is too large");
+    return has_value || unsupported_value(rdb::UnsupportedReason::kTooLarge, "the document is too large");
   }
-  bool unfit(rdb::Unfit /*reason*/, std::string_view detail) override {
+  bool unsupported_value(rdb::UnsupportedReason /*reason*/, std::string_view detail) override {
     refusal = fmt::format("ERR the value cannot be restored: {}", detail);
     return false;
   }
@@ -178,7 +179,9 @@ class Builder final : public rdb::ValueVisitor {
     documents::Document(store_, key_, now_, Use::kWrite).set(text);
     return true;
   }
-  bool unfit(rdb::Unfit /*reason*/, std::string_view /*detail*/) override { return false; }
+  bool unsupported_value(rdb::UnsupportedReason /*reason*/, std::string_view /*detail*/) override {
+    return false;
+  }
 
  private:
   void add_field(const dumps::Item& item) {

@@ -52,7 +52,9 @@ struct OwnItems final : rdb::ValueVisitor {
     items.push_back({std::move(writer).finish(), {}, 0});
     return text.size() <= kItemBytesMax;
   }
-  bool unfit(rdb::Unfit /*reason*/, std::string_view /*detail*/) override { return false; }
+  bool unsupported_value(rdb::UnsupportedReason /*reason*/, std::string_view /*detail*/) override {
+    return false;
+  }
 
   std::vector<OwnItem> items;
 };

@@ -41,8 +41,8 @@ struct Digest final : RecordSink {
     sum = rdb::crc64(code, sum);
     return file->take_library(code);
   }
-  Result<void> take_misfit(SourceDatabase /*database*/, std::string_view /*key*/,
-                           const MisfitCause& /*cause*/) override {
+  Result<void> take_incompatible(SourceDatabase /*database*/, std::string_view /*key*/,
+                                 const Incompatibility& /*cause*/) override {
     INVARIANT(is_complete);
     return {};
   }

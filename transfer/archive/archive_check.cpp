@@ -25,8 +25,8 @@ class CountingSink final : public RecordSink {
     ++counts_.libraries;
     return {};
   }
-  Result<void> take_misfit(SourceDatabase /*database*/, std::string_view /*key*/,
-                           const MisfitCause& /*cause*/) override {
+  Result<void> take_incompatible(SourceDatabase /*database*/, std::string_view /*key*/,
+                                 const Incompatibility& /*cause*/) override {
     return {};
   }
   void warn(std::string_view text) override { progress_.warn(text); }

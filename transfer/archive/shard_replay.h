@@ -89,8 +89,9 @@ class ShardKeys final : public RecordSink {
 
   Result<void> take(const Record& record) override;
   Result<void> take_library(std::string_view code) override { return sink_.take_library(code); }
-  Result<void> take_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause) override {
-    return sink_.take_misfit(database, key, cause);
+  Result<void> take_incompatible(SourceDatabase database, std::string_view key,
+                                 const Incompatibility& cause) override {
+    return sink_.take_incompatible(database, key, cause);
   }
   void advance(std::uint64_t done, std::uint64_t total) override;
   // True if the wrapped sink has returned an error. This distinguishes the sink's errors from the source's

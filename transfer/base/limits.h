@@ -49,10 +49,10 @@ inline constexpr std::size_t kStepWindowTotalBytes = 48 * kMiB;
 inline constexpr auto kLoadMemoryTimeout = std::chrono::seconds(5);
 // The maximum number of attempts at a load. A load starts over automatically when a cache has restarted.
 inline constexpr int kLoadAttempts = 3;
-// The maximum number of misfit keys that a report lists by name.
-inline constexpr std::size_t kMisfitsNamedMax = 1000;
-// The maximum number of misfit keys that are remembered, so that the load can skip them.
-inline constexpr std::size_t kMisfitsKeptMax = 1'000'000;
+// The maximum number of incompatible keys that a report lists by name.
+inline constexpr std::size_t kIncompatibleKeysNamedMax = 1000;
+// The maximum number of incompatible keys that are remembered, so that the load can skip them.
+inline constexpr std::size_t kIncompatibleKeysKeptMax = 1'000'000;
 
 // --- Archives ---
 // The interval at which an archiver acknowledges and fetches each shard's log.

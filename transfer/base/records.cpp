@@ -8,9 +8,9 @@ namespace ringhold::transfer {
 
 namespace {
 
-// Indexed by Misfit.
-constexpr std::array<std::string_view, 6> kMisfitNames = {"field-deadlines", "module",   "too-large",
-                                                          "database",        "function", "not-exact"};
+// Indexed by IncompatibilityKind.
+constexpr std::array<std::string_view, 6> kIncompatibilityNames = {
+    "field-deadlines", "module", "too-large", "database", "function", "not-exact"};
 
 }  // namespace
 
@@ -19,20 +19,21 @@ std::string source_database_name(SourceDatabase database) {
   return database == kOneRedisSource ? "one-redis" : std::to_string(database);
 }
 
-std::string_view misfit_name(Misfit reason) {
-  return kMisfitNames.at(static_cast<std::size_t>(reason));
+std::string_view incompatibility_name(IncompatibilityKind reason) {
+  return kIncompatibilityNames.at(static_cast<std::size_t>(reason));
 }
 
-std::optional<Misfit> parse_misfit(std::string_view name) {
-  for (std::size_t i = 0; i < kMisfitNames.size(); ++i) {
-    if (equals_ignore_case(name, kMisfitNames[i])) return static_cast<Misfit>(i);
+std::optional<IncompatibilityKind> parse_incompatibility(std::string_view name) {
+  for (std::size_t i = 0; i < kIncompatibilityNames.size(); ++i) {
+    if (equals_ignore_case(name, kIncompatibilityNames[i])) return static_cast<IncompatibilityKind>(i);
   }
   return std::nullopt;
 }
 
-std::string all_misfit_names() {
+std::string all_incompatibility_names() {
   std::string names;
-  for (const std::string_view name : kMisfitNames) names.append(names.empty() ? "" : ", ").append(name);
+  for (const std::string_view name : kIncompatibilityNames)
+    names.append(names.empty() ? "" : ", ").append(name);
   return names;
 }
 

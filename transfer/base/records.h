@@ -58,21 +58,28 @@ struct Record {
 };
 
 // The reason why a key or a function library of a source cannot be loaded into Ringhold. Such a key or
-// library is called a misfit.
-enum class Misfit : std::uint8_t { kFieldDeadlines, kModule, kTooLarge, kDatabase, kFunction, kNotExact };
-struct MisfitCause {
-  Misfit reason = Misfit::kModule;
+// library is called an incompatible key.
+enum class IncompatibilityKind : std::uint8_t {
+  kFieldDeadlines,
+  kModule,
+  kTooLarge,
+  kDatabase,
+  kFunction,
+  kNotExact
+};
+struct Incompatibility {
+  IncompatibilityKind reason = IncompatibilityKind::kModule;
   std::string detail;             // Completes the sentence "it does not fit: ...".
   std::string foreign_type = {};  // The type's name (ForeignType::many), if Ringhold lacks the value's type.
-  bool operator==(const MisfitCause&) const = default;
+  bool operator==(const Incompatibility&) const = default;
 };
-// The MisfitCause::detail for Misfit::kFieldDeadlines.
+// The Incompatibility::detail for IncompatibilityKind::kFieldDeadlines.
 inline constexpr const char* kFieldDeadlinesUnknown =
     "its shard does not know deadlines on fields yet: upgrade all its servers";
 // Returns the name by which --skip refers to `reason`.
-std::string_view misfit_name(Misfit reason);
-std::optional<Misfit> parse_misfit(std::string_view name);
-std::string all_misfit_names();
+std::string_view incompatibility_name(IncompatibilityKind reason);
+std::optional<IncompatibilityKind> parse_incompatibility(std::string_view name);
+std::string all_incompatibility_names();
 
 // The prefix of the error that a sink returns for an invalid record. A file reader adds the record's location
 // to such an error.
@@ -87,8 +94,8 @@ class RecordSink {
   // Receives the source code of a function library.
   virtual Result<void> take_library(std::string_view code) = 0;
   // Receives a key that cannot be loaded, instead of that key's records.
-  virtual Result<void> take_misfit(SourceDatabase database, std::string_view key,
-                                   const MisfitCause& cause) = 0;
+  virtual Result<void> take_incompatible(SourceDatabase database, std::string_view key,
+                                         const Incompatibility& cause) = 0;
   // Reports that the source has skipped or changed something. Each text is reported only once.
   virtual void warn(std::string_view /*text*/) {}
   // Reports progress, in any unit. A source calls this at least once per megabyte, so that the sink can yield

@@ -30,7 +30,7 @@ Result<Report> export_keys(const Context& context, ExportDestination& destinatio
   ExportSource source(context);
   if (is_dry_run || (closing != nullptr && !closing->is_closed())) {
     if (const Result<void> taken = source.refresh(); !taken) return taken.error();
-    Result<Report> plan = destination.rehearse(source);
+    Result<Report> plan = destination.dry_run(source);
     if (has_succeeded(plan) && closing != nullptr) plan->lines.emplace_back("would close the cluster first");
     if (is_dry_run || !has_succeeded(plan)) return plan;
   }
@@ -69,7 +69,7 @@ Result<Report> run_export(const Context& context) {
   std::optional<ClosingJob> job;
   if (request.finish || (is_to_redis && request.from.empty())) {
     Result<ClosingJob> found =
-        ClosingJob::look(context.cluster, request.places.front(), request.load.selection);
+        ClosingJob::inspect(context.cluster, request.places.front(), request.load.selection);
     if (!found) return found.error();
     job.emplace(std::move(*found));
   }
@@ -78,7 +78,8 @@ Result<Report> run_export(const Context& context) {
   Result<Report> outcome = export_keys(context, *destination, request.finish ? &*job : nullptr);
   if (has_succeeded(outcome)) return outcome;
   Report report = outcome ? std::move(*outcome) : Report{.failure = outcome.error().message};
-  for (const std::string& state : {destination->give_up(), request.finish ? job->reopen() : std::string()}) {
+  for (const std::string& state :
+       {destination->clean_up_after_failure(), request.finish ? job->reopen() : std::string()}) {
     if (!state.empty()) report.failure += ". " + state;
   }
   return report;

@@ -18,14 +18,14 @@ class ExportDestination {
   // Makes the checks that do not depend on the keys. Returns a report if there is nothing left to do.
   virtual Result<std::optional<Report>> prepare() = 0;
   // Reads all keys, and reports what write() would do. It changes nothing, and calling it is optional.
-  virtual Result<Report> rehearse(ExportSource& source) = 0;
+  virtual Result<Report> dry_run(ExportSource& source) = 0;
   // Writes all keys. The destination does not count as complete until commit() is called.
   virtual Result<Report> write(ExportSource& source) = 0;
   // Marks the destination as complete.
   virtual Result<void> commit() = 0;
   // Cleans up after any of the functions above has failed. If the destination is left incomplete, returns a
   // sentence that tells the user so. Otherwise returns an empty string.
-  virtual std::string give_up() = 0;
+  virtual std::string clean_up_after_failure() = 0;
 };
 
 std::unique_ptr<ExportDestination> make_file_destination(const Context& context);

@@ -19,29 +19,29 @@ class FileWriter {
   FileWriter(Tasks& tasks, std::unique_ptr<WritableFile> file) : tasks_(tasks), file_(std::move(file)) {}
 
   Result<void> append(std::string bytes) {
-    if (Result<void> written = settle(); !written) return written;
-    outcome_.reset();
+    if (Result<void> written = wait_for_append(); !written) return written;
+    last_append_result_.reset();
     file_->append(std::move(bytes), [this](Result<void> outcome) {
-      outcome_ = std::move(outcome);
+      last_append_result_ = std::move(outcome);
       tasks_.wake();
     });
     return {};
   }
   Result<void> sync() {
-    if (Result<void> written = settle(); !written) return written;
+    if (Result<void> written = wait_for_append(); !written) return written;
     return tasks_.await<Result<void>>([this](auto done) { file_->sync(std::move(done)); });
   }
   // Waits for the last append to finish, and returns its result.
-  Result<void> settle() {
-    tasks_.wait([this] { return outcome_.has_value(); });
-    return *outcome_;
+  Result<void> wait_for_append() {
+    tasks_.wait([this] { return last_append_result_.has_value(); });
+    return *last_append_result_;
   }
 
  private:
   Tasks& tasks_;
   std::unique_ptr<WritableFile> file_;
   // The result of the last append, or nullopt while that append is running.
-  std::optional<Result<void>> outcome_{std::in_place};
+  std::optional<Result<void>> last_append_result_{std::in_place};
 };
 
 class FileDestination final : public ExportDestination {
@@ -52,28 +52,28 @@ class FileDestination final : public ExportDestination {
         replacement_(disk_, context.request.places.front(), ".unfinished") {}
 
   Result<std::optional<Report>> prepare() override {
-    if (const Result<void> free = check_free(); !free) return free.error();
+    if (const Result<void> free = check_path_available(); !free) return free.error();
     // Create the file now, so that a directory that cannot be written is noticed before the cluster is closed
     // to clients.
     if (!context_.request.load.is_dry_run) {
-      if (const auto created = create(); !created) return created.error();
+      if (const auto created = create_temporary_file(); !created) return created.error();
     }
     return std::optional<Report>();
   }
 
-  Result<Report> rehearse(ExportSource& source) override {
+  Result<Report> dry_run(ExportSource& source) override {
     const Result<void> read = source.try_snapshots([&] { return encode(source, nullptr); });
     return read ? Result<Report>(report(source, "would write")) : read.error();
   }
 
   Result<Report> write(ExportSource& source) override {
     const Result<void> written = source.try_snapshots([&]() -> Result<void> {
-      auto created = create();
+      auto created = create_temporary_file();
       if (!created) return created.error();
       FileWriter file(context_.tasks, std::move(*created));
       const Result<void> encoded = encode(source, &file);
       // Wait for the last append before the file is replaced or removed.
-      static_cast<void>(file.settle());
+      static_cast<void>(file.wait_for_append());
       return encoded ? file.sync() : encoded;
     });
     return written ? Result<Report>(report(source, "wrote")) : written.error();
@@ -81,19 +81,19 @@ class FileDestination final : public ExportDestination {
 
   Result<void> commit() override {
     // Check again, because another process may have created the file in the meantime.
-    if (Result<void> free = check_free(); !free) return free;
+    if (Result<void> free = check_path_available(); !free) return free;
     return context_.tasks.await<Result<void>>([this](auto done) { replacement_.commit(std::move(done)); });
   }
 
-  std::string give_up() override {
-    if (has_created_)
+  std::string clean_up_after_failure() override {
+    if (has_created_file_)
       static_cast<void>(context_.tasks.await<Result<void>>(
           [this](auto done) { disk_.remove_file(replacement_.temporary_path(), std::move(done)); }));
     return {};
   }
 
  private:
-  Result<void> check_free() const {
+  Result<void> check_path_available() const {
     const std::string& path = replacement_.target();
     const Result<PathInfo> found = disk_.inspect_path(path);
     if (!found) return found.error();
@@ -104,17 +104,17 @@ class FileDestination final : public ExportDestination {
     return {};
   }
 
-  Result<std::unique_ptr<WritableFile>> create() {
-    has_created_ = true;
+  Result<std::unique_ptr<WritableFile>> create_temporary_file() {
+    has_created_file_ = true;
     return context_.tasks.await<Result<std::unique_ptr<WritableFile>>>(
         [this](auto done) { disk_.create_file(replacement_.temporary_path(), std::move(done)); });
   }
 
   // Encodes all keys in the RDB format. If `file` is null, it only counts the bytes.
   Result<void> encode(ExportSource& source, FileWriter* file) {
-    bytes_ = 0;
+    encoded_bytes_ = 0;
     const auto append = [this, file](std::string bytes) {
-      bytes_ += bytes.size();
+      encoded_bytes_ += bytes.size();
       return file != nullptr ? file->append(std::move(bytes)) : Result<void>();
     };
     const std::unique_ptr<RdbExport> rdb =
@@ -127,15 +127,15 @@ class FileDestination final : public ExportDestination {
   }
 
   Report report(const ExportSource& source, std::string_view verb) const {
-    return export_report(verb, context_.request.places.front(), counts_, bytes_, source.time());
+    return export_report(verb, context_.request.places.front(), counts_, encoded_bytes_, source.time());
   }
 
   const Context& context_;
   Disk& disk_;
   FileReplacement replacement_;
-  bool has_created_ = false;
+  bool has_created_file_ = false;
   ExportSource::Counts counts_;
-  std::uint64_t bytes_ = 0;
+  std::uint64_t encoded_bytes_ = 0;
 };
 
 }  // namespace

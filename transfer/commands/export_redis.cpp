@@ -20,26 +20,27 @@ namespace {
 
 // The keys and libraries that one pass over the export's source has found.
 struct ExportContents {
-  struct Keys {
+  struct KeyCounts {
     std::uint64_t all = 0;
-    std::uint64_t lasting = 0;  // The number of keys that cannot expire.
+    std::uint64_t without_expiry = 0;  // The number of keys that cannot expire.
   };
-  std::array<Keys, kSelectableDatabases> keys{};
+  std::array<KeyCounts, kSelectableDatabases> keys{};
   std::vector<std::string> libraries;
   std::uint64_t bytes = 0;
   // The number of keys that the server cannot hold, by reason. Keys that --skip leaves out are not counted.
-  std::map<Misfit, std::uint64_t> misfits;
-  std::vector<std::string> named;  // One line of text for each of the first keys that the server cannot hold.
+  std::map<IncompatibilityKind, std::uint64_t> incompatible_keys;
+  std::vector<std::string>
+      incompatible_lines;  // One line of text for each of the first keys that the server cannot hold.
   // The same keys as JSON objects, for the machine-readable report.
-  std::vector<JsonObject> named_fields;
+  std::vector<JsonObject> incompatible_fields;
   // The number of keys that --skip leaves out.
   std::uint64_t skipped = 0;
 };
 
 // Encodes all keys, and passes them to the sender if there is one.
-class RedisCopy final : public RecordSink {
+class EncodingPass final : public RecordSink {
  public:
-  RedisCopy(const Context& context, const RedisAbilities& abilities, UnixMs time, RedisSender* sender)
+  EncodingPass(const Context& context, const RedisAbilities& abilities, UnixMs time, RedisSender* sender)
       : context_(context), encoder_(abilities, time, context.request.no_field_deadlines), sender_(sender) {}
 
   Result<void> take(const Record& record) override {
@@ -47,11 +48,11 @@ class RedisCopy final : public RecordSink {
     if (!encoded) return encoded.error();
     if (!*encoded) return {};
     EncodedKey& key = **encoded;
-    if (key.misfit) return take_misfit(record.database, record.key, *key.misfit);
-    if (key.has_losses && !std::exchange(has_losses_, true))
+    if (key.incompatibility) return take_incompatible(record.database, record.key, *key.incompatibility);
+    if (key.has_losses && !std::exchange(has_warned_of_stream_losses_, true))
       context_.progress.warn(stream_losses_warning(record.key));
-    ExportContents::Keys& keys = contents_.keys.at(record.database);
-    keys = {keys.all + 1, keys.lasting + (key.may_expire ? 0 : 1)};
+    ExportContents::KeyCounts& keys = contents_.keys.at(record.database);
+    keys = {keys.all + 1, keys.without_expiry + (key.may_expire ? 0 : 1)};
     contents_.bytes += key.commands.largest_argument() + record.key.size();
     return sender_ != nullptr ? sender_->send(record.database, std::move(key.commands)) : Result<void>();
   }
@@ -59,21 +60,24 @@ class RedisCopy final : public RecordSink {
     contents_.libraries.emplace_back(code);
     return {};
   }
-  Result<void> take_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause) override {
+  Result<void> take_incompatible(SourceDatabase database, std::string_view key,
+                                 const Incompatibility& cause) override {
     const bool is_skipped = context_.request.load.selection.skips(cause.reason);
-    ++(is_skipped ? contents_.skipped : contents_.misfits[cause.reason]);
-    if (contents_.named_fields.size() >= limits::kMisfitsNamedMax) return {};
-    contents_.named.push_back(fmt::format("{} \"{}\" in database {}: {}",
-                                          is_skipped ? "leaving out" : "cannot export", printable(key),
-                                          database, cause.detail));
-    JsonObject& fields = contents_.named_fields.emplace_back();
-    fields.text("key", printable(key)).number("database", database).text("reason", misfit_name(cause.reason));
+    ++(is_skipped ? contents_.skipped : contents_.incompatible_keys[cause.reason]);
+    if (contents_.incompatible_fields.size() >= limits::kIncompatibleKeysNamedMax) return {};
+    contents_.incompatible_lines.push_back(fmt::format("{} \"{}\" in database {}: {}",
+                                                       is_skipped ? "leaving out" : "cannot export",
+                                                       printable(key), database, cause.detail));
+    JsonObject& fields = contents_.incompatible_fields.emplace_back();
+    fields.text("key", printable(key))
+        .number("database", database)
+        .text("reason", incompatibility_name(cause.reason));
     return {};
   }
 
   Result<ExportContents> read(ExportSource& source) {
     const auto counts = source.read(*this, sender_ != nullptr ? "sending" : "checking");
-    const Result<void> whole = counts ? encoder_.check_all_whole() : counts.error();
+    const Result<void> whole = counts ? encoder_.check_all_complete() : counts.error();
     if (!whole) return whole.error();
     return std::move(contents_);
   }
@@ -83,19 +87,20 @@ class RedisCopy final : public RecordSink {
   KeyEncoder encoder_;
   RedisSender* sender_;
   ExportContents contents_;
-  bool has_losses_ = false;
+  bool has_warned_of_stream_losses_ = false;
 };
 
-std::string misfit_advice(Misfit reason, std::uint64_t keys) {
+std::string incompatibility_advice(IncompatibilityKind reason, std::uint64_t keys) {
   const char* remedy =
-      reason == Misfit::kModule ? "use a server that has the JSON module"
-      : reason == Misfit::kFieldDeadlines
+      reason == IncompatibilityKind::kModule ? "use a server that has the JSON module"
+      : reason == IncompatibilityKind::kFieldDeadlines
           ? "use Redis 7.4 or Valkey 9, say --no-field-deadlines to let the fields last for ever"
-      : reason == Misfit::kTooLarge ? "raise the server's proto-max-bulk-len to that size and its "
-                                      "client-query-buffer-limit to twice as much"
-                                    : "rename the key";
+      : reason == IncompatibilityKind::kTooLarge
+          ? "raise the server's proto-max-bulk-len to that size and its "
+            "client-query-buffer-limit to twice as much"
+          : "rename the key";
   return fmt::format("{}: {}, or leave {} out with --skip {}", counted(keys, "key"), remedy,
-                     keys == 1 ? "it" : "them", misfit_name(reason));
+                     keys == 1 ? "it" : "them", incompatibility_name(reason));
 }
 
 // Returns the databases of the destination that the command line allows the export to fill.
@@ -113,7 +118,7 @@ class RedisDestination final : public ExportDestination {
       : context_(context),
         request_(context.request),
         closing_(closing),
-        allowed_(destination_databases(request_)) {}
+        allowed_databases_(destination_databases(request_)) {}
 
   Result<std::optional<Report>> prepare() override {
     Result<RedisSourceOptions> options = redis_options(context_);
@@ -134,34 +139,35 @@ class RedisDestination final : public ExportDestination {
     return std::optional(std::move(report));
   }
 
-  Result<Report> rehearse(ExportSource& source) override {
+  Result<Report> dry_run(ExportSource& source) override {
     Result<void> fits = source.try_snapshots([&]() -> Result<void> {
       Result<ExportContents> read =
-          RedisCopy(context_, target_->abilities(), source.time(), nullptr).read(source);
+          EncodingPass(context_, target_->abilities(), source.time(), nullptr).read(source);
       if (read) contents_ = std::move(*read);
       return read ? Result<void>() : read.error();
     });
-    if (fits && !contents_.misfits.empty()) return misfit_report();
-    if (fits) fits = check_again();
+    if (fits && !contents_.incompatible_keys.empty()) return incompatible_keys_report();
+    if (fits) fits = reconnect_and_check();
     // The user may take hours to confirm, so all checks are repeated after each confirmation.
-    while (fits && needs_agreement()) {
-      agreed_.add(emptied());
-      const std::string question = fmt::format("Delete {} of {}?", describe_existing(emptied()), name());
+    while (fits && needs_confirmation()) {
+      confirmed_databases_.add(databases_to_empty());
+      const std::string question =
+          fmt::format("Delete {} of {}?", describe_existing(databases_to_empty()), name());
       if (!request_.load.confirm(question)) return Error{"nothing was changed"};
-      fits = check_again();
+      fits = reconnect_and_check();
     }
     return fits ? Result<Report>(report(source, /*is_plan=*/true)) : fits.error();
   }
 
   Result<Report> write(ExportSource& source) override {
-    if (Result<Report> plan = rehearse(source); !plan || !plan->failure.empty()) return plan;
-    const Result<void> sent = written_.any() ? send_keys(source) : send_libraries();
+    if (Result<Report> plan = dry_run(source); !plan || !plan->failure.empty()) return plan;
+    const Result<void> sent = databases_to_write_.any() ? send_keys(source) : send_libraries();
     return sent ? Result<Report>(report(source, /*is_plan=*/false)) : sent.error();
   }
 
   Result<void> commit() override { return sender_ ? sender_->end() : Result<void>(); }
 
-  std::string give_up() override {
+  std::string clean_up_after_failure() override {
     if (!has_changed_keys_) return {};
     return name() + " is incomplete, so do not use it; to start over, repeat the command with --replace";
   }
@@ -174,17 +180,18 @@ class RedisDestination final : public ExportDestination {
     Result<RedisTarget> opened = RedisTarget::open(context_.tasks, options_);
     if (!opened) return opened.error();
     target_.emplace(std::move(*opened));
-    filled_ = marked_ = {};
-    allowed_.for_each([this](Database database) {
-      if (existing(database) > 0) filled_.add(database);
-      if (existing(database) > 0 && target_->databases()[database.number].has_marker) marked_.add(database);
+    nonempty_databases_ = marked_databases_ = {};
+    allowed_databases_.for_each([this](Database database) {
+      if (existing(database) > 0) nonempty_databases_.add(database);
+      if (existing(database) > 0 && target_->databases()[database.number].has_marker)
+        marked_databases_.add(database);
     });
     return {};
   }
 
-  bool has(Database database) const { return database.number < target_->databases().size(); }
+  bool has_database(Database database) const { return database.number < target_->databases().size(); }
   std::uint64_t existing(Database database) const {
-    return has(database) ? target_->databases()[database.number].keys : 0;
+    return has_database(database) ? target_->databases()[database.number].keys : 0;
   }
   std::string describe_existing(DatabaseSet databases) const {
     std::uint64_t keys = 0;
@@ -195,8 +202,8 @@ class RedisDestination final : public ExportDestination {
   // Returns true if applications may already be writing to the destination. After a successful --finish, the
   // applications use a Redis, and the cluster's keys are outdated.
   bool may_be_in_use() const {
-    return closing_ != nullptr && closing_->finished() != nullptr && filled_.any() && !marked_.any() &&
-           !request_.load.again;
+    return closing_ != nullptr && closing_->finished() != nullptr && nonempty_databases_.any() &&
+           !marked_databases_.any() && !request_.load.again;
   }
 
   Result<void> check_existing_keys() const {
@@ -205,16 +212,16 @@ class RedisDestination final : public ExportDestination {
           "`ringhold {}` has finished, so {} may have newer keys than the cluster; nothing was changed. To "
           "overwrite them all the same, say --replace --again",
           closing_->finished()->spec.title, name())};
-    if (!filled_.any() || replaces()) return {};
+    if (!nonempty_databases_.any() || replaces()) return {};
     return Error{fmt::format(
-        "{} has {}{}; nothing was changed. {}", name(), describe_existing(filled_),
-        marked_.any() ? ", from an export that has not ended" : "",
+        "{} has {}{}; nothing was changed. {}", name(), describe_existing(nonempty_databases_),
+        marked_databases_.any() ? ", from an export that has not ended" : "",
         request_.load.selection.has_match()
             ? "With --match, export into an empty server or database"
             : "--replace empties the databases that the export fills, and --replace --dry-run names them")};
   }
 
-  Result<void> check_room() const {
+  Result<void> check_capacity() const {
     for (std::size_t number = target_->databases().size(); number < contents_.keys.size(); ++number) {
       if (contents_.keys[number].all == 0) continue;
       return Error{fmt::format(
@@ -245,32 +252,33 @@ class RedisDestination final : public ExportDestination {
   // Chooses the databases whose keys the export replaces. A database in which the export has no keys may
   // belong to another application, so it is left alone unless the user has named it. A database that an
   // earlier call has chosen stays chosen.
-  void choose_written() {
-    written_.add(marked_);
-    allowed_.for_each([this](Database database) {
-      const bool is_named = request_.load.selection.chooses_databases() && has(database);
-      if (contents_.keys[database.number].all > 0 || is_named) written_.add(database);
+  void choose_databases_to_write() {
+    databases_to_write_.add(marked_databases_);
+    allowed_databases_.for_each([this](Database database) {
+      const bool is_named = request_.load.selection.chooses_databases() && has_database(database);
+      if (contents_.keys[database.number].all > 0 || is_named) databases_to_write_.add(database);
     });
-    if (const DatabaseSet left = without(filled_, written_); left.any())
+    if (const DatabaseSet left = without(nonempty_databases_, databases_to_write_); left.any())
       context_.progress.warn(fmt::format(
           "{} keeps its {}, where the export has none; if they are outdated, delete them with FLUSHDB",
           name(), describe_existing(left)));
   }
 
-  DatabaseSet emptied() const { return filled_ & written_; }
-  bool needs_agreement() const {
-    return request_.load.confirm && !request_.load.is_dry_run && without(emptied(), agreed_).any();
+  DatabaseSet databases_to_empty() const { return nonempty_databases_ & databases_to_write_; }
+  bool needs_confirmation() const {
+    return request_.load.confirm && !request_.load.is_dry_run &&
+           without(databases_to_empty(), confirmed_databases_).any();
   }
 
   // Reconnects, and repeats all checks of the destination. Since the last check, the server may have changed
   // or dropped the idle connection, or another export may have finished.
-  Result<void> check_again() {
+  Result<void> reconnect_and_check() {
     Result<void> fits = closing_ != nullptr ? closing_->refresh() : Result<void>();
     if (fits) fits = connect();
     if (fits) fits = check_existing_keys();
-    if (fits) fits = check_room();
+    if (fits) fits = check_capacity();
     if (fits) fits = check_libraries();
-    if (fits) choose_written();
+    if (fits) choose_databases_to_write();
     return fits;
   }
 
@@ -287,7 +295,7 @@ class RedisDestination final : public ExportDestination {
 
   Result<void> send_keys(ExportSource& source) {
     std::vector<std::uint32_t> numbers;
-    written_.for_each([&numbers](Database database) { numbers.push_back(database.number); });
+    databases_to_write_.for_each([&numbers](Database database) { numbers.push_back(database.number); });
     // The lowest database holds kExportMarker and is flushed first. So another export that is still writing
     // to this server stops at the first flush.
     for (const std::uint32_t number : replaces() ? numbers : std::vector<std::uint32_t>()) {
@@ -300,9 +308,10 @@ class RedisDestination final : public ExportDestination {
     if (Result<void> begun = sender_->begin(); !begun) return begun;
     has_changed_keys_ = true;
     if (Result<void> loaded = send_libraries(); !loaded) return loaded;
-    const auto sent = RedisCopy(context_, target_->abilities(), source.time(), &*sender_).read(source);
+    const auto sent = EncodingPass(context_, target_->abilities(), source.time(), &*sender_).read(source);
     if (!sent) return sent.error();
-    if (!sent->misfits.empty()) return Error{name() + " has changed its settings during the export"};
+    if (!sent->incompatible_keys.empty())
+      return Error{name() + " has changed its settings during the export"};
     Result<void> whole = sender_->drain();
     if (whole) whole = target_->check_nothing_evicted();
     for (const std::uint32_t number : numbers) {
@@ -313,23 +322,24 @@ class RedisDestination final : public ExportDestination {
     return whole ? target_->select(numbers.front()) : whole;
   }
 
-  Result<void> check_key_count(std::uint32_t number, const ExportContents::Keys& sent,
+  Result<void> check_key_count(std::uint32_t number, const ExportContents::KeyCounts& sent,
                                std::uint64_t markers) {
     const Result<void> selected = target_->select(number);
     const Result<ReplyValue> size = selected ? target_->call({"DBSIZE"}) : selected.error();
     if (!size) return size.error();
     const auto found = static_cast<std::uint64_t>(size->integer);
-    if (found >= sent.lasting + markers && found <= sent.all + markers) return {};
+    if (found >= sent.without_expiry + markers && found <= sent.all + markers) return {};
     return Error{
         fmt::format("another client has written to database {} of {} during the export: stop that client",
                     number, name())};
   }
 
-  Report misfit_report() const {
+  Report incompatible_keys_report() const {
     std::vector<std::string> advice;
-    for (const auto& [reason, keys] : contents_.misfits) advice.push_back(misfit_advice(reason, keys));
-    Report report{.lines = contents_.named};
-    report.fields.list("misfits", contents_.named_fields);
+    for (const auto& [reason, keys] : contents_.incompatible_keys)
+      advice.push_back(incompatibility_advice(reason, keys));
+    Report report{.lines = contents_.incompatible_lines};
+    report.fields.list("misfits", contents_.incompatible_fields);
     report.failure = fmt::format("{} cannot hold all keys, and was not changed. For {}", name(),
                                  fmt::join(advice, ". For "));
     return report;
@@ -338,9 +348,9 @@ class RedisDestination final : public ExportDestination {
   Report report(const ExportSource& source, bool is_plan) const {
     ExportSource::Counts counts{.libraries = contents_.libraries.size()};
     std::vector<JsonObject> plan;
-    allowed_.for_each([&](Database database) {
+    allowed_databases_.for_each([&](Database database) {
       const std::uint64_t copied = contents_.keys[database.number].all;
-      const std::uint64_t deleted = written_.has(database) ? existing(database) : 0;
+      const std::uint64_t deleted = databases_to_write_.has(database) ? existing(database) : 0;
       counts.keys += copied;
       if (copied == 0 && existing(database) == 0) return;
       JsonObject& row = plan.emplace_back().number("database", database.number).number("deleted", deleted);
@@ -348,14 +358,14 @@ class RedisDestination final : public ExportDestination {
     });
     Report report =
         export_report(is_plan ? "would copy" : "copied", name(), counts, contents_.bytes, source.time());
-    std::vector<std::string> before = contents_.named;
-    if (emptied().any())
+    std::vector<std::string> before = contents_.incompatible_lines;
+    if (databases_to_empty().any())
       before.push_back(fmt::format("{} {} of {}", is_plan ? "would delete" : "deleted",
-                                   describe_existing(emptied()), name()));
+                                   describe_existing(databases_to_empty()), name()));
     report.lines.insert(report.lines.begin(), before.begin(), before.end());
     report.fields.list("plan", plan)
         .number("skipped", contents_.skipped)
-        .list("misfits", contents_.named_fields);
+        .list("misfits", contents_.incompatible_fields);
     return report;
   }
 
@@ -367,11 +377,11 @@ class RedisDestination final : public ExportDestination {
   std::optional<RedisSender> sender_;
   ExportContents contents_;
   // The following sets hold databases of the destination.
-  DatabaseSet allowed_;  // The databases that the command line selects.
-  DatabaseSet filled_;   // The databases that already have keys.
-  DatabaseSet marked_;   // The databases that have the marker key of an unfinished export.
-  DatabaseSet written_;  // The databases whose keys the export replaces.
-  DatabaseSet agreed_;   // The databases that the user has agreed to empty.
+  DatabaseSet allowed_databases_;    // The databases that the command line selects.
+  DatabaseSet nonempty_databases_;   // The databases that already have keys.
+  DatabaseSet marked_databases_;     // The databases that have the marker key of an unfinished export.
+  DatabaseSet databases_to_write_;   // The databases whose keys the export replaces.
+  DatabaseSet confirmed_databases_;  // The databases that the user has agreed to empty.
   bool has_changed_keys_ = false;
 };
 

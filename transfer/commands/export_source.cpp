@@ -22,7 +22,7 @@ class ExportFilter final : public RecordSink {
 
   Result<void> take(const Record& record) override {
     if (!selection().takes(record.database, record.key)) return {};
-    const Result<Database> place = place_of(record.database);
+    const Result<Database> place = destination_of(record.database);
     if (!place) return place.error();
     Record placed = record;
     placed.database = place->number;
@@ -34,8 +34,9 @@ class ExportFilter final : public RecordSink {
     ++libraries_;
     return out_.take_library(code);
   }
-  Result<void> take_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause) override {
-    return out_.take_misfit(database, key, cause);
+  Result<void> take_incompatible(SourceDatabase database, std::string_view key,
+                                 const Incompatibility& cause) override {
+    return out_.take_incompatible(database, key, cause);
   }
   void warn(std::string_view text) override { context_.progress.warn(text); }
   void advance(std::uint64_t done, std::uint64_t total) override {
@@ -49,14 +50,14 @@ class ExportFilter final : public RecordSink {
  private:
   const Selection& selection() const { return selection_; }
 
-  Result<Database> place_of(SourceDatabase source) {
+  Result<Database> destination_of(SourceDatabase source) {
     const std::optional<Database> target = selection().target_of(source);
     if (!target)
       return Error{fmt::format("database {} has keys, and --database gives its number to another one",
                                source_database_name(source))};
-    filled_.add(*target);
+    used_databases_.add(*target);
     const Database one_redis{static_cast<std::uint8_t>(context_.request.one_redis_as.value_or(0))};
-    if (filled_.has(kOneRedis) && filled_.has(one_redis))
+    if (used_databases_.has(kOneRedis) && used_databases_.has(one_redis))
       return Error{fmt::format(
           "the keys behind --one-redis need a database of their own in the export, and database {} has keys: "
           "name an empty one with --one-redis-as N, or choose with --database",
@@ -67,7 +68,7 @@ class ExportFilter final : public RecordSink {
   const Context& context_;
   Selection selection_;
   RecordSink& out_;
-  DatabaseSet filled_;
+  DatabaseSet used_databases_;
   std::uint64_t keys_ = 0;
   std::uint64_t libraries_ = 0;
 };
@@ -104,7 +105,7 @@ Result<void> ExportSource::refresh() {
 
 Result<void> ExportSource::open() {
   CutRequest cut = context_.cut();
-  if (!context_.request.from.empty()) cut.damaged = &damaged_;
+  if (!context_.request.from.empty()) cut.damaged = &damaged_snapshots_;
   auto opened = open_archive(context_, *store_, cut);
   if (!opened) return opened.error();
   source_ = std::move(*opened);
@@ -122,10 +123,10 @@ Result<void> ExportSource::open() {
 // not tried again.
 Result<void> ExportSource::try_snapshots(const std::function<Result<void>()>& attempt) {
   for (;;) {
-    const std::size_t known = damaged_.size();
+    const std::size_t known = damaged_snapshots_.size();
     Result<void> done = open();
     if (done) done = attempt();
-    if (damaged_.size() == known) return done;
+    if (damaged_snapshots_.size() == known) return done;
   }
 }
 

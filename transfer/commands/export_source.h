@@ -39,7 +39,7 @@ class ExportSource {
 
   const Context& context_;
   std::unique_ptr<ObjectStore> store_;
-  std::set<std::string> damaged_;
+  std::set<std::string> damaged_snapshots_;
   std::unique_ptr<ArchiveSource> source_;
   Selection selection_;
 };

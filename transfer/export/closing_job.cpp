@@ -10,7 +10,8 @@
 
 namespace ringhold::transfer {
 
-Result<ClosingJob> ClosingJob::look(Cluster& cluster, const std::string& destination, Selection selection) {
+Result<ClosingJob> ClosingJob::inspect(Cluster& cluster, const std::string& destination,
+                                       Selection selection) {
   Result<Target> target = survey(cluster);
   if (!target) return target.error();
   if (const std::string& name = selection.source_tenant(); !name.empty()) {
@@ -28,7 +29,7 @@ Result<ClosingJob> ClosingJob::look(Cluster& cluster, const std::string& destina
                 .title = fmt::format("export {}{} --finish", destination, selection.text())};
   target->choose_job(spec.name);
   ClosingJob job(cluster, std::move(spec), checksum(destination) | 1U, std::move(*target));
-  if (const Result<void> quiet = job.check_no_load(); !quiet) return quiet.error();
+  if (const Result<void> quiet = job.check_no_conflicting_job(); !quiet) return quiet.error();
   return job;
 }
 
@@ -36,17 +37,17 @@ Result<void> ClosingJob::refresh() {
   Result<Target> target = survey(cluster_, spec_.name);
   if (!target) return target.error();
   target_ = std::move(*target);
-  return check_no_load();
+  return check_no_conflicting_job();
 }
 
-bool ClosingJob::matters(std::size_t shard) const {
+bool ClosingJob::owns_closed_slots(std::size_t shard) const {
   return (target_.layout.units_of(shard) & units_of(spec_.databases)).any();
 }
 
 bool ClosingJob::is_closed_by(std::uint64_t run) const {
   for (std::size_t index = 0; index < target_.shards.size(); ++index) {
     const std::optional<LoadJob>& job = target_.shards[index].job;
-    if (matters(index) && !(job && job->is_open() && job->spec.run == run)) return false;
+    if (owns_closed_slots(index) && !(job && job->is_open() && job->spec.run == run)) return false;
   }
   return true;
 }
@@ -74,7 +75,7 @@ bool ClosingJob::is_finished_here() const {
 // Fails if a restore or import conflicts with the export. An import that follows a Redis always conflicts:
 // that Redis may be the export's destination, and the import would then copy the flush of --replace into the
 // cluster.
-Result<void> ClosingJob::check_no_load() const {
+Result<void> ClosingJob::check_no_conflicting_job() const {
   for (const LoadSpec& other : target_.all_open_jobs()) {
     if (is_export(other) || !(other.has_commands || other.databases.meets(spec_.databases))) continue;
     return Error{fmt::format(
@@ -99,7 +100,7 @@ Result<void> ClosingJob::close(Progress& progress) {
     return {};
   }
   const bool was_open = target_.open_job() == nullptr;
-  has_tried_ = true;
+  has_tried_to_close_ = true;
   Result<Target> closed = begin_without_steps(cluster_, progress, spec_);
   if (!closed) return closed.error();
   target_ = std::move(*closed);
@@ -119,7 +120,7 @@ Result<void> ClosingJob::check_still_closed() {
 Result<void> ClosingJob::mark_finished() {
   may_reopen_ = false;
   return cluster_.tasks().run_all(target_.shards.size(), limits::kShardsAtOnce, [this](std::size_t index) {
-    if (!matters(index)) return Result<void>();
+    if (!owns_closed_slots(index)) return Result<void>();
     ShardLink link(cluster_, target_.shards[index].name);
     const Result<std::string> marked =
         link.call_for_text({"LOAD", "FINISH", link.shard().id, std::to_string(spec_.run),
@@ -129,12 +130,12 @@ Result<void> ClosingJob::mark_finished() {
 }
 
 std::string ClosingJob::reopen() {
-  if (!has_tried_ && target_.open_job() == nullptr) return {};
+  if (!has_tried_to_close_ && target_.open_job() == nullptr) return {};
   const bool is_taken_over = target_.open_job() != nullptr && target_.open_job()->spec.run != spec_.run;
   if (may_reopen_ && !is_taken_over && end_run(cluster_, target_, spec_.run, /*is_done=*/false))
     return "The cluster is open again, and has all its keys";
   return fmt::format("The cluster {} closed; `ringhold export --abort` opens it with all its keys",
-                     has_tried_ ? "may still be" : "stays");
+                     has_tried_to_close_ ? "may still be" : "stays");
 }
 
 Result<Report> abort_export(Cluster& cluster, const JobChoice& choice) {

@@ -22,7 +22,7 @@ class ClosingJob {
  public:
   // Asks all shards for their jobs, as refresh() does, and closes nothing yet. `destination` is a URL or a
   // path.
-  static Result<ClosingJob> look(Cluster& cluster, const std::string& destination, Selection selection);
+  static Result<ClosingJob> inspect(Cluster& cluster, const std::string& destination, Selection selection);
 
   // Asks all shards for their jobs again. It fails if a restore or import is changing the exported databases,
   // or if any import is following a Redis.
@@ -58,16 +58,16 @@ class ClosingJob {
         destination_id_(destination_id),
         target_(std::move(target)) {}
 
-  Result<void> check_no_load() const;
+  Result<void> check_no_conflicting_job() const;
   // Returns true if the shard owns any slots that the job closes.
-  bool matters(std::size_t shard) const;
+  bool owns_closed_slots(std::size_t shard) const;
   bool is_closed_by(std::uint64_t run) const;
 
   Cluster& cluster_;
   LoadSpec spec_;
   std::uint64_t destination_id_;
   Target target_;
-  bool has_tried_ = false;
+  bool has_tried_to_close_ = false;
   bool may_reopen_ = false;
 };
 

@@ -42,13 +42,14 @@ void add_timed_hash(const Record& record, const ExportedValue& hash, CommandList
     const FieldItem field = decode_field_item(hash.timed_items[i]).value();
     payload.text(field.name);
     payload.text(hash.timed_items[i + 1]);
-    if (hash.earliest != kNoDeadline && field.deadline != kNoDeadline)
+    if (hash.earliest_expiry != kNoDeadline && field.deadline != kNoDeadline)
       names_by_deadline[field.deadline].push_back(field.name);
   }
   add_restore(record, record.deadline, std::move(payload), out);
   for (const auto& [deadline, names] : names_by_deadline) {
-    for (std::size_t at = 0; at < names.size(); at += limits::kExportFieldsAtOnce) {
-      const Words some = Words(names).subspan(at, std::min(limits::kExportFieldsAtOnce, names.size() - at));
+    for (std::size_t at = 0; at < names.size(); at += limits::kExportFieldsPerCommand) {
+      const Words some =
+          Words(names).subspan(at, std::min(limits::kExportFieldsPerCommand, names.size() - at));
       const std::string time = std::to_string(deadline);
       const std::string count = std::to_string(some.size());
       std::vector<std::string_view> words = {"HPEXPIREAT", record.key, time, "FIELDS", count};
@@ -126,27 +127,28 @@ Result<std::optional<EncodedKey>> KeyEncoder::take(const Record& record) {
   if (!whole) return whole.error();
   if (!*whole) return std::optional<EncodedKey>();
   ExportedValue& value = **whole;
-  if (drops_field_deadlines_ && value.earliest != kNoDeadline) value.drop_field_deadlines(now_);
+  if (drops_field_deadlines_ && value.earliest_expiry != kNoDeadline) value.drop_field_deadlines(now_);
   if (value.count == 0 && record.type != ValueType::kString) return std::optional<EncodedKey>();
-  const bool has_field_deadlines = value.earliest != kNoDeadline;
+  const bool has_field_deadlines = value.earliest_expiry != kNoDeadline;
   EncodedKey key{.may_expire = record.deadline != kNoDeadline || has_field_deadlines,
                  .has_losses = value.stream.has_losses()};
   if (const Result<void> added = add_whole_value(record, value, key.commands); !added) return added.error();
-  key.misfit = misfit_of(record, has_field_deadlines, key.commands);
+  key.incompatibility = incompatibility_of(record, has_field_deadlines, key.commands);
   return std::optional(std::move(key));
 }
 
-std::optional<MisfitCause> KeyEncoder::misfit_of(const Record& record, bool has_field_deadlines,
-                                                 const CommandList& commands) const {
+std::optional<Incompatibility> KeyEncoder::incompatibility_of(const Record& record, bool has_field_deadlines,
+                                                              const CommandList& commands) const {
   if (record.key == kExportMarker)
-    return MisfitCause{Misfit::kDatabase, "the export needs this name for its own marker"};
+    return Incompatibility{IncompatibilityKind::kDatabase, "the export needs this name for its own marker"};
   if (record.type == ValueType::kJson && !abilities_.has_documents)
-    return MisfitCause{Misfit::kModule, "it is a JSON document"};
+    return Incompatibility{IncompatibilityKind::kModule, "it is a JSON document"};
   if (has_field_deadlines && !abilities_.has_field_deadlines)
-    return MisfitCause{Misfit::kFieldDeadlines, "its fields have expiry times"};
+    return Incompatibility{IncompatibilityKind::kFieldDeadlines, "its fields have expiry times"};
   if (commands.largest_argument() > abilities_.argument_bytes_max ||
       commands.bytes().size() > abilities_.request_bytes_max)
-    return MisfitCause{Misfit::kTooLarge, "it takes " + format_bytes(commands.bytes().size())};
+    return Incompatibility{IncompatibilityKind::kTooLarge,
+                           "it takes " + format_bytes(commands.bytes().size())};
   return std::nullopt;
 }
 

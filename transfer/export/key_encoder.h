@@ -51,7 +51,7 @@ class CommandList {
 struct EncodedKey {
   CommandList commands;  // The commands that create the key. They assume that the key does not exist.
   // Set if the server cannot hold the key. The commands must not be sent then.
-  std::optional<MisfitCause> misfit;
+  std::optional<Incompatibility> incompatibility;
   bool may_expire = false;
   // True if the key is a stream that loses information in the export. See ExportedStream::finish().
   bool has_losses = false;
@@ -67,11 +67,11 @@ class KeyEncoder {
   // Adds a record, which is a key or a piece of a large key. Returns the encoded key if this record is its
   // last piece, unless the value is an empty collection.
   Result<std::optional<EncodedKey>> take(const Record& record);
-  Result<void> check_all_whole() const { return values_.check_all_whole(); }
+  Result<void> check_all_complete() const { return values_.check_all_complete(); }
 
  private:
-  std::optional<MisfitCause> misfit_of(const Record& record, bool has_field_deadlines,
-                                       const CommandList& commands) const;
+  std::optional<Incompatibility> incompatibility_of(const Record& record, bool has_field_deadlines,
+                                                    const CommandList& commands) const;
 
   RedisAbilities abilities_;
   UnixMs now_;

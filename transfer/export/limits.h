@@ -9,12 +9,12 @@
 namespace ringhold::limits {
 
 // A transaction is sent once it has this size. Redis executes it in some tens of milliseconds.
-inline constexpr std::size_t kExportRoundBytes = kMiB;
+inline constexpr std::size_t kExportTransactionBytes = kMiB;
 // How long to wait for a reply. Redis answers nothing while it restores a value of 512 MB or empties a large
 // database.
-inline constexpr auto kExportReplySilenceMax = std::chrono::minutes(2);
+inline constexpr auto kExportReplyTimeout = std::chrono::minutes(2);
 // The maximum number of hash fields in one HPEXPIREAT.
-inline constexpr std::size_t kExportFieldsAtOnce = 1000;
+inline constexpr std::size_t kExportFieldsPerCommand = 1000;
 // Redis's defaults for proto-max-bulk-len and client-query-buffer-limit. They are assumed if a server hides
 // its settings.
 inline constexpr std::size_t kRedisArgumentBytesMax = 512 * kMiB;

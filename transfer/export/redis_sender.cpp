@@ -14,49 +14,52 @@ Result<void> RedisSender::begin() {
 }
 
 Result<void> RedisSender::send(std::uint32_t database, CommandList commands) {
-  const std::size_t bytes_max = std::min(limits::kExportRoundBytes, target_.abilities().request_bytes_max);
-  if (!round_.bytes().empty() && round_.bytes().size() + commands.bytes().size() > bytes_max) {
-    if (Result<void> sent = send_round(); !sent) return sent;
+  const std::size_t bytes_max =
+      std::min(limits::kExportTransactionBytes, target_.abilities().request_bytes_max);
+  if (!next_transaction_.bytes().empty() &&
+      next_transaction_.bytes().size() + commands.bytes().size() > bytes_max) {
+    if (Result<void> sent = send_transaction(); !sent) return sent;
   }
   select(database);
-  round_.append(std::move(commands));
+  next_transaction_.append(std::move(commands));
   return {};
 }
 
 Result<void> RedisSender::drain() {
-  Result<void> done = send_round();
+  Result<void> done = send_transaction();
   // The last transaction may have taken the server beyond its maxmemory, and only a further write reveals
   // that.
-  round_.add({"SET", kExportMarker, token_});
-  if (done) done = send_round();
-  return done ? await_round() : done;
+  next_transaction_.add({"SET", kExportMarker, token_});
+  if (done) done = send_transaction();
+  return done ? await_transaction() : done;
 }
 
 Result<void> RedisSender::end() {
-  round_.add({"DEL", kExportMarker});
+  next_transaction_.add({"DEL", kExportMarker});
   token_.clear();  // Once the marker is deleted, the GET in await_watch() must return an empty reply.
-  const Result<void> sent = send_round();
-  return sent ? await_round() : sent;
+  const Result<void> sent = send_transaction();
+  return sent ? await_transaction() : sent;
 }
 
 void RedisSender::select(std::uint32_t database) {
-  if (std::exchange(selected_, database) != database) round_.add({"SELECT", std::to_string(database)});
+  if (std::exchange(selected_database_, database) != database)
+    next_transaction_.add({"SELECT", std::to_string(database)});
 }
 
-Result<void> RedisSender::send_round() {
-  if (Result<void> done = await_round(); !done) return done;
+Result<void> RedisSender::send_transaction() {
+  if (Result<void> done = await_transaction(); !done) return done;
   select(marker_database_);
   target_.send("*1\r\n$5\r\nMULTI\r\n");
-  target_.send(round_.bytes());
+  target_.send(next_transaction_.bytes());
   target_.send("*1\r\n$4\r\nEXEC\r\n");
   send_watch();
-  sent_ = std::exchange(round_, {}).labels();
+  labels_in_flight_ = std::exchange(next_transaction_, {}).labels();
   return {};
 }
 
-Result<void> RedisSender::await_round() {
-  if (!sent_) return {};
-  const std::vector<std::string> labels = *std::exchange(sent_, std::nullopt);
+Result<void> RedisSender::await_transaction() {
+  if (!labels_in_flight_) return {};
+  const std::vector<std::string> labels = *std::exchange(labels_in_flight_, std::nullopt);
   // MULTI and each queued command are answered at once. The reply to EXEC then holds the commands' real
   // replies.
   for (std::size_t i = 0; i <= labels.size(); ++i) {
@@ -67,7 +70,7 @@ Result<void> RedisSender::await_round() {
   const Result<ReplyValue> executed = target_.receive();
   if (!executed) return executed.error();
   if (executed->is_error()) return target_.refusal("EXEC", *executed);
-  if (executed->is_null() || executed->elements.size() != labels.size()) return displaced();
+  if (executed->is_null() || executed->elements.size() != labels.size()) return marker_changed_error();
   for (std::size_t i = 0; i < labels.size(); ++i) {
     if (executed->elements[i].is_error()) return target_.refusal(labels[i], executed->elements[i]);
   }
@@ -88,10 +91,10 @@ Result<void> RedisSender::await_watch() {
   const Result<ReplyValue> marker = watched && !watched->is_error() ? target_.receive() : watched;
   if (!marker) return marker.error();
   if (marker->is_error()) return target_.refusal("WATCH", *marker);
-  return marker->text == token_ ? Result<void>() : displaced();
+  return marker->text == token_ ? Result<void>() : marker_changed_error();
 }
 
-Error RedisSender::displaced() const {
+Error RedisSender::marker_changed_error() const {
   return Error{target_.name() +
                " was flushed meanwhile, or another export writes to it: let that one end first"};
 }

@@ -35,19 +35,20 @@ class RedisSender {
 
  private:
   void select(std::uint32_t database);
-  Result<void> send_round();
-  Result<void> await_round();
+  Result<void> send_transaction();
+  Result<void> await_transaction();
   void send_watch();
   Result<void> await_watch();
-  Error displaced() const;
+  Error marker_changed_error() const;
 
   RedisTarget& target_;
   std::uint32_t marker_database_;
   std::string token_;
-  CommandList round_;
-  std::uint32_t selected_ = marker_database_;  // The database that is selected after the commands in round_.
+  CommandList next_transaction_;
+  std::uint32_t selected_database_ =
+      marker_database_;  // The database that is selected after the commands in next_transaction_.
   // The labels of the commands in the transaction that is in flight, if there is one.
-  std::optional<std::vector<std::string>> sent_;
+  std::optional<std::vector<std::string>> labels_in_flight_;
 };
 
 }  // namespace ringhold::transfer

@@ -21,7 +21,7 @@ Result<RedisTarget> RedisTarget::open(Tasks& tasks, const RedisSourceOptions& op
   RedisTarget target(options.url.text, std::move(*node));
   Result<void> fits = target.check_server();
   if (fits) fits = target.read_databases();
-  if (fits) fits = target.try_commands();
+  if (fits) fits = target.probe_commands();
   if (!fits) return fits.error();
   target.read_size_limits();
   return target;
@@ -34,7 +34,7 @@ Result<void> RedisTarget::check_server() {
   const RedisInfo info(reply->text);
   const std::string version = info.text("redis_version");
   memory_bytes_max_ = info.number("maxmemory");
-  evicted_keys_ = info.number("evicted_keys");
+  evicted_keys_at_open_ = info.number("evicted_keys");
   const std::pair<bool, std::string> obstacles[] = {
       {!info.text("ringhold_version").empty(),
        "is a Ringhold: name a Redis or Valkey. To copy keys between clusters, use `ringhold backup` and "
@@ -76,7 +76,7 @@ Result<void> RedisTarget::read_databases() {
 
 // Finds out which commands the server accepts, by queueing them in a transaction that is then discarded. A
 // server queues a command only if it knows the command and the user may run it.
-Result<void> RedisTarget::try_commands() {
+Result<void> RedisTarget::probe_commands() {
   const std::string_view key = kExportMarker;
   const std::pair<std::vector<std::string_view>, bool*> trials[] = {
       {{"RESTORE", key, "0", ""}, nullptr},
@@ -120,7 +120,7 @@ Result<std::vector<std::string>> RedisTarget::libraries() {
 Result<void> RedisTarget::check_nothing_evicted() {
   const Result<ReplyValue> reply = call({"INFO"});
   if (!reply) return reply.error();
-  if (RedisInfo(reply->text).number("evicted_keys") <= evicted_keys_) return {};
+  if (RedisInfo(reply->text).number("evicted_keys") <= evicted_keys_at_open_) return {};
   return Error{name_ + " has evicted keys during the export: send it CONFIG SET maxmemory-policy noeviction"};
 }
 
@@ -131,7 +131,7 @@ void RedisTarget::send(std::string_view commands) {
 }
 
 Result<ReplyValue> RedisTarget::receive() {
-  return node_.connection().receive(limits::kExportReplySilenceMax);
+  return node_.connection().receive(limits::kExportReplyTimeout);
 }
 
 Result<ReplyValue> RedisTarget::call(std::initializer_list<std::string_view> words) {

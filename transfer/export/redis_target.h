@@ -54,7 +54,7 @@ class RedisTarget {
 
   Result<void> check_server();
   Result<void> read_databases();
-  Result<void> try_commands();
+  Result<void> probe_commands();
   void read_size_limits();
 
   std::string name_;
@@ -62,7 +62,7 @@ class RedisTarget {
   RedisAbilities abilities_;
   std::vector<DatabaseState> databases_;
   std::uint64_t memory_bytes_max_ = 0;
-  std::uint64_t evicted_keys_ = 0;
+  std::uint64_t evicted_keys_at_open_ = 0;
 };
 
 }  // namespace ringhold::transfer

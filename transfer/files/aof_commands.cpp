@@ -92,7 +92,8 @@ Result<void> AofCommands::take_unknown(CommandWords words) {
 Result<void> AofCommands::take_module_write(const ModuleWrite& write) {
   if (write.keys.empty()) warnings_.emplace(kSearchIndexesLeftOut);
   for (const std::string_view key : write.keys) {
-    if (Result<void> taken = sink_.take_misfit(database_, key, write.misfit); !taken) return taken;
+    if (Result<void> taken = sink_.take_incompatible(database_, key, write.incompatibility); !taken)
+      return taken;
   }
   return {};
 }

@@ -18,8 +18,9 @@ class WarningCollector final : public RecordSink {
   WarningCollector(RecordSink& sink, std::set<std::string>& warnings) : sink_(sink), warnings_(warnings) {}
   Result<void> take(const Record& record) override { return sink_.take(record); }
   Result<void> take_library(std::string_view code) override { return sink_.take_library(code); }
-  Result<void> take_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause) override {
-    return sink_.take_misfit(database, key, cause);
+  Result<void> take_incompatible(SourceDatabase database, std::string_view key,
+                                 const Incompatibility& cause) override {
+    return sink_.take_incompatible(database, key, cause);
   }
   void warn(std::string_view text) override { warnings_.emplace(text); }
 

@@ -14,7 +14,7 @@ namespace ringhold::transfer {
 
 using CommandWords = std::span<const std::string_view>;
 
-// Receives the content of an AofLog. A misfit may also arrive between commands, in which case it replaces its
+// Receives the content of an AofLog. An incompatible key may also arrive between commands, in which case it replaces its
 // key.
 class AofSink : public RecordSink {
  public:

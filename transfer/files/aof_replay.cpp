@@ -19,8 +19,8 @@ namespace {
 // A script may run for about a minute. It must terminate, because it would not be in the file if it had not
 // ended in Redis.
 constexpr std::uint64_t kScriptSlicesMax = 6000;
-// A real server has only a few libraries, and the first misfits are enough to stop an import.
-constexpr std::size_t kUnfitLibrariesMax = 1000;
+// A real server has only a few libraries, and the first incompatible keys are enough to stop an import.
+constexpr std::size_t kIncompatibleLibrariesMax = 1000;
 // Substrings of the errors with which a script fails in the replay although it succeeded in Redis.
 constexpr std::string_view kScriptRefusals[] = {
     "NOSCRIPT",         "its own database only", "DB index is out of range", "Unknown Redis command",
@@ -76,19 +76,22 @@ Result<void> AofReplay::take(const Record& record) {
 Result<void> AofReplay::take_library(std::string_view code) {
   const Result<std::string> name = FunctionLibraries::name_of(code);
   if (!name)
-    return take_misfit(0, code.substr(0, code.find('\n')), {Misfit::kFunction, name.error().message});
+    return take_incompatible(0, code.substr(0, code.find('\n')),
+                             {IncompatibilityKind::kFunction, name.error().message});
   functions_.set(*name, std::string(code));
   return {};
 }
 
-Result<void> AofReplay::take_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause) {
-  if (cause.reason == Misfit::kFunction) {
-    if (unfit_libraries_.size() < kUnfitLibrariesMax) unfit_libraries_.emplace_back(key, cause.detail);
+Result<void> AofReplay::take_incompatible(SourceDatabase database, std::string_view key,
+                                          const Incompatibility& cause) {
+  if (cause.reason == IncompatibilityKind::kFunction) {
+    if (incompatible_libraries_.size() < kIncompatibleLibrariesMax)
+      incompatible_libraries_.emplace_back(key, cause.detail);
     return {};
   }
   const Result<Store*> store = keys_.select(database);
   if (!store) return store.error();
-  keys_.set_misfit(**store, key, cause);
+  keys_.mark_incompatible(**store, key, cause);
   return check_size();
 }
 
@@ -120,8 +123,8 @@ Result<void> AofReplay::dispatch(const Call& call) {
   const CommandRow* const row = find_command_row(call.words);
   if (row == nullptr && equals_ignore_case(call.words[0], "swapdb")) return swap_databases(call);
   if (row == nullptr && equals_ignore_case(call.words[0], "move")) return move_key(call);
-  // The placeholder for a misfit is a stream, so stream commands would not fail on it with WRONGTYPE.
-  if ((row == nullptr || row->group == CommandGroup::kStream) && propagate_misfit(call)) return {};
+  // The placeholder for an incompatible key is a stream, so stream commands would not fail on it with WRONGTYPE.
+  if ((row == nullptr || row->group == CommandGroup::kStream) && propagate_incompatibility(call)) return {};
   if (row == nullptr)
     return Error{fmt::format("{} has a wrong number of arguments", to_upper(printable(call.words[0])))};
   return execute(call, *row);
@@ -140,11 +143,12 @@ Result<void> AofReplay::execute(const Call& call, const CommandRow& row) {
   if (error.empty()) return {};
   if (row.id != CommandId::kFunctionLoad && row.id != CommandId::kFunctionRestore)
     return count_failure(call, error);
-  // Redis rejects these cases too, so they are failed commands and not misfits.
+  // Redis rejects these cases too, so they are failed commands and not incompatible keys.
   if (mentions(error, "already exists") || mentions(error, "Unknown option"))
     return count_failure(call, error);
   const std::string_view code = row.id == CommandId::kFunctionLoad ? call.words.back() : "FUNCTION RESTORE";
-  return take_misfit(0, code.substr(0, code.find('\n')), {Misfit::kFunction, std::string(error)});
+  return take_incompatible(0, code.substr(0, code.find('\n')),
+                           {IncompatibilityKind::kFunction, std::string(error)});
 }
 
 // Up to Redis 4, and optionally up to Redis 6, the file contains scripts instead of their effects.
@@ -187,10 +191,10 @@ void AofReplay::execute_json(const Call& call) {
     if (!known->rounding.empty()) warn(not_exact_warning(call.database, key, known->rounding));
     if (depends_on_server || (!flavour_ && has_emptied_document(call.store, call.words)))
       warn(not_exact_warning(call.database, key, kServerIsUnknown));
-  } else if (keys_.misfit(call.store, key) == nullptr) {
-    keys_.set_misfit(
+  } else if (keys_.incompatibility(call.store, key) == nullptr) {
+    keys_.mark_incompatible(
         call.store, key,
-        {Misfit::kNotExact,
+        {IncompatibilityKind::kNotExact,
          fmt::format("it is not exact after a {} that Ringhold cannot repeat as the source has executed it; "
                      "let the source load the file and SAVE, and import that RDB",
                      to_upper(printable(call.words[0])))},
@@ -202,8 +206,8 @@ void AofReplay::execute_json(const Call& call) {
 // is still uncertain, because the source may have deleted the key in between.
 bool AofReplay::execute_translated(const Call& call) {
   const std::string_view key = call.words[1];
-  const MisfitCause* cause = keys_.misfit(call.store, key);
-  if (cause != nullptr && cause->reason == Misfit::kNotExact && replaces_document(call.words) &&
+  const Incompatibility* cause = keys_.incompatibility(call.store, key);
+  if (cause != nullptr && cause->reason == IncompatibilityKind::kNotExact && replaces_document(call.words) &&
       call.store.peek(call.store.hash(key))->deadline() == kNoDeadline)
     ScratchKeys::erase(call.store, key, now_);
   const CommandRow* row = find_command_row(call.words);
@@ -214,7 +218,7 @@ std::string_view AofReplay::run_handler_of(const Call& call, const CommandRow& r
   reply_.clear();
   ReplyWriter reply(reply_, RespVersion::k2);
   // Libraries are not compiled here. The sink that receives them compiles them, and reports a failure as a
-  // misfit.
+  // incompatible key.
   const bool needs_lua = is_script(row) || row.id == CommandId::kScriptLoad;
   CommandContext context{.args = call.words,
                          .reply = reply,
@@ -271,7 +275,7 @@ Result<void> AofReplay::copy_key(const Call& call) {
   return copied ? Result<void>() : copied.error();
 }
 
-// The normal RESTORE handler is not used, because the value may be a misfit.
+// The normal RESTORE handler is not used, because the value may be an incompatible key.
 Result<void> AofReplay::restore_key(const Call& call) {
   const CommandWords options = call.words.subspan(4);
   const auto has = [options](std::string_view name) {
@@ -280,7 +284,7 @@ Result<void> AofReplay::restore_key(const Call& call) {
   };
   const std::string_view key = call.words[1];
   if (!has("replace") && call.store.peek(call.store.hash(key)) != nullptr &&
-      keys_.misfit(call.store, key) == nullptr)
+      keys_.incompatibility(call.store, key) == nullptr)
     return count_failure(call, "BUSYKEY Target key name already exists.");
   const std::int64_t time = parse_int64(call.words[2]).value_or(-1);
   UnixMs deadline = kNoDeadline;
@@ -294,26 +298,26 @@ Result<void> AofReplay::restore_key(const Call& call) {
   return {};
 }
 
-// If one of the command's keys is a misfit, marks all its keys as misfits and returns true. The command's
+// If one of the command's keys is an incompatible key, marks all its keys as incompatible keys and returns true. The command's
 // effect on them is unknown.
-bool AofReplay::propagate_misfit(const Call& call) {
-  if (!keys_.may_have_misfits()) return false;
+bool AofReplay::propagate_incompatibility(const Call& call) {
+  if (!keys_.may_have_incompatible_keys()) return false;
   find_command_keys(call.words, positions_);
-  const MisfitCause* found = nullptr;
+  const Incompatibility* found = nullptr;
   for (const std::uint32_t at : positions_) {
-    if (found == nullptr) found = keys_.misfit(call.store, call.words[at]);
+    if (found == nullptr) found = keys_.incompatibility(call.store, call.words[at]);
   }
   if (found == nullptr) return false;
-  const MisfitCause cause = *found;
+  const Incompatibility cause = *found;
   for (const std::uint32_t at : positions_) {
-    if (keys_.misfit(call.store, call.words[at]) == nullptr)
-      keys_.set_misfit(call.store, call.words[at], cause);
+    if (keys_.incompatibility(call.store, call.words[at]) == nullptr)
+      keys_.mark_incompatible(call.store, call.words[at], cause);
   }
   return true;
 }
 
 Result<void> AofReplay::count_failure(const Call& call, std::string_view reply) {
-  if (mentions(reply, "WRONGTYPE") && propagate_misfit(call)) return {};
+  if (mentions(reply, "WRONGTYPE") && propagate_incompatibility(call)) return {};
   if (failed_.count++ > 0) return {};
   failed_.example = fmt::format("{} {}: {}", to_upper(printable(call.words[0])),
                                 call.words.size() > 1 ? printable(call.words[1]) : "", printable(reply, 200));
@@ -324,8 +328,9 @@ Result<void> AofReplay::yield(RecordSink& sink, const OnProgress& on_progress) c
   for (const auto& [name, code] : functions_.all()) {
     if (Result<void> taken = sink.take_library(code); !taken) return taken;
   }
-  for (const auto& [name, cause] : unfit_libraries_) {
-    if (Result<void> taken = sink.take_misfit(0, name, {Misfit::kFunction, cause}); !taken) return taken;
+  for (const auto& [name, cause] : incompatible_libraries_) {
+    if (Result<void> taken = sink.take_incompatible(0, name, {IncompatibilityKind::kFunction, cause}); !taken)
+      return taken;
   }
   return keys_.yield(sink, on_progress);
 }

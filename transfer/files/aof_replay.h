@@ -33,7 +33,8 @@ class AofReplay final : public AofSink {
 
   Result<void> take(const Record& record) override;
   Result<void> take_library(std::string_view code) override;
-  Result<void> take_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause) override;
+  Result<void> take_incompatible(SourceDatabase database, std::string_view key,
+                                 const Incompatibility& cause) override;
   Result<void> take_command(SourceDatabase database, CommandWords words) override;
   void warn(std::string_view text) override { warnings_.add(text); }
 
@@ -64,7 +65,7 @@ class AofReplay final : public AofSink {
   Result<void> move_key(const Call& call);
   Result<void> copy_key(const Call& call);
   Result<void> restore_key(const Call& call);
-  bool propagate_misfit(const Call& call);
+  bool propagate_incompatibility(const Call& call);
   Result<void> count_failure(const Call& call, std::string_view reply);
   Result<void> check_size();
 
@@ -76,7 +77,7 @@ class AofReplay final : public AofSink {
   ScratchKeys keys_;
   FunctionLibraries functions_;
   // The name and the cause of each library that does not fit.
-  std::vector<std::pair<std::string, std::string>> unfit_libraries_;
+  std::vector<std::pair<std::string, std::string>> incompatible_libraries_;
   ScriptEngine scripts_;
   std::uint64_t script_slices_ = 0;
   bool has_script_with_select_ = false;

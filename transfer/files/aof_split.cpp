@@ -71,8 +71,8 @@ class TieFinder final : public AofSink {
 
   Result<void> take(const Record& /*record*/) override { return {}; }
   Result<void> take_library(std::string_view /*code*/) override { return {}; }
-  Result<void> take_misfit(SourceDatabase /*database*/, std::string_view /*key*/,
-                           const MisfitCause& /*cause*/) override {
+  Result<void> take_incompatible(SourceDatabase /*database*/, std::string_view /*key*/,
+                                 const Incompatibility& /*cause*/) override {
     return {};
   }
   Result<void> take_command(SourceDatabase /*database*/, CommandWords words) override {
@@ -104,8 +104,9 @@ class Distributor final : public AofSink {
   Result<void> take_library(std::string_view code) override {
     return partitions_.front()->take_library(code);
   }
-  Result<void> take_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause) override {
-    return partition_of(key).take_misfit(database, key, cause);
+  Result<void> take_incompatible(SourceDatabase database, std::string_view key,
+                                 const Incompatibility& cause) override {
+    return partition_of(key).take_incompatible(database, key, cause);
   }
   Result<void> take_command(SourceDatabase database, CommandWords words) override {
     const CommandRow* const row = find_command_row(words);

@@ -85,12 +85,12 @@ bool ExportedStream::add(std::string_view bytes) {
     case StreamItem::Kind::kGroup:
       state_.groups.push_back(
           {.name = std::string(item->rest), .last = id, .read = static_cast<std::int64_t>(item->count - 1)});
-      consumers_.clear();
+      consumer_indexes_.clear();
       return true;
     case StreamItem::Kind::kConsumer:
       if (state_.groups.empty()) return false;
       state_.groups.back().consumers.push_back({std::string(item->rest), item->time});
-      return consumers_.emplace(item->consumer, consumers_.size()).second;
+      return consumer_indexes_.emplace(item->consumer, consumer_indexes_.size()).second;
     case StreamItem::Kind::kProducerMarks:
     case StreamItem::Kind::kProduced:
       has_losses_ = true;
@@ -102,8 +102,8 @@ bool ExportedStream::add(std::string_view bytes) {
     state_.groups.back().pending.push_back({id, rdb::Pending::kReleased, 0, item->count});
     return true;
   }
-  const auto consumer = consumers_.find(item->consumer);
-  if (consumer == consumers_.end()) return false;
+  const auto consumer = consumer_indexes_.find(item->consumer);
+  if (consumer == consumer_indexes_.end()) return false;
   state_.groups.back().pending.push_back({id, consumer->second, item->time, item->count});
   return true;
 }
@@ -115,7 +115,8 @@ void ExportedStream::finish(rdb::Writer& out) {
 }
 
 bool ExportedStream::add_entry(const rdb::EntryId& id, std::string_view encoded) {
-  if (id <= std::exchange(top_, id) || id > state_.last || !StreamFields::check(encoded)) return false;
+  if (id <= std::exchange(last_entry_id_, id) || id > state_.last || !StreamFields::check(encoded))
+    return false;
   fields_.clear();
   StreamFields::visit(
       encoded, [this](std::uint64_t count) { fields_.reserve(count); },
@@ -139,7 +140,7 @@ bool ExportedValue::add_timed_items(const Record& record) {
   for (std::size_t i = 0; i < record.items.size(); i += 2) {
     const std::optional<FieldItem> field = decode_field_item(record.items[i]);
     if (!field) return false;
-    earliest = earlier_deadline(earliest, field->deadline);
+    earliest_expiry = earlier_deadline(earliest_expiry, field->deadline);
   }
   timed_items.insert(timed_items.end(), record.items.begin(), record.items.end());
   return true;
@@ -155,21 +156,21 @@ void ExportedValue::drop_field_deadlines(UnixMs now) {
   }
   timed_items = std::move(kept);
   count = timed_items.size() / 2;
-  earliest = kNoDeadline;
+  earliest_expiry = kNoDeadline;
 }
 
 Result<std::optional<ExportedValue>> ExportedValues::add(const Record& record) {
   if (Result<void> paired = check_pairs(record); !paired) return paired.error();
-  const auto [place, is_new] = open_.try_emplace({record.database, std::string(record.key)});
+  const auto [place, is_new] = incomplete_values_.try_emplace({record.database, std::string(record.key)});
   if (is_new != record.is_first) return cannot_export(record.key, "its parts are out of order");
   if (!place->second.add(record)) return cannot_export(record.key, "its items are malformed");
   if (!record.is_last) return std::optional<ExportedValue>();
-  return std::optional(std::move(open_.extract(place).mapped()));
+  return std::optional(std::move(incomplete_values_.extract(place).mapped()));
 }
 
-Result<void> ExportedValues::check_all_whole() const {
-  if (open_.empty()) return {};
-  return cannot_export(open_.begin()->first.second, "its last part is missing");
+Result<void> ExportedValues::check_all_complete() const {
+  if (incomplete_values_.empty()) return {};
+  return cannot_export(incomplete_values_.begin()->first.second, "its last part is missing");
 }
 
 }  // namespace ringhold::transfer

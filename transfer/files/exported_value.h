@@ -43,9 +43,9 @@ class ExportedStream {
 
   rdb::StreamWriter writer_;
   rdb::StreamState state_;
-  rdb::EntryId top_;
+  rdb::EntryId last_entry_id_;
   // Maps the consumer numbers of the current group to their indexes.
-  std::map<std::uint32_t, std::size_t> consumers_;
+  std::map<std::uint32_t, std::size_t> consumer_indexes_;
   std::vector<std::string_view> fields_;
   bool has_losses_ = false;
 };
@@ -55,7 +55,7 @@ struct ExportedValue {
   // These two functions add the record's items, and return false if the items are malformed.
   bool add(const Record& record);
   bool add_timed_items(const Record& record);
-  // Removes the hash fields that have expired at `now`, and resets `earliest`, so that the other fields are
+  // Removes the hash fields that have expired at `now`, and resets `earliest_expiry`, so that the other fields are
   // exported without an expiry.
   void drop_field_deadlines(UnixMs now);
 
@@ -65,7 +65,7 @@ struct ExportedValue {
   // The items of a hash with expiring fields. They are buffered, because the encoding depends on all expiry
   // times.
   std::vector<std::string> timed_items;
-  UnixMs earliest = kNoDeadline;  // The earliest expiry time in `timed_items`.
+  UnixMs earliest_expiry = kNoDeadline;  // The earliest expiry time in `timed_items`.
 };
 
 // Keeps each value in memory until its last record has arrived, because the encoding begins with the value's
@@ -75,10 +75,10 @@ class ExportedValues {
   // Returns the value if this record completes it.
   Result<std::optional<ExportedValue>> add(const Record& record);
   // Fails if a value still lacks its last record.
-  Result<void> check_all_whole() const;
+  Result<void> check_all_complete() const;
 
  private:
-  std::map<std::pair<SourceDatabase, std::string>, ExportedValue> open_;
+  std::map<std::pair<SourceDatabase, std::string>, ExportedValue> incomplete_values_;
 };
 
 }  // namespace ringhold::transfer

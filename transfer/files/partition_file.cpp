@@ -14,7 +14,7 @@ namespace ringhold::transfer {
 struct PartitionFile::Head {
   // The words after the head depend on the kind: the key and its items, the library's code, the key and the
   // cause, or the command.
-  enum class Kind : std::uint8_t { kRecord, kLibrary, kMisfit, kCommand };
+  enum class Kind : std::uint8_t { kRecord, kLibrary, kIncompatibleKey, kCommand };
 
   UnixMs deadline = 0;
   SourceDatabase database = 0;
@@ -57,10 +57,10 @@ Result<void> PartitionFile::take_library(std::string_view code) {
   return write({.kind = Head::Kind::kLibrary}, {&code, 1}, {});
 }
 
-Result<void> PartitionFile::take_misfit(SourceDatabase database, std::string_view key,
-                                        const MisfitCause& cause) {
+Result<void> PartitionFile::take_incompatible(SourceDatabase database, std::string_view key,
+                                              const Incompatibility& cause) {
   const Head head{.database = database,
-                  .kind = Head::Kind::kMisfit,
+                  .kind = Head::Kind::kIncompatibleKey,
                   .type_or_reason = static_cast<std::uint8_t>(cause.reason)};
   const std::string_view texts[] = {cause.detail, cause.foreign_type};
   return write(head, {&key, 1}, texts);
@@ -148,11 +148,11 @@ Result<void> PartitionFile::deliver(CommandWords words, AofSink& sink) const {
                         .has_field_deadlines = ItemForm::of_byte(head.type_or_reason).has_field_deadlines});
     case Head::Kind::kLibrary:
       return sink.take_library(words[1]);
-    case Head::Kind::kMisfit:
+    case Head::Kind::kIncompatibleKey:
       if (words.size() != 4) return changed();
-      return sink.take_misfit(
-          head.database, words[1],
-          {static_cast<Misfit>(head.type_or_reason), std::string(words[2]), std::string(words[3])});
+      return sink.take_incompatible(head.database, words[1],
+                                    {static_cast<IncompatibilityKind>(head.type_or_reason),
+                                     std::string(words[2]), std::string(words[3])});
     case Head::Kind::kCommand:
       return sink.take_command(head.database, words.subspan(1));
   }

@@ -26,7 +26,8 @@ class PartitionFile final : public AofLog, public AofSink {
 
   Result<void> take(const Record& record) override;
   Result<void> take_library(std::string_view code) override;
-  Result<void> take_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause) override;
+  Result<void> take_incompatible(SourceDatabase database, std::string_view key,
+                                 const Incompatibility& cause) override;
   Result<void> take_command(SourceDatabase database, CommandWords words) override;
   Result<void> finish();
 

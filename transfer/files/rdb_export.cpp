@@ -47,13 +47,13 @@ class RdbFileExport final : public RdbExport {
     return flush_if_full();
   }
 
-  Result<void> take_misfit(SourceDatabase /*database*/, std::string_view key,
-                           const MisfitCause& cause) override {
+  Result<void> take_incompatible(SourceDatabase /*database*/, std::string_view key,
+                                 const Incompatibility& cause) override {
     return cannot_export(key, cause.detail);
   }
 
   Result<void> finish() override {
-    if (Result<void> whole = values_.check_all_whole(); !whole) return whole;
+    if (Result<void> whole = values_.check_all_complete(); !whole) return whole;
     out_.opcode(rdb::Opcode::kEnd);
     out_.little(rdb::crc64(out_.bytes(), checksum_), sizeof checksum_);
     return write_(out_.take());
@@ -93,11 +93,12 @@ class RdbFileExport final : public RdbExport {
     if (!whole) return whole.error();
     if (!*whole) return {};
     ExportedValue& value = **whole;
-    if (drops_field_deadlines_ && value.earliest != kNoDeadline) value.drop_field_deadlines(created_at_);
+    if (drops_field_deadlines_ && value.earliest_expiry != kNoDeadline)
+      value.drop_field_deadlines(created_at_);
     if (value.stream.has_unportable_field() && unportable_streams_++ == 0)
       first_unportable_ = printable(record.key);
     if (value.stream.has_losses() && !first_lossy_stream_) first_lossy_stream_ = record.key;
-    if (!begin_key(record, value.count, value.earliest)) return {};
+    if (!begin_key(record, value.count, value.earliest_expiry)) return {};
     if (record.has_field_deadlines) return write_fields(value);
     for (std::size_t at = 0; at < value.body.bytes().size(); at += kExportPieceBytes) {
       out_.raw(value.body.bytes().substr(at, kExportPieceBytes));
@@ -109,7 +110,7 @@ class RdbFileExport final : public RdbExport {
   Result<void> write_fields(const ExportedValue& hash) {
     for (std::size_t i = 0; i < hash.timed_items.size(); i += 2) {
       const FieldItem field = decode_field_item(hash.timed_items[i]).value();
-      if (hash.earliest == kNoDeadline) {
+      if (hash.earliest_expiry == kNoDeadline) {
         out_.text(field.name);
         out_.text(hash.timed_items[i + 1]);
       } else if (is_for_valkey_) {

@@ -120,15 +120,18 @@ class RdbRecordMaker final : public rdb::FileVisitor {
       sink_.warn(*warning);
   }
 
-  bool unfit(rdb::Unfit reason, std::string_view detail) override {
-    const Misfit misfit = reason == rdb::Unfit::kTooLarge   ? Misfit::kTooLarge
-                          : reason == rdb::Unfit::kNotExact ? Misfit::kNotExact
-                                                            : Misfit::kModule;
-    return passed(sink_.take_misfit(record_.database, record_.key, {misfit, std::string(detail)}));
+  bool unsupported_value(rdb::UnsupportedReason reason, std::string_view detail) override {
+    const IncompatibilityKind incompatibility =
+        reason == rdb::UnsupportedReason::kTooLarge   ? IncompatibilityKind::kTooLarge
+        : reason == rdb::UnsupportedReason::kNotExact ? IncompatibilityKind::kNotExact
+                                                      : IncompatibilityKind::kModule;
+    return passed(
+        sink_.take_incompatible(record_.database, record_.key, {incompatibility, std::string(detail)}));
   }
   bool foreign(const ForeignType& type) override {
-    const MisfitCause cause{Misfit::kModule, type.unsupported_reason(), std::string(type.many)};
-    return passed(sink_.take_misfit(record_.database, record_.key, cause));
+    const Incompatibility cause{IncompatibilityKind::kModule, type.unsupported_reason(),
+                                std::string(type.many)};
+    return passed(sink_.take_incompatible(record_.database, record_.key, cause));
   }
 
   bool library(std::string_view code) override { return passed(sink_.take_library(code)); }

@@ -20,8 +20,9 @@ class RecordsOnly final : public AofSink {
   explicit RecordsOnly(RecordSink& sink) : sink_(sink) {}
   Result<void> take(const Record& record) override { return sink_.take(record); }
   Result<void> take_library(std::string_view code) override { return sink_.take_library(code); }
-  Result<void> take_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause) override {
-    return sink_.take_misfit(database, key, cause);
+  Result<void> take_incompatible(SourceDatabase database, std::string_view key,
+                                 const Incompatibility& cause) override {
+    return sink_.take_incompatible(database, key, cause);
   }
   Result<void> take_command(SourceDatabase /*database*/, CommandWords /*words*/) override {
     return Error{"a command follows the RDB"};

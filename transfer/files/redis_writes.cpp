@@ -303,8 +303,11 @@ std::optional<ModuleWrite> find_module_write(std::span<const std::string_view> w
   if (words.size() < 2 || (type == nullptr && name.find('.') == std::string::npos)) return std::nullopt;
   if (type == &search_indexes()) return ModuleWrite();
   ModuleWrite write;
-  write.misfit.detail = "it was written by " + printable(name) + ", whose type Ringhold does not have";
-  if (type != nullptr) write.misfit = {Misfit::kModule, type->unsupported_reason(), std::string(type->many)};
+  write.incompatibility.detail =
+      "it was written by " + printable(name) + ", whose type Ringhold does not have";
+  if (type != nullptr)
+    write.incompatibility = {IncompatibilityKind::kModule, type->unsupported_reason(),
+                             std::string(type->many)};
   const std::size_t step = name == "TS.MADD" ? 3 : words.size();
   for (std::size_t i = 1; i < words.size(); i += step) write.keys.push_back(words[i]);
   return write;

@@ -41,7 +41,7 @@ std::vector<std::vector<std::string>> further_writes(std::span<const std::string
 
 struct ModuleWrite {
   std::vector<std::string_view> keys;  // Empty for a command on a search index, whose name is not a key.
-  MisfitCause misfit;
+  Incompatibility incompatibility;
 };
 inline constexpr std::string_view kSearchIndexesLeftOut = "search indexes (FT.CREATE) are left out";
 

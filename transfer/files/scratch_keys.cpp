@@ -19,7 +19,7 @@ namespace {
 constexpr std::uint64_t kPlaceholderMark = std::numeric_limits<std::uint64_t>::max();
 // Causes differ in the names of types and commands. Beyond this number, new causes are distinguished only by
 // their reason.
-constexpr std::size_t kMisfitCausesMax = 256;
+constexpr std::size_t kIncompatibilitiesMax = 256;
 // This must be even, so that pairs stay together.
 constexpr std::size_t kCopiedItemsMax = 1024;
 
@@ -41,13 +41,14 @@ class ScratchKeys::Renumbering final : public RecordSink {
     if (record.type != ValueType::kStream) return sink_.take(renumbered);
     const Store& store = *keys_.stores_[index_];
     const Database database{static_cast<std::uint8_t>(record.database)};
-    const MisfitCause* const cause = keys_.cause_of(store.peek(store.hash(record.key, database)));
+    const Incompatibility* const cause = keys_.cause_of(store.peek(store.hash(record.key, database)));
     if (cause == nullptr) return sink_.take(renumbered);
-    return take_misfit(renumbered.database, record.key, *cause);
+    return take_incompatible(renumbered.database, record.key, *cause);
   }
   Result<void> take_library(std::string_view code) override { return sink_.take_library(code); }
-  Result<void> take_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause) override {
-    return sink_.take_misfit(database, key, cause);
+  Result<void> take_incompatible(SourceDatabase database, std::string_view key,
+                                 const Incompatibility& cause) override {
+    return sink_.take_incompatible(database, key, cause);
   }
   void advance(std::uint64_t done, std::uint64_t total) override {
     const double part = total == 0 ? 1 : static_cast<double>(done) / static_cast<double>(total);
@@ -130,8 +131,8 @@ Result<bool> ScratchKeys::copy(Key from, Key to, bool replaces) {
   if (!target) return target.error();
   const Entry* const old = (*target)->peek((*target)->hash(to.name));
   if (entry == nullptr || entry == old || (old != nullptr && !replaces)) return false;
-  if (const MisfitCause* const cause = cause_of(entry)) {
-    set_misfit(**target, to.name, *cause, entry->deadline());
+  if (const Incompatibility* const cause = cause_of(entry)) {
+    mark_incompatible(**target, to.name, *cause, entry->deadline());
     return true;
   }
   Record record{.database = to.database,
@@ -158,9 +159,11 @@ Result<bool> ScratchKeys::copy(Key from, Key to, bool replaces) {
   return true;
 }
 
-void ScratchKeys::set_misfit(Store& store, std::string_view key, const MisfitCause& cause, UnixMs deadline) {
-  const bool is_full = causes_.size() >= kMisfitCausesMax;
-  const MisfitCause kept = is_full ? MisfitCause{cause.reason, "Ringhold cannot hold its value"} : cause;
+void ScratchKeys::mark_incompatible(Store& store, std::string_view key, const Incompatibility& cause,
+                                    UnixMs deadline) {
+  const bool is_full = causes_.size() >= kIncompatibilitiesMax;
+  const Incompatibility kept =
+      is_full ? Incompatibility{cause.reason, "Ringhold cannot hold its value"} : cause;
   const auto index =
       static_cast<std::size_t>(std::find(causes_.begin(), causes_.end(), kept) - causes_.begin());
   if (index == causes_.size()) causes_.push_back(kept);
@@ -176,11 +179,11 @@ void ScratchKeys::set_misfit(Store& store, std::string_view key, const MisfitCau
   store.set_deadline(hashed, place, deadline);
 }
 
-const MisfitCause* ScratchKeys::misfit(const Store& store, std::string_view key) const {
+const Incompatibility* ScratchKeys::incompatibility(const Store& store, std::string_view key) const {
   return cause_of(store.peek(store.hash(key)));
 }
 
-const MisfitCause* ScratchKeys::cause_of(const Entry* entry) const {
+const Incompatibility* ScratchKeys::cause_of(const Entry* entry) const {
   if (entry == nullptr || entry->type() != ValueType::kStream) return nullptr;
   const StreamMarks& marks = static_cast<const StreamValue&>(*entry->collection()).marks;
   return marks.added == kPlaceholderMark && marks.last.ms < causes_.size() ? &causes_[marks.last.ms]

@@ -44,28 +44,28 @@ class ScratchKeys {
   Result<bool> copy(Key from, Key to, bool replaces);
   static void erase(Store& store, std::string_view key, UnixMs now);
 
-  // set_misfit() and misfit() use the selected database of `store`.
-  void set_misfit(Store& store, std::string_view key, const MisfitCause& cause,
-                  UnixMs deadline = kNoDeadline);
-  const MisfitCause* misfit(const Store& store, std::string_view key) const;
-  bool may_have_misfits() const { return !causes_.empty(); }
+  // mark_incompatible() and incompatibility() use the selected database of `store`.
+  void mark_incompatible(Store& store, std::string_view key, const Incompatibility& cause,
+                         UnixMs deadline = kNoDeadline);
+  const Incompatibility* incompatibility(const Store& store, std::string_view key) const;
+  bool may_have_incompatible_keys() const { return !causes_.empty(); }
 
   std::uint64_t bytes() const;
   // This visits every key.
   std::uint64_t largest_value_bytes() const;
-  // Passes all records and misfits to `sink`. The order depends only on the operations that were performed.
+  // Passes all records and incompatible keys to `sink`. The order depends only on the operations that were performed.
   Result<void> yield(RecordSink& sink, const OnProgress& on_progress) const;
 
  private:
   class Renumbering;
-  const MisfitCause* cause_of(const Entry* entry) const;
+  const Incompatibility* cause_of(const Entry* entry) const;
 
   UnixMs now_;
   std::vector<std::unique_ptr<Store>> stores_;
   // For each source database in use: 16 times the index of its store, plus its number in that store.
   std::map<SourceDatabase, std::size_t> places_;
   std::size_t next_place_ = kSelectableDatabases;
-  std::vector<MisfitCause> causes_;  // Contains no duplicates.
+  std::vector<Incompatibility> causes_;  // Contains no duplicates.
   std::vector<std::string> items_;
 };
 

@@ -70,11 +70,12 @@ std::size_t min_record_bytes(const Record& record, UnixMs now) {
   return least;
 }
 
-std::string name_misfit(const NamedMisfit& misfit) {
-  if (misfit.reason == Misfit::kFunction)
-    return fmt::format("library '{}' does not fit: {}", printable(misfit.key), misfit.detail);
-  return fmt::format("key '{}' of database {} does not fit: {}", printable(misfit.key, 200),
-                     source_database_name(misfit.database), misfit.detail);
+std::string describe_incompatible_key(const IncompatibleKey& incompatibility) {
+  if (incompatibility.reason == IncompatibilityKind::kFunction)
+    return fmt::format("library '{}' does not fit: {}", printable(incompatibility.key),
+                       incompatibility.detail);
+  return fmt::format("key '{}' of database {} does not fit: {}", printable(incompatibility.key, 200),
+                     source_database_name(incompatibility.database), incompatibility.detail);
 }
 
 constexpr const char* kMemoryAdvice = ": raise it (CONFIG SET maxmemory), or add shards";
@@ -144,22 +145,26 @@ void FitCheck::advance(std::uint64_t done, std::uint64_t total) {
   tasks_.yield_if_due();
 }
 
-void FitCheck::add_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause) {
+void FitCheck::add_incompatible_key(SourceDatabase database, std::string_view key,
+                                    const Incompatibility& cause) {
   const auto& [reason, detail, type] = cause;
-  ++contents_.misfits[reason];
-  if (reason == Misfit::kModule) ++contents_.foreign_keys[type.empty() ? "values of other modules" : type];
-  if (contents_.named.size() < limits::kMisfitsNamedMax || contents_.misfits[reason] == 1)
+  ++contents_.incompatible_keys[reason];
+  if (reason == IncompatibilityKind::kModule)
+    ++contents_.foreign_keys[type.empty() ? "values of other modules" : type];
+  if (contents_.named.size() < limits::kIncompatibleKeysNamedMax || contents_.incompatible_keys[reason] == 1)
     contents_.named.push_back({database, std::string(key), reason, detail});
-  if (reason == Misfit::kFunction || reason == Misfit::kDatabase) return;
-  if (reason == Misfit::kTooLarge || contents_.left_out.size() < limits::kMisfitsKeptMax) {
+  if (reason == IncompatibilityKind::kFunction || reason == IncompatibilityKind::kDatabase) return;
+  if (reason == IncompatibilityKind::kTooLarge ||
+      contents_.left_out.size() < limits::kIncompatibleKeysKeptMax) {
     contents_.left_out.emplace(database, key);
   } else {
     contents_.has_all_left_out = false;
   }
 }
 
-Result<void> FitCheck::take_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause) {
-  if (selection_.takes(database, key)) add_misfit(database, key, cause);
+Result<void> FitCheck::take_incompatible(SourceDatabase database, std::string_view key,
+                                         const Incompatibility& cause) {
+  if (selection_.takes(database, key)) add_incompatible_key(database, key, cause);
   return {};
 }
 
@@ -182,10 +187,10 @@ Result<void> FitCheck::take(const Record& record) {
   const std::optional<Database> database = selection_.target_of(record.database);
   if (!database || !target_.layout.has_owner(*database)) {
     if (record.is_first)
-      add_misfit(record.database, record.key,
-                 {Misfit::kDatabase,
-                  fmt::format("its database has no place here; give it one, as in --database {}=5",
-                              source_database_name(record.database))});
+      add_incompatible_key(record.database, record.key,
+                           {IncompatibilityKind::kDatabase,
+                            fmt::format("its database has no place here; give it one, as in --database {}=5",
+                                        source_database_name(record.database))});
     return {};
   }
   if (!record.is_first && contents_.left_out.contains({record.database, std::string(record.key)})) return {};
@@ -195,7 +200,8 @@ Result<void> FitCheck::take(const Record& record) {
   const ShardInfo& info = target_.shards[shard].info;
   if (record.has_field_deadlines && !target_.knows_field_deadlines(record.key, *database)) {
     if (record.is_first)
-      add_misfit(record.database, record.key, {Misfit::kFieldDeadlines, kFieldDeadlinesUnknown});
+      add_incompatible_key(record.database, record.key,
+                           {IncompatibilityKind::kFieldDeadlines, kFieldDeadlinesUnknown});
     return {};
   }
   if (info.level < kOwnLevel && !can_hold(info.level, needs_of(record.form(), record.items)))
@@ -205,13 +211,14 @@ Result<void> FitCheck::take(const Record& record) {
                     printable(record.key))};
   // The key counts twice, because a part also carries it in the temporary name.
   const bool exceeds_step = info.is_durable && bytes + 2 * record.key.size() > durable_step_bytes_max();
-  const bool is_misfit = is_too_large(record, bytes, info) || exceeds_step;
+  const bool is_incompatible = is_too_large(record, bytes, info) || exceeds_step;
   const bool is_whole = record.is_first && record.is_last;
-  if (!is_whole && (is_misfit || record.is_last)) open_.erase({record.database, std::string(record.key)});
-  if (is_misfit) {
-    add_misfit(
+  if (!is_whole && (is_incompatible || record.is_last))
+    open_.erase({record.database, std::string(record.key)});
+  if (is_incompatible) {
+    add_incompatible_key(
         record.database, record.key,
-        {Misfit::kTooLarge,
+        {IncompatibilityKind::kTooLarge,
          fmt::format("a string or element may have {} at its shard{}", format_bytes(info.value_bytes_max),
                      exceeds_step ? ", and with its key " + format_bytes(durable_step_bytes_max()) : "")});
     return {};
@@ -261,8 +268,8 @@ Result<void> FitCheck::take_library(std::string_view code) {
   if (functions) {
     contents_.libraries.insert_or_assign(*name, code);
   } else {
-    add_misfit(0, name ? *name : code.substr(0, code.find('\n')),
-               {Misfit::kFunction, functions.error().message});
+    add_incompatible_key(0, name ? *name : code.substr(0, code.find('\n')),
+                         {IncompatibilityKind::kFunction, functions.error().message});
   }
   return {};
 }
@@ -280,19 +287,20 @@ Result<void> check_fit(const Contents& contents, const Selection& selection, con
   Result<void> verdict = check_shard_memory(contents, target, replaced, progress, report);
   if (verdict) verdict = check_quotas(contents, selection, progress);
   std::vector<JsonObject> named;
-  for (const NamedMisfit& misfit : contents.named) {
-    report.lines.push_back(name_misfit(misfit));
+  for (const IncompatibleKey& incompatibility : contents.named) {
+    report.lines.push_back(describe_incompatible_key(incompatibility));
     named.push_back(JsonObject()
-                        .text("database", source_database_name(misfit.database))
-                        .text("key", misfit.key)
-                        .text("reason", misfit_name(misfit.reason))
-                        .text("detail", misfit.detail));
+                        .text("database", source_database_name(incompatibility.database))
+                        .text("key", incompatibility.key)
+                        .text("reason", incompatibility_name(incompatibility.reason))
+                        .text("detail", incompatibility.detail));
   }
   std::uint64_t all = 0;
   std::string unskipped;
-  for (const auto& [reason, count] : contents.misfits) {
+  for (const auto& [reason, count] : contents.incompatible_keys) {
     all += count;
-    if (!selection.skips(reason)) unskipped.append(unskipped.empty() ? "" : ",").append(misfit_name(reason));
+    if (!selection.skips(reason))
+      unskipped.append(unskipped.empty() ? "" : ",").append(incompatibility_name(reason));
   }
   if (all > named.size()) report.lines.push_back(fmt::format("and {} more", all - named.size()));
   std::vector<JsonObject> types;
@@ -304,10 +312,11 @@ Result<void> check_fit(const Contents& contents, const Selection& selection, con
   if (!counts.empty()) report.lines.push_back("keys of types that Ringhold does not have: " + counts);
   report.fields.number("misfit_count", all).list("misfits", named).list("misfit_types", types);
   if (unskipped.empty()) return verdict;
-  const auto first =
-      std::find_if(contents.named.begin(), contents.named.end(),
-                   [&selection](const NamedMisfit& misfit) { return !selection.skips(misfit.reason); });
-  return Error{fmt::format("{}{}; to load the rest, say --skip {}", name_misfit(*first),
+  const auto first = std::find_if(contents.named.begin(), contents.named.end(),
+                                  [&selection](const IncompatibleKey& incompatibility) {
+                                    return !selection.skips(incompatibility.reason);
+                                  });
+  return Error{fmt::format("{}{}; to load the rest, say --skip {}", describe_incompatible_key(*first),
                            all > 1 ? fmt::format(" (one of {})", all) : "", unskipped)};
 }
 

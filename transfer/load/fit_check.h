@@ -1,5 +1,5 @@
 // FitCheck: reads a source before anything is loaded. It counts the source's keys, estimates their memory,
-// and finds the keys that cannot be loaded (misfits).
+// and finds the keys that cannot be loaded.
 #pragma once
 
 #include <array>
@@ -27,10 +27,10 @@ class KeyProbe;
 
 using SourceKey = std::pair<SourceDatabase, std::string>;
 
-struct NamedMisfit {
+struct IncompatibleKey {
   SourceDatabase database = 0;
   std::string key;  // The key, or the name of a function library.
-  Misfit reason = Misfit::kTooLarge;
+  IncompatibilityKind reason = IncompatibilityKind::kTooLarge;
   std::string detail;
 };
 
@@ -44,12 +44,12 @@ struct Contents {
   std::array<std::uint64_t, kWholeDatabases + 1> min_bytes_by_database{};
   std::array<std::uint64_t, kWholeDatabases + 1> keys_by_database{};  // Excludes expired keys.
   FunctionLibraries::Codes libraries;
-  std::map<Misfit, std::uint64_t> misfits;
-  // The number of Misfit::kModule keys of each type, by the type's name (ForeignType::many).
+  std::map<IncompatibilityKind, std::uint64_t> incompatible_keys;
+  // The number of IncompatibilityKind::kModule keys of each type, by the type's name (ForeignType::many).
   std::map<std::string, std::uint64_t> foreign_keys;
-  // The first limits::kMisfitsNamedMax misfits, and the first misfit for each reason.
-  std::vector<NamedMisfit> named;
-  // The keys to skip: all keys that are too large, and up to limits::kMisfitsKeptMax other misfits.
+  // The first limits::kIncompatibleKeysNamedMax incompatible keys, and the first incompatible key for each reason.
+  std::vector<IncompatibleKey> named;
+  // The keys to skip: all keys that are too large, and up to limits::kIncompatibleKeysKeptMax other incompatible keys.
   std::set<SourceKey> left_out;
   bool has_all_left_out = true;
 };
@@ -70,14 +70,15 @@ class FitCheck final : public RecordSink {
 
   Result<void> take(const Record& record) override;
   Result<void> take_library(std::string_view code) override;
-  Result<void> take_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause) override;
+  Result<void> take_incompatible(SourceDatabase database, std::string_view key,
+                                 const Incompatibility& cause) override;
   void warn(std::string_view text) override { progress_.warn(text); }
   void advance(std::uint64_t done, std::uint64_t total) override;
 
   Contents& contents() { return contents_; }
 
  private:
-  void add_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause);
+  void add_incompatible_key(SourceDatabase database, std::string_view key, const Incompatibility& cause);
   bool is_too_large(const Record& record, std::size_t bytes, const ShardInfo& shard);
   Result<void> build(const Record& record);
 
@@ -94,8 +95,8 @@ class FitCheck final : public RecordSink {
   std::unique_ptr<ScriptEngine> scripts_;
 };
 
-// Adds the misfits and each shard's memory requirement to `report`. Returns an error if a shard is much too
-// small, or if there are misfits that --skip does not cover. The error names the first of those misfits.
+// Adds the incompatible keys and each shard's memory requirement to `report`. Returns an error if a shard is much too
+// small, or if there are incompatible keys that --skip does not cover. The error names the first of those incompatible keys.
 // `replaced` is the set of databases whose current keys the load deletes.
 Result<void> check_fit(const Contents& contents, const Selection& selection, const Target& target,
                        DatabaseSet replaced, Progress& progress, Report& report);

@@ -107,7 +107,7 @@ Result<void> KeySender::take(const Record& record) {
 
 Result<void> KeySender::take_timed_hash(const Record& record, const BackupKey& about) {
   if (!run_.target().knows_field_deadlines(record.key, about.database)) {
-    if (selection_.skips(Misfit::kFieldDeadlines)) return {};
+    if (selection_.skips(IncompatibilityKind::kFieldDeadlines)) return {};
     return Error{fmt::format("key '{}': {}", printable(record.key), kFieldDeadlinesUnknown)};
   }
   if (options_.deadlines_later_by == 0) return take_piece(record, about);

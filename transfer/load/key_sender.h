@@ -30,8 +30,8 @@ class KeySender final : public RecordSink {
 
   Result<void> take(const Record& record) override;
   Result<void> take_library(std::string_view /*code*/) override { return {}; }
-  Result<void> take_misfit(SourceDatabase /*database*/, std::string_view /*key*/,
-                           const MisfitCause& /*cause*/) override {
+  Result<void> take_incompatible(SourceDatabase /*database*/, std::string_view /*key*/,
+                                 const Incompatibility& /*cause*/) override {
     return {};
   }
   void warn(std::string_view text) override { progress_.warn(text); }

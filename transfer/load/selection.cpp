@@ -77,8 +77,9 @@ Result<void> Selection::set_match(const std::string& pattern) {
 
 Result<void> Selection::add_skipped(std::string_view text) {
   for (const std::string_view word : split_at_commas(text)) {
-    const std::optional<Misfit> reason = parse_misfit(word);
-    if (!reason) return Error{fmt::format("'{}' is not one of {}", printable(word), all_misfit_names())};
+    const std::optional<IncompatibilityKind> reason = parse_incompatibility(word);
+    if (!reason)
+      return Error{fmt::format("'{}' is not one of {}", printable(word), all_incompatibility_names())};
     skipped_.insert(*reason);
   }
   return {};

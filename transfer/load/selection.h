@@ -19,7 +19,7 @@ class Selection {
   // renames database 0.
   Result<void> add_databases(std::string_view text);
   Result<void> set_match(const std::string& pattern);
-  // Parses the argument of --skip, a comma-separated list of Misfit names.
+  // Parses the argument of --skip, a comma-separated list of IncompatibilityKind names.
   Result<void> add_skipped(std::string_view text);
   void take_only(DatabaseSet databases);
   // Selects only the databases that are renamed. Precondition: renames().
@@ -83,7 +83,7 @@ class Selection {
   bool takes_all() const { return !is_partial() && renamed_.empty(); }
   // True if only a part of the source is selected. A partial load does not change the function libraries.
   bool is_partial() const { return has_match() || has_database_filter(); }
-  bool skips(Misfit reason) const { return skipped_.contains(reason); }
+  bool skips(IncompatibilityKind reason) const { return skipped_.contains(reason); }
   // Returns the selection as command-line options, each preceded by a space. --skip is omitted. Equal
   // selections give equal text.
   std::string text() const;
@@ -109,7 +109,7 @@ class Selection {
   bool is_redirected_ = false;
   std::string pattern_;
   std::optional<Glob> match_;
-  std::set<Misfit> skipped_;
+  std::set<IncompatibilityKind> skipped_;
 };
 
 inline DatabaseSet without(DatabaseSet databases, DatabaseSet others) {

@@ -187,7 +187,7 @@ class Parser {
   }
 
   void declare_skip() {
-    line_.each("skip", "Leave out what does not fit: " + all_misfit_names(),
+    line_.each("skip", "Leave out what does not fit: " + all_incompatibility_names(),
                [this](const std::string& text) { return request_.load.selection.add_skipped(text); });
   }
 

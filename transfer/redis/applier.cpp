@@ -162,7 +162,7 @@ Result<void> Applier::load_copy(std::size_t master, const std::shared_ptr<Replic
   if (!contents.has_all_left_out)
     return Error{
         fmt::format("an import that follows can leave out at most {}: narrow it with --match or --database",
-                    counted(limits::kMisfitsKeptMax, "key"))};
+                    counted(limits::kIncompatibleKeysKeptMax, "key"))};
   const SlotSet* slots = following_.source.slots(master);
   masters_[master] = Master();
   masters_[master].replication = replication;

@@ -27,8 +27,9 @@ class MastersSink final : public RecordSink {
 
   Result<void> take(const Record& record) override;
   Result<void> take_library(std::string_view code) override;
-  Result<void> take_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause) override {
-    return sink_.take_misfit(database, key, cause);
+  Result<void> take_incompatible(SourceDatabase database, std::string_view key,
+                                 const Incompatibility& cause) override {
+    return sink_.take_incompatible(database, key, cause);
   }
   void warn(std::string_view text) override { sink_.warn(text); }
 

@@ -338,7 +338,7 @@ class FollowAttempt {
   std::optional<FollowMonitor> monitor_;
   std::unique_ptr<Task> watcher_;
   LoadPlan plan_;  // The plan of the first copy. Empty if another process has loaded that copy.
-  Report report_;  // Collects the misfits.
+  Report report_;  // Collects the incompatible keys.
   bool is_failure_temporary_ = false;
 };
 

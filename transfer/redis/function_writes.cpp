@@ -18,7 +18,7 @@ void add_for_every_shard(WriteBatch& batch, std::initializer_list<std::string_vi
 // A library that may have been skipped is created before it is deleted, because an error reply would end the
 // job.
 void add_library_deletion(std::string_view name, const Selection& selection, WriteBatch& batch) {
-  if (selection.skips(Misfit::kFunction)) {
+  if (selection.skips(IncompatibilityKind::kFunction)) {
     const std::string code = fmt::format(
         "#!lua name={}\nredis.register_function('ringhold_deleted_library', function() end)", name);
     add_for_every_shard(batch, {"FUNCTION", "LOAD", "REPLACE", code});
@@ -37,7 +37,8 @@ Result<void> add_library(std::string_view code, const Selection& selection, Prog
   }
   const std::string text =
       fmt::format("library '{}' does not fit: {}", printable(name ? *name : code), functions.error().message);
-  if (!selection.skips(Misfit::kFunction)) return Error{text + "; to import the rest, say --skip function"};
+  if (!selection.skips(IncompatibilityKind::kFunction))
+    return Error{text + "; to import the rest, say --skip function"};
   progress.warn(text);
   if (name) add_library_deletion(*name, selection, batch);
   return {};

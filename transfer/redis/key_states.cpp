@@ -30,20 +30,22 @@ class DigestSink final : public RecordSink {
     }
     if (!record.is_last || digest_.has_expired()) return {};
     if (record.has_field_deadlines && !target_.knows_field_deadlines(record.key, database_))
-      return take_misfit(record.database, record.key, {Misfit::kFieldDeadlines, kFieldDeadlinesUnknown});
+      return take_incompatible(record.database, record.key,
+                               {IncompatibilityKind::kFieldDeadlines, kFieldDeadlinesUnknown});
     if (record.type == ValueType::kString) digest_.add(text_);
     const ShardInfo& shard = target_.shards[target_.layout.owner(record.key, database_)].info;
     const bool is_too_large = largest_ > shard.value_bytes_max && record.type != ValueType::kStream;
-    states[std::string(record.key)] = {true, digest_.value(), record.deadline,
-                                       is_too_large ? std::optional(Misfit::kTooLarge) : std::nullopt,
-                                       std::exchange(rounding_, {})};
+    states[std::string(record.key)] = {
+        true, digest_.value(), record.deadline,
+        is_too_large ? std::optional(IncompatibilityKind::kTooLarge) : std::nullopt,
+        std::exchange(rounding_, {})};
     if (record.type == ValueType::kJson) keep_document(record);
     return {};
   }
   Result<void> take_library(std::string_view /*code*/) override { return {}; }
-  Result<void> take_misfit(SourceDatabase /*database*/, std::string_view key,
-                           const MisfitCause& cause) override {
-    states[std::string(key)] = {.exists = true, .misfit = cause.reason};
+  Result<void> take_incompatible(SourceDatabase /*database*/, std::string_view key,
+                                 const Incompatibility& cause) override {
+    states[std::string(key)] = {.exists = true, .incompatibility = cause.reason};
     return {};
   }
 

@@ -17,7 +17,7 @@ struct KeyState {
   bool exists = false;
   std::uint64_t digest = 0;  // See ValueDigest.
   UnixMs deadline = kNoDeadline;
-  std::optional<Misfit> misfit;  // Set if the source's key does not fit.
+  std::optional<IncompatibilityKind> incompatibility;  // Set if the source's key does not fit.
   std::string change = {};  // For a JSON document of the source, describes what an import would change in it.
 };
 

@@ -12,16 +12,17 @@ namespace {
 
 // A frame consists of its size and its checksum, with 8 bytes each, followed by a SpooledKind and the fields
 // of that kind.
-enum class SpooledKind : std::uint8_t { kRecord, kLibrary, kMisfit };
+enum class SpooledKind : std::uint8_t { kRecord, kLibrary, kIncompatibleKey };
 constexpr std::size_t kSpooledHeadBytes = 16;
 
 Result<void> replay_frame(WireReader in, std::vector<std::string_view>& items, RecordSink& sink) {
   const auto kind = static_cast<SpooledKind>(in.u8());
   if (kind == SpooledKind::kLibrary) return sink.take_library(in.bytes());
   Record record{.database = static_cast<SourceDatabase>(in.varint()), .key = in.bytes()};
-  if (kind == SpooledKind::kMisfit) {
-    const MisfitCause cause{static_cast<Misfit>(in.u8()), std::string(in.bytes()), std::string(in.bytes())};
-    return sink.take_misfit(record.database, record.key, cause);
+  if (kind == SpooledKind::kIncompatibleKey) {
+    const Incompatibility cause{static_cast<IncompatibilityKind>(in.u8()), std::string(in.bytes()),
+                                std::string(in.bytes())};
+    return sink.take_incompatible(record.database, record.key, cause);
   }
   record.set_form(ItemForm::of_byte(in.u8()));
   record.deadline = static_cast<UnixMs>(in.u64());
@@ -56,10 +57,10 @@ Result<void> RecordSpool::take_library(std::string_view code) {
   return keep_frame();
 }
 
-Result<void> RecordSpool::take_misfit(SourceDatabase database, std::string_view key,
-                                      const MisfitCause& cause) {
+Result<void> RecordSpool::take_incompatible(SourceDatabase database, std::string_view key,
+                                            const Incompatibility& cause) {
   WireWriter out(frame_);
-  out.u8(static_cast<std::uint8_t>(SpooledKind::kMisfit));
+  out.u8(static_cast<std::uint8_t>(SpooledKind::kIncompatibleKey));
   out.varint(database);
   out.bytes(key);
   out.u8(static_cast<std::uint8_t>(cause.reason));

@@ -16,7 +16,8 @@ class RecordSpool final : public RecordSink {
 
   Result<void> take(const Record& record) override;
   Result<void> take_library(std::string_view code) override;
-  Result<void> take_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause) override;
+  Result<void> take_incompatible(SourceDatabase database, std::string_view key,
+                                 const Incompatibility& cause) override;
   void warn(std::string_view text) override { warnings_.add(text); }
 
   // Passes all stored records to `sink`.

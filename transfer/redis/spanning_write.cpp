@@ -38,8 +38,8 @@ class KeyToBatch final : public RecordSink {
     return {};
   }
   Result<void> take_library(std::string_view /*code*/) override { return {}; }
-  Result<void> take_misfit(SourceDatabase /*database*/, std::string_view /*key*/,
-                           const MisfitCause& cause) override {
+  Result<void> take_incompatible(SourceDatabase /*database*/, std::string_view /*key*/,
+                                 const Incompatibility& cause) override {
     return Error{cause.detail};
   }
 

@@ -27,7 +27,8 @@ std::string describe_deadline(UnixMs deadline) {
 }
 
 std::string describe_difference(const StatePair& pair) {
-  if (pair.source.misfit) return fmt::format("does not fit (--skip {})", misfit_name(*pair.source.misfit));
+  if (pair.source.incompatibility)
+    return fmt::format("does not fit (--skip {})", incompatibility_name(*pair.source.incompatibility));
   if (!pair.target.exists) return "is missing in the cluster";
   if (!pair.source.exists) return "is only in the cluster";
   if (pair.source.digest != pair.target.digest) return "has another value";
@@ -98,9 +99,10 @@ class Verification {
   Result<void> compare(SourceDatabase database, const KeyStates::Keys& keys) {
     const std::optional<Database> place = place_of(database);
     const Result<std::vector<StatePair>> states =
-        place
-            ? states_.read(database, *place, keys)
-            : std::vector<StatePair>(keys.size(), {.source = {.exists = true, .misfit = Misfit::kDatabase}});
+        place ? states_.read(database, *place, keys)
+              : std::vector<StatePair>(
+                    keys.size(),
+                    {.source = {.exists = true, .incompatibility = IncompatibilityKind::kDatabase}});
     if (!states) return states.error();
     for (std::size_t at = 0; at < keys.size(); ++at) {
       const StatePair& pair = (*states)[at];
@@ -175,7 +177,7 @@ class Verification {
   // True if both sides are equal, or if --skip covers the key. A skipped key is counted.
   bool matches_or_is_skipped(const StatePair& pair) {
     if (states_.are_equal(pair.source, pair.target)) return true;
-    const bool is_skipped = pair.source.misfit && selection_.skips(*pair.source.misfit);
+    const bool is_skipped = pair.source.incompatibility && selection_.skips(*pair.source.incompatibility);
     skipped_ += is_skipped ? 1 : 0;
     return is_skipped;
   }
@@ -245,7 +247,7 @@ class Verification {
         const Result<std::string> known = FunctionLibraries::name_of(code);
         const std::string name = known ? *known : code.substr(0, code.find('\n'));
         const auto other = present->find(name);
-        const bool is_skipped = other == present->end() && selection_.skips(Misfit::kFunction);
+        const bool is_skipped = other == present->end() && selection_.skips(IncompatibilityKind::kFunction);
         skipped += is_skipped ? 1 : 0;
         found[name] = other == present->end() ? "is missing in the cluster" : "has other code";
         if (is_skipped || (other != present->end() && other->second == code)) found.erase(name);

@@ -16,7 +16,7 @@ struct WholeValue {
   ItemForm form;
   UnixMs deadline = kNoDeadline;
   std::vector<std::string> items;  // Empty if the key does not exist or does not fit.
-  std::optional<MisfitCause> misfit;
+  std::optional<Incompatibility> incompatibility;
   std::vector<std::string> warnings;
 };
 
@@ -33,9 +33,9 @@ class WholeValues final : public RecordSink {
     return record.is_last ? take_(record.key, std::exchange(value_, {})) : Result<void>();
   }
   Result<void> take_library(std::string_view /*code*/) override { return {}; }
-  Result<void> take_misfit(SourceDatabase /*database*/, std::string_view key,
-                           const MisfitCause& cause) override {
-    value_.misfit = cause;
+  Result<void> take_incompatible(SourceDatabase /*database*/, std::string_view key,
+                                 const Incompatibility& cause) override {
+    value_.incompatibility = cause;
     return take_(key, std::exchange(value_, {}));
   }
   void warn(std::string_view text) override { value_.warnings.emplace_back(text); }

@@ -83,8 +83,8 @@ Result<void> WriteTranslator::select(std::string_view number) {
     return Error{fmt::format("the source has selected '{}', which is no database", printable(number))};
   database_ = static_cast<SourceDatabase>(*database);
   target_ = is_in_job(database_) ? options_.selection->target_of(database_) : std::nullopt;
-  is_taken_ =
-      options_.selection->takes(database_) && (target_ || !options_.selection->skips(Misfit::kDatabase));
+  is_taken_ = options_.selection->takes(database_) &&
+              (target_ || !options_.selection->skips(IncompatibilityKind::kDatabase));
   return {};
 }
 
@@ -105,7 +105,7 @@ Result<void> WriteTranslator::take(Words words, UnixMs now) {
       return {};
     case WriteKind::kFieldDeadlines:
       if (is_taken_ && target_ && !options_.target->knows_field_deadlines(words[1], *target_))
-        return leave_out(words[1], Misfit::kFieldDeadlines, kFieldDeadlinesUnknown);
+        return leave_out(words[1], IncompatibilityKind::kFieldDeadlines, kFieldDeadlinesUnknown);
       break;
     case WriteKind::kJson:
       for (const std::vector<std::string_view>& write : split_json_write(words)) {
@@ -210,7 +210,9 @@ Result<void> WriteTranslator::take_unknown(Words words) {
   if (write->keys.empty() && !std::exchange(has_seen_index_, true))
     options_.progress->warn(kSearchIndexesLeftOut);
   for (const std::string_view key : write->keys) {
-    if (Result<void> left = leave_out(key, Misfit::kModule, write->misfit.detail); !left) return left;
+    if (Result<void> left = leave_out(key, IncompatibilityKind::kModule, write->incompatibility.detail);
+        !left)
+      return left;
   }
   return {};
 }
@@ -261,15 +263,16 @@ Result<void> WriteTranslator::take_restore(Words words, UnixMs now) {
 Result<void> WriteTranslator::add_value(Words cause, const WholeValue& value) {
   const std::string_view key = cause[1];
   for (const std::string& text : value.warnings) warn(text);
-  if (value.misfit) return leave_out(key, value.misfit->reason, value.misfit->detail);
+  if (value.incompatibility)
+    return leave_out(key, value.incompatibility->reason, value.incompatibility->detail);
   if (value.form.has_field_deadlines && !options_.target->knows_field_deadlines(key, *target_))
-    return leave_out(key, Misfit::kFieldDeadlines, kFieldDeadlinesUnknown);
+    return leave_out(key, IncompatibilityKind::kFieldDeadlines, kFieldDeadlinesUnknown);
   const std::vector<std::string_view> items(value.items.begin(), value.items.end());
   if (!can_hold(options_.target->shards[owner(key)].info.level, needs_of(value.form, items)))
     return cannot_follow(cause, kNeedsUpgrade);
   const std::uint64_t bytes_max = options_.target->shards[owner(key)].info.value_bytes_max;
   if (value.form.type == ValueType::kJson && items.front().size() > bytes_max)
-    return leave_out(key, Misfit::kTooLarge,
+    return leave_out(key, IncompatibilityKind::kTooLarge,
                      fmt::format("a document may have {} at its shard", format_bytes(bytes_max)));
   has_written_ = true;
   if (value.items.empty()) return add(std::array<std::string_view, 2>{"DEL", key}, key);
@@ -388,22 +391,23 @@ Result<void> WriteTranslator::add(Words words, std::string_view key) {
   const std::uint64_t bytes_max = options_.target->shards[shard].info.value_bytes_max;
   if (std::any_of(words.begin(), words.end(),
                   [bytes_max](std::string_view word) { return word.size() > bytes_max; }))
-    return leave_out(key, Misfit::kTooLarge,
+    return leave_out(key, IncompatibilityKind::kTooLarge,
                      fmt::format("a string or element may have {} at its shard", format_bytes(bytes_max)));
   batch_.add_command(shard, *target_, words);
   return {};
 }
 
-Result<void> WriteTranslator::leave_out(std::string_view key, Misfit reason, std::string_view detail) {
+Result<void> WriteTranslator::leave_out(std::string_view key, IncompatibilityKind reason,
+                                        std::string_view detail) {
   if (!is_taken_ || !is_wanted(key)) return {};
   const std::string text =
       fmt::format("key '{}' of database {} does not fit: {}", printable(key, 200), database_, detail);
   if (!options_.selection->skips(reason))
-    return Error{fmt::format("{}; to import the rest, say --skip {}", text, misfit_name(reason))};
-  if (skipped_.size() >= limits::kMisfitsKeptMax)
+    return Error{fmt::format("{}; to import the rest, say --skip {}", text, incompatibility_name(reason))};
+  if (skipped_.size() >= limits::kIncompatibleKeysKeptMax)
     return Error{
         fmt::format("{}, and no more than {} can be left out", text, counted(skipped_.size(), "key"))};
-  if (++named_ <= limits::kMisfitsNamedMax) options_.progress->warn(text);
+  if (++named_ <= limits::kIncompatibleKeysNamedMax) options_.progress->warn(text);
   skipped_.emplace(database_, key);
   if (target_) batch_.add_command(owner(key), *target_, std::array<std::string_view, 2>{"DEL", key});
   return {};

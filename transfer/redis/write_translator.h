@@ -68,7 +68,7 @@ class WriteTranslator {
   Result<void> add_value(Words cause, const WholeValue& value);
   Result<void> mark_stale(Words words, std::string_view key);
   void warn(std::string_view text);
-  Result<void> leave_out(std::string_view key, Misfit reason, std::string_view detail);
+  Result<void> leave_out(std::string_view key, IncompatibilityKind reason, std::string_view detail);
 
   bool is_sharded() const;  // True if the target of the selected database is sharded.
   bool is_wanted(std::string_view key) const;

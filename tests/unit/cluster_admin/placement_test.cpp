@@ -149,7 +149,7 @@ TEST_CASE("drain: a machine may be stopped only if the others can go on without 
   CHECK(why_still_needed(status, "db-1") == "10.0.0.1:1 still leads shard 'a'");
   for (ShardStatus& shard : status.shards) std::swap(shard.replicas[0].role, shard.replicas[1].role);
   REQUIRE(why_still_needed(status, "db-1").empty());
-  REQUIRE(check_dispensable(status, "db-1").ok());
+  REQUIRE(check_majorities_survive(status, "db-1").ok());
   ClusterStatus changing = status;
   changing.shards.push_back({.name = "c", .unlisted_replicas = 1});
   CHECK(why_still_needed(changing, "db-1") == "the replicas of shard 'c' are being changed");
@@ -168,7 +168,7 @@ TEST_CASE("drain: a machine may be stopped only if the others can go on without 
   }
   SUBCASE("or is on the same machine") {
     third.machine = "db-1";
-    CHECK_FALSE(check_dispensable(status, "db-1").ok());
+    CHECK_FALSE(check_majorities_survive(status, "db-1").ok());
   }
   CHECK(why_still_needed(status, "db-1").starts_with("shard 'b' needs 2 replicas elsewhere"));
 }

@@ -58,7 +58,7 @@ struct Listing final : rdb::FileVisitor {
     return true;
   }
   bool document(std::string_view canonical) override { return add(std::string(canonical)); }
-  bool unfit(rdb::Unfit /*reason*/, std::string_view detail) override {
+  bool unsupported_value(rdb::UnsupportedReason /*reason*/, std::string_view detail) override {
     return add(fmt::format(" ({})", detail));
   }
   bool library(std::string_view code) override { return add(fmt::format("library {}\n", code)); }

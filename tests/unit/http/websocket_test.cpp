@@ -36,8 +36,8 @@ FramesRead read_frames(std::string_view bytes, std::size_t piece_bytes) {
   ReadStatus status = ReadStatus::kNeedMore;
   for (std::size_t at = 0; at < bytes.size() && status == ReadStatus::kNeedMore; at += piece_bytes) {
     in.append(bytes.substr(at, piece_bytes));
-    status = ReadStatus::kGoOn;
-    while (status == ReadStatus::kGoOn) status = reader.step(in, data, out);
+    status = ReadStatus::kContinue;
+    while (status == ReadStatus::kContinue) status = reader.step(in, data, out);
   }
   return {status, std::string(data.view()), std::string(out.view())};
 }

@@ -70,8 +70,9 @@ class CollectedKeys final : public RecordSink {
     keys[std::string(code.substr(0, code.find('\n')))] = "library";
     return {};
   }
-  Result<void> take_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause) override {
-    keys[fmt::format("{}:{}", database, key)] = fmt::format("<{}>", misfit_name(cause.reason));
+  Result<void> take_incompatible(SourceDatabase database, std::string_view key,
+                                 const Incompatibility& cause) override {
+    keys[fmt::format("{}:{}", database, key)] = fmt::format("<{}>", incompatibility_name(cause.reason));
     foreign_type = cause.foreign_type;
     return {};
   }
@@ -90,7 +91,7 @@ class CollectedKeys final : public RecordSink {
   std::map<std::string, std::string> keys;
   std::vector<std::string> order;
   std::string warnings;
-  std::string foreign_type;  // of the last misfit
+  std::string foreign_type;  // of the last incompatible key
   std::uint64_t progress = 0;
 };
 

@@ -58,9 +58,9 @@ struct Collected final : RecordSink {
     libraries.emplace_back(code);
     return {};
   }
-  Result<void> take_misfit(SourceDatabase /*database*/, std::string_view key,
-                           const MisfitCause& cause) override {
-    misfits[std::string(key)] = cause.reason;
+  Result<void> take_incompatible(SourceDatabase /*database*/, std::string_view key,
+                                 const Incompatibility& cause) override {
+    incompatible_keys[std::string(key)] = cause.reason;
     if (key == "array") CHECK(cause.foreign_type == "arrays");
     return {};
   }
@@ -68,7 +68,7 @@ struct Collected final : RecordSink {
 
   Store store{StoreOptions()};
   std::map<std::string, WholeValue> values;
-  std::map<std::string, Misfit> misfits;
+  std::map<std::string, IncompatibilityKind> incompatible_keys;
   Items libraries;
   Items warnings;
   bool is_complete = true;
@@ -100,7 +100,7 @@ struct ExportedFile {
   }
 };
 
-TEST_CASE("rdb records: keys, misfits, libraries and warnings of a file") {
+TEST_CASE("rdb records: keys, incompatible keys, libraries and warnings of a file") {
   const std::string file = file_with_all_forms();
   Collected all;
   const auto summary = read_at_once(file + "behind", all);
@@ -115,9 +115,10 @@ TEST_CASE("rdb records: keys, misfits, libraries and warnings of a file") {
   CHECK(all.values["h23"].items == Items{encode_field_item({"a", 9}), "b"});
   CHECK(all.values["h25"].items == Items{"a", "b"});
   CHECK(all.values["s27"].items.size() == 9);
-  CHECK(all.misfits == std::map<std::string, Misfit>{{"array", Misfit::kModule},
+  CHECK(all.incompatible_keys ==
+        std::map<std::string, IncompatibilityKind>{{"array", IncompatibilityKind::kModule},
 
-                                                     {"module", Misfit::kModule}});
+                                                   {"module", IncompatibilityKind::kModule}});
   for (const char* absent : {"empty", "module"}) CHECK(!all.values.contains(absent));
   CHECK(all.libraries.size() == 2);
   CHECK(all.warnings.size() == 3);  // two of modules, and one of streams, each of them once
