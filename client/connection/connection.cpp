@@ -73,7 +73,7 @@ Result<void> Connection::send(std::span<const std::string> args) {
 }
 
 void Connection::write(std::span<const std::string> args) {
-  // A request is written like a reply: an array of bulk strings.
+  // A request has the same encoding as a reply that is an array of bulk strings, so ReplyWriter can write it.
   ReplyWriter writer(unsent_, RespVersion::k2);
   writer.array(args.size());
   for (const std::string& arg : args) writer.bulk(arg);

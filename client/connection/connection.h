@@ -36,7 +36,8 @@ struct ConnectionOptions {
   std::optional<Credentials> credentials;
   std::uint32_t database = 0;
   const std::atomic<bool>* interrupt = nullptr;  // While this flag is true, every wait fails. May be null.
-  std::string server_name = {};                  // See TlsConnection::Options.
+  // The name that is sent as SNI and expected in the certificate. If it is empty, the address's host is used.
+  std::string server_name = {};
 };
 
 class Connection {
@@ -49,7 +50,7 @@ class Connection {
   // Sends one command and waits for its reply.
   Result<ReplyValue> call(std::span<const std::string> args);
 
-  // Pipelining: queue commands, flush them, then receive as many replies.
+  // To pipeline commands, call queue() for each command, then flush(), and then receive() for each reply.
   void queue(std::span<const std::string> args);
   Result<void> flush();
   // Receives the next reply, and drops RESP3 pushes. SHUTDOWN has no reply, so a clean close of the
@@ -94,9 +95,10 @@ class Connection {
   Deadline deadline_;
   ByteBuffer unsent_;
   ReplyParser parser_;
-  std::uint64_t queued_ = 0;               // The number of commands queued so far.
-  std::uint64_t received_ = 0;             // The number of replies received so far.
-  std::optional<std::uint64_t> shutdown_;  // The number of the last SHUTDOWN among the commands.
+  std::uint64_t queued_ = 0;    // The number of commands queued so far.
+  std::uint64_t received_ = 0;  // The number of replies received so far.
+  // The sequence number of the last SHUTDOWN among the queued commands, if there is one.
+  std::optional<std::uint64_t> shutdown_;
 };
 
 }  // namespace ringhold::client

@@ -17,8 +17,8 @@ namespace ringhold::client {
 
 namespace {
 
-// The longest single poll(). An interrupt may arrive just before poll() begins, and would otherwise be
-// missed.
+// The longest time that a single poll() may wait. The limit exists because an interrupt may arrive just
+// before poll() begins, and would otherwise be missed.
 constexpr std::chrono::milliseconds kPollSlice{200};
 
 Error describe_connect_failure(int code) {

@@ -140,7 +140,8 @@ Result<void> TlsConnection::send_some() {
     }
     if (errno == EINTR) continue;
     if (errno == EAGAIN) break;
-    // The server is gone. Its last words, such as a TLS alert, explain more than "broken pipe".
+    // The server has closed the connection. The last data that it sent, such as a TLS alert, explains more
+    // than "broken pipe".
     const int code = errno;
     if (session_) {
       if (const auto arrived = read_available(); !arrived) return arrived.error();

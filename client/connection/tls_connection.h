@@ -62,7 +62,9 @@ class TlsConnection {
   // The following functions never wait. They are for a caller that polls the socket itself.
   int socket() const { return socket_; }
   Result<void> queue(std::string_view bytes);
+  // Queues the TLS close_notify alert, which tells the server that no more data follows.
   void queue_goodbye() { session_->goodbye(cipher_out_); }
+  // Returns the number of encrypted bytes that have not been sent yet.
   std::size_t unsent() const { return cipher_out_.size(); }
   // Sends as much of the queued data as the socket accepts.
   Result<void> send_some();

@@ -15,7 +15,7 @@ namespace {
 
 using Views = std::vector<std::string_view>;
 
-// Words that only the prompt understands.
+// A command that the prompt handles itself, without sending it to the server.
 struct OwnWord {
   std::string_view name;
   std::string_view syntax;
@@ -24,7 +24,7 @@ constexpr OwnWord kOwnWords[] = {
     {"clear", ""}, {"connect", "host:port"}, {"exit", ""}, {"help", "[command-name | @group]"}, {"quit", ""},
 };
 
-// Arguments that take one of a fixed set of values.
+// A command's argument that takes one of a fixed set of values.
 struct NamedValues {
   std::string_view value;
   std::vector<std::string_view> words;
@@ -67,8 +67,8 @@ void read_line(std::string_view line, Typed& typed) {
   if (typed.words.size() > 1 && parse_int64(typed.words[0])) typed.words.erase(typed.words.begin());
 }
 
-// The command whose arguments are being typed, and the number of words in its name. A short form is chosen
-// only if no other row has that name.
+// The command whose arguments are being typed, and the number of words in its name. An abbreviation is chosen
+// only if no other command has that name.
 struct Named {
   const CommandRow* row = nullptr;
   std::size_t words = 0;
@@ -95,7 +95,8 @@ const OwnWord* find_own(std::string_view name) {
   return nullptr;
 }
 
-// Returns null for `cluster` and `restore`, because the command table describes those names.
+// Returns the client's subcommand with this name, or null. It returns null for `cluster` and `restore`,
+// because the command table describes those names.
 const Subcommand* find_own_subcommand(std::string_view name) {
   return find_row(name) == nullptr ? subcommand_named(to_lower(name)) : nullptr;
 }

@@ -39,9 +39,10 @@ class EditBuffer {
   void transpose();
 
  private:
-  std::size_t word_begin() const;  // Here a word consists of letters and digits.
+  std::size_t word_begin() const;  // For word_begin() and word_end(), a word consists of letters and digits.
   std::size_t word_end() const;
-  std::size_t blank_word_begin() const;  // Here a word consists of anything but spaces.
+  // Returns the start of the word before the cursor, where a word consists of anything but spaces.
+  std::size_t blank_word_begin() const;
   void cut(std::size_t begin, std::size_t end);
 
   std::string text_;

@@ -12,7 +12,8 @@ namespace {
 
 using Action = EditedLine::Action;
 
-// Returns the replacement for the word, or an empty string if the candidates add nothing to it.
+// Returns the candidates' common prefix, which replaces the typed word. Returns an empty string if that
+// prefix adds nothing to the word.
 std::string common_prefix(const std::vector<std::string>& candidates, std::size_t typed) {
   std::string prefix = candidates.front();
   for (const std::string& candidate : candidates) {

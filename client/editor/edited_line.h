@@ -61,8 +61,10 @@ class EditedLine {
   const std::string& candidates_note() const { return candidates_.note; }
 
  private:
+  // The state of an incremental search in the history.
   struct Search {
     std::string text;
+    // The index of the history entry that the search has reached.
     std::size_t at = 0;
     bool failed = false;
     std::string before;  // The line to restore if the search is cancelled.

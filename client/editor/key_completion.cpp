@@ -14,7 +14,8 @@ namespace ringhold::client {
 
 namespace {
 
-// Nobody types a longer prefix, and finding the start of a quoted word takes one pass for each space in it.
+// The longest key prefix that is completed. Nobody types a longer prefix, and finding the start of a quoted
+// word takes one pass over the line for each space in the word.
 constexpr std::size_t kKeyPrefixBytesMax = limits::kKiB;
 constexpr int kListedColumnsMax = 200;
 

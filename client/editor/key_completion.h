@@ -26,17 +26,18 @@ std::string prefix_pattern(std::string_view prefix);
 // Collects the matching names, in bounded memory.
 class KeyMatches {
  public:
-  // This many names fit on a screen in columns.
+  // The maximum number of names that are listed. This many names fit on a screen in columns.
   static constexpr std::size_t kListedMax = 48;
 
   void add(std::string name);
   std::uint64_t count() const { return count_; }
-  // The word is extended only if `are_all` says that the search was complete, because an unseen key might
-  // continue differently. `unicode` is passed to quoted().
+  // Returns the completions for the partly typed key `begun`. The word is extended only if `are_all` says
+  // that the search was complete, because an unseen key might continue differently. `unicode` is passed to
+  // quoted().
   EditedLine::Candidates candidates(const PartialKey& begun, bool are_all, bool unicode) const;
 
  private:
-  std::set<std::string> first_;  // The alphabetically first names. It keeps one more than is listed.
+  std::set<std::string> first_;  // The alphabetically first names, up to one more than kListedMax.
   std::string common_;           // The common prefix of all names.
   std::uint64_t count_ = 0;
 };

@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::string_view kPasteBegin = "\x1b[200~";
 constexpr std::string_view kPasteEnd = "\x1b[201~";
-// No terminal sends longer escape sequences.
+// The maximum length of an escape sequence. No terminal sends longer sequences.
 constexpr std::size_t kSequenceBytesMax = 32;
 
 struct Meaning {

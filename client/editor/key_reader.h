@@ -49,11 +49,11 @@ class KeyReader {
   std::size_t pending_bytes() const { return rest().size(); }
   // Returns true if a bracketed paste has begun and its end has not been fed yet.
   bool awaits_paste_end() const { return awaits_paste_end_; }
-  // Drops the pending input, and also the rest of an unfinished paste when it arrives. Ctrl-C stops that, in
-  // case the end of the paste is lost.
+  // Drops the pending input, and also the rest of an unfinished paste when it arrives. Ctrl-C ends the
+  // dropping, in case the terminal never sends the paste's end marker.
   void drop();
-  // If the pending input contains Ctrl-C, drops everything up to it. Call this before acting on earlier
-  // input.
+  // If the pending input contains Ctrl-C, drops everything up to and including it, and returns true. Call
+  // this before acting on earlier input.
   bool take_interrupt();
 
  private:
@@ -73,7 +73,7 @@ class KeyReader {
   bool awaits_paste_end_ = false;
   bool skips_paste_ = false;
   bool in_paste_ = false;
-  bool after_return_ = false;  // Makes "\r\n" count as one Enter.
+  bool after_return_ = false;  // True if the last byte was '\r', so that "\r\n" counts as one Enter.
 };
 
 }  // namespace ringhold::client

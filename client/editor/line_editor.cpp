@@ -18,7 +18,8 @@ constexpr std::string_view kPasteMarksOff = "\x1b[?2004l";
 // An Escape that is followed by nothing within this time is the Escape key. A shorter timeout could split an
 // escape sequence on a slow connection.
 constexpr std::chrono::milliseconds kEscapeTimeout{100};
-// Any further part of a paste stays in the terminal until it is needed.
+// The maximum number of pasted bytes that are read ahead. The rest of a paste stays in the terminal until it
+// is needed.
 constexpr std::size_t kPasteAheadBytesMax = limits::kTypedLineBytesMax;
 
 }  // namespace
@@ -35,7 +36,7 @@ LineEditor::Outcome LineEditor::read(std::string_view prompt, std::string& line)
   line_.begin();
   view_.forget();
   terminal_.set(Terminal::Mode::kKeys);
-  // Send this each time, because after Ctrl-Z during a command, the shell has turned the markers off.
+  // Enable bracketed paste for each line, because after Ctrl-Z during a command, the shell has disabled it.
   Terminal::write(kPasteMarksOn);
   std::optional<Outcome> outcome;
   bool no_more = false;
@@ -187,7 +188,7 @@ bool LineEditor::drop_input(bool expects_more) {
     has_dropped = has_dropped || keys_.awaits_paste_end() || keys_.next(/*no_more=*/true);
     keys_.drop();
   } while (take_input(pause()));
-  // An unfinished line cannot be read in this mode, so flush it.
+  // The kernel's line editing does not deliver an unfinished line, so discard that line in the terminal.
   if (!Terminal::can_edit() && has_dropped) Terminal::drop_burst();
   return has_dropped;
 }

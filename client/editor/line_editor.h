@@ -54,7 +54,7 @@ class LineEditor {
 
  private:
   Outcome read_without_editing(std::string_view prompt, std::string& line);
-  // Returns false if no input arrived within the timeout.
+  // Reads the available input. Returns false if no input arrived within the timeout.
   bool take_input(std::chrono::milliseconds timeout);
   void take_rest_of_paste();
   void take_early_interrupt();

@@ -85,8 +85,8 @@ class Matcher {
  public:
   explicit Matcher(std::span<const std::string_view> args) : args_(args) {}
 
-  // kNo means that the node does not match. kEnd means that the arguments ended inside the node, and rest_
-  // describes what remains.
+  // The result of matching a syntax node. kNo means that the node does not match. kEnd means that the
+  // arguments ended inside the node, and rest_ describes the syntax that remains.
   enum class Fit { kNo, kYes, kEnd };
 
   Fit sequence(std::span<const SyntaxNode> nodes) {
@@ -122,7 +122,8 @@ class Matcher {
  private:
   bool at_token(std::string_view token) const { return !at_end() && equals_ignore_case(args_[at_], token); }
 
-  // Matches a run of optional nodes, each at most once and in any order.
+  // Matches the consecutive optional nodes in `run`, each at most once and in any order. `behind` holds the
+  // nodes that follow them.
   Fit options(std::span<const SyntaxNode> run, std::span<const SyntaxNode> behind) {
     std::vector<bool> used(run.size(), false);
     while (!at_end()) {

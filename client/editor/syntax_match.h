@@ -17,8 +17,8 @@ struct SyntaxRest {
   std::string_view value;                // The name of the value that may come next, such as "key", or empty.
 };
 
-// Optional arguments are accepted in any order, as the servers accept them. If the arguments do not match the
-// syntax, the result is empty.
+// Returns the syntax that may follow `args`. Optional arguments are accepted in any order, as the servers
+// accept them. If the arguments do not match the syntax, the result is empty.
 SyntaxRest rest_of_syntax(const std::vector<SyntaxNode>& nodes, std::span<const std::string_view> args);
 
 }  // namespace ringhold::client

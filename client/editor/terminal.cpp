@@ -23,7 +23,8 @@ struct Restore {
   termios found{};
   bool valid = false;
   Terminal::Mode mode = Terminal::Mode::kLines;
-  char reset_sequence[128] = {};  // The innermost Terminal's sequence comes last.
+  // The escape sequences of all nested Terminal objects, with the innermost object's sequence last.
+  char reset_sequence[128] = {};
   std::size_t reset_bytes = 0;
   int depth = 0;
 };
@@ -109,7 +110,8 @@ void Terminal::set(Mode mode) {
   tcsetattr(STDIN_FILENO, TCSADRAIN, &now);
 }
 
-// If this object already has a sequence, that sequence is written first.
+// If this object already has a reset sequence, the old sequence is written to the terminal before it is
+// replaced.
 void Terminal::set_reset_sequence(std::string_view bytes) {
   const SignalsHeld held;
   char* const own = g_restore.reset_sequence + g_restore.reset_bytes - reset_bytes_;

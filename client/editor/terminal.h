@@ -39,7 +39,7 @@ class Terminal {
 
   void set(Mode mode);
   // Sets an escape sequence of at most 40 bytes that is written when this object or the program ends. Use it
-  // to undo settings that restoring the mode does not undo.
+  // to undo terminal settings that are not part of the mode, such as bracketed paste.
   void set_reset_sequence(std::string_view bytes);
   // Restores the terminal and stops the program until it is continued (Ctrl-Z).
   void suspend();

@@ -14,12 +14,12 @@ namespace ringhold::client {
 namespace {
 
 // These headers are not forwarded. Referer contains the secret, and cookies belong to other local services.
-// The gate writes its own versions of the others.
+// The remaining headers are replaced with BrowserGate's own versions.
 constexpr std::string_view kWithheldFields[] = {"authorization", "connection", "cookie",
                                                 "host",          "origin",     "referer"};
 
-// Any other host name may belong to a website that now resolves to loopback (DNS rebinding). The port is not
-// checked, because `ssh -L` may change it.
+// Returns true if the Host header names the loopback interface. Any other host name may belong to a website
+// that now resolves to loopback (DNS rebinding). The port is not checked, because `ssh -L` may change it.
 bool names_loopback(std::string_view host) {
   const std::string_view name = host.ends_with(']') ? host : host.substr(0, host.rfind(':'));
   return name == "127.0.0.1" || name == "[::1]" || equals_ignore_case(name, "localhost");
@@ -71,7 +71,8 @@ Result<void> BrowserGate::take_head(const HttpRequest& request, GateBuffers& buf
 }
 
 std::string BrowserGate::forwarded_head(const HttpRequest& request, std::string_view target) const {
-  // Nothing is checked after an upgrade, so the server must close the connection if it refuses one.
+  // Nothing is checked after a WebSocket upgrade, so the server must close the connection if it refuses the
+  // upgrade.
   const char* connection = is_websocket_ ? "Upgrade, close" : request.keep_alive ? "keep-alive" : "close";
   std::string head = fmt::format("{} {} HTTP/1.{}\r\nhost: {}\r\nconnection: {}\r\n", request.method, target,
                                  request.minor_version, server_.text(), connection);

@@ -11,8 +11,9 @@ namespace ringhold::client {
 
 namespace {
 
-// A web page can make a browser send HTTP, TLS or STUN to a local port, with commands in later lines. TLS and
-// STUN begin with a control character.
+// Returns true if a connection's first line may come from a browser. A web page can make a browser send HTTP,
+// TLS or STUN to a local port, with Redis commands in later lines. TLS and STUN begin with a control
+// character.
 bool may_come_from_browser(std::string_view first_line) {
   const auto is_control = [](unsigned char c) { return c < ' ' && c != '\r' && c != '\t'; };
   return first_line.find(" HTTP/") != std::string_view::npos ||

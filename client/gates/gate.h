@@ -23,16 +23,19 @@ class Gate {
  public:
   virtual ~Gate() = default;
 
-  // Consumes as much of `from_program` as it can decide on. An error is final: the connection ends once the
-  // other two buffers and the server's replies have been delivered.
+  // Checks the local program's input in `from_program`, and consumes as much of it as can be judged so far.
+  // An error is final: the connection ends once the other two buffers and the server's replies have been
+  // delivered.
   virtual Result<void> filter(GateBuffers& buffers) = 0;
-  // Returns true once the relay may connect to the server. It never becomes false again.
+  // Returns true once the local program has passed the checks, so that the tunnel may connect to the server.
+  // It never becomes false again.
   bool has_admitted() const { return has_admitted_; }
-  // Returns the bytes to send to an admitted program once the relay has connected, before the server's
-  // replies.
+  // Returns the bytes to send to the local program once the tunnel has connected to the server. They precede
+  // the server's replies.
   virtual std::string_view greeting() const { return {}; }
-  // After the gate has forwarded a logout, returns the server's expected reply to it. Otherwise returns an
-  // empty string. The input after a logout is left for a new gate and a new connection to the server.
+  // After a RESET that logs the connection out has been forwarded, returns the server's expected reply to it.
+  // Otherwise returns an empty string. The input after a logout is left for a new Gate and a new connection
+  // to the server.
   virtual std::string_view logout_reply() const { return {}; }
   // Returns the response for a program that cannot be served. By default it is a RESP error.
   virtual std::string unavailable(const Error& why) const;
@@ -53,7 +56,7 @@ class OpenGate final : public Gate {
 // Forwards all input unchanged.
 void forward_all(GateBuffers& buffers);
 
-// Compares in constant time.
+// Returns true if `given` equals `secret`. It compares in constant time.
 bool matches_secret(std::string_view given, std::string_view secret);
 
 }  // namespace ringhold::client

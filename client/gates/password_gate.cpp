@@ -57,8 +57,8 @@ void PasswordGate::authenticate(Words words, GateBuffers& buffers) {
 
 void PasswordGate::forward(Words words, GateBuffers& buffers) {
   const Words login = login_within(words);
-  // Without credentials the tunnel cannot undo the program's own login, so the attempt is forwarded to the
-  // server.
+  // If the tunnel has no credentials, it cannot undo a login that the program has made with its own password.
+  // The command is then forwarded to the server unchanged.
   if (is_secret(login) && (credentials_ || identity_ == Identity::kTunnel)) {
     replace_login(words, login, buffers.to_server);
     identity_ = Identity::kTunnel;
@@ -82,8 +82,8 @@ void PasswordGate::replace_login(Words words, Words login, ByteBuffer& out) cons
   for (const std::string_view word : command) writer.bulk(word);
 }
 
-// For an admitted program, the input is forwarded. The server then finds the same error, and reports it after
-// its earlier replies.
+// Handles input that is not valid RESP. If the program has already logged in, the input is forwarded. The
+// server then finds the same error, and reports it after its earlier replies.
 Error PasswordGate::refuse_malformed(GateBuffers& buffers) const {
   if (!has_admitted()) {
     ReplyWriter(buffers.to_program, RespVersion::k2).error(parser_.error());

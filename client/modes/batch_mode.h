@@ -16,12 +16,12 @@ namespace ringhold::client {
 int run_one_shot(const Session& session, const std::vector<std::string>& args, const Repetition& repetition,
                  const std::function<void(std::string_view)>& explain = {});
 
-// Connects for batch use. If stdout is a terminal, --timeout does not apply to replies, because the user can
-// press Ctrl-C.
+// Connects for a mode without a prompt. If stdout is a terminal, --timeout does not apply to replies, because
+// the user can press Ctrl-C.
 Result<std::unique_ptr<Connection>> connect_for_batch(const Session& session);
 
-// Shows messages until Ctrl-C. Any other end is an error. `show` must call catch_interrupts() from the first
-// message on.
+// Shows Pub/Sub messages until Ctrl-C. If the messages end for any other reason, it returns an error. `show`
+// must call catch_interrupts() from the first message on.
 Result<void> listen_until_interrupted(Connection& connection, const MessageSink& show);
 
 }  // namespace ringhold::client

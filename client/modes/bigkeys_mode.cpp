@@ -89,7 +89,7 @@ class BigKeys {
     return scan_.take(std::move(*reply));
   }
 
-  // Keys that no longer exist are left out.
+  // Receives the replies about the types of these keys. Keys that no longer exist are left out.
   Result<std::vector<TypedKey>> receive_types(std::vector<std::string> names) {
     if (const auto flushed = connection_.flush(); !flushed) return flushed.error();
     std::vector<TypedKey> keys;

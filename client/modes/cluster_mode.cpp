@@ -74,8 +74,9 @@ std::string why_waiting(const Json& status) {
                                                 : printable(waits[0].get<std::string>(), kSentenceBytesMax);
 }
 
-// Describes the first shard or replicas that the topology no longer lists but still needs, or returns an
-// empty string. With `is_strict`, a shard that cannot report its replicas is assumed to have such replicas.
+// Describes the first shard or replicas that were removed from servers.json but that the cluster still needs,
+// or returns an empty string. With `is_strict`, a shard that cannot report its replicas is assumed to have
+// such replicas.
 std::string removed_but_needed(const Json& status, bool is_strict) {
   for (const Json& shard : list_of(status, "shards")) {
     const std::optional<double> unlisted = number_of(shard, "unlisted_replicas");
@@ -88,8 +89,8 @@ std::string removed_but_needed(const Json& status, bool is_strict) {
   return {};
 }
 
-// Returns an address that the topology has but `file`, which is in the long form, lacks. That happens if
-// another edit has won. Otherwise returns an empty string.
+// Returns an address that is in the topology but not in `file`, or an empty string. There is such an address
+// if a concurrent edit has won. `file` is in the long form of servers.json.
 std::string address_kept_by_other_edit(const Json& file, const Json& status) {
   std::set<std::string> listed;
   for (const Json& shard : list_of(file, "servers")) {
@@ -106,8 +107,8 @@ std::string address_kept_by_other_edit(const Json& file, const Json& status) {
   return {};
 }
 
-// Keeps asking the proxy that accepted the change for as long as it lives, because other proxies may share
-// its address.
+// Returns the cluster's status. It reuses the connection to the proxy that accepted the change for as long as
+// that connection works, because a new connection may reach another proxy at the same address.
 Result<Json> status_at(const Session& session, std::unique_ptr<Connection>& connection) {
   const std::vector<std::string> command = {"CLUSTER", "STATUS"};
   auto reply = connection->call(command);
@@ -164,7 +165,7 @@ int wait_for_change(const Session& session, std::unique_ptr<Connection> connecti
   return kExitFailed;
 }
 
-// Repeats the command while it is answered with TRYAGAIN.
+// Implements `cluster drain`. It repeats the command while the reply is TRYAGAIN.
 int drain(const Session& session, Connection& connection, const std::vector<std::string>& words) {
   constexpr int kPollsMax = 5 * 60 * 1000 / kPollPauseMs;
   catch_interrupts();
@@ -211,7 +212,8 @@ int change_cluster(const Session& session, std::unique_ptr<Connection> connectio
   return kExitOk;
 }
 
-// `reply` is the reply to CLUSTER BALANCE. The new file is printed to stdout, and the plan to stderr.
+// Finishes `cluster balance`, given the reply to CLUSTER BALANCE. The new file is printed to stdout, and the
+// plan to stderr.
 int finish_balance(const Session& session, std::unique_ptr<Connection> connection, const std::string& reply,
                    ClusterWait wait, bool applies) {
   const Json balance = parse_document(reply);
@@ -244,7 +246,7 @@ int run_cluster(const Session& session, std::vector<std::string> words, ClusterW
   if ((forecasts || verb == "apply") && words.size() >= 3) {
     Result<std::string> text = read_file(words[2]);
     if (!text) return report(text.error());
-    // Given an empty file, the proxy would balance the running configuration instead.
+    // Reject an empty file, because the proxy would balance the running configuration instead.
     if (verb == "balance" && text->empty()) return report(Error{fmt::format("'{}' is empty", words[2])});
     words[2] = std::move(*text);
   }

@@ -13,8 +13,8 @@ namespace ringhold::client {
 // Says how long the command waits before it returns.
 enum class ClusterWait : std::uint8_t {
   kNone,
-  kRemoved,  // Until the servers that are no longer listed may be stopped.
-  kAll,      // Until the cluster matches the request and no slots are moving.
+  kRemoved,  // Wait until the servers that were removed from servers.json may be stopped.
+  kAll,      // Wait until the cluster matches the request and no slots are moving.
 };
 
 // `words` begins with "cluster". `applies` is true for --apply. Returns the exit code.

@@ -75,8 +75,9 @@ bool takes_value(const std::string& option) {
   return !flag && option.find('=') == std::string::npos;
 }
 
-// `line` begins with the subcommand. An option such as --database before the subcommand is recorded as
-// misplaced, so that it is not silently ignored.
+// Parses the words of a subcommand that ringhold-transfer implements. `line` begins with the subcommand. An
+// option such as --database before the subcommand is recorded as misplaced, so that it is not silently
+// ignored.
 void take_transfer(const std::vector<std::string>& line, CommandWords& words) {
   const std::vector<std::string> others = sort_transfer_words(words.options).passed;
   if (!others.empty()) words.misplaced = others.front().substr(0, others.front().find('='));
@@ -132,7 +133,7 @@ CommandWords sort_given_words(int argc, const char* const* argv) {
       words.options.emplace_back(argv[i++]);
   }
   std::vector<std::string> line(argv + i, argv + argc);
-  // A script's first key may be called "status".
+  // With --eval there is no subcommand, because a script's first key may be called "status".
   if (!find_last_option(words.options, {"--eval"})) {
     line = with_help_option(std::move(line), words.options);
     words.subcommand = find_subcommand(line, find_last_option(words.options, {"-x", "--stdin"}).has_value());
@@ -171,7 +172,8 @@ CommandWords sort_words(int argc, const char* const* argv) {
 
 std::string requested_subcommand_help(const CommandWords& words) {
   const std::vector<std::string>& command = words.command;
-  // Without one of the client's own verbs, `cluster` begins a command for the server.
+  // `cluster` begins a command for the server, unless the next word is one that the client implements, such
+  // as `apply`.
   const bool is_about_cluster = words.subcommand == nullptr && command.size() == 2 &&
                                 equals_ignore_case(command[0], "cluster") &&
                                 !find_last_option(words.options, {"--eval"});

@@ -19,15 +19,17 @@ struct CommandWords {
   std::vector<std::string> command;
   std::optional<std::vector<std::string>> program;  // The words after "--" in `tunnel -- COMMAND`.
   const Subcommand* subcommand = nullptr;
+  // True if the words ask for the help of a subcommand that ringhold-transfer implements.
   bool transfer_help = false;
-  // An option before a transfer subcommand that is not a connection option, and so belongs after it.
+  // An option that precedes a subcommand of ringhold-transfer, such as `backup`, although it belongs after
+  // it. Empty if there is none.
   std::string misplaced;
   std::string absent;  // The first option that only redis-cli supports.
 
   bool is(SubcommandKind kind) const { return subcommand != nullptr && subcommand->kind == kind; }
   bool listens() const { return is(SubcommandKind::kTunnel) || is(SubcommandKind::kDashboard); }
-  // Returns true for a tunnel that runs no program. It has no secret, so it must not log in on its clients'
-  // behalf.
+  // Returns true for a tunnel that runs no program. Any local program can use such a tunnel without a secret,
+  // so the tunnel must not log in on its clients' behalf.
   bool is_open_tunnel() const { return is(SubcommandKind::kTunnel) && !program; }
 };
 

@@ -22,14 +22,15 @@ namespace {
 
 constexpr int kExitOfSignal = 128;
 
-// Under systemd this is false: systemd outlives its services, and expects the program to keep the process ID.
-// sd_booted(3) documents the directory that is tested.
+// Returns true if the exit of this process would end its container. The result is false under systemd, which
+// outlives its services, and expects the program to keep the process ID. sd_booted(3) documents the directory
+// that is tested.
 bool container_ends_with_this_process() {
   return ::getpid() == 1 || (::getppid() == 1 && ::access("/run/systemd/system", F_OK) != 0);
 }
 
-// A terminal sends Ctrl-C and similar signals to the whole process group, so the program has received them
-// already. It sends a hangup only to the session's leader.
+// Returns true if the program has received the signal too, so that it need not be forwarded. A terminal sends
+// Ctrl-C and similar signals to the whole process group, but it sends a hangup only to the session's leader.
 bool has_reached_program(const siginfo_t& signal) {
   return signal.si_code == SI_KERNEL && signal.si_signo != SIGHUP;
 }
@@ -47,8 +48,9 @@ int forward_signals_until_exit(pid_t program, const sigset_t& signals) {
   }
 }
 
-// The sidecar holds the only write end of this pipe. The sidecar has its own timeout, so this longer timeout
-// matters only if it hangs.
+// Waits until the background process that runs the tunnel (the sidecar) has exited. The sidecar holds the
+// only write end of this pipe. It has its own timeout, so the longer timeout here matters only if the sidecar
+// hangs.
 void wait_for_sidecar(int read_end) {
   pollfd polled{read_end, POLLIN, 0};
   const std::chrono::milliseconds timeout = 2 * limits::kTunnelDrainTimeout;
@@ -75,7 +77,8 @@ std::optional<int> stay_as_parent_in_container() {
   const pid_t child = ::fork();
   if (child < 0) return report_failed_start();
   if (child == 0) {
-    ::prctl(PR_SET_PDEATHSIG, SIGKILL);  // SIGKILL cannot be forwarded.
+    // Kill the child if the parent is killed, because the parent cannot forward SIGKILL.
+    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     ::close(pipe_ends[0]);
     std::signal(SIGCHLD, sigchld_before);
     ::pthread_sigmask(SIG_SETMASK, &mask_before, nullptr);

@@ -24,7 +24,8 @@ constexpr const char* kEventsSummary =
     "backups, restores and changes of users. The options of `ringhold --help` say how to connect.";
 constexpr std::uint32_t kAllEvents = 1'000'000;
 constexpr int kEventsPollMs = 1000;
-// Events may arrive late, or come from a process whose clock is behind.
+// How far into the past each poll asks for events. Events may arrive late, or come from a process whose clock
+// is behind.
 constexpr double kEventsLateMs = 600'000;
 
 struct EventsOptions {

@@ -20,8 +20,8 @@ namespace {
 // MONITOR slows down the servers, so by default it runs only this long.
 constexpr std::chrono::milliseconds kMonitorTime{5000};
 
-// Each search method returns an error if the connection fails. If the server refuses a method, the result
-// contains the server's message.
+// Tries the methods of finding hot keys. Each method returns an error if the connection fails. If the server
+// refuses a method, the result contains the server's message.
 class HotKeySearch {
  public:
   HotKeySearch(const Session& session, const HotKeysOptions& options) : session_(session), options_(options) {
@@ -129,7 +129,7 @@ class HotKeySearch {
     return Attempt{.hot = std::move(hot)};
   }
 
-  // Returns the number of seconds for which it watched.
+  // Counts the key uses that MONITOR shows. Returns the number of seconds for which it watched.
   Result<double> count_uses(Connection& connection, KeyUses& uses) const {
     const std::chrono::milliseconds duration = options_.duration.value_or(kMonitorTime);
     if (isatty(STDERR_FILENO) == 1)

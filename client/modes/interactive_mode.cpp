@@ -83,7 +83,7 @@ class Interactive {
     say("Tab completes, \"help\" explains a command, \"status\" shows the cluster, Ctrl-D ends.");
   }
 
-  // Returns false when the user has ended the session.
+  // Reads and runs one line. Returns false when the user has ended the session.
   bool take_next_line() {
     interrupted() = false;
     has_failed_ = false;
@@ -106,7 +106,8 @@ class Interactive {
     return true;
   }
 
-  // With --stop-at-error, a failure ends the repetitions and the rest of a paste. The prompt stays.
+  // Returns true if --stop-at-error is set and the current line has failed. That ends the line's repetitions
+  // and the rest of a paste, but not the prompt.
   bool must_stop() const { return options_.stops_at_error && has_failed_; }
 
   void refuse(std::string_view line, std::string_view why) {

@@ -13,7 +13,7 @@ namespace {
 constexpr std::chrono::milliseconds kKeySearchTime{400};
 // The timeout for a silent server. Ctrl-C cannot end this wait, because the editor reads it as a key.
 constexpr std::chrono::milliseconds kKeySearchTimeout{2000};
-// One step keeps a shard busy for about a millisecond.
+// The COUNT of each SCAN. One such SCAN keeps a shard busy for about a millisecond.
 constexpr std::uint32_t kKeySearchStep = 10'000;
 // The search stops early after this many matches, because further names would only be discarded.
 constexpr std::uint64_t kKeyMatchesMax = 20'000;

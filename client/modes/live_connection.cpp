@@ -15,12 +15,14 @@ Result<void> LiveConnection::connect() {
   if (const auto agreed = restore_session_state(**opened); !agreed) return agreed.error();
   connection_ = std::move(*opened);
   queued_database_.reset();
-  connection_->set_timeout(std::chrono::milliseconds{0});  // The user can press Ctrl-C instead.
+  // Replies have no timeout, because the user can press Ctrl-C instead.
+  connection_->set_timeout(std::chrono::milliseconds{0});
   return {};
 }
 
 Result<void> LiveConnection::connect_to(const ConnectionOptions& to) {
-  // Abort even if connecting fails, because the next lines were meant for the other server.
+  // Abort an open transaction even if connecting fails, because the next lines were meant for the other
+  // server.
   transaction_.abort();
   auto before = std::exchange(connection_, nullptr);
   const ConnectionOptions old = std::exchange(session_.connection, to);
@@ -48,8 +50,8 @@ void LiveConnection::drop() {
   transaction_.abort();
 }
 
-// The connection is checked only here. After a second check, a command that was admitted to a transaction
-// could be sent on a new connection.
+// This is the only place that checks whether the connection is still open. After a second check, a command
+// that belongs to a transaction could be sent on a new connection, outside the transaction.
 std::optional<ReplyValue> LiveConnection::withhold(std::span<const std::string> args) {
   was_closed_ = connection_ && !connection_->check();
   if (was_closed_) drop();

@@ -46,7 +46,7 @@ Result<bool> send_channel_command(Connection& connection, std::span<const std::s
     const auto answer = connection.receive_any();
     if (!answer) return answer.error();
     const bool confirmed = confirms(*answer, args[0]);
-    // Skip invalidations from CLIENT TRACKING.
+    // Skip the invalidation messages of CLIENT TRACKING.
     if (!confirmed && answer->kind == ReplyValue::Kind::kPush) continue;
     const bool wanted = show(*answer);
     if (!confirmed) return false;
@@ -57,7 +57,8 @@ Result<bool> send_channel_command(Connection& connection, std::span<const std::s
 }
 
 Result<void> listen(Connection& connection, const MessageSink& show) {
-  connection.set_timeout(std::chrono::milliseconds{0});  // A long silence is normal here.
+  // Disable the timeout, because a subscriber may receive nothing for a long time.
+  connection.set_timeout(std::chrono::milliseconds{0});
   while (true) {
     const auto message = connection.receive_any();
     if (!message) return message.error();

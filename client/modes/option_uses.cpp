@@ -71,7 +71,8 @@ std::vector<OptionUse> option_uses(const ClientOptions& options) {
                                !has_verb(options, SubcommandKind::kCluster, "plan");
   std::vector<OptionUse> uses = {
       {"addr url host port cert key ca sni user pass resp timeout"},
-      // The manual says that these two are accepted only for compatibility with redis-cli.
+      // These two options are documented as having no effect. They exist only for compatibility with
+      // redis-cli.
       {"tls no-auth-warning"},
       // These options choose the mode, or are refused in the wrong mode before this table is read.
       {"latency scan bigkeys memkeys memkeys-samples hotkeys eval stat pipe"},

@@ -94,12 +94,12 @@ Result<TunnelOptions> tunnel_options(const CommandWords& words) {
 
 // Options that are kept as text, and converted after all options have been read.
 struct UnparsedOptions {
-  std::string watch;  // These durations are text so that --help shows no default for them.
+  std::string watch;  // The durations are kept as text, so that --help shows no default for them.
   std::string interval;
   std::string duration;
   std::string samples;
   std::string url;
-  std::string host;  // The two parts of the address.
+  std::string host;  // `host` and the next field are the two parts of the address.
   std::string port;
   std::string password;
   bool tls = true;
@@ -203,7 +203,7 @@ void drop_missing_certificate(ClientOptions& options, const Settings& settings) 
   if (!has_default_certificate(options, settings)) return;
   const bool missing =
       access(settings.cert_file().c_str(), F_OK) != 0 && access(settings.key_file().c_str(), F_OK) != 0;
-  // A cluster with another CA would refuse the local cluster's certificate.
+  // The local cluster's certificate is useless with another CA, because that CA's cluster would refuse it.
   std::error_code unreadable;
   const bool is_foreign = settings.local_certs && !options.names_certificate &&
                           !std::filesystem::equivalent(options.ca_file, settings.ca_file(), unreadable);
@@ -227,8 +227,8 @@ Result<void> choose_certificate(ClientOptions& options, const Settings& settings
   } else if ((needs_admin || options.hotkeys || words.is(SubcommandKind::kEvents) ||
               words.is(SubcommandKind::kCluster) || words.is(SubcommandKind::kStatus)) &&
              !options.names_certificate) {
-    // --hotkeys, `status`, `events` and `cluster show` also work without the role, unless the user
-    // `default` is off.
+    // --hotkeys, `status`, `events` and `cluster show` also work without the role admin, unless the user
+    // `default` is disabled.
     auto chosen = prefer_admin_certificate(settings, options.cert_file, options.key_file);
     if (!chosen && needs_admin) return chosen;
   }

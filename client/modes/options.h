@@ -29,9 +29,10 @@ struct ClientOptions {
   std::string key_file = "certs/client.key";
   bool names_certificate = false;  // True if an option or a configuration file has chosen the certificate.
   std::string ca_file = "certs/ca.crt";
-  std::string server_name;  // --sni
+  std::string server_name;  // The value of --sni.
   std::string user;         // Empty if the client does not log in, or logs in as the default user.
-  // If a user is given without this or `password`, the client prompts for a password.
+  // The file that holds the password. If a user is given without this file or `password`, the client prompts
+  // for a password.
   std::string password_file;
   std::optional<std::string> password;  // From -a, -u or the environment.
   std::optional<RespVersion> version;
@@ -41,36 +42,38 @@ struct ClientOptions {
   bool csv = false;
   bool raw = false;  // Without --raw or --no-raw, output is raw unless stdout is a terminal.
   bool no_raw = false;
-  std::optional<std::string> element_delimiter;  // -d
-  std::optional<std::string> reply_delimiter;    // -D
+  // The value of -d, which separates a reply's elements in raw output.
+  std::optional<std::string> element_delimiter;
+  std::optional<std::string> reply_delimiter;  // The value of -D, which separates replies in raw output.
   ColourChoice colour = ColourChoice::kAuto;
-  bool latency = false;                               // --latency
-  bool scan = false;                                  // --scan
-  std::string pattern = "*";                          // --pattern
-  std::string type;                                   // --type; empty means all types
-  bool bigkeys = false;                               // --bigkeys
-  bool memkeys = false;                               // --memkeys
-  std::optional<std::uint64_t> samples;               // --memkeys-samples
-  bool hotkeys = false;                               // --hotkeys
-  std::optional<std::chrono::milliseconds> duration;  // --duration
-  std::uint32_t top = 16;                             // --top, for --memkeys and --hotkeys
-  std::string script_file;                            // --eval; `command` has its keys and arguments
-  bool stat = false;                                  // --stat
-  bool reads_last_argument = false;                   // -x
-  std::optional<std::string> stdin_tag;               // -X
-  bool stops_at_error = false;                        // -e
-  bool pipe = false;                                  // --pipe
-  std::uint32_t pipe_timeout_seconds = 30;            // --pipe-timeout; 0 means none
-  std::uint32_t count = 0;                            // --count; 0 if not given
-  std::chrono::milliseconds interval{0};              // --interval; 0 if not given
-  const Subcommand* subcommand = nullptr;             // Its words are in `command`.
-  std::optional<std::chrono::milliseconds> watch;     // `status --watch`
-  bool checks = false;                                // `status --check`
-  bool waits = false;                                 // `cluster apply --wait`
-  bool waits_for_removed = false;                     // `cluster apply --wait-removed`
-  bool applies = false;                               // `cluster balance --apply`
-  std::optional<TunnelOptions> tunnel;                // `tunnel` and `dashboard`
-  std::vector<std::string> command;                   // If empty, commands are read from stdin.
+  bool latency = false;
+  bool scan = false;
+  std::string pattern = "*";  // The glob pattern of --pattern.
+  std::string type;           // The value of --type. Empty means all types.
+  bool bigkeys = false;
+  bool memkeys = false;
+  std::optional<std::uint64_t> samples;  // The value of --memkeys-samples.
+  bool hotkeys = false;
+  std::optional<std::chrono::milliseconds> duration;  // The value of --duration, for --hotkeys.
+  std::uint32_t top = 16;                             // The number of keys that --memkeys and --hotkeys list.
+  std::string script_file;  // The script of --eval. `command` has its keys and arguments.
+  bool stat = false;
+  bool reads_last_argument = false;  // True if -x reads the last argument from stdin.
+  // The value of -X. An argument with this text is replaced with stdin.
+  std::optional<std::string> stdin_tag;
+  bool stops_at_error = false;  // True if -e was given.
+  bool pipe = false;
+  std::uint32_t pipe_timeout_seconds = 30;         // The value of --pipe-timeout. 0 means no timeout.
+  std::uint32_t count = 0;                         // The value of --count, or 0 if it was not given.
+  std::chrono::milliseconds interval{0};           // The value of --interval, or 0 if it was not given.
+  const Subcommand* subcommand = nullptr;          // The subcommand, or null. Its words are in `command`.
+  std::optional<std::chrono::milliseconds> watch;  // The interval of `status --watch`.
+  bool checks = false;                             // True for `status --check`.
+  bool waits = false;                              // True for `cluster apply --wait`.
+  bool waits_for_removed = false;                  // True for `cluster apply --wait-removed`.
+  bool applies = false;                            // True for `cluster balance --apply`.
+  std::optional<TunnelOptions> tunnel;             // Set for `tunnel` and `dashboard`.
+  std::vector<std::string> command;                // If empty, commands are read from stdin.
 
   bool is(SubcommandKind kind) const { return subcommand != nullptr && subcommand->kind == kind; }
   bool wants_password() const { return !user.empty() || !password_file.empty() || password.has_value(); }

@@ -66,7 +66,8 @@ Result<bool> run_line(std::string_view line, const LineReader& lines, bool is_te
   return !commands.listens();
 }
 
-// `run_arrived` runs the complete commands that `reader` has buffered, and returns false to end the run.
+// Reads the input and runs its commands. `run_arrived` runs the complete commands that `reader` has buffered,
+// and returns false to stop.
 template <typename Reader, typename Run>
 Result<void> run_input(int input, Reader& reader, PipedCommands& commands, const Run& run_arrived) {
   for (bool more = true; more;) {
@@ -93,7 +94,7 @@ Result<void> run_lines(int input, PipedCommands& commands) {
     }
     return true;
   });
-  // Otherwise the shell would run the rest of a paste.
+  // Discard the rest of a paste, because the shell would run it otherwise.
   if ((!done || commands.has_stopped()) && is_terminal) Terminal::drop_burst();
   if (!done || !commands.listens()) return done;
   if (const std::uint64_t last = lines.lines(); skip_blank_lines(lines))

@@ -33,8 +33,8 @@ bool may_change_rights(std::string_view name) {
 
 Result<void> PipedCommands::add(const std::vector<std::string>& args, std::uint64_t number) {
   last_number_ = number;
-  // Check the connection first. Otherwise the user could not be told that a transaction on a lost connection
-  // has done nothing.
+  // Check the connection before sending. Only then can the user be told for certain that a transaction on a
+  // lost connection has done nothing.
   if (transaction_.is_open() && sent_.empty() && !connection_.check())
     return Error{
         fmt::format("the connection was lost; {} {} was not sent, nor what follows", unit(), number)};
@@ -51,9 +51,9 @@ Result<void> PipedCommands::add(const std::vector<std::string>& args, std::uint6
   return send(args, number);
 }
 
-// After a refused MULTI, the server would run the next commands individually, so they wait for the reply to
-// MULTI. In a series of transactions only the first waits. Otherwise each transaction would cost a round trip
-// and its own commit.
+// Sends MULTI. After a refused MULTI, the server would run the next commands individually, so they wait for
+// the reply to MULTI. In a series of transactions only the first transaction waits. Otherwise each
+// transaction would cost a round trip and its own commit.
 Result<void> PipedCommands::open_transaction(const std::vector<std::string>& args, std::uint64_t number) {
   if (auto sent = send(args, number); !sent) return sent;
   if (accepts_multi_ && args.size() == 1 && equals_ignore_case(args[0], "multi")) return {};
@@ -82,7 +82,9 @@ Result<void> PipedCommands::send(const std::vector<std::string>& args, std::uint
 }
 
 Result<void> PipedCommands::drain() {
-  accepts_multi_ = false;  // The input may now pause, and the user's rights may change meanwhile.
+  // Forget that MULTI was accepted, because the input may now pause, and the user's rights may change
+  // meanwhile.
+  accepts_multi_ = false;
   if (auto received = receive_until(0, 0); !received) return received;
   return print_pending();
 }

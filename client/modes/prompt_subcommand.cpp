@@ -26,7 +26,8 @@ bool has_inline_topology(const std::vector<std::string>& words) {
          (words[2] == "-" || words[2].find_first_of("{[") != std::string::npos);
 }
 
-// The child reads no configuration file, because that could undo the effect of `connect` or AUTH.
+// Returns the command line of the child process. The child reads no configuration file, because that could
+// undo the effect of `connect` or AUTH.
 std::vector<std::string> child_words(const TypedSubcommand& typed, const Session& session,
                                      const ClientOptions& options) {
   std::vector<std::string> words = {
@@ -46,7 +47,7 @@ std::vector<std::string> child_words(const TypedSubcommand& typed, const Session
     if (kind != SubcommandKind::kDashboard)
       words.insert(words.end(), {"--color", session.output.style.colours ? "always" : "never"});
   }
-  // There is no shell to expand "~/".
+  // Expand "~/" here, because no shell is involved.
   const std::string home = environment("HOME");
   for (const std::string& word : typed.words)
     words.push_back(word.starts_with("~/") && !home.empty() ? home + word.substr(1) : word);

@@ -20,7 +20,7 @@ struct Session {
   ConnectionOptions connection;
   OutputStyle output;
   bool colours_on_stderr = false;
-  bool stops_at_error = false;  // -e
+  bool stops_at_error = false;  // True if -e was given.
   std::string certs_folder;     // The folder of the CA certificate, which access_advice() mentions.
 };
 
@@ -40,7 +40,8 @@ int report(const Error& why);
 // If `error` says that the connection lacks a certificate, a login or the role admin, returns advice on which
 // options to use. Otherwise returns an empty string.
 std::string access_advice(const Session& session, std::string_view error);
-// Removes the server's general advice from the end of an error, since access_advice() names the files.
+// Removes the server's general advice from the end of an error, because access_advice() gives better advice
+// that names the certificate files.
 std::string without_server_advice(std::string_view error);
 // Like report(), but appends the result of access_advice().
 int report(const Session& session, const Error& why);

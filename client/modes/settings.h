@@ -21,7 +21,7 @@ namespace ringhold::client {
 struct Settings {
   std::string config_file;  // Empty if there is no configuration file.
   std::string certs = "certs";
-  bool installed_certs = false;  // True if `certs` is in ETC.
+  bool installed_certs = false;  // True if `certs` is in the configuration folder of an installed client.
   bool local_certs = false;      // True if `certs` is in the client's checkout or tarball.
   std::string named_certs;       // The value of RINGHOLD_CERTS.
   std::optional<std::string> password;
@@ -36,7 +36,8 @@ struct Settings {
 // Returns the path of the running program.
 std::string this_program();
 
-// Returns ETC for the program at this path. The folder need not exist.
+// Returns the configuration folder of an installed client at this path, such as /etc/ringhold. The folder
+// need not exist.
 std::string installed_folder(const std::string& program);
 
 Settings find_settings();

@@ -171,7 +171,7 @@ class Watch {
     if (!failure_.empty()) report(Error{failure_});
   }
 
-  // While waiting, it handles keys, and redraws if the terminal is resized.
+  // Waits until `end`. Meanwhile it handles key presses, and redraws if the terminal is resized.
   void wait_until(std::chrono::steady_clock::time_point end) {
     while (!interrupted() && !quit_) {
       const auto left = std::chrono::ceil<std::chrono::milliseconds>(end - std::chrono::steady_clock::now());

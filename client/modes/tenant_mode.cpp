@@ -17,7 +17,7 @@ namespace ringhold::client {
 
 namespace {
 
-// "--memory 2gb" and "--memory=2gb" become "memory=2gb".
+// Converts options to the settings of a tenant. Both "--memory 2gb" and "--memory=2gb" become "memory=2gb".
 Result<std::vector<std::string>> tenant_settings_of(std::span<const std::string> options) {
   std::vector<std::string> settings;
   for (std::size_t at = 0; at < options.size(); ++at) {
@@ -63,7 +63,7 @@ std::string tenant_examples(const std::string& url, const std::string& name, con
       options.names_certificate || !has_client ? files : "");
 }
 
-// Each public method returns the text to print.
+// Implements the `ringhold tenant` subcommands. Each public method returns the text to print.
 class TenantCommands {
  public:
   TenantCommands(Connection& connection, std::string name, std::vector<std::string> settings)

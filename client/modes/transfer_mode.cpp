@@ -25,7 +25,8 @@ namespace {
 
 constexpr const char* kTransferProgram = "ringhold-transfer";
 
-// cluster/up builds the program in the background, and holds a lock on that build's log until it ends.
+// Waits until ringhold-transfer has been built. The script cluster/up builds it in the background, and holds
+// a lock on the build's log until the build ends.
 void wait_for_build(const std::string& log_path) {
   const Descriptor file(open(log_path.c_str(), O_RDONLY | O_CLOEXEC));
   if (file.get() < 0 || flock(file.get(), LOCK_SH | LOCK_NB) == 0 || errno != EWOULDBLOCK) return;
@@ -33,7 +34,8 @@ void wait_for_build(const std::string& log_path) {
   flock(file.get(), LOCK_SH);
 }
 
-// The program next to the client is preferred to one on the PATH, because it is from the same release.
+// Replaces this process with ringhold-transfer. The program next to the client is preferred to one on the
+// PATH, because it is from the same release.
 int exec_transfer(std::vector<std::string> words) {
   const std::filesystem::path folder = std::filesystem::path(this_program()).parent_path();
   const std::string beside = (folder / kTransferProgram).string();

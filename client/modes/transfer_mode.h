@@ -17,7 +17,8 @@ namespace ringhold::client {
 
 // These functions return an exit code only if ringhold-transfer cannot be started.
 int run_transfer(const ClientOptions& options, const std::optional<Credentials>& credentials);
-// `command` begins with the verb.
+// Shows the help of a subcommand that ringhold-transfer implements. `command` begins with the subcommand's
+// name.
 int run_transfer_help(const std::vector<std::string>& command);
 
 }  // namespace ringhold::client

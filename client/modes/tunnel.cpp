@@ -36,7 +36,7 @@ Result<void> Tunnel::check_role(const TlsContext& context) const {
                   options_.cert_file, role_name(context.role()))};
 }
 
-// In TLS 1.3, only a reply shows that the server has accepted the certificate.
+// This sends a command, because in TLS 1.3 only a reply shows that the server has accepted the certificate.
 Result<void> Tunnel::check_server() const {
   ConnectionOptions options = connection_options();
   options.database = options_.database;
@@ -63,7 +63,8 @@ void Tunnel::serve_until(int end) {
   ::eventfd_write(stop_.get(), 1);
 }
 
-// A program may have connected, written and exited before its connection was accepted.
+// Lets the open connections finish. Waiting connections are accepted first, because a program may have
+// connected, written and exited before its connection was accepted.
 void Tunnel::drain() {
   const auto deadline = std::chrono::steady_clock::now() + policy_.drain_timeout;
   while (std::chrono::steady_clock::now() < deadline && accept()) continue;
@@ -74,7 +75,7 @@ bool Tunnel::accept() {
   Result<Descriptor> program = listener_.accept();
   if (!program) {
     report_throttled(program.error());
-    // Descriptors may become free in the meantime.
+    // Pause before the next attempt, because file descriptors may become free in the meantime.
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
     return true;
   }

@@ -25,7 +25,8 @@ class Tunnel {
   struct Policy {
     Protocol protocol = Protocol::kRedis;
     std::optional<Credentials> credentials;
-    // The time that a program has to be admitted by the gate. 0 means no limit.
+    // The time within which a local program must pass the Gate's checks, for example by logging in. 0 means
+    // no limit.
     std::chrono::milliseconds admission_timeout{0};
     std::chrono::milliseconds drain_timeout{0};  // How long connections may continue after the tunnel ends.
     std::function<std::unique_ptr<Gate>()> make_gate;
@@ -34,7 +35,7 @@ class Tunnel {
   // Precondition: options.tunnel is set.
   Tunnel(const ClientOptions& options, Policy policy);
 
-  // After an error, the previous certificate stays in use.
+  // Loads the certificate files. After an error, the previous certificate stays in use.
   Result<void> load_certificate() { return tls_.load(); }
   // Checks that the server is reachable, and accepts the certificate, the credentials and the database.
   Result<void> check_server() const;
@@ -45,7 +46,7 @@ class Tunnel {
 
  private:
   Result<void> check_role(const TlsContext& context) const;
-  // Returns false if no connection was waiting.
+  // Accepts one connection and starts its thread. Returns false if no connection was waiting.
   bool accept();
   void drain();
   // The following functions may run on any thread.
@@ -56,14 +57,16 @@ class Tunnel {
 
   const ClientOptions& options_;
   const Policy policy_;
-  Descriptor stop_{-1};  // An eventfd that is never read, so it stays readable for all threads.
+  // An eventfd that is signalled when the tunnel ends. It is never read, so it stays readable for all
+  // threads.
+  Descriptor stop_{-1};
   TunnelListener listener_;
   CertificateFiles tls_;
   std::atomic<bool> is_stopping_ = false;
   std::mutex report_mutex_;
   std::string last_error_;
   std::chrono::steady_clock::time_point reported_at_;
-  // This is the last member, because destroying it waits for the threads.
+  // One thread for each connection. This is the last member, because destroying it waits for the threads.
   std::list<std::future<void>> relays_;
 };
 

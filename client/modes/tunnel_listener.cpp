@@ -19,7 +19,8 @@ Descriptor open_local_socket(int family) {
   return Descriptor(::socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
 }
 
-// A tunnel that was killed leaves its file behind.
+// Returns true if the path is a socket on which nobody listens. A tunnel that was killed leaves such a file
+// behind.
 bool is_abandoned_socket(const sockaddr_un& address) {
   struct stat file {};
   if (::lstat(address.sun_path, &file) != 0 || !S_ISSOCK(file.st_mode)) return false;

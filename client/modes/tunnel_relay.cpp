@@ -22,7 +22,8 @@ namespace ringhold::client {
 
 namespace {
 
-// A socket with no events of interest is left out, because its hang-up would end every poll().
+// Returns the poll(2) entry for a socket. A socket with no events of interest is left out, because its
+// hang-up would end every poll().
 pollfd interest_in(int socket, bool reads, bool writes) {
   return {reads || writes ? socket : -1, static_cast<short>((reads ? POLLIN : 0) | (writes ? POLLOUT : 0)),
           0};
@@ -36,7 +37,8 @@ class TunnelRelay {
     Result<void> outcome = serve_login();
     while (std::exchange(is_logout_answered_, false)) {
       gate_ = ends_.make_gate();
-      // The program has presented the secret, and may now keep the connection idle in a pool.
+      // Drop the time limit. The program has presented the tunnel's secret, and may now keep the connection
+      // idle in a pool.
       ends_.admit_by.reset();
       has_said_goodbye_ = false;
       filter();
@@ -66,7 +68,8 @@ class TunnelRelay {
     return verdict_ ? outcome : verdict_;
   }
 
-  // Sends the gate's own replies. Nothing is read meanwhile, so at most the replies to one read are buffered.
+  // Sends the replies that the Gate has produced itself. Nothing is read meanwhile, so at most the replies to
+  // one read are buffered.
   bool deliver_own_replies() {
     while (!buffers_.to_program.empty()) {
       if (!wait_for_program(false, true)) return false;
@@ -145,13 +148,14 @@ class TunnelRelay {
     if (input.capacity() > limits::kMiB) input.release_if_empty();
   }
 
-  // A refusal by the gate counts as the end of the program's input.
+  // Passes the program's input through the Gate. A refusal counts as the end of the program's input.
   void filter() {
     verdict_ = gate_->filter(buffers_);
     program_sends_ = verdict_.ok();
   }
 
-  // Replies to a program that has gone are dropped, but its last commands are still forwarded.
+  // Writes replies to the local program. Replies to a program that has gone are dropped, but its last
+  // commands are still forwarded.
   void write_program(ByteBuffer& replies) const {
     if (replies.empty()) return;
     const ssize_t sent = ::send(ends_.program, replies.view().data(), replies.size(), MSG_NOSIGNAL);
@@ -163,8 +167,8 @@ class TunnelRelay {
     return wait(interest_in(ends_.program, reads, writes), {-1, 0, 0});
   }
 
-  // Returns false if the tunnel ends, if the program is not admitted in time, or if a close or a logout times
-  // out.
+  // Waits until a socket is ready. Returns false if the tunnel ends, if the program does not pass the Gate in
+  // time, or if a close or a logout times out.
   bool wait(const pollfd& program, const pollfd& server) {
     polled_ = {program, server, interest_in(ends_.stop, true, false)};
     std::chrono::milliseconds timeout{-1};
@@ -181,7 +185,7 @@ class TunnelRelay {
   RelayEnds ends_;
   std::unique_ptr<Gate> gate_ = ends_.make_gate();
   GateBuffers buffers_;
-  Result<void> verdict_;  // The gate's last result.
+  Result<void> verdict_;  // The last result of Gate::filter().
   std::array<pollfd, 3> polled_{};
   bool program_sends_ = true;
   bool has_said_goodbye_ = false;

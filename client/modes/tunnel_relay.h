@@ -11,10 +11,12 @@
 
 namespace ringhold::client {
 
+// The two sides of one tunnelled connection: the local program's socket, and the means to reach the server.
 struct RelayEnds {
-  int program = -1;   // The non-blocking socket of the local program.
-  int stop = -1;      // A descriptor that becomes readable when the tunnel ends.
-  Deadline admit_by;  // The connection is closed unless the gate has admitted it by this time.
+  int program = -1;  // The non-blocking socket of the local program.
+  int stop = -1;     // A descriptor that becomes readable when the tunnel ends.
+  // The connection is closed unless the program has passed the Gate's checks by this time.
+  Deadline admit_by;
   std::function<Result<std::unique_ptr<TlsConnection>>()> connect;
   std::function<std::unique_ptr<Gate>()> make_gate;
 };

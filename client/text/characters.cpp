@@ -25,7 +25,8 @@ bool extends(char32_t c) {
 struct Lead {
   std::size_t bytes;
   char32_t bits;
-  char32_t least;  // A smaller value would be an overlong encoding.
+  // The smallest valid code point of this length. A smaller value would be an overlong encoding.
+  char32_t least;
 };
 Lead lead_of(unsigned char byte) {
   if (byte < 0x80) return {1, byte, 0};

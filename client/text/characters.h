@@ -28,7 +28,7 @@ struct Character {
   std::size_t bytes = 0;
   int columns = 0;
   std::string_view text;  // The character's original bytes.
-  bool shown = true;      // If false, stand_in() is displayed instead.
+  bool shown = true;  // False if the character is unsafe to print, so that stand_in() is displayed instead.
 };
 // Precondition: `text` is not empty.
 Character first_character(std::string_view text);

@@ -98,7 +98,7 @@ class Writer {
            reply.kind == Kind::kPush;
   }
 
-  // `number` precedes the first line, and `prefix` precedes every other line.
+  // Appends a reply. `number` precedes its first line, and `prefix` precedes its other lines.
   void append(const ReplyValue& reply, const std::string& prefix, const std::string& number = "") {
     if (is_aggregate(reply)) {
       out_ += number;
@@ -182,7 +182,8 @@ std::size_t shown_bytes(std::string_view bytes) {
   return first.valid && is_shown(first.value) ? first.bytes : 0;
 }
 
-// The commands whose replies redis-cli prints raw, followed by Ringhold's own.
+// A command whose reply is printed raw. The table lists the commands that redis-cli prints raw, followed by
+// Ringhold's own.
 struct TextCommand {
   std::string_view command;
   std::string_view subcommand;  // Empty matches any arguments.

@@ -58,7 +58,7 @@ std::string explain(const CommandRow& row, const HelpStyle& style) {
   return out;
 }
 
-// Returns true if `row` is the named command, or one of its subcommands or short forms.
+// Returns true if `row` is the named command, or one of its subcommands or abbreviations.
 bool belongs_to(const CommandRow& row, std::string_view name) {
   if (row.name == name) return true;
   return row.name.size() > name.size() && row.name.starts_with(name) && row.name[name.size()] == '|';

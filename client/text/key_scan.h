@@ -23,8 +23,8 @@ class KeyScan {
   bool done() const { return cursor_.empty(); }
   // Returns the command for the next page. Precondition: !done().
   std::vector<std::string> command() const;
-  // Takes the reply to command(), and returns the page's keys. A page may be empty although more follow. An
-  // error contains the server's message.
+  // Consumes the reply to command(), and returns the page's keys. A page may be empty although more pages
+  // follow. An error contains the server's message.
   Result<std::vector<std::string>> take(ReplyValue reply);
 
  private:

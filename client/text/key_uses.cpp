@@ -35,7 +35,7 @@ void KeyUses::add_line(std::string_view line) {
     ++commands_in_other_databases_;
     return;
   }
-  // The commands that a script calls have lines of their own.
+  // Skip scripts, because MONITOR shows each command that a script calls on a line of its own.
   if (const CommandRow* row = find_row(args[0]); row != nullptr && is_script(*row)) return;
   const bool is_cut = line.size() + 1 >= limits::kMonitorLineBytesMax && line.ends_with("...\"");
   if (is_cut) args.pop_back();

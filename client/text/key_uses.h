@@ -15,20 +15,19 @@ namespace ringhold::client {
 
 class KeyUses {
  public:
-  // This is enough for about 200,000 short names. At this limit, the less used half of the keys is forgotten.
+  // The memory limit for the counters, which is enough for about 200,000 short names. At this limit, the less
+  // used half of the keys is forgotten.
   static constexpr std::size_t kCountedBytesMax = 16 * limits::kMiB;
 
   KeyUses(std::uint32_t database, Glob pattern) : database_(database), pattern_(std::move(pattern)) {}
 
-  // Takes a line such as `1767047400.123000 [0 127.0.0.1:5] "GET" "key"`. A line that cannot be parsed is
-  // ignored.
+  // Counts the keys in a line such as `1767047400.123000 [0 127.0.0.1:5] "GET" "key"`. A line that cannot be
+  // parsed is ignored.
   void add_line(std::string_view line);
 
   std::vector<ScoredKey> top(std::size_t size) const;
-  std::uint64_t uses() const { return uses_; }  // The total for all keys.
-  std::uint64_t commands_in_other_databases() const {
-    return commands_in_other_databases_;
-  }  // Commands in other databases.
+  std::uint64_t uses() const { return uses_; }  // Returns the total number of uses of all keys.
+  std::uint64_t commands_in_other_databases() const { return commands_in_other_databases_; }
   // Returns false if the server dropped lines or keys were forgotten. The counts may then be too low.
   bool is_exact() const { return is_exact_; }
 

@@ -56,7 +56,8 @@ Result<bool> LineReader::fill() {
   }
 }
 
-// The new bytes were read into the free space of pending_, so they need no copy unless they must be decoded.
+// Adds the bytes that were just read to the buffer. They were read into the free space of pending_, so they
+// need no copy unless they must be decoded.
 Result<void> LineReader::take(std::size_t bytes) {
   bytes_ += bytes;
   if (decoder_.passes_through()) {

@@ -42,11 +42,12 @@ class LineReader {
   int input_;
   TextDecoder decoder_;
   ByteBuffer pending_;
-  std::size_t taken_ = 0;  // The bytes of pending_ that have been returned as lines.
+  std::size_t taken_ = 0;  // The number of bytes of pending_ that have been returned as lines.
   // The size of the text after taken_, up to the next '\n' or the end of the input. It is one line, or
   // several lines that end with '\r'.
   std::size_t segment_bytes_ = 0;
-  std::size_t searched_ = 0;  // The bytes of the unfinished line that have already been searched for '\n'.
+  // The number of bytes of the unfinished line that have already been searched for '\n'.
+  std::size_t searched_ = 0;
   std::uint64_t lines_ = 0;
   std::uint64_t bytes_ = 0;
   bool has_newlines_ = false;

@@ -8,7 +8,7 @@
 namespace ringhold::client {
 
 struct ProgressStats {
-  std::uint64_t bytes = 0;  // The bytes of input consumed.
+  std::uint64_t bytes = 0;  // The number of bytes of input consumed so far.
   std::uint64_t commands = 0;
   std::uint64_t errors = 0;
 };

@@ -5,7 +5,8 @@
 
 namespace ringhold::client {
 
-// Returns advice on what to use instead of `option`, or an empty string if the option is not in that list.
+// If `option` is a redis-cli option that the client lacks, returns advice on what to use instead. Otherwise
+// returns an empty string.
 std::string_view replacement_of(std::string_view option);
 
 }  // namespace ringhold::client

@@ -10,13 +10,15 @@
 
 namespace ringhold::client {
 
-// It must see every command of a connection, because the replies of a transaction arrive with its EXEC.
+// Converts flat lists of fields and values into maps. An object must see every command of its connection,
+// because the replies of a transaction arrive with its EXEC.
 class ReplyPairs {
  public:
   // Converts the flat lists of pairs in the reply to `args` into maps.
   void apply(std::span<const std::string> args, ReplyValue& reply);
 
  private:
+  // Says where a command's reply has a flat list of pairs.
   enum class Place : std::uint8_t { kNowhere, kWhole, kAfterCursor };
   static Place place_of(std::span<const std::string> args);
   static void make_map(Place place, ReplyValue& reply);

@@ -25,7 +25,7 @@ std::optional<std::string> decode_percents(std::string_view text) {
   return plain;
 }
 
-// A single word is the password, as in redis-cli.
+// Parses the part of a URL before the '@'. A single word without a colon is the password, as in redis-cli.
 Result<void> read_login(std::string_view text, ServerUrl& url) {
   const std::size_t colon = text.find(':');
   const bool has_user = colon != std::string_view::npos;

@@ -11,7 +11,7 @@
 
 namespace ringhold::client {
 
-// Every part may be missing.
+// The parts of a server's URL. Every part may be missing.
 struct ServerUrl {
   std::string user;
   std::optional<std::string> password;
@@ -27,7 +27,8 @@ struct ServerUrl {
 // Returns true if `text` begins with redis://, rediss://, valkey:// or valkeys://. The client uses TLS for
 // all of them.
 bool is_server_url(std::string_view text);
-// An error never quotes the URL, because in a malformed URL any part may be the password.
+// Parses a server's URL. An error never quotes the URL, because in a malformed URL any part may be the
+// password.
 Result<ServerUrl> parse_server_url(std::string_view text);
 
 }  // namespace ringhold::client

@@ -14,7 +14,7 @@ namespace ringhold::client {
 
 using Json = nlohmann::json;
 
-// The limit for a message from a server, which may be a few sentences long.
+// The maximum displayed length of a message from a server, which may be a few sentences long.
 inline constexpr std::size_t kSentenceBytesMax = 500;
 
 Json parse_document(std::string_view text);  // The result is not an object if the text is invalid JSON.
@@ -33,7 +33,7 @@ struct ReplicaState {
   std::string reason;
 };
 ReplicaState state_of(const Json& replica);
-// Returns the shard's replicas, followed by the members that are leaving it.
+// Returns the shard's replicas, followed by the servers that are being removed from the shard.
 std::vector<Json> servers_of(const Json& shard);
 
 // These functions format numbers for display. A missing number is shown as "-".

@@ -9,7 +9,7 @@
 
 namespace ringhold::client {
 
-// Shows as many columns as fit. The least important columns are dropped first.
+// Renders the table with as many columns as fit. The least important columns are dropped first.
 std::string render_shards(const std::vector<Json>& shards, const StatusStyle& style);
 
 }  // namespace ringhold::client

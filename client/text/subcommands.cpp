@@ -121,7 +121,7 @@ const Subcommand* find_subcommand(std::span<const std::string> words, bool lacks
                                                                                               : nullptr;
   }
   if (words[0] == "events" && words.size() > 1 && !words[1].starts_with('-'))
-    return nullptr;  // This is the server's command, as in `events COUNT 5`.
+    return nullptr;  // The words are the server's command and not the subcommand, as in `events COUNT 5`.
   return is_restore_of_redis(words, lacks_last_word) ? nullptr : subcommand_named(words[0]);
 }
 

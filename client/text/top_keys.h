@@ -18,7 +18,7 @@ class TopKeys {
  public:
   explicit TopKeys(std::size_t size) : size_(size) {}
 
-  // A key that SCAN returns twice is listed only once.
+  // Adds the key if its score is among the highest. A key that SCAN returns twice is listed only once.
   void add(ScoredKey added) {
     const auto is_before = [&added](const ScoredKey& listed) { return listed.score >= added.score; };
     const auto place = std::partition_point(keys_.begin(), keys_.end(), is_before);

@@ -6,8 +6,8 @@ namespace ringhold::client {
 
 namespace {
 
-// Returns the first run of letters, ignoring any garbage around it. Zero bytes are skipped, because they come
-// from UTF-16.
+// Returns the command name that a malformed line probably meant, which is its first sequence of letters. Zero
+// bytes are skipped, because they come from UTF-16.
 std::string intended_name(std::string_view line) {
   constexpr std::size_t kSearchedBytesMax = 1024;
   std::string name;

@@ -18,6 +18,7 @@ namespace ringhold::client {
 
 class TransactionGuard {
  public:
+  // Says what to do instead of sending a command that belongs to an aborted transaction.
   struct Withheld {
     ReplyValue reply;   // The reply to show instead of sending the command.
     bool ends = false;  // If true, the caller must now discard the transaction at the server.

@@ -62,7 +62,7 @@ bool is_protocol_header(std::span<const std::string_view> words) {
 Result<TypedCommand> parse_typed_command(std::string_view line) {
   std::string storage;
   std::vector<std::string_view> words;
-  // This is redis-cli's message.
+  // The error text is the same as in redis-cli.
   if (!split_arguments(line, storage, words)) return Error{"Invalid argument(s)"};
   if (is_protocol_header(words)) return Error{"this is Redis's protocol: load it with ringhold --pipe"};
   TypedCommand command;

@@ -20,8 +20,8 @@ struct TypedCommand {
 // Splits a line as redis-cli does. Fails on unbalanced quotes, a repeat count out of range, a command name
 // that is not plain text, and a RESP header.
 Result<TypedCommand> parse_typed_command(std::string_view line);
-// For a line that failed to parse, returns true if the next lines may be part of its values, and so must not
-// be run.
+// For a line that failed to parse, returns true if the following lines may continue one of its values. Those
+// lines must not be run as commands.
 bool may_continue(std::string_view line);
 bool is_quit(std::span<const std::string> args);
 
