@@ -146,7 +146,7 @@ int run_without_session(const ClientOptions& options) {
 
 // A tunnel and a transfer end in order at a signal, also while their options are still being read.
 void catch_signals_of_subcommand(int argc, char** argv) {
-  const CommandWords words = sort_words(argc, argv);
+  const CommandWords words = split_command_line(argc, argv);
   if (words.program) return;  // it inherits the signals as this process got them
   if (!words.listens() && !words.is(SubcommandKind::kTransfer)) return;
   const bool is_endless = words.listens() || has_any_option(argc, argv, {"--follow"});
@@ -184,7 +184,7 @@ int run_mode(const ClientOptions& options) {
 
 // An unknown word is still sent, because another server may know it. So the suggestion follows the failure.
 void suggest_after_failure(int argc, char** argv) {
-  const CommandWords words = sort_words(argc, argv);
+  const CommandWords words = split_command_line(argc, argv);
   const bool may_be_mistyped = words.subcommand == nullptr || words.is(SubcommandKind::kTenant);
   if (!may_be_mistyped || find_last_option(words.options, {"--eval"})) return;
   if (const std::string meant = suggest_subcommand(words.command); !meant.empty())

@@ -20,12 +20,12 @@ Result<std::unique_ptr<Connection>> Connection::open(const TlsContextPtr& contex
                                                     .server_name = options.server_name});
   if (!transport) return transport.error();
   std::unique_ptr<Connection> connection(new Connection(std::move(*transport), options));
-  if (const auto greeted = connection->greet(); !greeted) return greeted.error();
+  if (const auto greeted = connection->negotiate_and_log_in(); !greeted) return greeted.error();
   if (const auto selected = connection->select(); !selected) return selected.error();
   return connection;
 }
 
-Result<void> Connection::greet() {
+Result<void> Connection::negotiate_and_log_in() {
   std::vector<std::string> command;
   if (options_.version == RespVersion::k3) command = {"HELLO", "3"};
   if (options_.credentials) {
@@ -41,9 +41,9 @@ Result<void> Connection::greet() {
   if (!reply) return reply.error();
   if (!reply->is_error()) return {};
   if (!options_.credentials && has_code(*reply, "NOAUTH")) {
-    return describe("the server wants a password: give --user, or --password-file");
+    return make_error("the server wants a password: give --user, or --password-file");
   }
-  return describe(reply->text);
+  return make_error(reply->text);
 }
 
 Result<void> Connection::select() {
@@ -51,7 +51,7 @@ Result<void> Connection::select() {
   const std::string database = std::to_string(options_.database);
   const auto reply = call(std::vector<std::string>{"SELECT", database});
   if (!reply) return reply.error();
-  if (reply->is_error()) return describe("SELECT " + database + " was refused: " + reply->text);
+  if (reply->is_error()) return make_error("SELECT " + database + " was refused: " + reply->text);
   return {};
 }
 
@@ -62,8 +62,8 @@ Result<ReplyValue> Connection::call(std::span<const std::string> args) {
 }
 
 void Connection::queue(std::span<const std::string> args) {
-  if (!args.empty() && equals_ignore_case(args[0], "shutdown")) shutdown_ = queued_;
-  ++queued_;
+  if (!args.empty() && equals_ignore_case(args[0], "shutdown")) last_shutdown_number_ = commands_queued_;
+  ++commands_queued_;
   write(args);
 }
 
@@ -98,7 +98,7 @@ Result<ReplyValue> Connection::receive() {
   while (true) {
     auto reply = receive_any();
     if (!reply || reply->kind != ReplyValue::Kind::kPush) {
-      ++received_;
+      ++replies_received_;
       return reply;
     }
   }
@@ -109,7 +109,7 @@ Result<ReplyValue> Connection::receive_any() {
   while (true) {
     const auto status = parser_.next(input.view());
     if (status == ReplyParser::Status::kError) {
-      return describe(fmt::format("what came is no reply: {}", parser_.error()));
+      return make_error(fmt::format("what came is no reply: {}", parser_.error()));
     }
     if (status == ReplyParser::Status::kNeedMore) {
       const auto received = transport_->receive(wait_deadline());
@@ -127,7 +127,7 @@ Result<ReplyValue> Connection::receive_any() {
 }
 
 bool Connection::is_closed_by_shutdown() const {
-  return shutdown_ == received_ && transport_->said_goodbye();
+  return last_shutdown_number_ == replies_received_ && transport_->was_closed_cleanly();
 }
 
 Result<void> Connection::discard_transaction() {
@@ -146,7 +146,7 @@ Deadline Connection::wait_deadline() const {
   return std::min(silence, deadline_);
 }
 
-Error Connection::describe(std::string_view what) const {
+Error Connection::make_error(std::string_view what) const {
   return Error{fmt::format("{}: {}", options_.address.text(), what)};
 }
 

@@ -83,11 +83,11 @@ class Connection {
       : transport_(std::move(transport)), options_(options) {}
 
   void write(std::span<const std::string> args);
-  Result<void> greet();
+  Result<void> negotiate_and_log_in();
   Result<void> select();
   // Returns the deadline for a wait that begins now.
   Deadline wait_deadline() const;
-  Error describe(std::string_view what) const;
+  Error make_error(std::string_view what) const;
   bool is_closed_by_shutdown() const;
 
   std::unique_ptr<TlsConnection> transport_;
@@ -95,10 +95,10 @@ class Connection {
   Deadline deadline_;
   ByteBuffer unsent_;
   ReplyParser parser_;
-  std::uint64_t queued_ = 0;    // The number of commands queued so far.
-  std::uint64_t received_ = 0;  // The number of replies received so far.
+  std::uint64_t commands_queued_ = 0;   // The number of commands queued so far.
+  std::uint64_t replies_received_ = 0;  // The number of replies received so far.
   // The sequence number of the last SHUTDOWN among the queued commands, if there is one.
-  std::optional<std::uint64_t> shutdown_;
+  std::optional<std::uint64_t> last_shutdown_number_;
 };
 
 }  // namespace ringhold::client

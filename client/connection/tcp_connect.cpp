@@ -19,7 +19,7 @@ namespace {
 
 // The longest time that a single poll() may wait. The limit exists because an interrupt may arrive just
 // before poll() begins, and would otherwise be missed.
-constexpr std::chrono::milliseconds kPollSlice{200};
+constexpr std::chrono::milliseconds kPollTimeMax{200};
 
 Error describe_connect_failure(int code) {
   if (code == ECONNREFUSED) return Error{"connection refused: no server listens there"};
@@ -48,7 +48,7 @@ Result<void> finish_connect(int socket, const addrinfo& target, Deadline deadlin
 
 // Enables TCP keepalive. A client that only listens to messages sends nothing, and would otherwise never
 // notice that the server's machine is gone.
-void keep_alive(int socket) {
+void enable_keepalive(int socket) {
   constexpr int kOn = 1;
   constexpr int kIdleSeconds = 15;
   constexpr int kProbeSeconds = 5;
@@ -81,14 +81,14 @@ Result<int> tcp_connect(const addrinfo& target, Deadline deadline, const std::at
   }
   const int on = 1;  // Commands are sent in one piece, so Nagle's algorithm would only delay them.
   setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-  keep_alive(socket);
+  enable_keepalive(socket);
   return socket;
 }
 
 Result<short> poll_socket(int socket, short events, Deadline deadline, const std::atomic<bool>* interrupt) {
   while (true) {
     if (interrupt != nullptr && interrupt->load()) return Error{"interrupted"};
-    auto pause = kPollSlice;
+    auto pause = kPollTimeMax;
     if (deadline) {
       const auto left =
           std::chrono::ceil<std::chrono::milliseconds>(*deadline - std::chrono::steady_clock::now());

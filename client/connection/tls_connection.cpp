@@ -70,7 +70,7 @@ TlsConnection::~TlsConnection() {
 
 Result<void> TlsConnection::open(const addrinfo& target, Deadline deadline) {
   const auto socket = tcp_connect(target, deadline, options_.interrupt);
-  if (!socket) return describe(socket.error().message);
+  if (!socket) return make_error(socket.error().message);
   socket_ = *socket;
   return run_handshake(deadline);
 }
@@ -89,7 +89,7 @@ Result<void> TlsConnection::run_handshake(Deadline deadline) {
     cipher_in_.clear();
     // Flush even after a failure, because the output may contain an alert that tells the server the reason.
     const auto flushed = flush(deadline);
-    if (status == TlsSession::Status::kFailed) return describe(session->failure().message);
+    if (status == TlsSession::Status::kFailed) return make_error(session->failure().message);
     if (!flushed) return flushed.error();
     if (status == TlsSession::Status::kOk) break;
     const auto events = wait(POLLIN, deadline, "no answer to the TLS handshake; is this a TLS port?");
@@ -102,7 +102,7 @@ Result<void> TlsConnection::run_handshake(Deadline deadline) {
 
 Result<void> TlsConnection::queue(std::string_view bytes) {
   if (session_->write(bytes, cipher_out_) != TlsSession::Status::kOk) {
-    return describe(session_->failure().message);
+    return make_error(session_->failure().message);
   }
   return {};
 }
@@ -146,7 +146,7 @@ Result<void> TlsConnection::send_some() {
     if (session_) {
       if (const auto arrived = read_available(); !arrived) return arrived.error();
     }
-    return describe(fmt::format("the connection broke: {}", std::strerror(code)));
+    return make_error(fmt::format("the connection broke: {}", std::strerror(code)));
   }
   if (cipher_out_.capacity() > limits::kMiB) cipher_out_.release_if_empty();
   return {};
@@ -173,10 +173,10 @@ Result<bool> TlsConnection::read_socket() {
     cipher_in_.commit(static_cast<std::size_t>(got));
     return true;
   }
-  if (got == 0) return describe("the server closed the connection");
+  if (got == 0) return make_error("the server closed the connection");
   if (errno == EAGAIN || errno == EINTR) return false;
-  return describe(errno == ECONNRESET ? "the server reset the connection"
-                                      : fmt::format("the connection broke: {}", std::strerror(errno)));
+  return make_error(errno == ECONNRESET ? "the server reset the connection"
+                                        : fmt::format("the connection broke: {}", std::strerror(errno)));
 }
 
 Result<bool> TlsConnection::read_some() {
@@ -186,21 +186,21 @@ Result<bool> TlsConnection::read_some() {
   session_->feed(cipher_in_.view());
   const auto status = session_->read(input_, cipher_out_);
   cipher_in_.clear();
-  if (status == TlsSession::Status::kFailed) return describe(session_->failure().message);
-  said_goodbye_ = said_goodbye_ || status == TlsSession::Status::kGoodbye;
+  if (status == TlsSession::Status::kFailed) return make_error(session_->failure().message);
+  was_closed_cleanly_ = was_closed_cleanly_ || status == TlsSession::Status::kGoodbye;
   if (status == TlsSession::Status::kGoodbye && input_.empty())
-    return describe("the server closed the connection");
+    return make_error("the server closed the connection");
   return true;
 }
 
 Result<short> TlsConnection::wait(short events, Deadline deadline, std::string_view what) {
   const auto ready = poll_socket(socket_, events, deadline, options_.interrupt);
-  if (!ready) return describe(ready.error().message);
-  if (*ready == 0) return describe(what);
+  if (!ready) return make_error(ready.error().message);
+  if (*ready == 0) return make_error(what);
   return *ready;
 }
 
-Error TlsConnection::describe(std::string_view what) const {
+Error TlsConnection::make_error(std::string_view what) const {
   return Error{fmt::format("{}: {}", options_.address.text(), what)};
 }
 

@@ -57,13 +57,13 @@ class TlsConnection {
   Result<void> read_available();
   ByteBuffer& input() { return input_; }
   // Returns true if the server closed the connection cleanly, as opposed to a crash or a network failure.
-  bool said_goodbye() const { return said_goodbye_; }
+  bool was_closed_cleanly() const { return was_closed_cleanly_; }
 
   // The following functions never wait. They are for a caller that polls the socket itself.
   int socket() const { return socket_; }
   Result<void> queue(std::string_view bytes);
   // Queues the TLS close_notify alert, which tells the server that no more data follows.
-  void queue_goodbye() { session_->goodbye(cipher_out_); }
+  void queue_close_notify() { session_->goodbye(cipher_out_); }
   // Returns the number of encrypted bytes that have not been sent yet.
   std::size_t unsent() const { return cipher_out_.size(); }
   // Sends as much of the queued data as the socket accepts.
@@ -85,7 +85,7 @@ class TlsConnection {
   Result<bool> read_socket();
   // Waits for the poll(2) `events`. `what` is the error message for a missed deadline.
   Result<short> wait(short events, Deadline deadline, std::string_view what);
-  Error describe(std::string_view what) const;
+  Error make_error(std::string_view what) const;
 
   TlsContextPtr context_;
   Options options_;
@@ -95,7 +95,7 @@ class TlsConnection {
   ByteBuffer input_;       // Received plaintext.
   ByteBuffer cipher_in_;   // Received, but not decrypted yet.
   ByteBuffer cipher_out_;  // Encrypted, but not sent yet.
-  bool said_goodbye_ = false;
+  bool was_closed_cleanly_ = false;
 };
 
 }  // namespace ringhold::client

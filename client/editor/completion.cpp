@@ -16,11 +16,11 @@ namespace {
 using Views = std::vector<std::string_view>;
 
 // A command that the prompt handles itself, without sending it to the server.
-struct OwnWord {
+struct PromptCommand {
   std::string_view name;
   std::string_view syntax;
 };
-constexpr OwnWord kOwnWords[] = {
+constexpr PromptCommand kOwnWords[] = {
     {"clear", ""}, {"connect", "host:port"}, {"exit", ""}, {"help", "[command-name | @group]"}, {"quit", ""},
 };
 
@@ -52,13 +52,13 @@ bool is_upper(std::string_view text) {
 }
 
 // The typed line, split into arguments. The last argument is the one being typed, and is empty after a space.
-struct Typed {
+struct TypedLine {
   std::string storage;
   Views words;
   std::size_t typed = 0;  // The length of the last argument in bytes.
   bool valid = false;
 };
-void read_line(std::string_view line, Typed& typed) {
+void read_line(std::string_view line, TypedLine& typed) {
   if (!split_arguments(line, typed.storage, typed.words)) return;
   if (line.empty() || line.back() == ' ' || line.back() == '\t') typed.words.emplace_back();
   typed.typed = typed.words.back().size();
@@ -69,12 +69,12 @@ void read_line(std::string_view line, Typed& typed) {
 
 // The command whose arguments are being typed, and the number of words in its name. An abbreviation is chosen
 // only if no other command has that name.
-struct Named {
+struct TypedCommandName {
   const CommandRow* row = nullptr;
   std::size_t words = 0;
 };
-Named find_named(const Views& words) {
-  Named found;
+TypedCommandName find_named(const Views& words) {
+  TypedCommandName found;
   for (const CommandRow& row : command_rows()) {
     const std::size_t bar = row.name.find('|');
     const bool sub = bar != std::string_view::npos;
@@ -88,8 +88,8 @@ Named find_named(const Views& words) {
   return found;
 }
 
-const OwnWord* find_own(std::string_view name) {
-  for (const OwnWord& word : kOwnWords) {
+const PromptCommand* find_own(std::string_view name) {
+  for (const PromptCommand& word : kOwnWords) {
     if (equals_ignore_case(word.name, name)) return &word;
   }
   return nullptr;
@@ -119,10 +119,10 @@ void offer_groups(std::string_view begun, std::vector<std::string>& words) {
 }
 
 // Adds the subcommands or option keywords that may come next.
-void offer_arguments(const Views& all, std::vector<std::string>& words) {
+void add_argument_completions(const Views& all, std::vector<std::string>& words) {
   const Views before(all.begin(), all.end() - 1);
   const std::string_view begun = all.back();
-  const Named named = find_named(before);
+  const TypedCommandName named = find_named(before);
   if (!named.row) return;
   const auto subcommands = subcommands_of(*named.row);
   if (!subcommands.empty()) {
@@ -154,8 +154,8 @@ void offer_help(Views words, std::vector<std::string>& offered) {
     return offer_names(begun, offered);
   }
   if (words.size() > 2) return;
-  const Named named = find_named({words[0]});
-  if (named.row && !subcommands_of(*named.row).empty()) offer_arguments(words, offered);
+  const TypedCommandName named = find_named({words[0]});
+  if (named.row && !subcommands_of(*named.row).empty()) add_argument_completions(words, offered);
 }
 
 std::string join_subcommands(const CommandRow& row) {
@@ -168,10 +168,10 @@ std::string join_subcommands(const CommandRow& row) {
 
 // Returns the syntax that follows `words`, all of which are complete.
 std::string syntax_after(const Views& words) {
-  if (const OwnWord* own = find_own(words[0])) return words.size() == 1 ? std::string(own->syntax) : "";
+  if (const PromptCommand* own = find_own(words[0])) return words.size() == 1 ? std::string(own->syntax) : "";
   if (const Subcommand* own = find_own_subcommand(words[0]))
     return words.size() == 1 ? std::string(own->hint) : "";
-  const Named named = find_named(words);
+  const TypedCommandName named = find_named(words);
   if (!named.row) return "";
   if (!subcommands_of(*named.row).empty()) return words.size() == 1 ? join_subcommands(*named.row) : "";
   return rest_of_syntax(parse_syntax(named.row->syntax), std::span(words).subspan(named.words)).text;
@@ -180,14 +180,14 @@ std::string syntax_after(const Views& words) {
 }  // namespace
 
 Completion complete_command(std::string_view line) {
-  Typed typed;
+  TypedLine typed;
   read_line(line, typed);
   if (!typed.valid) return {};
   const Views& words = typed.words;
   Completion completion{.typed = typed.typed, .words = {}};
   if (words.size() == 1) {
     offer_names(words[0], completion.words);
-    for (const OwnWord& own : kOwnWords) {
+    for (const PromptCommand& own : kOwnWords) {
       if (begins_with(own.name, words[0])) completion.words.emplace_back(own.name);
     }
     for (const Subcommand& own : subcommands()) {
@@ -202,7 +202,7 @@ Completion complete_command(std::string_view line) {
     }
     return completion;  // Subcommands exist only in lower case.
   } else {
-    offer_arguments(words, completion.words);
+    add_argument_completions(words, completion.words);
   }
   std::sort(completion.words.begin(), completion.words.end());
   completion.words.erase(std::unique(completion.words.begin(), completion.words.end()),
@@ -214,15 +214,15 @@ Completion complete_command(std::string_view line) {
 }
 
 std::string hint_for(std::string_view line) {
-  Typed typed;
+  TypedLine typed;
   read_line(line, typed);
   if (!typed.valid) return "";
   Views& words = typed.words;
-  const bool behind_blank = words.back().empty();
-  if (behind_blank) words.pop_back();
+  const bool is_after_space = words.back().empty();
+  if (is_after_space) words.pop_back();
   if (words.empty()) return "";
   // Show no hint during a partly typed keyword, which would be mistaken for a value.
-  if (!behind_blank && words.size() > 1) {
+  if (!is_after_space && words.size() > 1) {
     const Completion completion = complete_command(line);
     const bool complete =
         std::any_of(completion.words.begin(), completion.words.end(),
@@ -231,7 +231,7 @@ std::string hint_for(std::string_view line) {
   }
   const std::string rest = syntax_after(words);
   if (rest.empty()) return "";
-  return behind_blank ? rest : " " + rest;
+  return is_after_space ? rest : " " + rest;
 }
 
 }  // namespace ringhold::client

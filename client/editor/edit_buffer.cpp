@@ -76,7 +76,7 @@ std::size_t EditBuffer::word_end() const {
   while (at < text_.size() && in_word(text_[at])) ++at;
   return at;
 }
-std::size_t EditBuffer::blank_word_begin() const {
+std::size_t EditBuffer::space_delimited_word_begin() const {
   std::size_t at = cursor_;
   while (at > 0 && text_[at - 1] == ' ') --at;
   while (at > 0 && text_[at - 1] != ' ') --at;
@@ -85,7 +85,7 @@ std::size_t EditBuffer::blank_word_begin() const {
 
 void EditBuffer::cut(std::size_t begin, std::size_t end) {
   if (begin == end) return;
-  cut_ = text_.substr(begin, end - begin);
+  last_cut_text_ = text_.substr(begin, end - begin);
   text_.erase(begin, end - begin);
   cursor_ = begin;
 }

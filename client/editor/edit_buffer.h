@@ -32,9 +32,9 @@ class EditBuffer {
   bool erase_at();
   void cut_to_end() { cut(cursor_, text_.size()); }
   void cut_to_begin() { cut(0, cursor_); }
-  void cut_word_before() { cut(blank_word_begin(), cursor_); }
+  void cut_word_before() { cut(space_delimited_word_begin(), cursor_); }
   void cut_word_after() { cut(cursor_, word_end()); }
-  void paste_cut() { insert(cut_); }
+  void paste_cut() { insert(last_cut_text_); }
   // Swaps the two characters around the cursor, as Ctrl-T does everywhere.
   void transpose();
 
@@ -42,12 +42,12 @@ class EditBuffer {
   std::size_t word_begin() const;  // For word_begin() and word_end(), a word consists of letters and digits.
   std::size_t word_end() const;
   // Returns the start of the word before the cursor, where a word consists of anything but spaces.
-  std::size_t blank_word_begin() const;
+  std::size_t space_delimited_word_begin() const;
   void cut(std::size_t begin, std::size_t end);
 
   std::string text_;
   std::size_t cursor_ = 0;
-  std::string cut_;
+  std::string last_cut_text_;
 };
 
 }  // namespace ringhold::client

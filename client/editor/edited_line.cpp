@@ -42,8 +42,8 @@ KeyKind meaning_of(const Key& key) {
 
 void EditedLine::begin() {
   buffer_.clear();
-  is_cut_ = false;
-  recalled_ = history_.size();
+  is_truncated_ = false;
+  history_index_ = history_.size();
   search_.reset();
 }
 
@@ -62,7 +62,7 @@ Action EditedLine::handle(const Key& key) {
   switch (const KeyKind kind = meaning_of(key)) {
     case KeyKind::kText:
       if (buffer_.text().size() + key.text.size() > limits::kTypedLineBytesMax) {
-        is_cut_ = true;
+        is_truncated_ = true;
         return Action::kBeep;
       }
       buffer_.insert(key.text);
@@ -83,7 +83,7 @@ Action EditedLine::handle(const Key& key) {
       return buffer_.erase_at() ? Action::kNone : Action::kBeep;
     case KeyKind::kUp:
     case KeyKind::kDown:
-      return recall(kind == KeyKind::kUp);
+      return recall_history(kind == KeyKind::kUp);
     default:
       move_cursor(kind);
       return Action::kNone;
@@ -148,11 +148,11 @@ Action EditedLine::handle_control(char letter) {
   return Action::kNone;
 }
 
-Action EditedLine::recall(bool back) {
-  if (back ? recalled_ == 0 : recalled_ == history_.size()) return Action::kBeep;
-  if (recalled_ == history_.size()) typed_ = buffer_.text();
-  recalled_ += back ? std::size_t(-1) : 1;
-  buffer_.set(recalled_ == history_.size() ? typed_ : history_.at(recalled_));
+Action EditedLine::recall_history(bool back) {
+  if (back ? history_index_ == 0 : history_index_ == history_.size()) return Action::kBeep;
+  if (history_index_ == history_.size()) saved_typed_line_ = buffer_.text();
+  history_index_ += back ? std::size_t(-1) : 1;
+  buffer_.set(history_index_ == history_.size() ? saved_typed_line_ : history_.at(history_index_));
   return Action::kNone;
 }
 
@@ -205,8 +205,8 @@ std::optional<Action> EditedLine::handle_in_search(const Key& key) {
   if (dropped) buffer_.set(search_->before);
   // The arrow keys continue from the entry that was found.
   if (!dropped && search_->at < history_.size()) {
-    typed_ = std::exchange(search_->before, {});
-    recalled_ = search_->at;
+    saved_typed_line_ = std::exchange(search_->before, {});
+    history_index_ = search_->at;
   }
   search_.reset();
   if (dropped || key.kind == KeyKind::kEscape || key.kind == KeyKind::kTab) return Action::kNone;

@@ -53,7 +53,7 @@ class EditedLine {
 
   const EditBuffer& buffer() const { return buffer_; }
   // Returns true if text was dropped because the line was too long.
-  bool is_cut() const { return is_cut_; }
+  bool is_cut() const { return is_truncated_; }
   // Returns the text that replaces the prompt during a history search.
   std::optional<std::string> search_prompt() const;
   // These two are valid after handle() has returned kListCandidates.
@@ -75,16 +75,16 @@ class EditedLine {
   // Returns nullopt if the key has ended the search and should also be applied to the line.
   std::optional<Action> handle_in_search(const Key& key);
   Action search(bool back, bool further);
-  Action recall(bool back);
+  Action recall_history(bool back);
   Action complete();
 
   const History& history_;
   Completer completer_;
   EditBuffer buffer_;
-  bool is_cut_ = false;
+  bool is_truncated_ = false;
   // The index of the displayed history entry, or the history's size for the line that is being typed.
-  std::size_t recalled_ = 0;
-  std::string typed_;  // The line that is being typed, saved while a history entry is displayed.
+  std::size_t history_index_ = 0;
+  std::string saved_typed_line_;  // The line that is being typed, saved while a history entry is displayed.
   std::optional<Search> search_;
   Candidates candidates_;
 };

@@ -74,32 +74,35 @@ std::string prefix_pattern(std::string_view prefix) {
 }
 
 void KeyMatches::add(std::string name) {
-  if (count_++ == 0) common_ = name;
-  common_.erase(std::mismatch(common_.begin(), common_.end(), name.begin(), name.end()).first, common_.end());
-  first_.insert(std::move(name));
-  if (first_.size() > kListedMax + 1) first_.erase(std::prev(first_.end()));
+  if (count_++ == 0) common_prefix_ = name;
+  common_prefix_.erase(
+      std::mismatch(common_prefix_.begin(), common_prefix_.end(), name.begin(), name.end()).first,
+      common_prefix_.end());
+  first_names_.insert(std::move(name));
+  if (first_names_.size() > kListedMax + 1) first_names_.erase(std::prev(first_names_.end()));
 }
 
 EditedLine::Candidates KeyMatches::candidates(const PartialKey& begun, bool are_all, bool unicode) const {
   EditedLine::Candidates offered{.typed = begun.typed, .replacement = ""};
-  for (const std::string& name : first_) {
+  for (const std::string& name : first_names_) {
     if (offered.words.size() == kListedMax) break;
     const std::string word = word_for_key(name, true, unicode);
     const std::string_view shown = cut_to_columns(word, kListedColumnsMax);
     offered.words.push_back(std::string(shown) + (shown.size() < word.size() ? "..." : ""));
   }
-  if (first_.size() > kListedMax) {
+  if (first_names_.size() > kListedMax) {
     offered.note = "More keys begin like this; type more of the name.";
   } else if (!are_all) {
     offered.note = "Not all keys were searched yet; Tab goes on.";
   }
-  if (!are_all || first_.empty()) return offered;
+  if (!are_all || first_names_.empty()) return offered;
   // The common prefix may end inside a multi-byte character, so cut it at a character boundary.
-  const std::string_view name = *first_.begin();
+  const std::string_view name = *first_names_.begin();
   std::size_t common = 0;
-  while (common < common_.size() && common + first_code_point(name.substr(common)).bytes <= common_.size())
+  while (common < common_prefix_.size() &&
+         common + first_code_point(name.substr(common)).bytes <= common_prefix_.size())
     common += first_code_point(name.substr(common)).bytes;
-  if (first_.size() == 1) {
+  if (first_names_.size() == 1) {
     offered.replacement = word_for_key(name, true, unicode) + ' ';
   } else if (common > begun.prefix.size()) {
     offered.replacement = word_for_key(name.substr(0, common), false, unicode);

@@ -37,8 +37,8 @@ class KeyMatches {
   EditedLine::Candidates candidates(const PartialKey& begun, bool are_all, bool unicode) const;
 
  private:
-  std::set<std::string> first_;  // The alphabetically first names, up to one more than kListedMax.
-  std::string common_;           // The common prefix of all names.
+  std::set<std::string> first_names_;  // The alphabetically first names, up to one more than kListedMax.
+  std::string common_prefix_;          // The common prefix of all names.
   std::uint64_t count_ = 0;
 };
 

@@ -45,8 +45,8 @@ void KeyReader::feed(std::string_view bytes) {
 void KeyReader::drop() {
   skips_paste_ = awaits_paste_end_;
   pending_.clear();
-  at_ = 0;
-  in_paste_ = after_return_ = false;
+  consumed_bytes_ = 0;
+  in_paste_ = is_after_carriage_return_ = false;
 }
 
 bool KeyReader::take_interrupt() {
@@ -56,56 +56,56 @@ bool KeyReader::take_interrupt() {
       rest().substr(0, found).find(kPasteBegin) != std::string_view::npos) {
     return false;
   }
-  take(found + 1);
+  consume(found + 1);
   return true;
 }
 
-void KeyReader::take(std::size_t bytes) {
-  at_ += bytes;
+void KeyReader::consume(std::size_t bytes) {
+  consumed_bytes_ += bytes;
   constexpr std::size_t kWorthMoving = 4096;
-  if (at_ == pending_.size()) {
+  if (consumed_bytes_ == pending_.size()) {
     pending_.clear();
-    at_ = 0;
-  } else if (at_ >= kWorthMoving && at_ * 2 >= pending_.size()) {
-    pending_.erase(0, at_);
-    at_ = 0;
+    consumed_bytes_ = 0;
+  } else if (consumed_bytes_ >= kWorthMoving && consumed_bytes_ * 2 >= pending_.size()) {
+    pending_.erase(0, consumed_bytes_);
+    consumed_bytes_ = 0;
   }
 }
 
-Key KeyReader::take_as(std::size_t bytes, Key key) {
-  take(bytes);
+Key KeyReader::consume_as(std::size_t bytes, Key key) {
+  consume(bytes);
   return key;
 }
 
 std::optional<Key> KeyReader::next(bool no_more) {
   while (!rest().empty()) {
     const char first = rest().front();
-    if (first == '\n' && after_return_) {
-      after_return_ = false;
-      take(1);
+    if (first == '\n' && is_after_carriage_return_) {
+      is_after_carriage_return_ = false;
+      consume(1);
       continue;
     }
-    after_return_ = false;
+    is_after_carriage_return_ = false;
     if (in_paste_) return pasted();
     if (rest().starts_with(kPasteBegin)) {
-      take(kPasteBegin.size());
+      consume(kPasteBegin.size());
       in_paste_ = true;
       continue;
     }
     if (first == '\x1b') return escape(no_more);
     if (first == '\r' || first == '\n') return enter();
-    if (first == '\t') return take_as(1, {KeyKind::kTab, {}});
-    if (first == '\x7f' || first == '\b') return take_as(1, {KeyKind::kBackspace, {}});
+    if (first == '\t') return consume_as(1, {KeyKind::kTab, {}});
+    if (first == '\x7f' || first == '\b') return consume_as(1, {KeyKind::kBackspace, {}});
     if (static_cast<unsigned char>(first) < 0x20)
-      return take_as(1, {KeyKind::kControl, std::string(1, static_cast<char>(first + '@'))});
+      return consume_as(1, {KeyKind::kControl, std::string(1, static_cast<char>(first + '@'))});
     return character(no_more);
   }
   return std::nullopt;
 }
 
 std::optional<Key> KeyReader::enter() {
-  after_return_ = rest().front() == '\r';
-  return take_as(1, {KeyKind::kEnter, {}, in_paste_});
+  is_after_carriage_return_ = rest().front() == '\r';
+  return consume_as(1, {KeyKind::kEnter, {}, in_paste_});
 }
 
 std::optional<Key> KeyReader::pasted() {
@@ -113,16 +113,16 @@ std::optional<Key> KeyReader::pasted() {
   if (bytes.front() == '\r' || bytes.front() == '\n') return enter();
   if (bytes.front() == '\x1b') {
     if (bytes.starts_with(kPasteEnd)) {
-      take(kPasteEnd.size());
+      consume(kPasteEnd.size());
       in_paste_ = false;
       return next(false);
     }
     if (kPasteEnd.starts_with(bytes)) return std::nullopt;
-    return take_as(1, {KeyKind::kText, "\x1b", true});
+    return consume_as(1, {KeyKind::kText, "\x1b", true});
   }
   // Take everything up to the next special byte, so that a large paste is not processed letter by letter.
   const std::size_t end = std::min(bytes.find_first_of("\r\n\x1b"), bytes.size());
-  return take_as(end, {KeyKind::kText, std::string(bytes.substr(0, end)), true});
+  return consume_as(end, {KeyKind::kText, std::string(bytes.substr(0, end)), true});
 }
 
 std::optional<Key> KeyReader::character(bool no_more) {
@@ -131,22 +131,22 @@ std::optional<Key> KeyReader::character(bool no_more) {
   const std::size_t expected = first < 0xc0 ? 1U : first < 0xe0 ? 2U : first < 0xf0 ? 3U : 4U;
   if (!no_more && bytes.size() < expected) return std::nullopt;
   const CodePoint code_point = first_code_point(bytes);
-  return take_as(code_point.bytes, {KeyKind::kText, std::string(bytes.substr(0, code_point.bytes))});
+  return consume_as(code_point.bytes, {KeyKind::kText, std::string(bytes.substr(0, code_point.bytes))});
 }
 
 std::optional<Key> KeyReader::escape(bool no_more) {
   if (rest().size() == 1) {
     if (!no_more) return std::nullopt;
-    return take_as(1, {KeyKind::kEscape, {}});
+    return consume_as(1, {KeyKind::kEscape, {}});
   }
   const char second = rest()[1];
   if (second == '[' || second == 'O') return sequence(no_more);
   // This is Escape pressed twice, or Alt with an arrow key.
-  if (second == '\x1b') return take_as(1, {KeyKind::kEscape, {}});
-  if (second == '\x7f' || second == '\b') return take_as(2, {KeyKind::kControl, "W"});
+  if (second == '\x1b') return consume_as(1, {KeyKind::kEscape, {}});
+  if (second == '\x7f' || second == '\b') return consume_as(2, {KeyKind::kControl, "W"});
   if (static_cast<unsigned char>(second) < 0x20 || static_cast<unsigned char>(second) >= 0x7f)
-    return take_as(2, {});
-  return take_as(2, {KeyKind::kAlt, std::string(1, second)});
+    return consume_as(2, {});
+  return consume_as(2, {KeyKind::kAlt, std::string(1, second)});
 }
 
 std::optional<Key> KeyReader::sequence(bool no_more) {
@@ -159,14 +159,14 @@ std::optional<Key> KeyReader::sequence(bool no_more) {
   }
   if (size >= behind.size()) {
     if (!no_more && size < kSequenceBytesMax) return std::nullopt;
-    return take_as(behind.size() + 1, {});
+    return consume_as(behind.size() + 1, {});
   }
   const std::string_view name = behind.substr(0, size + 1);
   Key key;
   for (const Meaning& meaning : kMeanings) {
     if (meaning.bytes == name) key.kind = meaning.kind;
   }
-  return take_as(name.size() + 1, key);
+  return consume_as(name.size() + 1, key);
 }
 
 }  // namespace ringhold::client

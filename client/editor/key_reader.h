@@ -45,7 +45,7 @@ class KeyReader {
   // the Escape key.
   std::optional<Key> next(bool no_more);
   // Returns true if an unfinished sequence is pending.
-  bool waits() const { return at_ < pending_.size(); }
+  bool waits() const { return consumed_bytes_ < pending_.size(); }
   std::size_t pending_bytes() const { return rest().size(); }
   // Returns true if a bracketed paste has begun and its end has not been fed yet.
   bool awaits_paste_end() const { return awaits_paste_end_; }
@@ -57,10 +57,10 @@ class KeyReader {
   bool take_interrupt();
 
  private:
-  std::string_view rest() const { return std::string_view(pending_).substr(at_); }
-  void take(std::size_t bytes);
+  std::string_view rest() const { return std::string_view(pending_).substr(consumed_bytes_); }
+  void consume(std::size_t bytes);
   // Consumes `bytes` bytes, and returns `key`.
-  Key take_as(std::size_t bytes, Key key);
+  Key consume_as(std::size_t bytes, Key key);
   std::optional<Key> escape(bool no_more);
   std::optional<Key> sequence(bool no_more);
   std::optional<Key> pasted();
@@ -68,12 +68,13 @@ class KeyReader {
   std::optional<Key> enter();
 
   std::string pending_;
-  std::size_t at_ = 0;
+  std::size_t consumed_bytes_ = 0;
   std::string last_fed_;  // The last few bytes fed, because a paste marker may be split between calls.
   bool awaits_paste_end_ = false;
   bool skips_paste_ = false;
   bool in_paste_ = false;
-  bool after_return_ = false;  // True if the last byte was '\r', so that "\r\n" counts as one Enter.
+  bool is_after_carriage_return_ =
+      false;  // True if the last byte was '\r', so that "\r\n" counts as one Enter.
 };
 
 }  // namespace ringhold::client

@@ -42,35 +42,35 @@ LineEditor::Outcome LineEditor::read(std::string_view prompt, std::string& line)
   bool no_more = false;
   bool drawn = false;
   while (!outcome) {
-    if (const auto key = keys_.next(no_more)) {
+    if (const auto key = key_reader_.next(no_more)) {
       was_pasted_ = key->pasted;
       outcome = perform_action(line_.handle(*key));
       drawn = false;
       continue;
     }
     // Draw only after all available input is processed, so that a large paste is drawn once.
-    auto event =
-        Terminal::wait(keys_.awaits_paste_end() ? Terminal::kBurstPause : std::chrono::milliseconds{0});
+    auto event = Terminal::wait(key_reader_.awaits_paste_end() ? Terminal::kPastePauseMax
+                                                               : std::chrono::milliseconds{0});
     if (event == Terminal::Event::kTimeout && !drawn) {
       draw(true);
       drawn = true;
     }
     if (event != Terminal::Event::kInput) {
-      event = Terminal::wait(keys_.waits() ? kEscapeTimeout : std::chrono::milliseconds{-1});
+      event = Terminal::wait(key_reader_.waits() ? kEscapeTimeout : std::chrono::milliseconds{-1});
     }
     no_more = event == Terminal::Event::kTimeout;
     drawn &= event != Terminal::Event::kInterrupted;  // The signal may have been a resize.
     std::string bytes;
     if (event == Terminal::Event::kInput) event = Terminal::read(bytes);
     if (event == Terminal::Event::kEnd) outcome = Outcome::kEnd;
-    keys_.feed(bytes);
+    key_reader_.feed(bytes);
   }
-  if (outcome == Outcome::kLine) take_rest_of_paste();
+  if (outcome == Outcome::kLine) read_rest_of_paste();
   finish_drawing(outcome == Outcome::kInterrupted ? "^C" : "");
   terminal_.set(Terminal::Mode::kQuiet);
   if (outcome != Outcome::kLine) return *outcome;
   line = line_.buffer().text();
-  take_early_interrupt();
+  handle_early_interrupt();
   return line_.is_cut() ? Outcome::kTooLong : Outcome::kLine;
 }
 
@@ -83,7 +83,7 @@ std::optional<LineEditor::Outcome> LineEditor::perform_action(EditedLine::Action
     case EditedLine::Action::kEnd:
       return Outcome::kEnd;
     case EditedLine::Action::kBeep:
-      beep_ = true;
+      should_beep_ = true;
       break;
     case EditedLine::Action::kListCandidates:
       list(line_.candidates(), line_.candidates_note());
@@ -105,27 +105,27 @@ std::optional<LineEditor::Outcome> LineEditor::perform_action(EditedLine::Action
   return std::nullopt;
 }
 
-bool LineEditor::take_input(std::chrono::milliseconds timeout) {
+bool LineEditor::read_input(std::chrono::milliseconds timeout) {
   Terminal::Event event = Terminal::wait(timeout);
   while (event == Terminal::Event::kInterrupted) event = Terminal::wait(timeout);
   std::string bytes;
   if (event == Terminal::Event::kInput) (void)Terminal::read(bytes);
-  keys_.feed(bytes);
+  key_reader_.feed(bytes);
   return !bytes.empty();
 }
 
 // Reads the rest of a paste now. While a command runs, the terminal would turn pasted bytes into signals, and
 // a subcommand could read them.
-void LineEditor::take_rest_of_paste() {
-  while (keys_.awaits_paste_end() && keys_.pending_bytes() < kPasteAheadBytesMax &&
-         take_input(Terminal::kBurstPause))
+void LineEditor::read_rest_of_paste() {
+  while (key_reader_.awaits_paste_end() && key_reader_.pending_bytes() < kPasteAheadBytesMax &&
+         read_input(Terminal::kPastePauseMax))
     continue;
 }
 
 // Handles a Ctrl-C that arrived together with the line, before the terminal was set to raise SIGINT.
-void LineEditor::take_early_interrupt() {
-  if (keys_.pending_bytes() < kPasteAheadBytesMax) take_input(std::chrono::milliseconds{0});
-  if (keys_.take_interrupt()) raise(SIGINT);
+void LineEditor::handle_early_interrupt() {
+  if (key_reader_.pending_bytes() < kPasteAheadBytesMax) read_input(std::chrono::milliseconds{0});
+  if (key_reader_.take_interrupt()) raise(SIGINT);
 }
 
 // Reads a line with the kernel's line editing, for terminals that cannot move the cursor.
@@ -133,15 +133,15 @@ LineEditor::Outcome LineEditor::read_without_editing(std::string_view prompt, st
   Terminal::write(prompt);
   line.clear();
   while (true) {
-    const auto key = keys_.next(true);
+    const auto key = key_reader_.next(true);
     if (!key) {
       std::string bytes;
       const auto event = Terminal::read(bytes);
       if (event == Terminal::Event::kInterrupted) return Outcome::kInterrupted;
       if (event == Terminal::Event::kEnd) return line.empty() ? Outcome::kEnd : Outcome::kLine;
-      keys_.feed(bytes);
+      key_reader_.feed(bytes);
     } else if (key->kind == KeyKind::kEnter) {
-      return line.size() >= Terminal::kCutLineBytes ? Outcome::kTooLong : Outcome::kLine;
+      return line.size() >= Terminal::kKernelLineBytesMax ? Outcome::kTooLong : Outcome::kLine;
     } else {
       line += key->kind == KeyKind::kTab ? "\t" : key->text;
     }
@@ -161,7 +161,7 @@ void LineEditor::draw(bool with_hint) {
                                 .hint = hint,
                                 .colours = options_.colours},
                                size);
-  if (std::exchange(beep_, false)) out += '\a';
+  if (std::exchange(should_beep_, false)) out += '\a';
   Terminal::write(out);
 }
 
@@ -181,15 +181,15 @@ bool LineEditor::drop_input(bool expects_more) {
   bool has_dropped = false;
   // Without bracketed paste, only a pause shows where a paste ends.
   const auto pause = [&] {
-    return !was_pasted_ && (has_dropped || expects_more) ? Terminal::kBurstPause
+    return !was_pasted_ && (has_dropped || expects_more) ? Terminal::kPastePauseMax
                                                          : std::chrono::milliseconds{0};
   };
   do {
-    has_dropped = has_dropped || keys_.awaits_paste_end() || keys_.next(/*no_more=*/true);
-    keys_.drop();
-  } while (take_input(pause()));
+    has_dropped = has_dropped || key_reader_.awaits_paste_end() || key_reader_.next(/*no_more=*/true);
+    key_reader_.drop();
+  } while (read_input(pause()));
   // The kernel's line editing does not deliver an unfinished line, so discard that line in the terminal.
-  if (!Terminal::can_edit() && has_dropped) Terminal::drop_burst();
+  if (!Terminal::can_edit() && has_dropped) Terminal::drop_pasted_input();
   return has_dropped;
 }
 

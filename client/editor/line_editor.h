@@ -55,9 +55,9 @@ class LineEditor {
  private:
   Outcome read_without_editing(std::string_view prompt, std::string& line);
   // Reads the available input. Returns false if no input arrived within the timeout.
-  bool take_input(std::chrono::milliseconds timeout);
-  void take_rest_of_paste();
-  void take_early_interrupt();
+  bool read_input(std::chrono::milliseconds timeout);
+  void read_rest_of_paste();
+  void handle_early_interrupt();
   // Returns nullopt if the line is still being edited.
   std::optional<Outcome> perform_action(EditedLine::Action action);
   void list(const std::vector<std::string>& words, const std::string& note);
@@ -67,12 +67,12 @@ class LineEditor {
   Options options_;
   Terminal terminal_;
   History history_;
-  KeyReader keys_;
+  KeyReader key_reader_;
   LineView view_;
   EditedLine line_{history_, options_.complete};
   std::string prompt_;
-  bool was_pasted_ = false;  // True if the last key was part of a bracketed paste.
-  bool beep_ = false;        // True if the next redraw should beep.
+  bool was_pasted_ = false;   // True if the last key was part of a bracketed paste.
+  bool should_beep_ = false;  // True if the next redraw should beep.
 };
 
 }  // namespace ringhold::client

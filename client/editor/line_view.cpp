@@ -12,9 +12,9 @@ namespace ringhold::client {
 namespace {
 
 // Text wrapped into screen rows. The last row is never full, so that the cursor has room after the text.
-class Rows {
+class WrappedRows {
  public:
-  Rows(int columns, bool colours) : columns_(columns), colours_(colours) {}
+  WrappedRows(int columns, bool colours) : columns_(columns), colours_(colours) {}
 
   void add(std::string_view text) {
     while (!text.empty()) {
@@ -78,7 +78,7 @@ class Rows {
 }  // namespace
 
 std::string LineView::draw(const LineContent& picture, ScreenSize size) {
-  Rows rows(std::max(size.columns, 2), picture.colours);
+  WrappedRows rows(std::max(size.columns, 2), picture.colours);
   rows.add(picture.prompt);
   rows.add(picture.text.substr(0, picture.cursor));
   rows.mark_cursor();

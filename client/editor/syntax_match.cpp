@@ -87,33 +87,33 @@ class Matcher {
 
   // The result of matching a syntax node. kNo means that the node does not match. kEnd means that the
   // arguments ended inside the node, and rest_ describes the syntax that remains.
-  enum class Fit { kNo, kYes, kEnd };
+  enum class MatchResult { kNo, kYes, kEnd };
 
-  Fit sequence(std::span<const SyntaxNode> nodes) {
+  MatchResult sequence(std::span<const SyntaxNode> nodes) {
     std::size_t i = 0;
     while (i < nodes.size()) {
       if (nodes[i].optional) {
         std::size_t end = i;
         while (end < nodes.size() && nodes[end].optional) ++end;
-        const Fit fit = options(nodes.subspan(i, end - i), nodes.subspan(end));
-        if (fit != Fit::kYes) return fit;
+        const MatchResult result = options(nodes.subspan(i, end - i), nodes.subspan(end));
+        if (result != MatchResult::kYes) return result;
         i = end;
         continue;
       }
       if (at_end()) {
         rest_.text = render_all(nodes.subspan(i));
         collect_starts(nodes[i], rest_);
-        return Fit::kEnd;
+        return MatchResult::kEnd;
       }
-      const Fit fit = node(nodes[i], nodes.subspan(i + 1));
-      if (fit == Fit::kNo) return Fit::kNo;
-      if (fit == Fit::kEnd) {
+      const MatchResult result = node(nodes[i], nodes.subspan(i + 1));
+      if (result == MatchResult::kNo) return MatchResult::kNo;
+      if (result == MatchResult::kEnd) {
         append_word(rest_.text, render_all(nodes.subspan(i + 1)));
-        return fit;
+        return result;
       }
       ++i;
     }
-    return Fit::kYes;
+    return MatchResult::kYes;
   }
 
   bool at_end() const { return at_ == args_.size(); }
@@ -124,43 +124,43 @@ class Matcher {
 
   // Matches the consecutive optional nodes in `run`, each at most once and in any order. `behind` holds the
   // nodes that follow them.
-  Fit options(std::span<const SyntaxNode> run, std::span<const SyntaxNode> behind) {
+  MatchResult options(std::span<const SyntaxNode> run, std::span<const SyntaxNode> behind) {
     std::vector<bool> used(run.size(), false);
     while (!at_end()) {
-      const Fit fit = next_option(run, behind, used);
-      if (fit == Fit::kNo) return Fit::kYes;
-      if (fit == Fit::kEnd) {
+      const MatchResult result = next_option(run, behind, used);
+      if (result == MatchResult::kNo) return MatchResult::kYes;
+      if (result == MatchResult::kEnd) {
         append_unused(run, used);
         append_word(rest_.text, render_all(behind));
         if (open_ended_) collect_next(run, behind, used);
-        return fit;
+        return result;
       }
     }
     append_unused(run, used);
     append_word(rest_.text, render_all(behind));
     collect_next(run, behind, used);
-    return Fit::kEnd;
+    return MatchResult::kEnd;
   }
 
   // Tries options that begin with a keyword before options that accept any value.
-  Fit next_option(std::span<const SyntaxNode> run, std::span<const SyntaxNode> behind,
-                  std::vector<bool>& used) {
+  MatchResult next_option(std::span<const SyntaxNode> run, std::span<const SyntaxNode> behind,
+                          std::vector<bool>& used) {
     for (const bool by_word : {true, false}) {
       for (std::size_t i = 0; i < run.size(); ++i) {
         if (used[i] || begins_with_token(run[i]) != by_word) continue;
         const std::size_t before = at_;
-        const auto outer = std::exchange(others_, tokens_of_others(run, i, used));
-        const Fit fit = node(run[i], behind);
-        others_ = outer;
-        if (fit == Fit::kNo) {
+        const auto outer = std::exchange(other_keywords_, tokens_of_others(run, i, used));
+        const MatchResult result = node(run[i], behind);
+        other_keywords_ = outer;
+        if (result == MatchResult::kNo) {
           at_ = before;
           continue;
         }
         used[i] = true;
-        return fit;
+        return result;
       }
     }
-    return Fit::kNo;
+    return MatchResult::kNo;
   }
 
   static std::vector<std::string_view> tokens_of_others(std::span<const SyntaxNode> run, std::size_t self,
@@ -191,40 +191,41 @@ class Matcher {
     if (!behind.empty()) collect_starts(behind.front(), rest_);
   }
 
-  Fit node(const SyntaxNode& node, std::span<const SyntaxNode> behind) {
+  MatchResult node(const SyntaxNode& node, std::span<const SyntaxNode> behind) {
     if (!node.multiple) return once(node, true);
-    const auto expected = std::exchange(count_, std::nullopt);
+    const auto expected = std::exchange(last_numkeys_, std::nullopt);
     std::size_t taken = 0;
     while (!at_end()) {
-      if (taken > 0 && (expected ? taken >= *expected : stops_here(behind))) return Fit::kYes;
+      if (taken > 0 && (expected ? taken >= *expected : is_other_option_next(behind)))
+        return MatchResult::kYes;
       const std::size_t before = at_;
-      const Fit fit = once(node, taken == 0);
-      if (fit == Fit::kEnd) {
+      const MatchResult result = once(node, taken == 0);
+      if (result == MatchResult::kEnd) {
         append_word(rest_.text, fmt::format("[{} ...]", render_body(node)));
-        return fit;
+        return result;
       }
-      if (fit == Fit::kNo) {
+      if (result == MatchResult::kNo) {
         at_ = before;
-        return taken == 0 ? Fit::kNo : Fit::kYes;
+        return taken == 0 ? MatchResult::kNo : MatchResult::kYes;
       }
       ++taken;
     }
-    if (expected && taken >= *expected) return Fit::kYes;
-    return open_end(node, expected ? std::span<const SyntaxNode>() : behind, !expected);
+    if (expected && taken >= *expected) return MatchResult::kYes;
+    return finish_repetition(node, expected ? std::span<const SyntaxNode>() : behind, !expected);
   }
 
   // Handles a repeated node when all arguments are consumed and more repetitions may follow.
-  Fit open_end(const SyntaxNode& node, std::span<const SyntaxNode> behind, bool may_end) {
+  MatchResult finish_repetition(const SyntaxNode& node, std::span<const SyntaxNode> behind, bool may_end) {
     rest_.text = fmt::format("[{} ...]", render_body(node));
     collect_body_starts(node, rest_);
     open_ended_ = may_end;
     if (!behind.empty()) collect_starts(behind.front(), rest_);
-    return Fit::kEnd;
+    return MatchResult::kEnd;
   }
 
   // During a repetition, returns true if the next argument is the keyword of another option.
-  bool stops_here(std::span<const SyntaxNode> behind) const {
-    for (const std::string_view token : others_) {
+  bool is_other_option_next(std::span<const SyntaxNode> behind) const {
+    for (const std::string_view token : other_keywords_) {
       if (at_token(token)) return true;
     }
     for (const SyntaxNode& node : behind) {
@@ -238,42 +239,42 @@ class Matcher {
     return false;
   }
 
-  Fit once(const SyntaxNode& node, bool with_token) {
+  MatchResult once(const SyntaxNode& node, bool with_token) {
     if (with_token && !node.token.empty()) {
-      if (!at_token(node.token)) return Fit::kNo;
+      if (!at_token(node.token)) return MatchResult::kNo;
       ++at_;
-      if (node.kind == NodeKind::kToken) return Fit::kYes;
+      if (node.kind == NodeKind::kToken) return MatchResult::kYes;
       if (at_end()) {
         SyntaxNode behind_token = node;
         behind_token.token.clear();
         behind_token.optional = behind_token.multiple = false;
         rest_.text = render(behind_token);
         collect_body_starts(node, rest_);
-        return Fit::kEnd;
+        return MatchResult::kEnd;
       }
     }
     if (node.kind == NodeKind::kBlock) return sequence(node.children);
     if (node.kind == NodeKind::kValue) {
       if (node.name == "numkeys") {
         const auto number = parse_uint64(args_[at_]);
-        if (number) count_ = static_cast<std::size_t>(*number);
+        if (number) last_numkeys_ = static_cast<std::size_t>(*number);
       }
       ++at_;
-      return Fit::kYes;
+      return MatchResult::kYes;
     }
     for (const SyntaxNode& child : node.children) {
       const std::size_t before = at_;
-      const Fit fit = once(child, true);
-      if (fit != Fit::kNo) return fit;
+      const MatchResult result = once(child, true);
+      if (result != MatchResult::kNo) return result;
       at_ = before;
     }
-    return Fit::kNo;
+    return MatchResult::kNo;
   }
 
   std::span<const std::string_view> args_;
   std::size_t at_ = 0;
-  std::optional<std::size_t> count_;      // The value of the last numkeys argument.
-  std::vector<std::string_view> others_;  // The keywords of the other options that may appear here.
+  std::optional<std::size_t> last_numkeys_;       // The value of the last numkeys argument.
+  std::vector<std::string_view> other_keywords_;  // The keywords of the other options that may appear here.
   bool open_ended_ = false;
   SyntaxRest rest_;
 };
@@ -282,7 +283,7 @@ class Matcher {
 
 SyntaxRest rest_of_syntax(const std::vector<SyntaxNode>& nodes, std::span<const std::string_view> args) {
   Matcher matcher(args);
-  if (matcher.sequence(nodes) != Matcher::Fit::kEnd) return {};
+  if (matcher.sequence(nodes) != Matcher::MatchResult::kEnd) return {};
   return matcher.take_rest();
 }
 

@@ -19,7 +19,7 @@ namespace {
 
 // The state that a signal handler needs to restore the terminal. It is modified only before the handler is
 // installed, or while the signals are blocked.
-struct Restore {
+struct SavedTerminalState {
   termios found{};
   bool valid = false;
   Terminal::Mode mode = Terminal::Mode::kLines;
@@ -28,12 +28,12 @@ struct Restore {
   std::size_t reset_bytes = 0;
   int depth = 0;
 };
-Restore g_restore;
+SavedTerminalState g_saved_state;
 
 void restore_terminal() {
-  if (!g_restore.valid) return;
-  (void)!::write(STDOUT_FILENO, g_restore.reset_sequence, g_restore.reset_bytes);
-  tcsetattr(STDIN_FILENO, TCSANOW, &g_restore.found);
+  if (!g_saved_state.valid) return;
+  (void)!::write(STDOUT_FILENO, g_saved_state.reset_sequence, g_saved_state.reset_bytes);
+  tcsetattr(STDIN_FILENO, TCSANOW, &g_saved_state.found);
 }
 
 void on_end(int signal) {
@@ -53,20 +53,20 @@ void handle(int signal, void (*handler)(int)) {
 }
 
 // Blocks the signals that on_end() handles, for the lifetime of the object.
-class SignalsHeld {
+class ScopedSignalBlock {
  public:
-  SignalsHeld() {
+  ScopedSignalBlock() {
     sigset_t held;
     sigemptyset(&held);
     for (const int signal : {SIGTERM, SIGHUP, SIGQUIT}) sigaddset(&held, signal);
-    sigprocmask(SIG_BLOCK, &held, &before_);
+    sigprocmask(SIG_BLOCK, &held, &previous_mode_);
   }
-  ~SignalsHeld() { sigprocmask(SIG_SETMASK, &before_, nullptr); }
-  SignalsHeld(const SignalsHeld&) = delete;
-  SignalsHeld& operator=(const SignalsHeld&) = delete;
+  ~ScopedSignalBlock() { sigprocmask(SIG_SETMASK, &previous_mode_, nullptr); }
+  ScopedSignalBlock(const ScopedSignalBlock&) = delete;
+  ScopedSignalBlock& operator=(const ScopedSignalBlock&) = delete;
 
  private:
-  sigset_t before_{};
+  sigset_t previous_mode_{};
 };
 
 }  // namespace
@@ -82,23 +82,23 @@ ScreenSize Terminal::size() {
   return {.columns = size.ws_col, .rows = size.ws_row};
 }
 
-Terminal::Terminal() : before_(g_restore.mode) {
-  if (g_restore.depth++ > 0) return;
-  g_restore.valid = tcgetattr(STDIN_FILENO, &g_restore.found) == 0;
+Terminal::Terminal() : previous_mode_(g_saved_state.mode) {
+  if (g_saved_state.depth++ > 0) return;
+  g_saved_state.valid = tcgetattr(STDIN_FILENO, &g_saved_state.found) == 0;
   for (const int signal : {SIGTERM, SIGHUP, SIGQUIT}) handle(signal, &on_end);
   handle(SIGWINCH, &on_resize);
 }
 
 Terminal::~Terminal() {
   set_reset_sequence({});
-  set(before_);
-  if (--g_restore.depth == 0) g_restore.valid = false;
+  set(previous_mode_);
+  if (--g_saved_state.depth == 0) g_saved_state.valid = false;
 }
 
 void Terminal::set(Mode mode) {
-  g_restore.mode = mode;
-  if (!g_restore.valid) return;
-  termios now = g_restore.found;
+  g_saved_state.mode = mode;
+  if (!g_saved_state.valid) return;
+  termios now = g_saved_state.found;
   if (mode != Mode::kLines) {
     now.c_iflag &= ~static_cast<tcflag_t>(BRKINT | ICRNL | INLCR | IGNCR | INPCK | ISTRIP | IXON);
     now.c_lflag &= ~static_cast<tcflag_t>(ECHO | ICANON | IEXTEN);
@@ -113,18 +113,18 @@ void Terminal::set(Mode mode) {
 // If this object already has a reset sequence, the old sequence is written to the terminal before it is
 // replaced.
 void Terminal::set_reset_sequence(std::string_view bytes) {
-  const SignalsHeld held;
-  char* const own = g_restore.reset_sequence + g_restore.reset_bytes - reset_bytes_;
+  const ScopedSignalBlock held;
+  char* const own = g_saved_state.reset_sequence + g_saved_state.reset_bytes - reset_bytes_;
   if (reset_bytes_ > 0) (void)!::write(STDOUT_FILENO, own, reset_bytes_);
-  const auto room = static_cast<std::size_t>(std::end(g_restore.reset_sequence) - own);
+  const auto room = static_cast<std::size_t>(std::end(g_saved_state.reset_sequence) - own);
   INVARIANT(bytes.size() <= room);
   bytes.copy(own, bytes.size());
-  g_restore.reset_bytes += bytes.size() - reset_bytes_;
+  g_saved_state.reset_bytes += bytes.size() - reset_bytes_;
   reset_bytes_ = bytes.size();
 }
 
 void Terminal::suspend() {
-  const Mode mode = g_restore.mode;
+  const Mode mode = g_saved_state.mode;
   restore_terminal();
   raise(SIGTSTP);
   set(mode);
@@ -146,9 +146,9 @@ Terminal::Event Terminal::read(std::string& bytes) {
   return Event::kInput;
 }
 
-void Terminal::drop_burst() {
+void Terminal::drop_pasted_input() {
   std::string bytes;
-  while (wait(kBurstPause) == Event::kInput && read(bytes) == Event::kInput) bytes.clear();
+  while (wait(kPastePauseMax) == Event::kInput && read(bytes) == Event::kInput) bytes.clear();
   tcflush(STDIN_FILENO, TCIFLUSH);
 }
 

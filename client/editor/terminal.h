@@ -23,9 +23,9 @@ class Terminal {
   };
 
   // In Mode::kLines, Linux silently cuts a line to this length (termios(3)).
-  static constexpr std::size_t kCutLineBytes = 4095;
+  static constexpr std::size_t kKernelLineBytesMax = 4095;
   // Input with shorter pauses than this is treated as one paste.
-  static constexpr std::chrono::milliseconds kBurstPause{200};
+  static constexpr std::chrono::milliseconds kPastePauseMax{200};
 
   // Returns false for a terminal that cannot move its cursor.
   static bool can_edit();
@@ -51,14 +51,14 @@ class Terminal {
   // Appends the available input to `bytes`.
   static Event read(std::string& bytes);
   // Discards unread input, and all input that arrives before the next pause.
-  static void drop_burst();
+  static void drop_pasted_input();
 
   // Writes all of `bytes`, even to a slow terminal. Returns false if `stop` becomes true or the terminal is
   // gone.
   static bool write(std::string_view bytes, const std::atomic<bool>* stop = nullptr);
 
  private:
-  Mode before_;
+  Mode previous_mode_;
   std::size_t reset_bytes_ = 0;
 };
 

@@ -46,13 +46,14 @@ Result<void> BrowserGate::filter(GateBuffers& buffers) {
     if (step.status == Status::kNeedMore) return {};
     is_in_body_ = step.status == Status::kHead;
     if (!is_in_body_) continue;
-    if (const Result<void> taken = take_head(parser_.request(), buffers); !taken) return taken.error();
+    if (const Result<void> taken = handle_request_head(parser_.request(), buffers); !taken)
+      return taken.error();
   }
   forward_all(buffers);
   return {};
 }
 
-Result<void> BrowserGate::take_head(const HttpRequest& request, GateBuffers& buffers) {
+Result<void> BrowserGate::handle_request_head(const HttpRequest& request, GateBuffers& buffers) {
   const std::string host = request.field("host");
   if (!names_loopback(host)) return refuse(403, "the host must be 127.0.0.1 or localhost", buffers);
   if (request.has("origin") && !equals_ignore_case(request.field("origin"), "http://" + host))

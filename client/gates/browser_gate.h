@@ -24,7 +24,7 @@ class BrowserGate final : public Gate {
   std::string unavailable(const Error& why) const override;
 
  private:
-  Result<void> take_head(const HttpRequest& request, GateBuffers& buffers);
+  Result<void> handle_request_head(const HttpRequest& request, GateBuffers& buffers);
   std::string forwarded_head(const HttpRequest& request, std::string_view target) const;
   Error refuse(int status, const std::string& why, GateBuffers& buffers, std::string_view fields = {}) const;
 

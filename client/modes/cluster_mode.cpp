@@ -109,7 +109,7 @@ std::string address_kept_by_other_edit(const Json& file, const Json& status) {
 
 // Returns the cluster's status. It reuses the connection to the proxy that accepted the change for as long as
 // that connection works, because a new connection may reach another proxy at the same address.
-Result<Json> status_at(const Session& session, std::unique_ptr<Connection>& connection) {
+Result<Json> fetch_status(const Session& session, std::unique_ptr<Connection>& connection) {
   const std::vector<std::string> command = {"CLUSTER", "STATUS"};
   auto reply = connection->call(command);
   if (!reply) {
@@ -136,7 +136,7 @@ int wait_for_change(const Session& session, std::unique_ptr<Connection> connecti
   for (int polls = 0; !interrupted(); ++polls) {
     // The first poll needs no pause, because the proxy has just read the file.
     if (polls > 0) (void)::poll(nullptr, 0, kPollPauseMs);
-    const Result<Json> asked = status_at(session, connection);
+    const Result<Json> asked = fetch_status(session, connection);
     if (!asked) return report(asked.error());
     const Json& status = *asked;
     const Json& pending = field(status, "pending");

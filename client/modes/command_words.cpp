@@ -78,17 +78,17 @@ bool takes_value(const std::string& option) {
 // Parses the words of a subcommand that ringhold-transfer implements. `line` begins with the subcommand. An
 // option such as --database before the subcommand is recorded as misplaced, so that it is not silently
 // ignored.
-void take_transfer(const std::vector<std::string>& line, CommandWords& words) {
-  const std::vector<std::string> others = sort_transfer_words(words.options).passed;
+void parse_transfer_words(const std::vector<std::string>& line, CommandWords& words) {
+  const std::vector<std::string> others = split_transfer_words(words.options).passed;
   if (!others.empty()) words.misplaced = others.front().substr(0, others.front().find('='));
-  TransferWords sorted = sort_transfer_words(line);
+  TransferWords sorted = split_transfer_words(line);
   words.transfer_help = sorted.asks_for_help;
   words.options.insert(words.options.end(), sorted.own.begin(), sorted.own.end());
   words.command = std::move(sorted.passed);
 }
 
 // After `tunnel` and `dashboard`, --port is the port to listen on.
-void take_tunnel(const std::vector<std::string>& line, CommandWords& words) {
+void parse_tunnel_words(const std::vector<std::string>& line, CommandWords& words) {
   for (std::size_t i = 1; i < line.size(); ++i) {
     if (line[i] == "--") {
       words.program.emplace(line.begin() + static_cast<std::ptrdiff_t>(i) + 1, line.end());
@@ -141,11 +141,11 @@ CommandWords sort_given_words(int argc, const char* const* argv) {
   if (words.is(SubcommandKind::kStatus)) {
     words.options.insert(words.options.end(), line.begin() + 1, line.end());
   } else if (words.is(SubcommandKind::kEvents)) {
-    words.command = sort_events_words(line, words.options);
+    words.command = split_events_words(line, words.options);
   } else if (words.is(SubcommandKind::kTransfer)) {
-    take_transfer(line, words);
+    parse_transfer_words(line, words);
   } else if (words.listens()) {
-    take_tunnel(line, words);
+    parse_tunnel_words(line, words);
   } else if (words.is(SubcommandKind::kCluster)) {
     for (const std::string& word : line) (is_option(word) ? words.options : words.command).push_back(word);
   } else {
@@ -156,7 +156,7 @@ CommandWords sort_given_words(int argc, const char* const* argv) {
 
 }  // namespace
 
-CommandWords sort_words(int argc, const char* const* argv) {
+CommandWords split_command_line(int argc, const char* const* argv) {
   CommandWords words = sort_given_words(argc, argv);
   words.options = with_watch_values(with_hosts(std::move(words.options)));
   for (std::size_t i = 0; i < words.options.size(); ++i) {

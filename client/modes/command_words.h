@@ -33,7 +33,7 @@ struct CommandWords {
   bool is_open_tunnel() const { return is(SubcommandKind::kTunnel) && !program; }
 };
 
-CommandWords sort_words(int argc, const char* const* argv);
+CommandWords split_command_line(int argc, const char* const* argv);
 
 // Returns the subcommand's help if the words contain --help or -h, and otherwise an empty string.
 std::string requested_subcommand_help(const CommandWords& words);

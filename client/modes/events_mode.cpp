@@ -26,7 +26,7 @@ constexpr std::uint32_t kAllEvents = 1'000'000;
 constexpr int kEventsPollMs = 1000;
 // How far into the past each poll asks for events. Events may arrive late, or come from a process whose clock
 // is behind.
-constexpr double kEventsLateMs = 600'000;
+constexpr double kEventsLookBackMs = 600'000;
 
 struct EventsOptions {
   std::uint32_t count = 0;
@@ -99,12 +99,12 @@ class EventsPrinter {
   // output is closed.
   bool print_new(const Json& document, std::size_t count) {
     const std::vector<Json>& events = list_of(document, "events");
-    std::map<std::string, double> before = std::exchange(counts_, {});
+    std::map<std::string, double> before = std::exchange(repeat_counts_, {});
     std::string text;
     for (std::size_t at = events.size(); at-- > 0;) {
       const std::string id = text_of(events[at], "id");
-      counts_[id] = number_of(events[at], "count").value_or(1);
-      if (at >= count || counts_[id] <= before[id]) continue;
+      repeat_counts_[id] = number_of(events[at], "count").value_or(1);
+      if (at >= count || repeat_counts_[id] <= before[id]) continue;
       text +=
           options_.json ? events[at].dump() + "\n" : event_line(events[at], session_.output.style.colours);
     }
@@ -137,19 +137,19 @@ class EventsPrinter {
 
   void skip_old(const Json& document) {
     const double now_ms = std::clamp(number_of(document, "now_ms").value_or(0), 0.0, 1e15);
-    options_.since_ms = std::max(options_.since_ms, static_cast<std::int64_t>(now_ms - kEventsLateMs));
+    options_.since_ms = std::max(options_.since_ms, static_cast<std::int64_t>(now_ms - kEventsLookBackMs));
   }
 
   Session session_;
   EventsOptions options_;
   std::unique_ptr<Connection> connection_;
-  std::map<std::string, double> counts_;  // Each event's repeat count in the last reply, by id.
+  std::map<std::string, double> repeat_counts_;  // Each event's repeat count in the last reply, by id.
 };
 
 }  // namespace
 
-std::vector<std::string> sort_events_words(const std::vector<std::string>& line,
-                                           std::vector<std::string>& options) {
+std::vector<std::string> split_events_words(const std::vector<std::string>& line,
+                                            std::vector<std::string>& options) {
   std::vector<std::string> own = {line.front()};
   for (std::size_t at = 1; at < line.size(); ++at) {
     const std::string name = line[at].substr(0, line[at].find('='));

@@ -56,7 +56,7 @@ class Interactive {
 
   int run() {
     greet();
-    while (take_next_line()) show_notice();
+    while (run_next_line()) show_notice();
     if (connection_.transaction().is_open())
       complain("The transaction has no EXEC: nothing of it was executed.");
     return kExitOk;
@@ -84,7 +84,7 @@ class Interactive {
   }
 
   // Reads and runs one line. Returns false when the user has ended the session.
-  bool take_next_line() {
+  bool run_next_line() {
     interrupted() = false;
     has_failed_ = false;
     keys_.forget();
@@ -181,7 +181,7 @@ class Interactive {
       const std::string warning =
           fmt::format("SELECT does not limit {} to database {}; only its own options do.",
                       typed.subcommand->name, connection_.database());
-      if (!ask(warning, "Go on?")) return say("Nothing was done.");
+      if (!ask_for_confirmation(warning, "Go on?")) return say("Nothing was done.");
     }
     Result<bool> succeeded = false;
     editor_.lend_terminal([&] { succeeded = run_as_child(typed, connection_.session(), options_); });
@@ -196,14 +196,14 @@ class Interactive {
         fmt::format("{} deletes all keys of {} at {}.", to_upper(args[0]),
                     is_all ? "all databases" : fmt::format("database {}", connection_.next_database()),
                     connection_.address().text());
-    if (ask(warning, "Delete them?")) return true;
+    if (ask_for_confirmation(warning, "Delete them?")) return true;
     say("Nothing was deleted.");
     return false;
   }
 
   // Asks for confirmation. If the user declines a pasted command, the rest of the paste is dropped too,
   // because it may depend on that command.
-  bool ask(std::string_view warning, const std::string& question) {
+  bool ask_for_confirmation(std::string_view warning, const std::string& question) {
     print_message(warning, Colour::kYellow);
     std::string answer;
     const bool is_answered = editor_.read(question + " (yes/no) ", answer) == LineEditor::Outcome::kLine;

@@ -14,7 +14,7 @@ constexpr std::chrono::milliseconds kKeySearchTime{400};
 // The timeout for a silent server. Ctrl-C cannot end this wait, because the editor reads it as a key.
 constexpr std::chrono::milliseconds kKeySearchTimeout{2000};
 // The COUNT of each SCAN. One such SCAN keeps a shard busy for about a millisecond.
-constexpr std::uint32_t kKeySearchStep = 10'000;
+constexpr std::uint32_t kKeysPerScan = 10'000;
 // The search stops early after this many matches, because further names would only be discarded.
 constexpr std::uint64_t kKeyMatchesMax = 20'000;
 
@@ -22,7 +22,7 @@ constexpr std::uint64_t kKeyMatchesMax = 20'000;
 
 EditedLine::Candidates KeyCompleter::complete(const Session& session, const PartialKey& begun) {
   if (!search_ || search_->prefix != begun.prefix || search_->scan.done()) {
-    const KeyScan scan({.pattern = prefix_pattern(begun.prefix), .count = kKeySearchStep});
+    const KeyScan scan({.pattern = prefix_pattern(begun.prefix), .count = kKeysPerScan});
     search_ = Search{begun.prefix, scan, {}};
   }
   if (const auto searched = continue_search(session, *search_); !searched)

@@ -42,9 +42,9 @@ std::string as_json(const LatencyHistogram& seen, const std::string& address) {
 }
 
 // A line that is redrawn in place.
-class Line {
+class LiveLine {
  public:
-  explicit Line(bool live) : live_(live) {
+  explicit LiveLine(bool live) : live_(live) {
     // Turn off echo, so that no "^C" appears within the line.
     if (isatty(STDIN_FILENO) == 1 && live_) terminal_.set(Terminal::Mode::kQuiet);
   }
@@ -79,7 +79,7 @@ int run_latency(const Session& session, const Repetition& repetition) {
   LatencyHistogram seen;
   std::optional<Error> lost;
   {
-    Line line(live);
+    LiveLine line(live);
     const std::vector<std::string> ping = {"PING"};
     while (!interrupted() && (count == 0 || seen.count() < count)) {
       const auto begun = Clock::now();

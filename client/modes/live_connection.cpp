@@ -37,11 +37,12 @@ Result<void> LiveConnection::connect_to(const ConnectionOptions& to) {
 Result<void> LiveConnection::restore_session_state(Connection& connection) const {
   // In TLS 1.3, a refusal of the client's certificate arrives only with the first reply, so send a PING.
   if (const auto pong = connection.call(std::vector<std::string>{"PING"}); !pong) return pong.error();
-  if (name_.empty()) return {};
-  const auto reply = connection.call(std::vector<std::string>{"CLIENT", "SETNAME", name_});
+  if (client_name_.empty()) return {};
+  const auto reply = connection.call(std::vector<std::string>{"CLIENT", "SETNAME", client_name_});
   if (!reply) return reply.error();
   if (!reply->is_error()) return {};
-  return Error{fmt::format("{}: CLIENT SETNAME {} was refused: {}", address().text(), name_, reply->text)};
+  return Error{
+      fmt::format("{}: CLIENT SETNAME {} was refused: {}", address().text(), client_name_, reply->text)};
 }
 
 void LiveConnection::drop() {
@@ -115,12 +116,12 @@ void LiveConnection::record_session_state(std::span<const std::string> args, con
         options.credentials = Credentials{.user = args[i + 1], .password = args[i + 2]};
         i += 2;
       } else if (equals_ignore_case(args[i], "setname") && i + 1 < args.size()) {
-        name_ = args[++i];
+        client_name_ = args[++i];
       }
     }
   } else if (equals_ignore_case(args[0], "client") && args.size() == 3 &&
              equals_ignore_case(args[1], "setname")) {
-    name_ = args[2];
+    client_name_ = args[2];
   } else if (equals_ignore_case(args[0], "select") && args.size() == 2) {
     const auto number = static_cast<std::uint32_t>(parse_uint64(args[1]).value_or(0));
     if (reply.text == "QUEUED") {
@@ -134,7 +135,7 @@ void LiveConnection::record_session_state(std::span<const std::string> args, con
     options.version = initial_options_.version;
     options.credentials = initial_options_.credentials;
     options.database = initial_options_.database;
-    name_.clear();
+    client_name_.clear();
     drop();  // The next connection starts with the original options.
   }
 }

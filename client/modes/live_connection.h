@@ -55,7 +55,7 @@ class LiveConnection {
 
   Session session_;
   ConnectionOptions initial_options_;
-  std::string name_;
+  std::string client_name_;
   std::optional<std::uint32_t> queued_database_;  // Set by a SELECT within MULTI.
   std::unique_ptr<Connection> connection_;        // Null if not connected.
   TransactionGuard transaction_;

@@ -239,8 +239,8 @@ Result<void> choose_certificate(ClientOptions& options, const Settings& settings
 
 // Each part of the URL acts like the corresponding option given at the position of -u. `all` holds all
 // options in order.
-Result<void> take_url(const std::vector<std::string>& all, const CommandWords& words, UnparsedOptions& texts,
-                      ClientOptions& options) {
+Result<void> apply_url(const std::vector<std::string>& all, const CommandWords& words, UnparsedOptions& texts,
+                       ClientOptions& options) {
   if (texts.url.empty()) return {};
   const auto url = parse_server_url(texts.url);
   if (!url) return Error{"-u: " + url.error().message};
@@ -267,7 +267,7 @@ Result<void> take_url(const std::vector<std::string>& all, const CommandWords& w
 }
 
 // Applies -h and -p, either of which may be given alone.
-Result<void> take_address(const UnparsedOptions& texts, Address& address) {
+Result<void> apply_host_and_port(const UnparsedOptions& texts, Address& address) {
   if (texts.host.empty() && texts.port.empty()) return {};
   const std::string host = texts.host.empty() ? address.host : texts.host;
   const std::string port = texts.port.empty() ? std::to_string(address.port) : texts.port;
@@ -283,7 +283,7 @@ Result<std::chrono::milliseconds> take_pause(const std::string& name, const std:
   return pause;
 }
 Result<void> parse_remaining_options(const UnparsedOptions& texts, ClientOptions& options) {
-  if (const auto taken = take_address(texts, options.address); !taken) return taken.error();
+  if (const auto taken = apply_host_and_port(texts, options.address); !taken) return taken.error();
   if (!texts.password.empty()) options.password = texts.password;
   if (!texts.watch.empty()) {
     const auto watch = take_pause("--watch", texts.watch);
@@ -434,7 +434,7 @@ Result<std::chrono::milliseconds> parse_pause(const std::string& text) {
 
 std::variant<ClientOptions, int> parse_options(int argc, const char* const* argv) {
   if (argc == 3 && argv[1] == std::string_view("--complete")) return print_completion(argv[2]);
-  CommandWords words = sort_words(argc, argv);
+  CommandWords words = split_command_line(argc, argv);
   if (words.transfer_help) return run_transfer_help(words.command);
   if (const std::string help = requested_subcommand_help(words); !help.empty()) {
     fmt::print("{}", help);
@@ -461,16 +461,16 @@ std::variant<ClientOptions, int> parse_options(int argc, const char* const* argv
   std::vector<const char*> arguments = {argv[0]};
   for (const std::string& word : all) arguments.push_back(word.c_str());
   if (const auto code = line.parse(static_cast<int>(arguments.size()), arguments.data())) return *code;
-  if (!settings.wrong.empty()) return line.usage_error(settings.wrong);
-  if (const auto taken = take_url(all, words, texts, options); !taken)
+  if (!settings.error_message.empty()) return line.usage_error(settings.error_message);
+  if (const auto taken = apply_url(all, words, texts, options); !taken)
     return line.usage_error(taken.error().message);
   if (const auto taken = parse_remaining_options(texts, options); !taken)
     return line.usage_error(taken.error().message);
   if (int{options.json} + int{options.csv} + int{options.raw} + int{options.no_raw} > 1) {
     return line.usage_error("--json, --csv, --raw and --no-raw exclude each other");
   }
-  if (const std::string wrong = describe_misuse(options, words); !wrong.empty())
-    return line.usage_error(wrong);
+  if (const std::string error_message = describe_misuse(options, words); !error_message.empty())
+    return line.usage_error(error_message);
   if (words.listens()) {
     const auto tunnel = tunnel_options(words);
     if (!tunnel) return line.usage_error(tunnel.error().message);

@@ -50,7 +50,8 @@ Result<bool> run_line(std::string_view line, const LineReader& lines, bool is_te
                           number, why)},
         commands);
   };
-  if (is_terminal && line.size() >= Terminal::kCutLineBytes) return stop("it is too long for a terminal");
+  if (is_terminal && line.size() >= Terminal::kKernelLineBytesMax)
+    return stop("it is too long for a terminal");
   if (lines.has_ambiguous_end()) return stop("a carriage return outside of quotes");
   const auto command = parse_typed_command(line);
   if (!command && may_continue(line)) return stop(command.error().message);
@@ -95,7 +96,7 @@ Result<void> run_lines(int input, PipedCommands& commands) {
     return true;
   });
   // Discard the rest of a paste, because the shell would run it otherwise.
-  if ((!done || commands.has_stopped()) && is_terminal) Terminal::drop_burst();
+  if ((!done || commands.has_stopped()) && is_terminal) Terminal::drop_pasted_input();
   if (!done || !commands.listens()) return done;
   if (const std::uint64_t last = lines.lines(); skip_blank_lines(lines))
     commands.count_error(fmt::format("not run, nor what follows: line {} listens until Ctrl-C", last),

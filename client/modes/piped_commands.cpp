@@ -35,9 +35,9 @@ Result<void> PipedCommands::add(const std::vector<std::string>& args, std::uint6
   last_number_ = number;
   // Check the connection before sending. Only then can the user be told for certain that a transaction on a
   // lost connection has done nothing.
-  if (transaction_.is_open() && sent_.empty() && !connection_.check())
-    return Error{
-        fmt::format("the connection was lost; {} {} was not sent, nor what follows", unit(), number)};
+  if (transaction_.is_open() && awaiting_reply_.empty() && !connection_.check())
+    return Error{fmt::format("the connection was lost; {} {} was not sent, nor what follows", position_noun(),
+                             number)};
   if (const auto withheld = transaction_.admit(args)) {
     if (auto drained = drain(); !drained) return drained;
     ++stats_.commands;
@@ -58,8 +58,8 @@ Result<void> PipedCommands::open_transaction(const std::vector<std::string>& arg
   if (auto sent = send(args, number); !sent) return sent;
   if (accepts_multi_ && args.size() == 1 && equals_ignore_case(args[0], "multi")) return {};
   if (auto drained = drain(); !drained) return drained;
-  accepts_multi_ = !was_error_;
-  if (was_error_) transaction_.abort();
+  accepts_multi_ = !was_last_reply_error_;
+  if (was_last_reply_error_) transaction_.abort();
   return {};
 }
 
@@ -70,15 +70,15 @@ Result<void> PipedCommands::send(const std::vector<std::string>& args, std::uint
   for (const std::string& arg : args) bytes += arg.size() + kArgumentOverhead;
   const bool text = output_.format != OutputFormat::kJson && replies_with_text(args);
   const bool is_judged = stops_at_error_ && equals_ignore_case(args[0], "exec");
-  sent_.push_back({number, bytes, text || is_judged ? args : std::vector<std::string>{}});
+  awaiting_reply_.push_back({number, bytes, text || is_judged ? args : std::vector<std::string>{}});
   unsent_bytes_ += bytes;
   in_flight_bytes_ += bytes;
   if (stops_at_error_) return receive_until(0, 0);
   if (unsent_bytes_ >= kSendBytes) {
     if (const auto flushed = flush(); !flushed) return flushed.error();
   }
-  if (sent_.size() < kPipelinedCommandsMax && in_flight_bytes_ < kPipelinedBytesMax) return {};
-  return receive_until(sent_.size() / 2, kPipelinedBytesMax / 2);
+  if (awaiting_reply_.size() < kPipelinedCommandsMax && in_flight_bytes_ < kPipelinedBytesMax) return {};
+  return receive_until(awaiting_reply_.size() / 2, kPipelinedBytesMax / 2);
 }
 
 Result<void> PipedCommands::drain() {
@@ -130,11 +130,11 @@ void PipedCommands::finish() {
   (void)print_pending();
   progress_.hide();
   if (has_stopped() && !listens_)
-    report(Error{fmt::format("stopped at {} {}: nothing after it was sent", unit(), last_number_)});
+    report(Error{fmt::format("stopped at {} {}: nothing after it was sent", position_noun(), last_number_)});
   if (!transaction_.is_open()) return;
   stats_.errors = std::max<std::uint64_t>(stats_.errors, 1);
-  report(Error{fmt::format("the transaction ends at {} {} without EXEC: nothing of it was executed", unit(),
-                           last_number_)});
+  report(Error{fmt::format("the transaction ends at {} {} without EXEC: nothing of it was executed",
+                           position_noun(), last_number_)});
 }
 
 void PipedCommands::record_bytes(std::uint64_t bytes) {
@@ -151,28 +151,28 @@ Result<void> PipedCommands::receive_until(std::size_t commands, std::size_t byte
   if (unsent_bytes_ > 0) {
     if (auto flushed = flush(); !flushed) return flushed;
   }
-  while (!sent_.empty() && (sent_.size() > commands || in_flight_bytes_ > bytes)) {
+  while (!awaiting_reply_.empty() && (awaiting_reply_.size() > commands || in_flight_bytes_ > bytes)) {
     auto reply = connection_.receive();
     if (!reply) {
-      return Error{fmt::format("{}; the replies from {} {} on are missing", reply.error().message, unit(),
-                               sent_.front().number)};
+      return Error{fmt::format("{}; the replies from {} {} on are missing", reply.error().message,
+                               position_noun(), awaiting_reply_.front().number)};
     }
     hide_echoed_url(*reply);
     ++stats_.commands;
-    show(*reply, sent_.front());
-    in_flight_bytes_ -= sent_.front().bytes;
-    sent_.pop_front();
+    show(*reply, awaiting_reply_.front());
+    in_flight_bytes_ -= awaiting_reply_.front().bytes;
+    awaiting_reply_.pop_front();
     if (unprinted_.size() < kPrintBytes) continue;
     if (auto printed = print_pending(); !printed) return printed;
   }
   return {};
 }
 
-void PipedCommands::show(const ReplyValue& reply, const Sent& command) {
-  was_error_ = reply.is_error();
-  if (input_ == Input::kLines && !(was_error_ && stops_at_error_))
+void PipedCommands::show(const ReplyValue& reply, const SentCommand& command) {
+  was_last_reply_error_ = reply.is_error();
+  if (input_ == Input::kLines && !(was_last_reply_error_ && stops_at_error_))
     unprinted_ += render_reply(reply, command.args, output_);
-  if (!was_error_) {
+  if (!was_last_reply_error_) {
     const auto failure = command.args.empty() ? std::nullopt : failure_of(command.args[0], reply);
     if (failure) report_error(*failure, command.number);
     return;
@@ -187,7 +187,7 @@ void PipedCommands::report_error(const std::string& why, std::uint64_t number) {
   if (stats_.errors++ >= kErrorsReportedMax) return;
   (void)print_pending();
   progress_.hide();
-  report(Error{fmt::format("{} {}: {}", unit(), number, printable(why, kErrorBytesMax))});
+  report(Error{fmt::format("{} {}: {}", position_noun(), number, printable(why, kErrorBytesMax))});
 }
 
 Result<void> PipedCommands::print_pending() {

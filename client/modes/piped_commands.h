@@ -49,7 +49,7 @@ class PipedCommands {
   const ProgressStats& stats() const { return stats_; }
 
  private:
-  struct Sent {
+  struct SentCommand {
     std::uint64_t number;
     std::size_t bytes;
     // Kept only if the reply is printed, or if its meaning depends on the command.
@@ -61,10 +61,10 @@ class PipedCommands {
   Result<void> send_channel_command(const std::vector<std::string>& args, std::uint64_t number);
   Result<void> flush();
   Result<void> receive_until(std::size_t commands, std::size_t bytes);
-  void show(const ReplyValue& reply, const Sent& command);
+  void show(const ReplyValue& reply, const SentCommand& command);
   void report_error(const std::string& why, std::uint64_t number);
   Result<void> print_pending();
-  std::string_view unit() const { return input_ == Input::kLines ? "line" : "command"; }
+  std::string_view position_noun() const { return input_ == Input::kLines ? "line" : "command"; }
 
   Connection& connection_;
   OutputStyle output_;
@@ -73,10 +73,10 @@ class PipedCommands {
   bool stops_at_error_;
   TransactionGuard transaction_;
   std::uint64_t last_number_ = 0;
-  bool accepts_multi_ = false;  // True if the server has recently accepted MULTI from this user.
-  bool was_error_ = false;      // True if the last reply was an error.
+  bool accepts_multi_ = false;         // True if the server has recently accepted MULTI from this user.
+  bool was_last_reply_error_ = false;  // True if the last reply was an error.
   bool listens_ = false;
-  std::deque<Sent> sent_;
+  std::deque<SentCommand> awaiting_reply_;
   std::size_t unsent_bytes_ = 0;
   std::size_t in_flight_bytes_ = 0;
   std::string unprinted_;

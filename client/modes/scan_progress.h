@@ -26,20 +26,20 @@ inline Result<std::uint64_t> count_keys(Connection& connection) {
 // A progress line on stderr that is redrawn in place. It is shown only if stderr is a terminal.
 class ScanProgress {
  public:
-  explicit ScanProgress(std::uint64_t total) : total_(total) {}
+  explicit ScanProgress(std::uint64_t total) : total_keys_(total) {}
   ~ScanProgress() {
-    if (shown_) fmt::print(stderr, "\r\x1b[K");
+    if (is_shown_) fmt::print(stderr, "\r\x1b[K");
   }
   ScanProgress(const ScanProgress&) = delete;
   ScanProgress& operator=(const ScanProgress&) = delete;
 
   void update(std::uint64_t seen) {
     constexpr auto kRedrawAfter = std::chrono::milliseconds(200);
-    if (!enabled_ || Clock::now() - drawn_ < kRedrawAfter) return;
-    drawn_ = Clock::now();
-    shown_ = true;
+    if (!enabled_ || Clock::now() - last_drawn_at_ < kRedrawAfter) return;
+    last_drawn_at_ = Clock::now();
+    is_shown_ = true;
     fmt::print(stderr, "\r{} of about {} keys\x1b[K", count_text(static_cast<double>(seen)),
-               count_text(static_cast<double>(std::max(total_, seen))));
+               count_text(static_cast<double>(std::max(total_keys_, seen))));
     std::fflush(stderr);
   }
 
@@ -47,9 +47,9 @@ class ScanProgress {
   using Clock = std::chrono::steady_clock;
 
   bool enabled_ = isatty(STDERR_FILENO) == 1;
-  std::uint64_t total_;
-  bool shown_ = false;
-  Clock::time_point drawn_ = Clock::now();
+  std::uint64_t total_keys_;
+  bool is_shown_ = false;
+  Clock::time_point last_drawn_at_ = Clock::now();
 };
 
 }  // namespace ringhold::client

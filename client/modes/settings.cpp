@@ -50,9 +50,9 @@ std::string local_certs_of(const std::string& program) {
 void read_environment(Settings& settings) {
   if (const std::string address = environment("RINGHOLD_ADDR"); !address.empty()) {
     if (is_server_url(address)) {  // The error below would print a URL's password.
-      settings.wrong = "RINGHOLD_ADDR is HOST:PORT; a URL goes after -u";
+      settings.error_message = "RINGHOLD_ADDR is HOST:PORT; a URL goes after -u";
     } else if (const auto parsed = parse_address(address); !parsed) {
-      settings.wrong = "RINGHOLD_ADDR: " + parsed.error().message;
+      settings.error_message = "RINGHOLD_ADDR: " + parsed.error().message;
     } else {
       settings.arguments.push_back("--addr=" + address);
     }

@@ -26,7 +26,7 @@ struct Settings {
   std::string named_certs;       // The value of RINGHOLD_CERTS.
   std::optional<std::string> password;
   std::vector<std::string> arguments;  // The environment's settings, as command-line options.
-  std::string wrong;                   // An error message for an invalid variable, or empty.
+  std::string error_message;           // An error message for an invalid variable, or empty.
 
   std::string ca_file() const { return certs + "/ca.crt"; }
   std::string cert_file() const { return certs + "/client.crt"; }

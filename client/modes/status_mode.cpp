@@ -66,9 +66,9 @@ class StatusPoller {
 };
 
 // The terminal's alternate screen, which leaves the normal screen's content untouched.
-class Screen {
+class AlternateScreen {
  public:
-  Screen() {
+  AlternateScreen() {
     terminal_.set_reset_sequence("\x1b[?25h\x1b[?1049l");
     Terminal::write("\x1b[?1049h\x1b[?25l");
     terminal_.set(Terminal::Mode::kQuiet);
@@ -104,7 +104,7 @@ class Watch {
 
   int run() {
     {
-      std::optional<Screen> screen;
+      std::optional<AlternateScreen> screen;
       if (live_) screen.emplace();
       auto next = std::chrono::steady_clock::now();
       while (!interrupted() && !quit_) {
@@ -115,29 +115,29 @@ class Watch {
       }
     }
     if (live_) show_last();
-    return failure_.empty() ? kExitOk : kExitFailed;
+    return last_error_.empty() ? kExitOk : kExitFailed;
   }
 
  private:
   void ask() {
     auto document = poller_.ask();
     if (interrupted()) return;
-    failure_ = document ? "" : document.error().message;
-    if (document) document_ = std::move(*document);
+    last_error_ = document ? "" : document.error().message;
+    if (document) last_status_ = std::move(*document);
     asked_ = std::time(nullptr);
   }
 
   bool show() {
     if (interrupted()) return true;
     if (live_) {
-      Screen::draw(picture());
+      AlternateScreen::draw(picture());
       return true;
     }
-    if (!failure_.empty()) {
-      report(Error{failure_});
+    if (!last_error_.empty()) {
+      report(Error{last_error_});
       return true;
     }
-    const auto text = render(session_, document_);
+    const auto text = render(session_, last_status_);
     if (!text) return report(text.error()) == kExitOk;
     return print(session_.output.format == OutputFormat::kJson ? *text : *text + "\n");
   }
@@ -156,19 +156,19 @@ class Watch {
                                          utc.tm_sec, std::chrono::duration<double>(interval_).count()),
                              Colour::kDim) +
                        "\n\n";
-    if (!failure_.empty())
-      text +=
-          paint(failure_, Colour::kRed) + "\ntrying again" + (document_.empty() ? "" : "; before:\n") + "\n";
-    if (document_.empty()) return text;
-    const auto table = render(session_, document_);
+    if (!last_error_.empty())
+      text += paint(last_error_, Colour::kRed) + "\ntrying again" +
+              (last_status_.empty() ? "" : "; before:\n") + "\n";
+    if (last_status_.empty()) return text;
+    const auto table = render(session_, last_status_);
     return text + (table ? *table : table.error().message + "\n");
   }
 
   void show_last() const {
-    if (!document_.empty()) {
-      if (const auto text = render(session_, document_)) print(*text);
+    if (!last_status_.empty()) {
+      if (const auto text = render(session_, last_status_)) print(*text);
     }
-    if (!failure_.empty()) report(Error{failure_});
+    if (!last_error_.empty()) report(Error{last_error_});
   }
 
   // Waits until `end`. Meanwhile it handles key presses, and redraws if the terminal is resized.
@@ -196,8 +196,8 @@ class Watch {
   bool keys_;
   bool live_;
   bool quit_ = false;
-  std::string document_;  // The last status that was received.
-  std::string failure_;   // The error of the last request, or empty.
+  std::string last_status_;  // The last status that was received.
+  std::string last_error_;   // The error of the last request, or empty.
   std::time_t asked_ = 0;
 };
 

@@ -49,8 +49,8 @@ Result<void> Tunnel::check_server() const {
 }
 
 Result<void> Tunnel::listen() {
-  stop_ = Descriptor(::eventfd(0, EFD_CLOEXEC));
-  if (stop_.get() < 0) return Error{fmt::format("cannot open a descriptor: {}", std::strerror(errno))};
+  stop_event_ = Descriptor(::eventfd(0, EFD_CLOEXEC));
+  if (stop_event_.get() < 0) return Error{fmt::format("cannot open a descriptor: {}", std::strerror(errno))};
   const TunnelOptions& local = *options_.tunnel;
   return local.port ? listener_.listen_on_loopback(*local.port) : listener_.listen_at_path(local.socket);
 }
@@ -60,7 +60,7 @@ void Tunnel::serve_until(int end) {
   while (::poll(polled.data(), polled.size(), -1) <= 0 || polled[1].revents == 0) accept();
   drain();
   is_stopping_ = true;
-  ::eventfd_write(stop_.get(), 1);
+  ::eventfd_write(stop_event_.get(), 1);
 }
 
 // Lets the open connections finish. Waiting connections are accepted first, because a program may have
@@ -126,7 +126,7 @@ Result<std::unique_ptr<TlsConnection>> Tunnel::connect(const TlsContextPtr& tls)
 
 void Tunnel::serve(Descriptor program, const TlsContextPtr& tls) {
   const RelayEnds ends{.program = program.get(),
-                       .stop = stop_.get(),
+                       .stop = stop_event_.get(),
                        .admit_by = deadline_after(policy_.admission_timeout),
                        .connect = [&] { return connect(tls); },
                        .make_gate = policy_.make_gate};
@@ -137,9 +137,9 @@ void Tunnel::serve(Descriptor program, const TlsContextPtr& tls) {
 void Tunnel::report_throttled(const Error& why) {
   const std::scoped_lock lock(report_mutex_);
   const auto now = std::chrono::steady_clock::now();
-  if (why.message == last_error_ && now - reported_at_ < std::chrono::minutes(1)) return;
+  if (why.message == last_error_ && now - last_error_reported_at_ < std::chrono::minutes(1)) return;
   last_error_ = why.message;
-  reported_at_ = now;
+  last_error_reported_at_ = now;
   report(why);
 }
 

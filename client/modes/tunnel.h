@@ -59,13 +59,13 @@ class Tunnel {
   const Policy policy_;
   // An eventfd that is signalled when the tunnel ends. It is never read, so it stays readable for all
   // threads.
-  Descriptor stop_{-1};
+  Descriptor stop_event_{-1};
   TunnelListener listener_;
   CertificateFiles tls_;
   std::atomic<bool> is_stopping_ = false;
   std::mutex report_mutex_;
   std::string last_error_;
-  std::chrono::steady_clock::time_point reported_at_;
+  std::chrono::steady_clock::time_point last_error_reported_at_;
   // One thread for each connection. This is the last member, because destroying it waits for the threads.
   std::list<std::future<void>> relays_;
 };

@@ -53,19 +53,19 @@ class TunnelRelay {
 
   Result<void> serve_login() {
     while (!gate_->has_admitted()) {
-      if (!deliver_own_replies() || !program_sends_ || !wait_for_program(true, false)) return verdict_;
+      if (!deliver_own_replies() || !program_sends_ || !wait_for_program(true, false)) return filter_result_;
       read_program();
     }
     const auto server = ends_.connect();
     if (!server) {
       buffers_.to_program.append(gate_->unavailable(server.error()));
-      deliver_rest(buffers_.to_program);
+      deliver_remaining_replies(buffers_.to_program);
       return server.error();
     }
     buffers_.to_program.append(gate_->greeting());
-    if (!deliver_own_replies()) return verdict_;
+    if (!deliver_own_replies()) return filter_result_;
     const Result<void> outcome = copy(**server);
-    return verdict_ ? outcome : verdict_;
+    return filter_result_ ? outcome : filter_result_;
   }
 
   // Sends the replies that the Gate has produced itself. Nothing is read meanwhile, so at most the replies to
@@ -81,22 +81,22 @@ class TunnelRelay {
   Result<void> copy(TlsConnection& server) {
     ByteBuffer& replies = server.input();
     std::string tail;
-    Result<void> outcome = pass_on(server);
-    while (outcome && !server.said_goodbye()) {
+    Result<void> outcome = forward_to_server(server);
+    while (outcome && !server.was_closed_cleanly()) {
       const bool takes_commands = expects_input() && server.unsent() < limits::kTunnelBufferBytes;
       const bool takes_replies = replies.size() < limits::kTunnelBufferBytes;
       if (!wait(interest_in(ends_.program, takes_commands, !replies.empty()),
                 interest_in(server.socket(), takes_replies, server.unsent() > 0)))
         return {};
       if (takes_commands && polled_[0].revents != 0) read_program();
-      outcome = pass_on(server);
+      outcome = forward_to_server(server);
       if (outcome && takes_replies && polled_[1].revents != 0) outcome = read_server(server, tail);
       write_program(replies);
     }
-    deliver_rest(replies);
+    deliver_remaining_replies(replies);
     is_logout_answered_ =
-        is_logging_out() && server.said_goodbye() && replies.empty() && tail == gate_->logout_reply();
-    return server.said_goodbye() || has_said_goodbye_ ? Result<void>() : outcome;
+        is_logging_out() && server.was_closed_cleanly() && replies.empty() && tail == gate_->logout_reply();
+    return server.was_closed_cleanly() || has_said_goodbye_ ? Result<void>() : outcome;
   }
 
   // During a logout, keeps the server's last bytes in `tail`, to compare them with the expected reply.
@@ -111,14 +111,14 @@ class TunnelRelay {
 
   // Forwards commands. If the program has gone, the server is told immediately, so that it pops no element
   // for a blocked command.
-  Result<void> pass_on(TlsConnection& server) {
+  Result<void> forward_to_server(TlsConnection& server) {
     if (ByteBuffer& commands = buffers_.to_server; !commands.empty()) {
       if (const auto queued = server.queue(commands.view()); !queued) return queued.error();
       commands.clear();
       if (commands.capacity() > limits::kMiB) commands.release_if_empty();
     }
     if (!expects_input() && !has_said_goodbye_) {
-      server.queue_goodbye();
+      server.queue_close_notify();
       has_said_goodbye_ = true;
     }
     return server.send_some();
@@ -126,7 +126,7 @@ class TunnelRelay {
 
   // Delivers the remaining replies. Further input is read and dropped, because the program may not read until
   // it has written everything.
-  void deliver_rest(ByteBuffer& replies) {
+  void deliver_remaining_replies(ByteBuffer& replies) {
     while (!replies.empty() && wait_for_program(expects_input(), true)) {
       read_program();
       buffers_.to_server.clear();
@@ -150,8 +150,8 @@ class TunnelRelay {
 
   // Passes the program's input through the Gate. A refusal counts as the end of the program's input.
   void filter() {
-    verdict_ = gate_->filter(buffers_);
-    program_sends_ = verdict_.ok();
+    filter_result_ = gate_->filter(buffers_);
+    program_sends_ = filter_result_.ok();
   }
 
   // Writes replies to the local program. Replies to a program that has gone are dropped, but its last
@@ -185,7 +185,7 @@ class TunnelRelay {
   RelayEnds ends_;
   std::unique_ptr<Gate> gate_ = ends_.make_gate();
   GateBuffers buffers_;
-  Result<void> verdict_;  // The last result of Gate::filter().
+  Result<void> filter_result_;  // The last result of Gate::filter().
   std::array<pollfd, 3> polled_{};
   bool program_sends_ = true;
   bool has_said_goodbye_ = false;

@@ -17,7 +17,7 @@ bool continues(char byte) {
 }
 
 // Returns true for combining marks and modifiers that belong to the preceding character.
-bool extends(char32_t c) {
+bool extends_previous_character(char32_t c) {
   if (c == kJoiner || (c >= 0xfe00 && c <= 0xfe0f) || (c >= 0x1f3fb && c <= 0x1f3ff)) return true;
   return c >= 0x300 && is_shown(c) && ::wcwidth(static_cast<wchar_t>(c)) == 0;
 }
@@ -76,7 +76,8 @@ Character first_character(std::string_view text) {
   bool joined = first.value == kJoiner;
   while (end < text.size()) {
     const CodePoint next = first_code_point(text.substr(end));
-    if (!next.valid || !(extends(next.value) || (joined && is_shown(next.value) && next.value >= 0x2190)))
+    if (!next.valid ||
+        !(extends_previous_character(next.value) || (joined && is_shown(next.value) && next.value >= 0x2190)))
       break;
     // The emoji variation selector makes a symbol two columns wide.
     if (next.value == 0xfe0f && first.value >= 0x2190) columns = std::max(columns, 2);

@@ -45,19 +45,19 @@ void KeyUses::add_line(std::string_view line) {
 void KeyUses::count(std::string_view key) {
   if (!pattern_.matches(key)) return;
   ++uses_;
-  if (++counts_[std::string(key)] == 1) bytes_ += counted_bytes(key);
-  while (bytes_ > kCountedBytesMax) forget_half();
+  if (++counts_[std::string(key)] == 1) counted_bytes_ += counted_bytes(key);
+  while (counted_bytes_ > kCountedBytesMax) forget_less_used_half();
 }
 
-void KeyUses::forget_half() {
+void KeyUses::forget_less_used_half() {
   std::vector<std::int64_t> counts;
   counts.reserve(counts_.size());
   for (const auto& [key, count] : counts_) counts.push_back(count);
   const auto median = counts.begin() + static_cast<std::ptrdiff_t>(counts.size() / 2);
   std::nth_element(counts.begin(), median, counts.end());
   std::erase_if(counts_, [&](const auto& entry) { return entry.second <= *median; });
-  bytes_ = 0;
-  for (const auto& [key, count] : counts_) bytes_ += counted_bytes(key);
+  counted_bytes_ = 0;
+  for (const auto& [key, count] : counts_) counted_bytes_ += counted_bytes(key);
   is_exact_ = false;
 }
 

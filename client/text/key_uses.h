@@ -33,12 +33,12 @@ class KeyUses {
 
  private:
   void count(std::string_view key);
-  void forget_half();
+  void forget_less_used_half();
 
   std::uint32_t database_;
   Glob pattern_;
   std::unordered_map<std::string, std::int64_t> counts_;
-  std::size_t bytes_ = 0;
+  std::size_t counted_bytes_ = 0;
   std::uint64_t uses_ = 0;
   std::uint64_t commands_in_other_databases_ = 0;
   bool is_exact_ = true;

@@ -8,17 +8,17 @@ namespace ringhold::client {
 
 std::size_t LatencyHistogram::bucket_of(std::uint64_t ns) {
   const auto bits = static_cast<unsigned>(std::bit_width(ns));
-  if (bits <= kSubBits) return ns;
-  const unsigned shift = bits - kSubBits - 1;
-  const std::uint64_t within = (ns >> shift) & ((1U << kSubBits) - 1);
-  return (std::size_t{shift + 1} << kSubBits) + within;
+  if (bits <= kSubBucketBits) return ns;
+  const unsigned shift = bits - kSubBucketBits - 1;
+  const std::uint64_t within = (ns >> shift) & ((1U << kSubBucketBits) - 1);
+  return (std::size_t{shift + 1} << kSubBucketBits) + within;
 }
 
-std::uint64_t LatencyHistogram::highest_in(std::size_t bucket) {
-  const std::size_t power = bucket >> kSubBits;
-  const std::uint64_t within = bucket & ((1U << kSubBits) - 1);
+std::uint64_t LatencyHistogram::highest_value_in_bucket(std::size_t bucket) {
+  const std::size_t power = bucket >> kSubBucketBits;
+  const std::uint64_t within = bucket & ((1U << kSubBucketBits) - 1);
   if (power == 0) return within;
-  return (((std::uint64_t{1} << kSubBits) + within + 1) << (power - 1)) - 1;
+  return (((std::uint64_t{1} << kSubBucketBits) + within + 1) << (power - 1)) - 1;
 }
 
 void LatencyHistogram::add(Duration duration) {
@@ -42,7 +42,7 @@ LatencyHistogram::Duration LatencyHistogram::percentile(double part) const {
   for (std::size_t i = 0; i < kBuckets; ++i) {
     seen += buckets_[i];
     if (seen >= std::max<std::uint64_t>(wanted, 1)) {
-      return std::clamp(Duration{static_cast<std::int64_t>(highest_in(i))}, min_, max_);
+      return std::clamp(Duration{static_cast<std::int64_t>(highest_value_in_bucket(i))}, min_, max_);
     }
   }
   return max_;

@@ -23,10 +23,10 @@ class LatencyHistogram {
 
  private:
   // Each power of two has 64 buckets. Below 64 ns, each nanosecond has its own bucket.
-  static constexpr unsigned kSubBits = 6;
-  static constexpr std::size_t kBuckets = (64 - kSubBits + 1) << kSubBits;
+  static constexpr unsigned kSubBucketBits = 6;
+  static constexpr std::size_t kBuckets = (64 - kSubBucketBits + 1) << kSubBucketBits;
   static std::size_t bucket_of(std::uint64_t ns);
-  static std::uint64_t highest_in(std::size_t bucket);
+  static std::uint64_t highest_value_in_bucket(std::size_t bucket);
 
   std::array<std::uint64_t, kBuckets> buckets_{};
   std::uint64_t count_ = 0;

@@ -40,26 +40,26 @@ std::size_t end_of_command(std::string_view segment) {
 }  // namespace
 
 Result<bool> LineReader::fill() {
-  pending_.consume(taken_);
-  taken_ = 0;
+  pending_.consume(returned_bytes_);
+  returned_bytes_ = 0;
   if (pending_.size() > limits::kRequestBytesMax) {
     return Error{fmt::format("line {} of the input is longer than {} MB, the most that a command may have",
-                             lines_ + 1, limits::kRequestBytesMax / limits::kMiB)};
+                             line_count_ + 1, limits::kRequestBytesMax / limits::kMiB)};
   }
   while (true) {
     const ssize_t got = ::read(input_, pending_.prepare(limits::kReadChunkBytes), limits::kReadChunkBytes);
     if (got < 0 && errno == EINTR) continue;
     if (got < 0) return Error{fmt::format("cannot read the commands: {}", std::strerror(errno))};
     at_end_ = got == 0;
-    if (auto taken = take(static_cast<std::size_t>(got)); !taken) return taken.error();
+    if (auto taken = commit_read(static_cast<std::size_t>(got)); !taken) return taken.error();
     return !at_end_;
   }
 }
 
 // Adds the bytes that were just read to the buffer. They were read into the free space of pending_, so they
 // need no copy unless they must be decoded.
-Result<void> LineReader::take(std::size_t bytes) {
-  bytes_ += bytes;
+Result<void> LineReader::commit_read(std::size_t bytes) {
+  bytes_read_ += bytes;
   if (decoder_.passes_through()) {
     pending_.commit(bytes);
     return {};
@@ -69,8 +69,9 @@ Result<void> LineReader::take(std::size_t bytes) {
   const auto decoded = at_end_ ? decoder_.finish(text) : decoder_.decode(read, text);
   pending_.append(text);
   if (decoded) return {};
-  const std::string_view unread = pending_.view().substr(taken_);
-  const auto before = lines_ + static_cast<std::uint64_t>(std::count(unread.begin(), unread.end(), '\n'));
+  const std::string_view unread = pending_.view().substr(returned_bytes_);
+  const auto before =
+      line_count_ + static_cast<std::uint64_t>(std::count(unread.begin(), unread.end(), '\n'));
   return Error{fmt::format("line {} of the input: {}", before + 1, decoded.error().message)};
 }
 
@@ -80,20 +81,20 @@ bool would_wait(int input) {
 }
 
 bool LineReader::find_segment() {
-  const std::string_view rest = pending_.view().substr(taken_);
-  const std::size_t newline = rest.find('\n', taken_ == 0 ? searched_ : 0);
+  const std::string_view rest = pending_.view().substr(returned_bytes_);
+  const std::size_t newline = rest.find('\n', returned_bytes_ == 0 ? searched_bytes_ : 0);
   if (newline == std::string_view::npos && !(at_end_ && !rest.empty())) {
-    searched_ = rest.size();
+    searched_bytes_ = rest.size();
     return false;
   }
   segment_bytes_ = newline == std::string_view::npos ? rest.size() : newline + 1;
-  searched_ = 0;
+  searched_bytes_ = 0;
   return true;
 }
 
 bool LineReader::next(std::string_view& line) {
   if (segment_bytes_ == 0 && !find_segment()) return false;
-  std::string_view segment = pending_.view().substr(taken_, segment_bytes_);
+  std::string_view segment = pending_.view().substr(returned_bytes_, segment_bytes_);
   has_newlines_ = has_newlines_ || segment.ends_with('\n');
   if (segment.ends_with('\n')) segment.remove_suffix(1);
   line = segment.substr(0, end_of_command(segment));
@@ -101,9 +102,9 @@ bool LineReader::next(std::string_view& line) {
   has_ambiguous_end_ = has_newlines_ && !line.empty() &&
                        segment.find_first_not_of(kBlanks, line.size()) != std::string_view::npos;
   const std::size_t taken = std::min(line.size() + 1, segment_bytes_);
-  taken_ += taken;
+  returned_bytes_ += taken;
   segment_bytes_ -= taken;
-  ++lines_;
+  ++line_count_;
   // If files were concatenated, each may begin with a byte-order mark.
   if (line.starts_with(kMark)) line.remove_prefix(kMark.size());
   return true;

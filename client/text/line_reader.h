@@ -32,24 +32,24 @@ class LineReader {
   // the first half of a value.
   bool has_ambiguous_end() const { return has_ambiguous_end_; }
 
-  std::uint64_t lines() const { return lines_; }  // The number of lines returned so far.
-  std::uint64_t bytes() const { return bytes_; }  // The number of bytes read so far.
+  std::uint64_t lines() const { return line_count_; }  // The number of lines returned so far.
+  std::uint64_t bytes() const { return bytes_read_; }  // The number of bytes read so far.
 
  private:
-  Result<void> take(std::size_t bytes);
+  Result<void> commit_read(std::size_t bytes);
   bool find_segment();
 
   int input_;
   TextDecoder decoder_;
   ByteBuffer pending_;
-  std::size_t taken_ = 0;  // The number of bytes of pending_ that have been returned as lines.
-  // The size of the text after taken_, up to the next '\n' or the end of the input. It is one line, or
+  std::size_t returned_bytes_ = 0;  // The number of bytes of pending_ that have been returned as lines.
+  // The size of the text after returned_bytes_, up to the next '\n' or the end of the input. It is one line, or
   // several lines that end with '\r'.
   std::size_t segment_bytes_ = 0;
   // The number of bytes of the unfinished line that have already been searched for '\n'.
-  std::size_t searched_ = 0;
-  std::uint64_t lines_ = 0;
-  std::uint64_t bytes_ = 0;
+  std::size_t searched_bytes_ = 0;
+  std::uint64_t line_count_ = 0;
+  std::uint64_t bytes_read_ = 0;
   bool has_newlines_ = false;
   bool has_ambiguous_end_ = false;
   bool at_end_ = false;

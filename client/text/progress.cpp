@@ -77,19 +77,20 @@ Progress::Progress(int input, bool unicode, bool colours)
 void Progress::update(const ProgressStats& stats) {
   if (!enabled_) return;
   const auto now = std::chrono::steady_clock::now();
-  if (now - begun_ < kFirstAfter || now - drawn_ < kRedrawProgressAfter) return;
-  drawn_ = now;
-  fmt::print(stderr, "\r{}\x1b[K",
-             render_progress(stats, bytes_total_, now - begun_, columns_of_stderr() - 1, unicode_, colours_));
+  if (now - started_at_ < kFirstAfter || now - last_drawn_at_ < kRedrawProgressAfter) return;
+  last_drawn_at_ = now;
+  fmt::print(
+      stderr, "\r{}\x1b[K",
+      render_progress(stats, bytes_total_, now - started_at_, columns_of_stderr() - 1, unicode_, colours_));
   std::fflush(stderr);
-  shown_ = was_shown_ = true;
+  is_shown_ = was_shown_ = true;
 }
 
 void Progress::hide() {
-  if (!shown_) return;
+  if (!is_shown_) return;
   fmt::print(stderr, "\r\x1b[K");
   std::fflush(stderr);
-  shown_ = false;
+  is_shown_ = false;
 }
 
 }  // namespace ringhold::client

@@ -35,7 +35,7 @@ class Progress {
     if (is_stdout_terminal_) hide();
   }
   bool was_shown() const { return was_shown_; }
-  std::chrono::duration<double> elapsed() const { return std::chrono::steady_clock::now() - begun_; }
+  std::chrono::duration<double> elapsed() const { return std::chrono::steady_clock::now() - started_at_; }
 
  private:
   bool enabled_;
@@ -43,10 +43,10 @@ class Progress {
   bool unicode_;
   bool colours_;
   std::uint64_t bytes_total_ = 0;
-  bool shown_ = false;
+  bool is_shown_ = false;
   bool was_shown_ = false;
-  std::chrono::steady_clock::time_point begun_ = std::chrono::steady_clock::now();
-  std::chrono::steady_clock::time_point drawn_;
+  std::chrono::steady_clock::time_point started_at_ = std::chrono::steady_clock::now();
+  std::chrono::steady_clock::time_point last_drawn_at_;
 };
 
 }  // namespace ringhold::client

@@ -16,7 +16,7 @@ Result<bool> ProtocolReader::fill() {
     if (got < 0 && errno == EINTR) continue;
     if (got < 0) return Error{fmt::format("cannot read the commands: {}", std::strerror(errno))};
     pending_.commit(static_cast<std::size_t>(got));
-    bytes_ += static_cast<std::uint64_t>(got);
+    bytes_read_ += static_cast<std::uint64_t>(got);
     at_end_ = got == 0;
     // The last inline command needs no newline.
     if (at_end_ && !pending_.view().starts_with('*')) pending_.append("\n");
@@ -42,7 +42,7 @@ Result<bool> ProtocolReader::next(std::vector<std::string>& args) {
     pending_.consume(parser_.consumed());
     offset_ += parser_.consumed();
   }
-  ++commands_;
+  ++command_count_;
   return true;
 }
 
@@ -59,7 +59,7 @@ std::string_view ProtocolReader::describe_framing_error() const {
 }
 
 Error ProtocolReader::refuse(std::string_view why) const {
-  return Error{fmt::format("command {}, at byte {}: {}; it was not run, nor what follows", commands_ + 1,
+  return Error{fmt::format("command {}, at byte {}: {}; it was not run, nor what follows", command_count_ + 1,
                            offset_, why)};
 }
 

@@ -24,8 +24,8 @@ class ProtocolReader {
   // Gets the next command. Returns false if no complete command is buffered. An error is final.
   Result<bool> next(std::vector<std::string>& args);
 
-  std::uint64_t commands() const { return commands_; }  // The number of commands returned so far.
-  std::uint64_t bytes() const { return bytes_; }        // The number of bytes read so far.
+  std::uint64_t commands() const { return command_count_; }  // The number of commands returned so far.
+  std::uint64_t bytes() const { return bytes_read_; }        // The number of bytes read so far.
 
  private:
   // Describes a framing error in the request that was just parsed, or returns an empty string.
@@ -35,8 +35,8 @@ class ProtocolReader {
   int input_;
   ByteBuffer pending_;
   RequestParser parser_;
-  std::uint64_t commands_ = 0;
-  std::uint64_t bytes_ = 0;
+  std::uint64_t command_count_ = 0;
+  std::uint64_t bytes_read_ = 0;
   std::uint64_t offset_ = 0;  // The position of the next command in the input.
   bool at_end_ = false;
 };

@@ -19,11 +19,11 @@ class ReplyPairs {
 
  private:
   // Says where a command's reply has a flat list of pairs.
-  enum class Place : std::uint8_t { kNowhere, kWhole, kAfterCursor };
-  static Place place_of(std::span<const std::string> args);
-  static void make_map(Place place, ReplyValue& reply);
+  enum class PairsLocation : std::uint8_t { kNowhere, kWholeReply, kAfterCursor };
+  static PairsLocation pairs_location_of(std::span<const std::string> args);
+  static void make_map(PairsLocation location, ReplyValue& reply);
 
-  std::vector<Place> queued_;  // One entry for each command since MULTI.
+  std::vector<PairsLocation> queued_locations_;  // One entry for each command since MULTI.
 };
 
 }  // namespace ringhold::client

@@ -118,7 +118,7 @@ Cell stop_cell(const Json& replica) {
 // The statistics of one shard, or the totals of all shards.
 struct ShardStats {
   std::optional<double> slots, share, keys, bytes, hits, misses, ops;
-  bool lacks_some = false;  // True if the totals omit a shard whose statistics are unknown.
+  bool omits_some_shards = false;  // True if the totals omit a shard whose statistics are unknown.
 
   static void add(std::optional<double>& sum, std::optional<double> part) {
     if (part) sum = sum.value_or(0) + *part;
@@ -131,7 +131,7 @@ struct ShardStats {
     add(hits, other.hits);
     add(misses, other.misses);
     add(ops, other.ops);
-    lacks_some = lacks_some || !other.keys;
+    omits_some_shards = omits_some_shards || !other.keys;
   }
 };
 ShardStats stats_of_shard(const Json& shard) {
@@ -217,7 +217,7 @@ class Builder {
     if (layout_.operations) row.push_back({at_least(stats, count_text(stats.ops))});
   }
   std::string at_least(const ShardStats& stats, const std::string& text) const {
-    if (!stats.lacks_some || text == "-") return text;
+    if (!stats.omits_some_shards || text == "-") return text;
     return (unicode_ ? "≥" : ">=") + text;
   }
 

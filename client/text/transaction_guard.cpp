@@ -27,7 +27,7 @@ std::optional<TransactionGuard::Withheld> TransactionGuard::admit(std::span<cons
   const auto named = [args](std::string_view name) { return equals_ignore_case(args[0], name); };
   const auto alone = [&](std::string_view name) { return args.size() == 1 && named(name); };
   // A MULTI that has failed may be tried again.
-  const bool retries = is_aborted_ && has_just_opened() && !watches_ && named("multi");
+  const bool retries = is_aborted_ && has_just_opened() && !is_watching_ && named("multi");
   if (retries || alone("reset") || (!is_open_ && alone("unwatch"))) *this = {};
   if ((is_open_ || is_aborted_) && (named("exec") || alone("discard"))) {
     if (!std::exchange(*this, {}).is_aborted_) return std::nullopt;
@@ -37,8 +37,8 @@ std::optional<TransactionGuard::Withheld> TransactionGuard::admit(std::span<cons
          .text = "EXECABORT Transaction discarded: a part of it was lost, so nothing was executed."},
         true};
   }
-  has_lines_ = is_open_;
-  watches_ = watches_ || (!is_open_ && named("watch"));
+  has_lines_after_multi_ = is_open_;
+  is_watching_ = is_watching_ || (!is_open_ && named("watch"));
   // A typo such as "MULTI;" also opens a transaction. The server refuses it, which aborts the commands that
   // follow.
   is_open_ = is_open_ || intended_name(args[0]) == "multi";
@@ -49,14 +49,14 @@ std::optional<TransactionGuard::Withheld> TransactionGuard::admit(std::span<cons
 
 void TransactionGuard::skip(std::string_view line) {
   const std::string name = intended_name(line);
-  has_lines_ = is_open_;
-  watches_ = watches_ || name == "watch";
+  has_lines_after_multi_ = is_open_;
+  is_watching_ = is_watching_ || name == "watch";
   is_open_ = is_open_ || name == "multi";
   abort();
 }
 
 void TransactionGuard::abort() {
-  if ((!is_open_ && !watches_) || std::exchange(is_aborted_, true)) return;
+  if ((!is_open_ && !is_watching_) || std::exchange(is_aborted_, true)) return;
   notice_ = is_open_ ? "The transaction is lost: nothing of it is executed. DISCARD ends it."
                      : "The WATCH is lost: its transaction will execute nothing. UNWATCH, and begin again.";
 }

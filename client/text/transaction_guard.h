@@ -33,14 +33,14 @@ class TransactionGuard {
 
   bool is_open() const { return is_open_; }
   // Returns true if the last command was the MULTI that opened the transaction.
-  bool has_just_opened() const { return is_open_ && !has_lines_; }
+  bool has_just_opened() const { return is_open_ && !has_lines_after_multi_; }
   // Returns a message for the user once after each abort, and otherwise an empty string.
   std::string_view take_notice() { return std::exchange(notice_, {}); }
 
  private:
-  bool watches_ = false;
+  bool is_watching_ = false;
   bool is_open_ = false;
-  bool has_lines_ = false;  // True if a line has followed MULTI.
+  bool has_lines_after_multi_ = false;  // True if a line has followed MULTI.
   bool is_aborted_ = false;
   std::string_view notice_;
 };

@@ -32,7 +32,7 @@ bool reads_only_archive(std::span<const std::string> words) {
   });
 }
 
-TransferWords sort_transfer_words(std::span<const std::string> words) {
+TransferWords split_transfer_words(std::span<const std::string> words) {
   TransferWords sorted;
   std::size_t i = 0;
   for (; i < words.size() && words[i] != "--"; ++i) {

@@ -23,6 +23,6 @@ struct TransferWords {
   bool asks_for_help = false;
 };
 // Separates the client's options from the words for ringhold-transfer. All words after "--" are passed on.
-TransferWords sort_transfer_words(std::span<const std::string> words);
+TransferWords split_transfer_words(std::span<const std::string> words);
 
 }  // namespace ringhold::client

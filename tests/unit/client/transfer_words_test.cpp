@@ -26,15 +26,15 @@ TEST_CASE("find_subcommand: the verbs of transfers, but not Redis's RESTORE") {
 
 TEST_CASE("sort_transfer_words: the client takes only what says how to connect") {
   const TransferWords sorted =
-      sort_transfer_words(Line{"restore", "-h", "db", "dir", "--database", "3", "--pass=x", "--json",
-                               "--match=-a", "--key", "k", "--keep", "7d", "--", "--user", "--help"});
+      split_transfer_words(Line{"restore", "-h", "db", "dir", "--database", "3", "--pass=x", "--json",
+                                "--match=-a", "--key", "k", "--keep", "7d", "--", "--user", "--help"});
   CHECK(sorted.own == Line{"-h", "db", "--pass=x", "--json", "--key", "k"});
   CHECK(sorted.passed ==
         Line{"restore", "dir", "--database", "3", "--match=-a", "--keep", "7d", "--", "--user", "--help"});
   CHECK_FALSE(sorted.asks_for_help);
   for (const Line& line :
        {Line{"backup", "--help"}, Line{"backup", "-h"}, Line{"backup", "dir", "-h", "--json"}})
-    CHECK(sort_transfer_words(line).asks_for_help);
+    CHECK(split_transfer_words(line).asks_for_help);
 }
 
 }  // namespace
