@@ -55,7 +55,8 @@ std::optional<std::string> ask_user(std::string_view question) {
   return has_line || (!line.empty() && isatty(STDIN_FILENO) != 1) ? std::optional(line) : std::nullopt;
 }
 
-// A background process does not count as being at a terminal, because reading the answer would stop it.
+// Returns true if the user can be asked a question. A background process does not count, because reading the
+// answer would stop it.
 bool is_at_terminal() {
   const pid_t foreground = tcgetpgrp(STDIN_FILENO);
   return isatty(STDIN_FILENO) == 1 && isatty(STDERR_FILENO) == 1 &&

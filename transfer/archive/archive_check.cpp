@@ -41,7 +41,8 @@ class CountingSink final : public RecordSink {
   CheckedArchive& counts_;
 };
 
-// Replays the span up to and including the entry `last`, and returns a digest of all keys.
+// Loads the span's snapshot, replays its log up to and including the entry `last`, and returns a digest of
+// all keys.
 Result<std::uint64_t> digest_after(Tasks& tasks, ObjectStore& store, const Span& span, raft::LogIndex last) {
   SpanReading reading(tasks, store, span, nullptr);
   const Result<std::unique_ptr<ShardReplay>> loaded = reading.load_header();
@@ -69,8 +70,8 @@ Result<std::uint64_t> digest_after(Tasks& tasks, ObjectStore& store, const Span&
   return sum;
 }
 
-// Returns the newest earlier span of the same history whose log reaches the snapshot of `later`. Returns null
-// if there is no such span.
+// Returns the newest earlier snapshot whose archived log leads to the snapshot of `later` without a gap.
+// Returns null if there is no such snapshot.
 const Span* span_before(const std::vector<Span>& spans, const Span& later) {
   const raft::LogIndex index = later.snapshot->position.index;
   const Span* found = nullptr;

@@ -14,7 +14,7 @@ struct CheckedArchive {
   std::uint64_t replays = 0;  // The number of log replays that reproduced the next snapshot's keys.
 };
 
-// This must be called from a task.
+// Reads and verifies the backup that `source` has opened. This must be called from a task.
 Result<CheckedArchive> check_archive(Tasks& tasks, ObjectStore& store, ArchiveSource& source,
                                      Progress& progress);
 

@@ -19,8 +19,8 @@ namespace ringhold::transfer {
 
 namespace {
 
-// Sets `topology` to the span's topology at `time`. After an error, `topology` is the last topology that
-// could be read.
+// Sets `topology` to the topology that the span's shard had at `time`. After an error, `topology` is the last
+// topology that could be read.
 Result<void> find_topology(Tasks& tasks, ObjectStore& store, const Span& span, UnixMs time,
                            TopologyPtr& topology) {
   SpanReading reading(tasks, store, span, [](std::uint64_t /*bytes*/) {});
@@ -57,8 +57,8 @@ Result<std::unique_ptr<ArchiveSource>> ArchiveSource::open(Tasks& tasks, ObjectS
   return source;
 }
 
-// The newest backup is not always the intended one. After all disks were lost, the archiver of the new, empty
-// cluster may have written to the same archive.
+// Chooses which cluster's backups to read. The newest backup is not always the intended one: after all disks
+// were lost, the archiver of the new, empty cluster may have written to the same archive.
 Result<void> ArchiveSource::choose_cluster(Progress& progress) {
   std::vector<Id128> fitting;
   std::vector<Id128> unfit;

@@ -1,5 +1,5 @@
-// ArchiveSource: a Source that yields the keys of an archive at one point in time (a cut). It may be used
-// only from a task.
+// ArchiveSource: a Source that yields the keys that an archive holds for one point in time. The state of all
+// shards at that time is called a cut (coverage.h). It may be used only from a task.
 #pragma once
 
 #include <memory>
@@ -20,9 +20,13 @@ inline constexpr std::string_view kBeforeFlush = "before-flush";
 // flushed databases automatically.
 inline constexpr std::string_view kOnlyFlushedAdvice = " (after a FLUSHDB, restore with --database)";
 
+// Says which point in time and which databases to read from an archive.
 struct CutRequest {
-  std::string to;   // The argument of --to: a time, or kBeforeFlush. If empty, the newest cut is used.
-  UnixMs time = 0;  // If not 0, an archive time that was chosen earlier. It overrides `to`.
+  // The argument of --to: a time, or kBeforeFlush. If empty, the newest restorable time is used.
+  std::string to;
+  // If not 0, a time by the servers' clocks that an earlier attempt has chosen. It overrides `to`.
+  UnixMs time = 0;
+  // True for --partial, which restores what is available even if some shards' data is missing or damaged.
   bool is_partial = false;
   // A prefix of the cluster's id. If empty, exactly one cluster in the archive must cover the time.
   std::string cluster;
@@ -41,7 +45,8 @@ struct CutRequest {
 
 class ArchiveSource final : public Source {
  public:
-  // If the archive does not cover the requested time, the error names the nearest times that it covers.
+  // Reads the archive's indexes, and chooses the point in time. If the archive does not cover the requested
+  // time, the error names the nearest times that it covers.
   static Result<std::unique_ptr<ArchiveSource>> open(Tasks& tasks, ObjectStore& store, Progress& progress,
                                                      const CutRequest& request);
 
@@ -53,8 +58,8 @@ class ArchiveSource final : public Source {
   const Cut& cut() const { return cut_; }
   UnixMs time_by_clock() const;
   bool has_tenants() const;
-  // Returns the users at the cut, which requires one pass over the logs. If a log cannot be read, a later
-  // read() fails.
+  // Returns the users at the chosen point in time, which requires one pass over the logs. If a log cannot be
+  // read, a later read() fails.
   SourceUsers read_users();
   // Returns the users that read() has seen, without another pass over the logs. The result does not record
   // which tenant owns each database. Precondition: read() has succeeded.
@@ -62,10 +67,10 @@ class ArchiveSource final : public Source {
   // Returns the databases whose flushes count for kBeforeFlush. The databases of tenants count only if no
   // other database is requested.
   DatabaseSet databases_for_flushes() const;
-  // Returns the requested databases that a flush cleared immediately after the cut.
+  // Returns the requested databases that a flush cleared immediately after the chosen point in time.
   DatabaseSet flushed() const;
-  // Returns the flushes of requested databases shortly before the cut. Their times are converted to the
-  // archiver's clock.
+  // Returns the flushes of requested databases shortly before the chosen point in time. Their times are
+  // converted to the archiver's clock.
   std::vector<Flush> flushes_just_before() const;
   // Restricts read() to these databases. Other databases are not read, and may be incomplete.
   void want_only(DatabaseSet databases) { request_.databases = databases; }
@@ -75,14 +80,14 @@ class ArchiveSource final : public Source {
       : tasks_(tasks), store_(store), catalog_(std::move(catalog)), request_(std::move(request)) {}
 
   Result<void> choose_cluster(Progress& progress);
-  // If `explains` is true, an error names the nearest restorable times. Finding them reads logs, so pass true
-  // only if the error will be shown.
+  // Chooses the point in time to restore. If `explains` is true, an error names the nearest restorable times.
+  // Finding them reads logs, so pass true only if the error will be shown.
   Result<void> choose_time(const Id128& cluster, bool explains = false);
   Error no_matching_cluster_error(const std::vector<Id128>& clusters);
   std::vector<Flush> wanted_flushes() const;
   Error no_such_flush() const;
   Result<UnixMs> time_before_flush() const;
-  // Formats an archive time as the user would type it, by the archiver's clock.
+  // Formats a time by the servers' clocks as the user would type it, which is by the archiver's clock.
   std::string format_clock_time(UnixMs time) const;
   Result<void> on_damaged_snapshot(const Span& span, const Error& damage, RecordSink& sink) const;
   // Returns the nearest restorable times as "A and B", or an empty string if no time can be restored.

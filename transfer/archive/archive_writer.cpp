@@ -54,7 +54,7 @@ void ArchiveWriter::abandon(const Volume& volume, const ObjectRun& run) {
   if (run.count > 0) abandoned_.emplace_back(&volume, run);
 }
 
-// Objects that cannot be deleted now are deleted later, together with their volume.
+// Objects that cannot be deleted now are deleted later, when retention deletes their whole folder (volume).
 void ArchiveWriter::remove_abandoned() {
   for (const auto& [volume, run] : std::exchange(abandoned_, {})) {
     for (std::uint32_t place = 0; place < run.count; ++place) {
@@ -72,8 +72,8 @@ void ArchiveWriter::compare_clocks(UnixMs time, UnixMs clock_before, UnixMs cloc
   if (!marks.empty() &&
       std::abs((marks.back().time - marks.back().clock) - (mark.time - mark.clock)) <= kSameOffsetMs)
     return;
-  // The first mark is dated back to the start of the volume, because the volume's snapshots and first cut are
-  // older than this comparison.
+  // The first ClockMark is dated back to the start of the volume, because the volume's snapshots and its
+  // first restorable time are older than this comparison of the clocks.
   const UnixMs back =
       marks.empty() ? std::chrono::ceil<std::chrono::milliseconds>(tasks_.now() - begun_at_).count() : 0;
   marks.push_back({mark.clock - back, mark.time - back});
@@ -104,8 +104,8 @@ Result<void> ArchiveWriter::publish(OwnVolume& own) {
       !stored)
     return stored.error();
   published_ = std::move(lasts);
-  // Keep the previous index version. A concurrent directory listing may miss both a name that is being added
-  // and a name that is being removed.
+  // Keep the previous version of the index. A concurrent directory listing may miss both a name that is being
+  // added and a name that is being removed.
   while (own.removed + 2 < own.indexes && store_.remove(volume.index_name(own.removed + 1))) ++own.removed;
   return {};
 }

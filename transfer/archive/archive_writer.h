@@ -1,4 +1,6 @@
-// ArchiveWriter: adds volumes to an archive on behalf of one archiver. It may be used only from tasks.
+// ArchiveWriter: writes snapshots and logs to an archive on behalf of one archiver. It groups them into
+// volumes, each of which is a folder of objects with its own index (volume.h). It may be used only from
+// tasks.
 //
 // A snapshot or log record is added to its volume only after its objects are stored. The record becomes
 // visible to readers when publish() has written the index.
@@ -19,7 +21,9 @@ class ArchiveWriter {
  public:
   struct Options {
     Id128 cluster;
+    // True for a continuous backup (--follow).
     bool follows = false;
+    // If true, objects are read back for verification after they are written.
     bool reads_back = true;
   };
   ArchiveWriter(Tasks& tasks, ObjectStore& store, Catalog catalog, const Options& options);
@@ -32,27 +36,29 @@ class ArchiveWriter {
 
   // Returns the volume that receives new records.
   Volume& volume() { return *current_; }
-  // Begins a new volume, unless the current volume is younger than `age`. This is called before new
-  // snapshots, because retention deletes only whole volumes.
+  // Begins a new volume (a folder of objects with its own index), unless the current volume is younger than
+  // `age`. This is called before new snapshots, because retention deletes only whole volumes.
   void renew_volume(std::chrono::milliseconds age);
+  // Begins a new sequence of objects, for one snapshot or log record.
   ObjectRun new_objects();
-  // Stores `body` as the next object of `run`. Only logs are compressed here, because snapshots are already
-  // compressed.
+  // Stores `body` as the next object of the sequence `run`. Only logs are compressed here, because snapshots
+  // are already compressed.
   Result<void> put(const Volume& volume, ObjectRun& run, std::string_view body, bool is_log);
-  // Queues the objects of `run` for deletion, because no index will refer to them. This does not wait.
+  // Queues the objects of the sequence `run` for deletion, because no index will refer to them. This does not
+  // wait.
   void abandon(const Volume& volume, const ObjectRun& run);
   // Deletes the abandoned objects, and stops at the first error. Only one task may call this at a time.
   void remove_abandoned();
   // Marks the volume's index as changed. Call this after adding or changing a record of the volume.
   void touch(const Volume& volume) { own_.at(&volume).is_changed = true; }
-  // Records the offset between archive time and the archiver's clock. `time` was the newest archive time at
-  // some instant between the clock readings `clock_before` and `clock_after`.
+  // Records the offset between the servers' time and the archiver's clock. `time` was the servers' newest
+  // time at some instant between the clock readings `clock_before` and `clock_after`.
   void compare_clocks(UnixMs time, UnixMs clock_before, UnixMs clock_after);
 
   // Writes the indexes that have changed. Only one task may call this at a time.
   Result<void> publish();
-  // Returns the last log entry of `history` that this writer has published in an index, or 0 if there is
-  // none.
+  // Returns the index of the last log entry that this writer has published for `history`, which identifies
+  // one shard's log without a gap. Returns 0 if there is no such entry.
   std::uint64_t published(std::uint64_t history) const;
   // Marks this writer's volumes as finished. Called when a backup without --follow has succeeded.
   void mark_finished();

@@ -28,7 +28,7 @@ constexpr auto kCacheInterval = std::chrono::hours(1);
 constexpr UnixMs kPruneIntervalMs = std::chrono::milliseconds(std::chrono::minutes(10)).count();
 constexpr UnixMs kFullPruneIntervalMs = 30'000;
 
-// Returns the number of volumes that --keep has deleted.
+// Deletes the backups that are older than --keep. Returns the number of deleted volumes (folders of objects).
 Result<std::size_t> prune_archive(Cluster& cluster, ArchiveWriter& writer, const Layout& layout,
                                   const ArchiverOptions& options) {
   if (!options.keep) return std::size_t{0};
@@ -61,8 +61,8 @@ class Archiver {
     for (const Span& span : writer.catalog().spans(writer.cluster()))
       run_.claim.time = std::max(run_.claim.time, span.end_time);
     wanted_ = run_.claim.time + 1;
-    // When a continuous backup resumes, a shard that the archive does not know must have joined in the
-    // meantime. Such a shard is archived from the start of its log, which closes the gap.
+    // When a continuous backup resumes, a shard that the archive does not know must have joined the cluster
+    // in the meantime. Such a shard is archived from the start of its log, so that the archive has no gap.
     if (options.follows && run_.claim.time != 0) return;
     for (const ShardName& shard : layout_.shards) first_shards_.insert(shard.id);
   }
@@ -88,14 +88,14 @@ class Archiver {
   struct Member {
     // Null if the archiver has not started yet, or the shard is a cache.
     std::unique_ptr<ShardArchiver> archiver;
-    std::optional<Error> trouble;  // The error that has prevented the archiver from starting.
+    std::optional<Error> trouble;  // The error that has prevented the shard's archiver from starting.
     MonoTime trouble_since{};
     bool is_cache = false;
     std::unique_ptr<Task> starter;
   };
 
-  // Finds the archive time that the backup must reach, so that it contains every write that was acknowledged
-  // before it began.
+  // Finds the time, by the servers' clocks, that the backup must reach in order to contain every write that
+  // was acknowledged before it began.
   Result<void> find_start() {
     return tasks_.run_all(
         layout_.shards.size(), limits::kShardsAtOnce, [this](std::size_t index) -> Result<void> {
@@ -109,8 +109,8 @@ class Archiver {
         });
   }
 
-  // Returns the span from which to continue the shard's log. A backup without --follow continues only a
-  // backup that was interrupted recently.
+  // Returns the archived snapshot and log from which to continue archiving the shard's log. A backup without
+  // --follow continues only a backup that was interrupted recently.
   std::optional<Span> last_span(const Id128& shard) const {
     std::optional<Span> last;
     for (Span& span : run_.writer.catalog().spans(run_.writer.cluster())) {
@@ -192,8 +192,8 @@ class Archiver {
     });
   }
 
-  // Makes every shard acknowledge and fetch its log once. The round waits only briefly for a shard that is
-  // slow or down.
+  // Makes every shard's archiver acknowledge the stored entries and fetch the new entries once. It waits only
+  // briefly for a shard that is slow or down.
   Result<void> run_round(bool uploads) {
     ++run_.round;
     if (uploads) run_.upload_round = run_.round;
@@ -209,7 +209,7 @@ class Archiver {
     if (are_in_step && is_round_over() && run_.claim.time > seen)
       run_.writer.compare_clocks(run_.claim.time, before, tasks_.wall_ms());
     // The cluster is idle, so the archive already has the current keys. Report the backup as current,
-    // although no stored cut has this time.
+    // although the newest stored entries are older than this time.
     if (are_in_step && is_round_over() && idle_pause().count() > 0)
       run_.claim.backup_at = run_.writer.catalog().clock_at_time(run_.writer.cluster(), seen);
     if (!uploads && !has_new_set) return {};
@@ -218,8 +218,8 @@ class Archiver {
   }
 
   Result<void> publish() {
-    // Compute the coverage first. Records that are added while the indexes are being written count only for
-    // the next call.
+    // Compute the restorable periods first. Records that are added while the indexes are being written count
+    // only for the next call.
     const std::vector<Period> periods = covered_periods(run_.writer.catalog().spans(run_.writer.cluster()));
     if (const Result<void> published = run_.writer.publish(); !published)
       return run_.store_failed(published.error(), index_failures_);
@@ -260,8 +260,8 @@ class Archiver {
     return run_.round % kRoundsPerUpload == 0 || run_.round - run_.upload_round >= kRoundsPerUpload;
   }
 
-  // The time is measured in rounds, so that a suspension of this process is not mistaken for an outage of the
-  // cluster.
+  // Returns an error if the cluster has not answered for too long. The time is measured by counting polls, so
+  // that a suspension of this process is not mistaken for an outage of the cluster.
   Result<void> check_cluster_answers() const {
     constexpr std::int64_t kUsualRounds = 2;
     const std::int64_t rounds = static_cast<std::int64_t>(run_.round - answered_round_) - kUsualRounds;
@@ -344,7 +344,7 @@ class Archiver {
   }
 
   // Tells the shards the time of the backup. Errors are ignored: a shard that misses the message only shows
-  // an outdated status, and its claim expires.
+  // an outdated status, and keeps its log for this archive until the request to keep it expires.
   void report_to_shards(const std::vector<ShardName>& shards, bool releases) {
     ArchiveAck ack = run_.claim;
     ack.backup_at = options_.is_temporary ? 0 : newest_by_clock();
@@ -391,8 +391,8 @@ class Archiver {
                  [this](const ShardName& shard) {
                    return members_.contains(shard.id) && members_.at(shard.id).is_cache;
                  });
-    // Caches are only copied periodically, so release their claims. Otherwise the age of a claim would look
-    // like a failing backup.
+    // Caches are only copied periodically, so withdraw this archive's claims on them (claims.h). Otherwise
+    // the age of a claim would look like a failing backup.
     if (!caches.empty()) report_to_shards(caches, /*releases=*/true);
     run_.writer.remove_abandoned();
     const UnixMs interval = std::exchange(run_.lacks_room, false) ? kFullPruneIntervalMs : kPruneIntervalMs;
@@ -424,11 +424,13 @@ class Archiver {
   Layout layout_;
   ArchiveRun run_;
   std::set<std::string> first_shards_;
-  UnixMs wanted_ = 0;  // The archive time that a cut must reach to count as this run's backup.
-  UnixMs newest_ = 0;  // The time of the newest cut that the stored indexes cover.
+  // The backup is complete once the archive can restore this time, by the servers' clocks.
+  UnixMs wanted_ = 0;
+  UnixMs newest_ = 0;  // The newest time that can be restored from the stored indexes.
   MonoTime published_at_{};
   StoreFailures index_failures_;
-  std::uint64_t answered_round_ = 0;  // The last round in which the cluster returned its layout.
+  // The number of the last poll (ArchiveRun::round) in which the cluster returned its list of shards.
+  std::uint64_t answered_round_ = 0;
   UnixMs pruned_at_ = 0;
   // --keep may have deleted backups before this time, although the writer's catalog still lists them.
   UnixMs kept_since_ = 0;
@@ -438,7 +440,7 @@ class Archiver {
   bool is_trouble_reported_ = false;
   bool is_store_reported_ = false;
   std::unique_ptr<CacheArchiver> caches_;
-  std::map<std::string, Member> members_;  // By shard id.
+  std::map<std::string, Member> members_;  // The archiver of each shard, by shard id.
 };
 
 }  // namespace
@@ -453,7 +455,8 @@ Result<Archived> archive(Cluster& cluster, ObjectStore& store, Progress& progres
     if (!info) return info.error();
     // A cache gets a new id whenever it restarts, so its address is used instead.
     id = info->is_durable ? info->shard : id_of_text(cluster.address().text());
-    // Ask again, because a proxy that had just started has received its topology by now.
+    // Ask for the list of shards again, because a proxy that had just started has received its topology by
+    // now.
     layout = cluster.layout();
     if (!layout) return layout.error();
     if (layout->topology != nullptr) id = layout->topology->cluster;
@@ -468,8 +471,8 @@ Result<Archived> archive(Cluster& cluster, ObjectStore& store, Progress& progres
     auto archiver = std::make_unique<Archiver>(cluster, writer, progress, options, *layout);
     Result<Archived> archived = archiver->run();
     if (archived) archived->pruned += pruned;
-    // Prune only if the store was full and that caused the failure. The error could also come from a server's
-    // full disk, or have another cause while the store is full.
+    // Delete old backups only if the store was full and that caused the failure. The error could also come
+    // from a server's full disk, or have another cause while the store is full.
     if (archived || options.is_temporary || !archiver->lacks_room() || !is_lack_of_room(archived.error()))
       return archived;
     archiver.reset();  // This abandons the archiver's unfinished snapshot copies.

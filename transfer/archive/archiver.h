@@ -15,6 +15,7 @@
 namespace ringhold::transfer {
 
 struct ArchiverOptions {
+  // True for a continuous backup (--follow).
   bool follows = false;
   bool no_snapshot = false;
   // True if the archive is only an intermediate step of an export. Its objects are then not read back for
@@ -32,10 +33,11 @@ struct ArchiverOptions {
 };
 
 struct Archived {
-  UnixMs time = 0;  // The time of the newest cut by the local clock, or 0 if there is no cut.
+  // The newest time that the archive can restore, by the local clock, or 0 if there is none.
+  UnixMs time = 0;
   std::uint64_t bytes = 0;
   std::size_t shards = 0;
-  std::size_t pruned = 0;  // The number of volumes that retention has deleted.
+  std::size_t pruned = 0;  // The number of volumes (folders of old backups) that retention has deleted.
 };
 
 Result<Archived> archive(Cluster& cluster, ObjectStore& store, Progress& progress,

@@ -37,8 +37,8 @@ Result<std::vector<std::pair<ShardName, ShardInfo>>> CacheArchiver::caches_with_
 }
 
 Result<void> CacheArchiver::take_set() {
-  // Each round captures the slots of at least one completed migration. The limit is reached only if slots
-  // keep moving.
+  // The maximum number of passes over the caches. Each pass captures the slots of at least one completed
+  // migration, so the limit is reached only if slots keep moving.
   constexpr int kRoundsMax = 20;
   Tasks& tasks = run_.cluster.tasks();
   if (sets_ > 0) run_.writer.renew_volume({});
@@ -60,7 +60,8 @@ Result<void> CacheArchiver::take_set() {
         });
     if (!copied) return copied;
   }
-  // The set's time must be later than that of every earlier set, even if the servers' clocks disagree.
+  // The time of this set of snapshots must be later than that of every earlier set, even if the servers'
+  // clocks disagree.
   UnixMs time = run_.claim.time + 1;
   for (const CopiedSnapshot& one : set) time = std::max(time, one.record.time);
   run_.claim.time = time;

@@ -15,11 +15,12 @@ class CacheArchiver {
  public:
   explicit CacheArchiver(ArchiveRun& run);
 
-  // Returns the number of sets taken so far.
+  // Returns the number of complete sets of snapshots taken so far.
   std::uint64_t sets() const { return sets_; }
-  // Declares the last set valid up to `time`. In a cluster that also has durable shards, this allows a
-  // restore to times between two sets.
+  // Declares the last set of snapshots valid up to `time`. In a cluster that also has durable shards, this
+  // allows a restore to times between two sets.
   void extend_to(UnixMs time);
+  // Returns the error of the recent failed attempts, or nullopt while the archiver makes progress.
   const std::optional<Error>& trouble() const { return trouble_; }
   MonoTime trouble_since() const { return trouble_since_; }
 
@@ -29,9 +30,11 @@ class CacheArchiver {
   Result<std::vector<std::pair<ShardName, ShardInfo>>> caches_with_missing_units(const SlotSet& have);
 
   ArchiveRun& run_;
-  std::vector<std::uint64_t> histories_;  // The history ids of the snapshots in the last set.
+  std::vector<std::uint64_t> histories_;  // The SnapshotRecord::history of each snapshot in the last set.
   std::uint64_t sets_ = 0;
+  // The volume that holds `extensions_`.
   Volume* extended_in_ = nullptr;
+  // The log records without entries by which extend_to() extends the snapshots of the last set.
   std::vector<LogRecord*> extensions_;
   std::optional<Error> trouble_;
   MonoTime trouble_since_{};

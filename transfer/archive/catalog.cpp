@@ -14,7 +14,8 @@ namespace ringhold::transfer {
 
 namespace {
 
-// `logs` are the logs of the snapshot's history, sorted by their first entry.
+// Joins a snapshot with the log records that follow it. `logs` are the records of the snapshot's history
+// (SnapshotRecord::history), sorted by their first entry.
 Span make_span(const Volume& volume, const SnapshotRecord& snapshot, const std::vector<Span::Log>& logs) {
   Span span{.volume = &volume, .snapshot = &snapshot, .last = snapshot.position, .end_time = snapshot.time};
   if (snapshot.is_cache) ++span.end_time;
@@ -32,7 +33,8 @@ Span make_span(const Volume& volume, const SnapshotRecord& snapshot, const std::
   return span;
 }
 
-// Converts `value` with the offset of the last clock mark before it. The result is capped at the next mark.
+// Converts `value` between the servers' time and the archiver's clock, with the offset of the last ClockMark
+// before it. The result is capped at the next ClockMark.
 UnixMs convert_time(const Catalog& catalog, const Id128& cluster, UnixMs ClockMark::*from,
                     UnixMs ClockMark::*to, UnixMs value) {
   const ClockMark* before = nullptr;
@@ -67,7 +69,8 @@ Result<void> list_indexes(ObjectStore& store, Catalog& catalog) {
   return {};
 }
 
-// Returns false if the index no longer exists, because an archiver has replaced it since the listing.
+// Reads one index into the catalog. Returns false if the index no longer exists, because an archiver has
+// replaced it since the listing.
 Result<bool> read_volume(ObjectStore& store, const std::string& volume_name, const std::string& index,
                          Catalog& catalog) {
   // A store error is returned as an error, and is not recorded as damage.
@@ -162,7 +165,7 @@ UnixMs Catalog::clock_at_time(const Id128& cluster, UnixMs time) const {
 }
 
 // A running archiver replaces its index every few seconds. If a listed index has disappeared, the listing is
-// repeated, and only the missing volumes are read.
+// repeated, and only the indexes that are still missing are read.
 Result<Catalog> read_catalog(Tasks& tasks, ObjectStore& store) {
   constexpr int kListingsMax = 10;
   Catalog catalog;

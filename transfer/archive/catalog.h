@@ -20,16 +20,17 @@ struct Span {
     const Volume* volume = nullptr;
     const LogRecord* record = nullptr;
   };
-  // True if the span can reconstruct the shard's complete state at `time`.
+  // Returns true if the snapshot and its log can reconstruct the shard's complete state at `time`.
   bool reaches(UnixMs time) const { return snapshot->time <= time && time < end_time; }
 
   const Volume* volume = nullptr;
   const SnapshotRecord* snapshot = nullptr;
   // The first log may begin before the snapshot's last entry, and consecutive logs may overlap.
   std::vector<Log> logs;
+  // The arrivals and departures of slots and databases that the logs contain.
   std::vector<const UnitChange*> changes;
   raft::Position last;
-  UnixMs end_time = 0;  // The archive time of the last entry.
+  UnixMs end_time = 0;  // The time of the last entry, by the servers' clocks.
 };
 
 struct Catalog {
@@ -39,10 +40,11 @@ struct Catalog {
   // Returns the cluster's flushes in ascending order of time. A flush that reached several shards appears
   // once for each shard.
   std::vector<Flush> flushes(const Id128& cluster) const;
-  // See Volume::took_over_at.
+  // Returns when `cluster` first wrote to an archive that another cluster had used before, or 0. See
+  // Volume::took_over_at.
   UnixMs took_over_at(const Id128& cluster) const;
-  // Returns the archive's id (see Volume::archive_id), or nullopt if there is no volume. If several archivers
-  // created the archive concurrently, each has its own id, and the last writer's id is returned.
+  // Returns the archive's id (see Volume::archive_id), or nullopt if the archive is empty. If several
+  // archivers created the archive concurrently, each has its own id, and the last writer's id is returned.
   std::optional<std::uint64_t> archive_id() const;
   // These two functions convert between archive time, which is the servers' time, and the archiver's clock.
   // The conversion has an effect only where the two differed by more than a second.

@@ -16,12 +16,13 @@ namespace {
 
 // The timeout for messages whose loss does no harm.
 constexpr auto kAckCallTimeout = std::chrono::seconds(2);
-// The first half of a claim's id depends only on the archive's name.
+// The number of leading bytes of a claim's id that depend only on the archive's name.
 constexpr std::size_t kNameBytesOfClaim = 8;
 
 using ClaimTimes = std::map<Id128, UnixMs>;
 
-// Returns the claims of all archives with this name, each with the time of its latest renewal on any shard.
+// Returns the claims (requests to keep a log) of all archives with this name, each with the time of its
+// latest renewal on any shard.
 Result<ClaimTimes> claims_named(Cluster& cluster, const std::vector<ShardName>& shards,
                                 const std::string& name) {
   const auto has_name = [&name](const Id128& claim, bool follows) {

@@ -15,9 +15,9 @@ namespace ringhold::transfer {
 
 Id128 id_of_text(const std::string& text);
 
-// Returns the id of an archive's claim. `archive_id` distinguishes archives with the same name, and `name`
-// distinguishes a copy of an archive from the original. A one-time backup and a continuous backup use
-// different claims, so that they do not displace each other.
+// Returns the id under which an archive asks the shards to keep their logs (its claim). `archive_id`
+// distinguishes archives with the same name, and `name` distinguishes a copy of an archive from the original.
+// A one-time backup and a continuous backup use different claims, so that they do not displace each other.
 Id128 claim_id(const std::string& name, std::uint64_t archive_id, bool follows);
 
 // Sends `acks` to all shards, and returns the last error. This must be called from a task.

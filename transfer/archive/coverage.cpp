@@ -13,16 +13,18 @@ namespace ringhold::transfer {
 
 namespace {
 
-// Records that a shard has stopped serving some units, because they migrate to another shard.
+// Records that a shard has stopped serving some slots or databases, because they migrate to another shard.
 struct Departure {
-  // The topology version in the shard's log at the fence. The hand-over has a later version.
+  // The topology version in the shard's log when the slots were frozen for their hand-over. The hand-over
+  // itself has a later version.
   TopologyVersion version;
   Id128 new_owner;
-  // The index of the entry that deleted the units, or 0 if they are only fenced.
+  // The index of the log entry that deleted the slots' keys, or 0 if the slots are only frozen.
   std::uint64_t dropped_by = 0;
 };
 
-// Tracks which units a span's shard serves as time advances.
+// Tracks which slots and databases (units) one shard serves, as time advances through a snapshot's archived
+// log.
 class SpanState {
  public:
   explicit SpanState(const Span& span) : span_(&span), version_(span.snapshot->version) {
@@ -37,7 +39,8 @@ class SpanState {
   const Span& span() const { return *span_; }
   const SlotSet& served() const { return served_; }
   TopologyVersion version() const { return version_; }
-  // Returns null if the shard serves the unit, or has never had it.
+  // Returns how the slot or database `unit` has left the shard. Returns null if the shard serves it, or has
+  // never had it.
   const Departure* departure(std::uint32_t unit) const {
     return served_[unit] || departure_of_.empty() || departure_of_[unit] == 0
                ? nullptr
@@ -75,13 +78,14 @@ class SpanState {
   TopologyVersion version_;
   SlotSet served_;
   std::vector<Departure> departures_;
-  // For each unit, its index in `departures_` plus 1, or 0. Empty until the first unit leaves.
+  // For each slot and unsharded database, its index in `departures_` plus 1, or 0. Empty until the first of
+  // them leaves the shard.
   std::vector<std::uint32_t> departure_of_;
 };
 
-// The span that supplies a unit.
+// The snapshot and log from which one slot or database is restored.
 struct Origin {
-  const SpanState* state = nullptr;  // Null if no span has the unit.
+  const SpanState* state = nullptr;  // Null if the archive does not have the slot or database.
   std::uint64_t dropped_by = 0;
 };
 
@@ -89,7 +93,7 @@ class CoverageSweep {
  public:
   explicit CoverageSweep(const std::vector<Span>& spans) : states_(spans.begin(), spans.end()) {}
 
-  // `time` must not decrease from one call to the next.
+  // Advances to `time`, which must not decrease from one call to the next.
   void advance(UnixMs time, bool is_partial) {
     time_ = time;
     usable_.clear();
@@ -101,8 +105,8 @@ class CoverageSweep {
     is_partial_ = is_partial;
   }
 
-  // Returns the units that some shard serves. Their state is current, because no other shard accepts writes
-  // for a unit while one shard serves it.
+  // Returns the slots and databases that some shard serves. Their state is current, because no other shard
+  // accepts writes for a slot while one shard serves it.
   SlotSet served() const {
     SlotSet units;
     for (const SpanState* state : usable_) {
@@ -134,8 +138,8 @@ class CoverageSweep {
     if (serving != nullptr &&
         (!is_partial_ || serving->version() > departure.version || serving->span().reaches(time_)))
       return {serving};
-    // A fence counts only if the span reaches the time, because the fence may have been lifted after the end
-    // of the archived log.
+    // Frozen slots count as final only if the archived log reaches the time, because the hand-over may have
+    // been cancelled after the end of that log.
     const bool is_final = departure.dropped_by != 0 || reaches(*departed);
     return is_partial_ || (is_final && has_not_adopted(departure)) ? Origin{departed, departure.dropped_by}
                                                                    : Origin();
@@ -144,8 +148,8 @@ class CoverageSweep {
  private:
   bool reaches(const SpanState& state) const { return is_partial_ || state.span().reaches(time_); }
 
-  // Returns the span with the newest topology version. Ties go to the span that reaches furthest, and then to
-  // the span with the least log to replay.
+  // Returns the snapshot and log (span) with the newest topology version. Ties go to the span that reaches
+  // furthest, and then to the span with the least log to replay.
   template <typename VersionOf>
   const SpanState* best(VersionOf version_of) const {
     const SpanState* best = nullptr;
@@ -162,8 +166,9 @@ class CoverageSweep {
     return best;
   }
 
-  // True if the new owner has provably not adopted the units yet. The proof is a span of the new owner that
-  // began before the hand-over and reaches the time, because that span would show the adoption.
+  // Returns true if the new owner has provably not begun to serve the migrating slots yet. The proof is an
+  // archived log of the new owner that begins before the hand-over and reaches the time, because that log
+  // would show the slots' arrival.
   bool has_not_adopted(const Departure& departure) const {
     return std::any_of(usable_.begin(), usable_.end(), [&](const SpanState* state) {
       const SnapshotRecord& snapshot = *state->span().snapshot;
@@ -206,8 +211,8 @@ std::optional<Period> first_log_gap(std::vector<Span> spans, UnixMs time, const 
                                    [time](const Period& one) { return one.from <= time && time <= one.to; });
   if (period == periods.end()) return std::nullopt;
   if (std::next(period) != periods.end()) return Period{period->to, std::next(period)->from};
-  // An interrupted backup may have new snapshots of some shards without forming a covered period. That is a
-  // gap too.
+  // An interrupted backup may have new snapshots of some shards, but no time at which all shards can be
+  // restored. That counts as a gap too.
   for (const Span& span : spans) {
     const SnapshotRecord& snapshot = *span.snapshot;
     const auto is_wanted = [&wanted](const UnitChange& change) { return (change.units & wanted).any(); };

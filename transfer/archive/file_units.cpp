@@ -40,7 +40,7 @@ Id128 shard_of_file(Disk& disk, const std::string& path, const BackupHeader& hea
   return shard;
 }
 
-// Returns nullopt if the file has no topology.
+// Returns the slots and databases that the file holds, or nullopt if the file has no topology.
 std::optional<FileUnits> units_of_file(Tasks& tasks, ServerFile& file) {
   Disk& disk = tasks.world().disk;
   auto replay = std::make_unique<ShardReplay>(tasks.world(), file.shard);

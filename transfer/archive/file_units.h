@@ -16,12 +16,14 @@ struct ServerFile {
   std::string folder;    // The folder of a data directory, or empty for a single file.
   std::string snapshot;  // The path of the snapshot. Empty for a data directory without a snapshot.
   Id128 shard;           // The shard's id. It is set only for a data directory.
-  SlotSet superseded;    // The units to skip, because another file has them with a newer topology.
+  // The slots and databases to skip, because another file has them with a newer topology.
+  SlotSet superseded;
 };
 
-// Fills in `users` and each file's `superseded`. Returns a message that names the shards whose `wanted` units
-// are in no file, or an empty string if nothing is missing. Returns an error if two files belong to the same
-// shard. Damage is not reported here, but when the keys are read. This must be called from a task.
+// Fills in `users` and each file's `superseded`. Returns a message that names the shards whose `wanted` slots
+// or databases are in no file, or an empty string if nothing is missing. Returns an error if two files belong
+// to the same shard. Damage is not reported here, but when the keys are read. This must be called from a
+// task.
 Result<std::string> assign_units(Tasks& tasks, std::vector<ServerFile>& files, const SlotSet& wanted,
                                  SourceUsers& users);
 

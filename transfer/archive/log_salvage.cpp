@@ -132,7 +132,7 @@ Result<void> salvage_log(Tasks& tasks, const std::string& directory, raft::LogIn
   const auto path = [&directory](std::uint32_t number) { return raft_io::segment_path(directory, number); };
   const auto open = [&](std::uint32_t number) { return disk.open_file(path(number)); };
   if (Result<void> read = salvage_segments(tasks, {*numbers, open, path}, after, apply); !read) return read;
-  // The vote file names the last segment, which reveals whether that segment is missing.
+  // The Raft vote file names the last log segment, which reveals whether that segment is missing.
   const auto vote = raft_io::VoteFile(disk, directory).read();
   if (vote && vote->segment > numbers->back())
     return Error{raft_io::segment_path(directory, vote->segment) + " is missing"};

@@ -30,7 +30,8 @@ DatabaseSet flushed_by(Args args, Database database, const Topology* topology) {
   return databases;
 }
 
-// A quick test of the command's name, which avoids decoding the arguments of nearly all commands.
+// Returns true if a command with this name may be a flush. This quick test avoids decoding the arguments of
+// nearly all commands.
 bool may_flush(std::string_view name) {
   const std::string_view front = name.substr(0, 5);
   return equals_ignore_case(front, "flush") || front == "trans" || front == "scrip";
@@ -38,7 +39,8 @@ bool may_flush(std::string_view name) {
 
 }  // namespace
 
-// Unsharded databases that the topology has not assigned yet belong to the shard that founded the cluster.
+// Returns the slots and databases that the shard owns. Unsharded databases that the topology has not assigned
+// yet belong to the shard that founded the cluster.
 SlotSet LogScanner::owned() const {
   if (is_standalone_) return ~SlotSet();
   const Topology* topology = state_.topology.get();
@@ -59,8 +61,8 @@ SlotSet LogScanner::placed_for_tenants() const {
   return state_.topology == nullptr ? SlotSet() : ~(shared_units() | ~SlotSet() << state_.topology->units());
 }
 
-// Units that leave get one change for each new owner. Tenant databases get separate changes, from which a
-// reader can tell that the cluster has tenants.
+// Appends `change` to `changes`. Slots and databases that leave get one change for each new owner. Tenant
+// databases get separate changes, from which a reader can tell that the cluster has tenants.
 void LogScanner::add_change(UnitChange change, std::vector<UnitChange>& changes) const {
   if (change.units.none()) return;
   if (const SlotSet of_tenants = change.units & placed_for_tenants();
@@ -113,8 +115,8 @@ void LogScanner::scan(const raft::Entry& entry, LogRecord& record) {
   if (TopologyPtr topology = topology_after(payload, present)) on_topology(std::move(topology), record);
 }
 
-// on_topology() and on_fence() must make the same decisions as SlotMoves. A replay verifies that the shard
-// has the units that the index lists.
+// on_topology() and on_fence() must make the same decisions as SlotMoves does in a data server. A replay
+// verifies that the shard has the slots and databases that the index lists.
 void LogScanner::on_topology(TopologyPtr topology, LogRecord& record) {
   const auto served = [this] { return owned() & ~fenced(); };
   const SlotSet owned_before = owned();

@@ -18,22 +18,26 @@ class LogScanner {
  public:
   struct State {
     TopologyPtr topology;  // Null if the shard has no topology.
+    // The slots that are frozen for their hand-over to another shard, if any.
     std::optional<Fence> fence;
+    // Collects a payload that is split over several log entries.
     PayloadJoiner joiner;
     UnixMs time = 0;
     ReleaseLevel level = kFirstLevel;
   };
-  // `is_standalone` is true for a standalone server without a topology, which owns all units.
+  // `is_standalone` is true for a standalone server without a topology, which owns all slots and databases.
   LogScanner(const Id128& shard, bool is_standalone, State state)
       : shard_(shard), is_standalone_(is_standalone), state_(std::move(state)) {}
 
-  // Returns the units that the shard currently serves or has fenced, for a SnapshotRecord.
+  // Returns the slots and databases that the shard currently serves or has frozen for a hand-over, for a
+  // SnapshotRecord.
   std::vector<UnitChange> units() const;
   const TopologyPtr& topology() const { return state_.topology; }
   UnixMs time() const { return state_.time; }
   ReleaseLevel level() const { return state_.level; }
 
-  // Adds the entry's unit changes and flushes to `record`, and makes the entry the record's last entry.
+  // Adds the entry's flushes, and the slots that it makes arrive or leave, to `record`. The entry becomes the
+  // record's last entry.
   void scan(const raft::Entry& entry, LogRecord& record);
 
   // True if the last entry was part of a payload that continues in the next entry.

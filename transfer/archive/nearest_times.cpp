@@ -17,10 +17,12 @@ namespace {
 
 constexpr UnixMs kEndOfAllTimes = std::numeric_limits<UnixMs>::max();
 
-// Facts about a span that only its log entries reveal. A damaged log is used as far as it can be read.
+// Facts about a snapshot's archived log that only its entries reveal. A damaged log is used as far as it can
+// be read.
 struct SpanFacts {
   UnixMs first_write = 0;
-  std::vector<Period> loads;  // The periods in which the databases were half loaded.
+  // The periods in which a restore or import had filled the databases only partly.
+  std::vector<Period> loads;
 };
 
 bool has_load_command(std::string_view payload) {

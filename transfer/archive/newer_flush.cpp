@@ -15,7 +15,8 @@ namespace ringhold::transfer {
 
 namespace {
 
-// Returns the shard's span that ends latest, or null if the archive has no log of the shard.
+// Returns the shard's archived snapshot and log that end latest, or null if the archive has no log of the
+// shard.
 const Span* furthest_span(const std::vector<Span>& spans, const ShardName& shard) {
   const Span* furthest = nullptr;
   for (const Span& span : spans) {
@@ -26,8 +27,9 @@ const Span* furthest_span(const std::vector<Span>& spans, const ShardName& shard
   return furthest;
 }
 
-// Returns the flushes in the shard's live log after `span`, up to the last entry at the time of the call.
-// Returns nullopt if the live log does not continue from the end of the span.
+// Returns the flushes in the running shard's log that are newer than the archived log in `span`, up to the
+// last entry at the time of the call. Returns nullopt if the running shard's log does not continue from the
+// end of the archived log.
 std::optional<std::vector<Flush>> flushes_after(ShardLink& link, const Span& span,
                                                 const TopologyPtr& topology) {
   LogScanner scanner(span.snapshot->shard, /*is_standalone=*/false,

@@ -7,9 +7,9 @@
 
 namespace ringhold::transfer {
 
-// Returns an error if a shard's log has a flush of `databases` that is later than the flush just after the
-// source's cut. Also returns an error if a shard's log no longer reaches back to the end of the archive. This
-// must be called from a task.
+// Returns an error if a shard's log has a flush of `databases` that is later than the flush which restoring
+// `source` would undo. Also returns an error if a shard's log no longer reaches back to the end of the
+// archive. This must be called from a task.
 Result<void> check_no_newer_flush(Cluster& cluster, const Layout& layout, const ArchiveSource& source,
                                   DatabaseSet databases);
 

@@ -16,7 +16,7 @@ namespace {
 constexpr std::size_t kObjectHeadBytes = kPlainObjectMagic.size() + 1 + sizeof(std::uint32_t);
 constexpr std::size_t kObjectFrameBytes = kObjectHeadBytes + sizeof(std::uint64_t);
 
-// Returns an empty string if compression would not save space.
+// Returns `body` compressed with LZ4, or an empty string if compression would not save space.
 std::string compressed(std::string_view body) {
   std::string block(body.size(), '\0');
   const int size = static_cast<int>(body.size());

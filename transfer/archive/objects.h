@@ -1,7 +1,11 @@
-// The frame that wraps every object in an archive. The frame is verified before the body is used.
+// The frame that wraps every object in an archive. The frame is verified before the body is used. Its fields
+// are:
 //
-//   "RHARCHV1" | u8 1 if the body is a block of LZ4, else 0 | u32 length of the body as it was | body
-//   | u64 XXH3-64 of all before it, seeded with that of the object's name
+// - the text "RHARCHV1"
+// - u8: 1 if the body is an LZ4 block, otherwise 0
+// - u32: the length of the body before compression
+// - the body
+// - u64: the XXH3-64 of all preceding bytes, seeded with the hash of the object's name
 #pragma once
 
 #include <string>

@@ -8,7 +8,7 @@ namespace ringhold::transfer {
 
 std::optional<LoadJob> unfinished_load(Cluster& cluster, const Layout& layout) {
   constexpr auto kLoadStatusTimeout = std::chrono::seconds(1);
-  // Copy the list, because another task may replace the layout while this task waits.
+  // Copy the list of shards, because another task may replace `layout` while this task waits.
   const std::vector<ShardName> shards = layout.shards;
   std::optional<LoadJob> found;
   static_cast<void>(cluster.tasks().run_all(shards.size(), limits::kShardsAtOnce, [&](std::size_t at) {

@@ -1,6 +1,6 @@
-// OpenLocks: handles the slots that cross-shard transactions had locked at the time of a cut. The keys of
-// these slots are set aside until all shards have been replayed. A transaction's writes are then applied to
-// them if the transaction's home shard committed it before the cut.
+// OpenLocks: handles the slots that transactions across shards had locked at the restored point in time. The
+// keys of these slots are set aside until all shards have been replayed. A transaction's writes are then
+// applied to those keys if the shard that decides the transaction's outcome had committed it by that time.
 #pragma once
 
 #include <map>
@@ -16,6 +16,7 @@ class OpenLocks {
  public:
   // Moves the keys of the shard's locked slots out of `replay`, if those slots are in `wanted`.
   void take_locked(ShardReplay& replay, const SlotSet& wanted);
+  // Records the transactions whose outcome the replayed shard has decided.
   void take_outcomes(const ShardReplay& replay);
   // Applies the committed transactions, and passes the keys to `sink`. Call this once, after all shards have
   // been replayed.

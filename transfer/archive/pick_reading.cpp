@@ -13,8 +13,8 @@ namespace ringhold::transfer {
 
 namespace {
 
-// Estimates the work of reading a pick, as the size of its snapshot and of the logs that begin before the
-// cut.
+// Estimates the work of reading one shard, as the size of its snapshot and of the logs that begin before the
+// restored point in time.
 std::uint64_t weight_of(const Pick& pick, UnixMs time) {
   std::uint64_t bytes = 1 + pick.span->snapshot->objects.bytes;
   for (const Span::Log& log : pick.span->logs) {
@@ -44,7 +44,7 @@ class PickReading {
     return needs_replay() ? replay() : stream();
   }
 
-  // Returns null if even the snapshot's header could not be read.
+  // Returns the shard's replayed state, or null if even the snapshot's header could not be read.
   ShardReplay* state() const { return replay_.get(); }
 
  private:
@@ -146,8 +146,8 @@ Result<void> read_picks(Tasks& tasks, ObjectStore& store, const Cut& cut, const 
     picks.push_back(&pick);
     scale.total += weight_of(pick, cut.time);
   }
-  // Take the functions from a shard that owns keys. Every such shard has all functions, but a shard without
-  // keys is not told of changes.
+  // Take the function libraries from a shard that owns keys. Every such shard has all libraries, but a shard
+  // without keys is not told of changes.
   const auto rank = [&cut](const Pick* pick) {
     return std::pair(pick->at_end.any(), std::min(pick->span->end_time, cut.time + 1));
   };

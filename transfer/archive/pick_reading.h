@@ -1,5 +1,6 @@
-// Yields the keys and functions of a cut, one shard at a time. If a shard's log changes nothing before the
-// cut, the keys are streamed from its snapshot. Otherwise the shard is replayed in memory.
+// Yields the keys and function libraries of one point in time, one shard at a time. If a shard's log changes
+// nothing before that time, the keys are streamed from its snapshot. Otherwise the shard is replayed in
+// memory.
 #pragma once
 
 #include <functional>
@@ -16,12 +17,13 @@ struct PickOptions {
   std::function<Result<void>(const Span& span, const Error& damage)> on_damaged_snapshot;
   // Called before returning an error that a different point in time would avoid.
   std::function<void()> on_unrestorable_time;
-  // Called with each shard's topology at the cut.
+  // Called with each shard's topology at the restored point in time.
   std::function<void(const TopologyPtr&)> on_topology;
-  DatabaseSet* half_loaded = nullptr;  // See CutRequest::half_loaded.
+  // Receives the databases that a restore or import had filled only partly. See CutRequest::half_loaded.
+  DatabaseSet* half_loaded = nullptr;
 };
 
-// This must be called from a task.
+// Passes the keys and function libraries of `cut` to `sink`. This must be called from a task.
 Result<void> read_picks(Tasks& tasks, ObjectStore& store, const Cut& cut, const PickOptions& options,
                         RecordSink& sink);
 

@@ -13,10 +13,10 @@ namespace {
 
 constexpr UnixMs kGraceMs = std::chrono::milliseconds(limits::kRetentionGrace).count();
 
-// Returns the spans that are needed to restore `from` and later times. These are the spans that the cut at
-// `from` uses, and every span that ends after `from` and has not been replaced by a newer snapshot before
-// `from`. If slots migrated during a span, it takes two newer snapshots to replace the span. A slot may be in
-// transit at the newest snapshot, and must then come from the snapshot before.
+// Returns the snapshots with their logs (spans) that are needed to restore `from` and later times. These are
+// the spans that a restore to `from` uses, and every span that ends after `from` and has not been replaced by
+// a newer snapshot before `from`. If slots migrated during a span, it takes two newer snapshots to replace
+// the span. A slot may be in transit at the newest snapshot, and must then come from the snapshot before.
 std::set<const Span*> needed_spans(const std::vector<Span>& spans, UnixMs from) {
   std::set<const Span*> needed;
   for (const Span& span : spans) {
@@ -77,8 +77,8 @@ std::set<std::string> unneeded_volumes(const Catalog& catalog, const Id128& clus
 
 Result<std::size_t> prune(Tasks& tasks, ObjectStore& store, const Id128& cluster,
                           std::chrono::milliseconds keep) {
-  // List the folders before reading the indexes. A volume's index is written before its folder, so a new
-  // volume cannot be mistaken for an orphan.
+  // List the folders before reading the indexes. A folder's index is written before the folder, so a new
+  // folder cannot be mistaken for one that no index refers to.
   const Result<std::vector<std::string>> folders = store.list("data");
   const Result<Catalog> catalog = folders ? read_catalog(tasks, store) : folders.error();
   if (!catalog) return catalog.error();

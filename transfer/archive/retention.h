@@ -1,4 +1,5 @@
-// Retention: deletes the volumes that are not needed to restore any time within the --keep period.
+// Retention: deletes the volumes (folders of objects) that are not needed to restore any time within the
+// --keep period.
 #pragma once
 
 #include <chrono>
@@ -10,8 +11,8 @@
 namespace ringhold::transfer {
 
 // Returns the names of the volumes that can be deleted at `now`, which is by the archiver's clock. All times
-// within the last `keep` remain restorable, and so does the cluster's newest cut. Volumes of another cluster
-// are included only if `cluster` has replaced that cluster. This function is pure.
+// within the last `keep` remain restorable, and so does the cluster's newest backup. Volumes of another
+// cluster are included only if `cluster` has replaced that cluster. This function is pure.
 std::set<std::string> unneeded_volumes(const Catalog& catalog, const Id128& cluster, UnixMs now,
                                        std::chrono::milliseconds keep);
 

@@ -27,8 +27,9 @@ struct ServerFiles {
   SourceUsers users;
 };
 
-// If `is_partial` is true, a damaged file is used as far as it can be read. `databases` are the databases to
-// restore. For `half_loaded`, see CutRequest::half_loaded. This must be called from a task.
+// Opens the files at `paths` as one source. If `is_partial` is true, a damaged file is used as far as it can
+// be read. `databases` are the databases to restore. For `half_loaded`, see CutRequest::half_loaded. This
+// must be called from a task.
 Result<ServerFiles> open_server_files(Tasks& tasks, const std::vector<std::string>& paths, bool is_partial,
                                       DatabaseSet databases, DatabaseSet* half_loaded = nullptr);
 

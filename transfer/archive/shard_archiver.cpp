@@ -15,8 +15,8 @@ namespace ringhold::transfer {
 
 namespace {
 
-// The timeout is short, so that an unavailable shard does not delay the upload of entries that are already
-// fetched.
+// The timeout of a command to the shard. It is short, so that an unavailable shard does not delay the upload
+// of entries that are already fetched.
 constexpr auto kArchiveCallTimeout = std::chrono::seconds(1);
 // The pause after a failed snapshot is long, because every attempt puts load on the shard.
 constexpr auto kSnapshotRetryPause = std::chrono::seconds(30);
@@ -100,7 +100,7 @@ void ShardArchiver::run() {
     }
     if (!trouble_) trouble_since_ = tasks_.now();
     if (!is_gone_) trouble_ = done.error();
-    // Upload the fetched entries even after a failure, so that the history is restorable up to that point.
+    // Upload the fetched entries even after a failure, so that the shard can be restored up to those entries.
     const bool may_upload = scanner_ && store_failures_.count == failures;
     if (may_upload && (is_gone_ || uploaded_round_ < run_.upload_round) && upload())
       uploaded_round_ = run_.upload_round;
@@ -151,7 +151,8 @@ Result<void> ShardArchiver::acknowledge() {
   return {};
 }
 
-// Continues the history of `last`. If its scanner state cannot be read, the next step begins a new history.
+// Continues the archived log that ends with `last`. If its stored LogScanner state cannot be read, the
+// archiver starts afresh with a new snapshot.
 Result<void> ShardArchiver::resume_history(const LastLog& last) {
   Result<std::optional<std::string>> object = run_.writer.store().get(last.state_name);
   if (!object) return run_.store_failed(object.error(), store_failures_);
@@ -180,7 +181,8 @@ Result<void> ShardArchiver::begin_history() {
   if (wants_past && info_.first_entry.value <= 1) {
     start.record.units = LogScanner(info_.shard, is_standalone, {}).units();
   } else {
-    // Keep renewing the claim, so that it does not expire while a large snapshot is copied.
+    // Keep renewing the request that the shard keeps its log, so that the request does not expire while a
+    // large snapshot is copied.
     const auto renewal = tasks_.spawn([this] { renew_claim_forever(); });
     Result<CopiedSnapshot> copied =
         run_.copy(link_.shard(), info_, /*is_new=*/!run_.no_snapshot, store_failures_);
@@ -216,7 +218,7 @@ void ShardArchiver::add_snapshot(CopiedSnapshot copied) {
   run_.writer.touch(*copied.volume);
 }
 
-// Fetches the log up to the entry that is the last one at the time of the first reply.
+// Fetches the shard's log, up to the entry that was the last one at the time of the first reply.
 Result<void> ShardArchiver::fetch() {
   for (std::optional<raft::LogIndex> end; !end || scanned_.last.index < *end;) {
     if (entries_.size() >= run_.buffer_bytes) {
@@ -267,7 +269,8 @@ Result<void> ShardArchiver::end_history() {
   return {};
 }
 
-// Uploads only complete payloads, so that the next archiver can continue from the end of the index.
+// Uploads the fetched entries. A payload that is split over several entries is uploaded only when it is
+// complete, so that the next archiver can continue from the end of the index.
 Result<void> ShardArchiver::upload() {
   if (entries_.empty() || scanner_->is_within_payload()) return {};
   ArchiveWriter& writer = run_.writer;

@@ -1,11 +1,11 @@
 // ShardArchiver: archives the log and the snapshots of one durable shard, in its own task.
 //
-// 1. It claims the shard's log.
-// 2. It continues the shard's last archived history, or begins a new history with a snapshot.
-// 3. In each round, it acknowledges what is stored, fetches new entries, and uploads them. If the shard no
-// longer has the next entry, it returns to step 2.
+// 1. It asks the shard to keep its log until the archive has stored it (claims.h).
+// 2. It continues the shard's archived log, or begins a new sequence of entries (a history) with a snapshot.
+// 3. Whenever the Archiver asks, it acknowledges what is stored, fetches new entries, and uploads them.
 //
-// It retries after every failure until the Archiver ends. The pauses grow while the store is failing.
+// If the shard no longer has the next entry, it returns to step 2. It retries after every failure until the
+// Archiver ends. The pauses grow while the store is failing.
 #pragma once
 
 #include <chrono>
@@ -30,43 +30,46 @@ struct ArchiveRun {
   // Records a failure of the store, and returns `why`. The failure ends a one-time backup immediately, and
   // ends a continuous backup if it lasts for `give_up_after`.
   Error store_failed(const Error& why, StoreFailures& failures);
-  // Records that a change with this archive time was fetched. The archive is up to date once it has a cut at
-  // or after that time.
+  // Records that a change with this time was fetched. The archive is up to date once it can restore that time
+  // or a later time.
   void record_change(UnixMs time);
 
   Cluster& cluster;
   ArchiveWriter& writer;
   Progress& progress;
-  // The template for acknowledgements, with the archive's id, the token and the kind of backup. `claim.time`
-  // is the newest archive time seen so far.
+  // The template for acknowledgements to the shards, with the archive's id, the token and the kind of backup.
+  // `claim.time` is the newest time of any shard's log so far.
   ArchiveAck claim;
   bool no_snapshot = false;
   std::chrono::milliseconds snapshot_interval{};
   std::chrono::milliseconds cache_interval{};
   std::chrono::milliseconds give_up_after{};
 
-  std::uint64_t round = 0;         // Incrementing this makes every shard acknowledge and fetch once.
-  std::uint64_t upload_round = 0;  // The latest round in which the shards must also upload.
-  std::size_t buffer_bytes = 0;    // A shard uploads early when it has buffered this many bytes.
-  std::size_t copies = 0;          // The number of running snapshot copies.
-  // For each shard, the bytes of its snapshot that are copied so far, and the total bytes.
+  // The number of the current poll. Incrementing it makes every shard's archiver acknowledge and fetch once.
+  std::uint64_t round = 0;
+  // The latest value of `round` in which the shards' archivers must also upload.
+  std::uint64_t upload_round = 0;
+  std::size_t buffer_bytes = 0;  // A shard uploads early when it has buffered this many bytes.
+  std::size_t copies = 0;        // The number of running snapshot copies.
+  // For each shard, the number of bytes of its snapshot that are copied so far, and the snapshot's size.
   std::map<std::string, std::pair<std::uint64_t, std::uint64_t>> copied;
-  UnixMs changed_at = 0;  // The archive time of the newest change. See record_change().
+  UnixMs changed_at = 0;  // The time of the newest change, by the servers' clocks. See record_change().
   MonoTime change_seen_at{};
-  bool lacks_room = false;     // True if the store has been full since the last attempt to prune it.
+  bool lacks_room = false;  // True if the store has been full since the last attempt to delete old backups.
   std::optional<Error> fatal;  // If set, the archiver ends with this error.
   std::string note = {};       // An encoded ArchiveNote that is appended to each acknowledgement, or empty.
 };
 
 class ShardArchiver {
  public:
-  // `last` is the span to continue, or null. It is only read during this call. `may_have_joined_late` is true
-  // if the shard may have joined the cluster after the archive began.
+  // `last` is the archived snapshot and log to continue, or null. It is only read during this call.
+  // `may_have_joined_late` is true if the shard may have joined the cluster after the archive began.
   ShardArchiver(ArchiveRun& run, ShardName shard, const ShardInfo& info, const Span* last,
                 bool may_have_joined_late);
 
-  // Returns the last round that this shard has completed.
+  // Returns the last poll (ArchiveRun::round) that this archiver has completed.
   std::uint64_t round() const { return round_; }
+  // Returns true once the archive has a starting point from which this shard's log is being archived.
   bool has_history() const { return scanner_.has_value(); }
   bool has_left() const { return task_->has_ended(); }
   // Returns the error of the recent failed attempts, or nullopt while the archiver makes progress.
@@ -106,6 +109,7 @@ class ShardArchiver {
   MonoTime trouble_since_{};
   StoreFailures store_failures_;
 
+  // The id of the current history, which is a sequence of the shard's log entries without a gap.
   std::uint64_t history_ = 0;
   std::uint64_t history_begin_ = 0;  // The shard may discard the entries up to and including this index.
   std::optional<LogScanner> scanner_;
@@ -115,11 +119,11 @@ class ShardArchiver {
   LogRecord* record_ = nullptr;  // The record that the next upload extends, or null to begin a new record.
   std::string stored_state_;
 
-  // The next three fields describe the newest snapshot of the history.
+  // The next three fields describe the shard's newest archived snapshot.
   UnixMs snapshot_time_ = 0;
   std::uint64_t snapshot_bytes_ = 0;
   ReleaseLevel snapshot_level_ = kOwnLevel;
-  std::uint64_t log_bytes_ = 0;  // The bytes of log that were uploaded since that snapshot.
+  std::uint64_t log_bytes_ = 0;  // The number of bytes of log that were uploaded since that snapshot.
   MonoTime next_snapshot_attempt_{};
   std::unique_ptr<Task> snapshot_task_;
   std::unique_ptr<Task> task_;

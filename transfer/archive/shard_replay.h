@@ -25,9 +25,9 @@ class ShardReplay final : private ReplyTaker {
   // Returns the position of the last entry that the state contains.
   raft::Position position() const { return position_; }
 
-  // Returns the archive time of `entry`, which must be the next entry to apply.
+  // Returns the time of `entry` by the servers' clocks. `entry` must be the next entry to apply.
   UnixMs time_of(const raft::Entry& entry) const;
-  // Returns an error if this release does not understand the entry.
+  // Applies the next log entry. Returns an error if this release does not understand the entry.
   Result<void> apply(const raft::Entry& entry);
 
   // Applies `entry`, and returns the keys that the entry's flush with this `number` deleted. The replay
@@ -47,7 +47,8 @@ class ShardReplay final : private ReplyTaker {
   UnixMs log_time() const { return machine_.log_time(); }
   const LoadJobs& jobs() { return state_.loader().jobs(); }
   const FunctionLibraries::Codes& libraries() { return state_.functions().all(); }
-  // Returns the slots and databases whose keys the shard has, whether they are served or fenced.
+  // Returns the slots and databases whose keys the shard has, including those that are frozen for a
+  // hand-over.
   SlotSet units() const;
 
  private:
@@ -75,7 +76,7 @@ class ShardReplay final : private ReplyTaker {
 bool changes_nothing(const raft::Entry& entry);
 
 // A filter that forwards only the keys of the given slots and databases. It also drops the incomplete large
-// values that a load was still building.
+// values that a restore or import was still building.
 class ShardKeys final : public RecordSink {
  public:
   // Maps this filter's progress to the range from `done` to `done + share`, out of `total`.
@@ -112,8 +113,8 @@ Result<void> yield_backup(std::unique_ptr<ReadableFile> file, const std::string&
 // Reads the header, which is the file's first chunk.
 Result<BackupHeader> read_header_of(std::unique_ptr<ReadableFile> file, const std::string& name);
 
-// Returns an error if a load was filling one of `databases`, so that the database has only some of its keys.
-// The affected databases are added to `found`, unless `found` is null.
+// Returns an error if a restore or import was filling one of `databases`, so that the database has only some
+// of its keys. The affected databases are added to `found`, unless `found` is null.
 Result<void> check_not_half_loaded(const LoadJobs& jobs, DatabaseSet databases, DatabaseSet* found = nullptr);
 
 }  // namespace ringhold::transfer

@@ -25,7 +25,7 @@ class SnapshotCopy {
         name_(draw_id(tasks_.world().rng).hex()),
         volume_(writer.volume()),
         objects_(writer.new_objects()) {}
-  // This also runs when the task is cancelled.
+  // The destructor also runs when the task is cancelled.
   ~SnapshotCopy() {
     if (!is_complete_) writer_.abandon(volume_, objects_);
   }
@@ -61,7 +61,7 @@ class SnapshotCopy {
   class AsFile final : public ReadableFile {
    public:
     explicit AsFile(SnapshotCopy& copy) : copy_(copy) {}
-    // The size is not needed, because the last chunk marks the end.
+    // The real size is not needed, because the snapshot's last chunk marks the end.
     std::uint64_t size() const override { return std::numeric_limits<std::uint64_t>::max(); }
     Result<std::string> read(std::size_t /*bytes_max*/) override { return copy_.read(); }
 

@@ -22,11 +22,11 @@ struct CopyRequest {
 
 struct CopiedSnapshot {
   Volume* volume = nullptr;  // The volume that holds the snapshot's objects.
-  SnapshotRecord record;     // The caller must set the record's history, and add the record to the volume.
+  SnapshotRecord record;     // The caller must set SnapshotRecord::history, and add the record to the volume.
   LogScanner::State state;
 };
 
-// Sets `is_store_error` if the copy fails because the archive cannot be written.
+// Copies the snapshot. Sets `is_store_error` if the copy fails because the archive cannot be written.
 Result<CopiedSnapshot> copy_snapshot(Cluster& cluster, ArchiveWriter& writer, const CopyRequest& request,
                                      bool& is_store_error);
 

@@ -16,8 +16,8 @@ namespace ringhold::transfer {
 
 namespace {
 
-// Reads the objects of a record in order. It prefetches the next objects, because one day of log has about
-// 17,000 objects.
+// Reads the objects of one snapshot or log record in order. It prefetches the next objects, because one day
+// of log has about 17,000 objects.
 class ObjectQueue {
  public:
   ObjectQueue(Tasks& tasks, ObjectStore& store, const Volume& volume, const ObjectRun& run)

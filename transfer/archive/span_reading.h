@@ -1,5 +1,5 @@
-// SpanReading: reads the objects of a span. It presents the snapshot as one file, and the log entries in
-// order. It may be used only from a task.
+// SpanReading: reads the archive objects of one snapshot and of the log that follows it. It presents the
+// snapshot as one file, and the log entries in order. It may be used only from a task.
 #pragma once
 
 #include <functional>
@@ -20,7 +20,7 @@ class SpanReading {
 
   // Returns a description of the snapshot for messages.
   std::string snapshot_name() const;
-  // Precondition: the snapshot has objects.
+  // Opens the snapshot as a file. Precondition: the snapshot has objects.
   std::unique_ptr<ReadableFile> open_snapshot();
   // load_header() returns the state at the snapshot without its keys. load_keys() then adds the keys.
   Result<std::unique_ptr<ShardReplay>> load_header();

@@ -15,7 +15,7 @@ constexpr std::uint8_t kIndexFormat = 1;
 constexpr std::size_t kClusterDigits = 32;
 constexpr std::size_t kTimeDigits = 13;
 constexpr std::size_t kTokenDigits = 16;
-// The maximum number of unit changes in one index. A change takes only a few bytes in an index, but 2 KB in
+// The maximum number of UnitChanges in one index. A change takes only a few bytes in an index, but 2 KB in
 // memory. An archiver begins a new volume long before it reaches this limit.
 constexpr std::size_t kChangesMax = std::size_t{64} * 1024;
 
@@ -26,9 +26,8 @@ void write_time(WireWriter& out, UnixMs time) {
 constexpr std::uint8_t kAsRuns = 1;
 constexpr std::uint8_t kHasTenants = 2;
 
-// Encodes a set of units as the lengths of alternating runs of absent and present units, or as a bitmap if
-// the units are scattered. Tenant databases are omitted if with_unplaced() can reconstruct them, so that
-// earlier releases can read the index.
+// Encodes a set of slots and databases with run-length encoding, or as a bitmap if they are scattered. Tenant
+// databases are omitted if with_unplaced() can reconstruct them, so that earlier releases can read the index.
 void write_units(WireWriter& out, SlotSet units) {
   const bool has_tenants = units != with_unplaced(units);
   if (!has_tenants) units &= shared_units();
@@ -114,7 +113,7 @@ class IndexReader {
 
   void read(std::vector<UnitChange>& changes) {
     repeat([&] {
-      // The elements of a braced list are evaluated in order.
+      // The elements of a braced list are evaluated in order, so the fields are read in the right order.
       changes.push_back({in_.varint(), time(), read_version(in_), static_cast<UnitChange::State>(in_.u8()),
                          in_.id(), units()});
       is_valid_ = is_valid_ && changes.back().state <= UnitChange::State::kGone && ++changes_ <= kChangesMax;

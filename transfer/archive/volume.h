@@ -16,18 +16,20 @@ namespace ringhold::transfer {
 
 // Records that some slots or databases (units) entered a new state on a shard, at the log entry `index`.
 struct UnitChange {
+  // kFenced means that the shard still has the keys, but has frozen them for their hand-over to another
+  // shard.
   enum class State : std::uint8_t { kServed, kFenced, kGone };
   std::uint64_t index = 0;
   UnixMs time = 0;
   TopologyVersion version;  // The version of the topology in the shard's log.
   State state = State::kServed;
-  Id128 new_owner;  // For units that are fenced or gone, the shard that receives them.
+  Id128 new_owner;  // Unless the state is kServed, the shard that receives the slots or databases.
   SlotSet units;
 };
 
-// Returns `units` with every tenant database from unit number `placed` onwards set like the one-redis
-// database. A tenant database that no topology has assigned yet is empty, and counts as being on the same
-// shard as the one-redis database.
+// Returns `units`, a set of slots and databases, in which each tenant database from number `placed` on is
+// present exactly if the --one-redis database is. A tenant database that no topology has assigned yet is
+// empty, and counts as being on the same shard as the --one-redis database.
 SlotSet with_unplaced(SlotSet units, std::uint32_t placed = kSharedUnits);
 
 struct Flush {
@@ -53,16 +55,19 @@ struct SnapshotRecord {
   raft::Position position;     // The position of the last entry that the snapshot contains.
   UnixMs time = 0;
   TopologyVersion version;
-  std::vector<UnitChange> units;  // The units that the shard serves or has fenced.
+  // The slots and databases that the shard serves or has frozen for a hand-over.
+  std::vector<UnitChange> units;
   ObjectRun objects;  // If there are no objects, this is the empty state before the log's first entry.
 };
 
+// Describes a range of a shard's log entries in the archive.
 struct LogRecord {
   std::uint64_t history = 0;
+  // The index of the first entry.
   std::uint64_t first = 0;
   raft::Position last;
-  // The archive time of the last entry. For a cache, which has no entries, the time until which its snapshot
-  // is used.
+  // The time of the last entry, by the servers' clocks. For a cache, which has no entries, it is the time
+  // until which its snapshot is used.
   UnixMs last_time = 0;
   ObjectRun objects;
   std::uint32_t state = 0;  // The number of the object after which the LogScanner's state was last stored.
@@ -70,8 +75,8 @@ struct LogRecord {
   std::vector<Flush> flushes;
 };
 
-// A pair of an archive time and the archiver's clock at that time. A mark is recorded at the start of a
-// volume, and whenever the offset between the two changes.
+// A reading of the servers' time, together with the archiver's clock at that moment. A mark is recorded at
+// the start of a volume, and whenever the offset between the two changes.
 struct ClockMark {
   UnixMs clock = 0;
   UnixMs time = 0;

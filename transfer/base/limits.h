@@ -17,7 +17,8 @@ inline constexpr std::size_t kTaskStackBytes = kScriptStackBytes;
 inline constexpr auto kTaskSliceTime = std::chrono::milliseconds(5);
 
 // --- Records ---
-// A value larger than about this size is split into parts, so that no step of a load blocks a shard for long.
+// A value larger than about this size is split into several records, so that loading it never blocks a shard
+// for long.
 inline constinit Knob record_bytes = 128 * kKiB;
 
 // --- Connections ---
@@ -32,26 +33,28 @@ inline constexpr auto kTransferRetryPause = std::chrono::milliseconds(100);
 // The number of shards that are queried concurrently.
 inline constexpr std::size_t kShardsAtOnce = 16;
 
-// --- Loads ---
-// The target size of a step. A step of this size blocks its shard for about a millisecond.
+// --- Loads: a restore or import sends its keys to each shard in numbered batches, called steps ---
+// The target size of a step, which is one batch of keys for a shard. A step of this size blocks its shard for
+// about a millisecond.
 inline constinit Knob step_bytes = 256 * kKiB;
-// The steps of a merge are smaller by this factor, because the shard serves clients during a merge.
+// With --merge, the batches of keys are smaller by this factor, because the shard serves clients meanwhile.
 inline constexpr std::size_t kMergeStepDivisor = 8;
-// A step larger than this is split into several arguments, because servers and proxies limit the size of an
-// argument.
+// A batch of keys that is larger than this is split into several arguments, because servers and proxies limit
+// the size of an argument.
 inline constexpr std::size_t kStepPieceBytes = kMiB;
-// The maximum size of the unacknowledged steps for one shard.
+// The maximum size of the batches of keys that one shard has not acknowledged yet.
 inline constinit Knob step_window_bytes = 4 * kMiB;
-// The maximum size of the unacknowledged steps for all shards together.
+// The maximum size of the unacknowledged batches of keys for all shards together.
 inline constexpr std::size_t kStepWindowTotalBytes = 48 * kMiB;
-// How long a load retries after an OOM error. The shard may still be freeing the keys that the load has
-// cleared.
+// How long a restore or import retries after an OOM error. The shard may still be freeing the keys that it
+// has just deleted for the job.
 inline constexpr auto kLoadMemoryTimeout = std::chrono::seconds(5);
-// The maximum number of attempts at a load. A load starts over automatically when a cache has restarted.
+// The maximum number of attempts at a restore or import. It starts over automatically when a cache has
+// restarted.
 inline constexpr int kLoadAttempts = 3;
 // The maximum number of incompatible keys that a report lists by name.
 inline constexpr std::size_t kIncompatibleKeysNamedMax = 1000;
-// The maximum number of incompatible keys that are remembered, so that the load can skip them.
+// The maximum number of incompatible keys that are remembered, so that a restore or import can skip them.
 inline constexpr std::size_t kIncompatibleKeysKeptMax = 1'000'000;
 
 // --- Archives ---
@@ -74,7 +77,8 @@ inline constexpr auto kDefaultGiveUpTime = std::chrono::minutes(5);
 inline constexpr std::size_t kSnapshotsAtOnce = 8;
 // The maximum size of the log entries that wait in memory for their upload, summed over all shards.
 inline constexpr std::size_t kLogBuffersBytes = 64 * kMiB;
-// A new volume begins when the index exceeds this size, because every upload rewrites the whole index.
+// The archiver begins a new folder with a new index when the index exceeds this size, because every upload
+// rewrites the whole index.
 inline constinit Knob index_bytes = 256 * kKiB;
 // Flushes within this period count as one flush. They are the same command on several shards, or its retries.
 inline constexpr auto kSameFlushTime = std::chrono::seconds(10);

@@ -58,7 +58,7 @@ struct Record {
 };
 
 // The reason why a key or a function library of a source cannot be loaded into Ringhold. Such a key or
-// library is called an incompatible key.
+// library is called incompatible.
 enum class IncompatibilityKind : std::uint8_t {
   kFieldDeadlines,
   kModule,
@@ -73,7 +73,7 @@ struct Incompatibility {
   std::string foreign_type = {};  // The type's name (ForeignType::many), if Ringhold lacks the value's type.
   bool operator==(const Incompatibility&) const = default;
 };
-// The Incompatibility::detail for IncompatibilityKind::kFieldDeadlines.
+// The Incompatibility::detail of a hash with expiring fields whose shard runs a release without that feature.
 inline constexpr const char* kFieldDeadlinesUnknown =
     "its shard does not know deadlines on fields yet: upgrade all its servers";
 // Returns the name by which --skip refers to `reason`.

@@ -18,7 +18,7 @@ constexpr std::int64_t kMinuteMs = 60 * kSecondMs;
 constexpr std::int64_t kHourMs = 60 * kMinuteMs;
 constexpr std::int64_t kDayMs = 24 * kHourMs;
 
-// Consumes a text from left to right. The first syntax error clears `ok`.
+// A parser that consumes a text from left to right. The first syntax error clears `ok`.
 struct TimeText {
   bool take(std::string_view front) {
     if (!equals_ignore_case(rest.substr(0, front.size()), front)) return false;

@@ -89,8 +89,8 @@ Result<ReplyValue> ShardLink::call_once(Words words) {
     if (!opened) return opened.error();
     connection_ = std::move(*opened);
   }
-  // Take the connection out of the member during the call. If the task is cancelled, the connection closes,
-  // so that the reply cannot be mistaken for the reply to a later command.
+  // Move the connection out of `connection_` during the call. If the task is cancelled, the connection
+  // closes, so that the reply cannot be mistaken for the reply to a later command.
   std::unique_ptr<RespConnection> connection = std::move(connection_);
   connection->send(words);
   Result<ReplyValue> reply = connection->receive(limits::kReplySilenceMax);
@@ -115,7 +115,8 @@ Result<std::string> ShardLink::call_for_text(std::initializer_list<std::string_v
 }
 
 Result<ShardInfo> ShardLink::info() {
-  // A new shard needs a short time to commit its level to its log.
+  // How long to wait for the shard to support LOAD and ARCHIVE. A new shard needs a short time to commit its
+  // level to its log.
   constexpr auto kLevelTimeout = std::chrono::seconds(5);
   Tasks& tasks = cluster_.tasks();
   for (const MonoTime until = tasks.now() + kLevelTimeout;; tasks.sleep(limits::kTransferRetryPause)) {

@@ -29,6 +29,7 @@ struct Layout {
   std::size_t owner(std::string_view key, Database database) const {
     return topology == nullptr ? 0 : topology->owner_index(slot_of(key, database));
   }
+  // Returns the slots and unsharded databases that the shard with this index owns.
   SlotSet units_of(std::size_t shard) const;
   TenantTable tenants() const {
     return topology == nullptr ? TenantTable() : TenantTable::of_users(topology->users);

@@ -15,7 +15,7 @@ Result<Report> run_import(const Context& context);
 Result<Report> run_verify(const Context& context);
 Result<Report> run_export(const Context& context);
 
-// How to reach the Redis that the command line names.
+// Returns the options for connecting to the Redis that the command line names.
 Result<RedisSourceOptions> redis_options(const Context& context);
 
 }  // namespace ringhold::transfer

@@ -30,6 +30,7 @@ struct Context {
     if (!request.load.selection.source_tenant().empty()) cut.databases = DatabaseSet::for_tenants();
     return cut;
   }
+  // Asks the user a yes-or-no question. Returns false if there is no user to ask.
   bool agrees(std::string_view question) const {
     const std::optional<std::string> answer =
         surroundings.ask ? surroundings.ask(std::string(question) + " [y/N] ") : std::nullopt;

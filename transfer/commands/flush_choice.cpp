@@ -26,7 +26,7 @@ const Tenant* sole_owner(const TenantTable& tenants, DatabaseSet databases) {
   return found != tenants.all().end() ? &*found : nullptr;
 }
 
-// Returns nullopt if the selection does not match the flush.
+// Returns the part of the flush that `selection` matches, or nullopt if it matches nothing.
 std::optional<Candidate> candidate_of(const KeptFlush& flush, const Selection& selection,
                                       const TenantTable& present) {
   const FlushRecord& record = flush.first();
@@ -101,7 +101,7 @@ void show_flushes(const std::vector<Candidate>& candidates, Progress& progress) 
   if (more > 0) progress.say(fmt::format("--list also shows {} more, which repeat earlier ones", more));
 }
 
-// `name` is the flush's number or its time.
+// Returns the flush that `name` identifies, which is the flush's number in the list or its time.
 Result<FlushChoice> find_named(const std::vector<Candidate>& candidates, const std::string& name) {
   const std::optional<std::uint64_t> number = parse_uint64(name);
   const Result<UnixMs> time = parse_time(name, 0);
@@ -127,8 +127,8 @@ void drop_own_deletions(const Context& context, std::vector<Candidate>& candidat
   candidates.erase(before.base(), candidates.end());
 }
 
-// True if there is only one candidate, or if the newest candidate is the only FLUSHALL or FLUSHDB. Earlier
-// deletions by loads and tenant drops do not make the choice ambiguous.
+// Returns true if there is only one candidate, or if the newest candidate is the only FLUSHALL or FLUSHDB.
+// Earlier deletions by restores, imports and `tenant drop` do not make the choice ambiguous.
 bool is_choice_unambiguous(const std::vector<Candidate>& candidates) {
   const auto first = std::ranges::find(candidates, FlushCause::kCommand, &Candidate::cause);
   return candidates.size() == 1 || first == candidates.end() - 1;
@@ -143,8 +143,8 @@ Result<FlushChoice> ask_for_flush(const Context& context, const std::vector<Cand
   if (knows_all && (request.yes || request.load.is_dry_run) &&
       (forgets ? is_one : is_choice_unambiguous(candidates)))
     return FlushChoice{candidates.back()};
-  // For a dropped tenant, ask now instead of at the plan, because the tenant is created again before the plan
-  // exists.
+  // Normally the user confirms only once, when the plan is shown. For a dropped tenant, ask now instead,
+  // because the tenant is created again before the plan exists.
   if (is_one && request.load.confirm && !forgets && candidates.back().cause() != FlushCause::kDrop)
     return FlushChoice{candidates.back(), /*is_confirmed=*/false};
   const std::string question =

@@ -1,5 +1,5 @@
-// Finds the kept flushes that match an undo-flush request, lists them, and chooses the flush to undo. These
-// functions must be called from a task.
+// Finds the flushes that the replicas can still undo and that match an undo-flush request, lists them, and
+// chooses the flush to undo. These functions must be called from a task.
 #pragma once
 
 #include <string>
@@ -10,7 +10,7 @@
 
 namespace ringhold::transfer {
 
-// A kept flush, together with the part of it that the request selects.
+// A flush whose deleted keys the replicas have kept, together with the part of it that the request selects.
 struct Candidate {
   const KeptFlush* flush = nullptr;
   // The flush's number in the list. It counts all flushes that deleted something, so it does not depend on
@@ -40,7 +40,7 @@ std::vector<Candidate> candidates_of(const KeptFlushes& found, const Selection& 
 
 Report list_flushes(const std::vector<Candidate>& candidates);
 
-// Returns the request for the load that undoes the flush.
+// Returns the request that loads the flush's deleted keys back into the cluster.
 LoadRequest load_to_undo(const Request& request, const Candidate& one);
 
 struct FlushChoice {

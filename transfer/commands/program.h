@@ -1,5 +1,5 @@
-// Program: runs one Request on a World. ringhold-transfer wraps it in a process, and the simulator runs it
-// directly.
+// Program: executes one command of ringhold-transfer on an event loop. The real program wraps it in a
+// process, and the simulator runs it directly.
 #pragma once
 
 #include <functional>
@@ -15,7 +15,8 @@
 
 namespace ringhold::transfer {
 
-// The dependencies that a World does not provide. They must outlive the Program.
+// The dependencies of a Program that World, the interface to the clock, disk and network, does not provide.
+// They must outlive the Program.
 struct Surroundings {
   Progress* progress = nullptr;
   std::function<Result<std::unique_ptr<ObjectStore>>(Tasks& tasks, const std::string& location)> open_store;

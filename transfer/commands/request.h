@@ -68,6 +68,7 @@ struct Request {
   bool partial = false;
   std::string cluster_id;  // A prefix of the cluster's id, for an archive that contains several clusters.
   std::string from;        // For export, the archive to read instead of the running cluster.
+  // For export, the database number that the keys of the --one-redis address get.
   std::optional<std::uint32_t> one_redis_as;
   rdb::Dialect format = rdb::Dialect::kRedis;  // Only for export.
   bool no_field_deadlines = false;             // Only for export.

@@ -98,8 +98,8 @@ Result<OpenedSource> open_cut(const Context& context, ObjectStore& store, const 
   cut.half_loaded = half.found();
   auto source = open_archive(context, store, cut);
   if (!source) return source.error();
-  // The job being resumed began with the flush that the shards keep. The archive's state for that time may
-  // come from a much older backup.
+  // The job that is being resumed was started from a flush that the shards keep, and not from the archive.
+  // The archive's state for that time may come from a much older backup.
   if (moment != 0 && equals_ignore_case(cut.to, kBeforeFlush) && !(*source)->flushed().any())
     return Error{fmt::format(
         "{} lacks the flush that this restore has begun to undo: give it up with --abort", store.location())};
@@ -146,8 +146,9 @@ Result<OpenedSource> open_cut(const Context& context, ObjectStore& store, const 
   return opened;
 }
 
-// Falls back to a flush that the shards have kept, which they do for longer than they keep their logs. The
-// fallback applies only if the archive belongs to this cluster and contains no later flush.
+// Opens a flush that the shards have kept, as a fallback for the archive. The shards keep flushes for longer
+// than they keep their logs. The fallback applies only if the archive belongs to this cluster and contains no
+// later flush.
 std::optional<OpenedSource> open_flush_of_shards(const Context& context, ObjectStore& store,
                                                  const Target& target, UnixMs moment) {
   const Request& request = context.request;
@@ -170,7 +171,8 @@ std::optional<OpenedSource> open_flush_of_shards(const Context& context, ObjectS
   return open_newest_flush(context, target.layout, newest, moment);
 }
 
-// Users are restored last, because they may take permissions away from the user who runs the restore.
+// Restores the users after the keys have been loaded. Users come last, because they may take permissions away
+// from the user who runs the restore.
 Result<Report> with_users(const Context& context, const SourceUsers& users, Result<Report> report) {
   if (!report || !report->failure.empty()) return report;
   if (const Result<void> done = restore_or_report_users(context, users, *report); !done)
@@ -221,7 +223,8 @@ Result<Report> restore_server_files(const Context& context) {
     if (!files) return files.error();
     if (load.ttl_remaining && files->time == 0)
       return Error{"--ttl remaining needs the time of a backup, which a data directory does not have"};
-    // A merge may lack shards, because it deletes nothing and is the way to bring back a single shard's keys.
+    // With --merge, the files need not cover all shards. A merge deletes nothing, and is the way to bring
+    // back a single shard's keys.
     if (!files->missing.empty() && !is_merge(load.existing) && !request.partial)
       return Error{files->missing + ": name one for each shard, or say --partial to do without these keys"};
     if (!files->missing.empty()) context.progress.warn(files->missing);

@@ -57,7 +57,8 @@ Result<Tenant> provide_tenant(const Context& context, const Tenant& source, cons
   return Error{fmt::format("tenant '{}' has not reached all servers yet: repeat the command", name)};
 }
 
-// `databases` are the databases of `source` that need a target.
+// Chooses or creates the cluster's tenant that receives the keys of the backup's tenant `source`. `databases`
+// are the databases of `source` that are restored.
 Result<void> provide_target(const Context& context, const Tenant& source, DatabaseSet databases,
                             Selection& selection) {
   std::bitset<kSelectableDatabases> numbers;

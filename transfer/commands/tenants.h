@@ -9,7 +9,8 @@
 
 namespace ringhold::transfer {
 
-// Opens the archive at `cut`. With --tenant, `before-flush` considers only that tenant's flushes.
+// Opens the archive at the point in time that `cut` requests. With --tenant, `before-flush` considers only
+// that tenant's flushes.
 Result<std::unique_ptr<ArchiveSource>> open_archive(const Context& context, ObjectStore& store,
                                                     CutRequest cut);
 

@@ -53,7 +53,8 @@ std::vector<int> free_numbers(const Target& target, const LoadPlan& plan, const 
 void advise_on_staying_keys(const Context& context, const Candidate& one, const Selection& selection,
                             const Target& target, const LoadPlan& plan, Report& report) {
   const LoadRequest load = load_to_undo(context.request, one);
-  std::map<const Tenant*, std::size_t> given;  // How many free numbers are already suggested.
+  // The number of free database numbers that are already suggested.
+  std::map<const Tenant*, std::size_t> given;
   std::vector<std::string> commands;
   one.databases.for_each([&](Database source) {
     const std::optional<Database> place = selection.target_of(source_database(source));
@@ -78,7 +79,8 @@ void advise_on_staying_keys(const Context& context, const Candidate& one, const 
                   plan.may_replace && !context.request.partial ? "--replace" : "--merge overwrite"));
 }
 
-// `replaced` is the subset of the flush's databases that --replace empties.
+// Returns the flush's deleted keys as a source. `replaced` is the subset of the flush's databases that
+// --replace empties.
 Result<OpenedSource> source_of(const Context& context, const Candidate& one, DatabaseSet replaced) {
   Selection selection = one.selection;
   if (const Result<void> found = select_flushed_tenants(context, one.tenants, replaced, selection); !found)
@@ -145,8 +147,8 @@ Result<Report> undo(const Context& context, const FlushChoice& choice) {
   return report;
 }
 
-// Returns an error unless the request covers the whole flush, and every shard that keeps it can receive the
-// mark.
+// Returns an error unless the request covers the whole flush, and every shard that keeps the flush can be
+// told to forget it.
 Result<void> check_can_forget(const Candidate& one, const Target& target) {
   if (without(one.flush->filled(), one.databases).any())
     return Error{fmt::format(
@@ -197,8 +199,8 @@ Result<Report> forget(const Context& context, const std::vector<Candidate>& chos
 Result<Report> run_undo_flush(const Context& context) {
   const Request& request = context.request;
   if (request.abort) return run_restore(context);
-  // Run an empty job first as a barrier. A job begins only on shards with the newest topology, so afterwards
-  // all shards know of a tenant that was just dropped.
+  // Run a job without any keys first, as a barrier. A job begins only on shards with the newest topology, so
+  // afterwards all shards know of a tenant that was just dropped.
   if (request.flush == kAllFlushes && !request.load.is_dry_run) {
     if (const Result<void> done = run_empty_job(context.cluster, context.progress, kForgetTitle, {}); !done)
       return done.error();

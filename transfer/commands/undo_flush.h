@@ -16,7 +16,7 @@ namespace ringhold::transfer {
 std::optional<OpenedSource> open_newest_flush(const Context& context, const Layout& layout, UnixMs not_before,
                                               UnixMs moment);
 
-// Returns the marks that tell the shards that a restore from their archive has undone `flush`.
+// Returns the records that tell the shards that a restore from their archive has undone `flush`.
 std::vector<ShardMark> marks_of_undone(const Context& context, const Layout& layout, const Flush& flush);
 
 }  // namespace ringhold::transfer

@@ -27,7 +27,7 @@ acl::UserSet selected_users(const Context& context, const SourceUsers& users) {
   return set;
 }
 
-// `words` are the arguments of an ACL command.
+// Applies an ACL command to a dry run's copy of the users. `words` are the command's arguments.
 Result<void> simulate_acl_change(Cluster& cluster, acl::Words words) {
   Result<Layout> layout = cluster.layout();
   if (!layout) return layout.error();
@@ -96,7 +96,8 @@ Result<void> restore_users(const Context& context, const acl::UserSet& set, cons
     // user.
     if (running.users.contains(name) && running.find(name)->user->rules_text() == entry.user->rules_text())
       continue;
-    // The default user goes first, because the rule `cert` is refused while the default user is open.
+    // The default user goes first, because the rule `cert` is refused while the default user needs no
+    // password.
     lines.insert(name == acl::kDefaultUser ? lines.begin() + first_user : lines.end(),
                  fmt::format("setuser {} reset notenant {}", name, entry.user->rules_text()));
   }

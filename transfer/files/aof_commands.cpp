@@ -65,7 +65,8 @@ Result<void> AofCommands::translate(CommandWords words) {
   return taken;
 }
 
-// Splits MSETEX into one SET for each key, so that the keys need not be in the same partition.
+// Splits MSETEX into one SET for each key, so that its keys can be replayed separately when a large file is
+// split (aof_split.h).
 Result<void> AofCommands::split_msetex(CommandWords words) {
   const std::size_t end = 2 + 2 * parse_uint64(words[1]).value_or(0);
   std::vector<std::string_view> set = {"SET", {}, {}};

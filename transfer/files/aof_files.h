@@ -34,7 +34,7 @@ class AofFiles final : public AofLog {
   Result<void> read(AofSink& sink, Part part, const OnProgress& on_progress) override;
   std::uint64_t bytes() const override { return bytes_; }
 
-  // Opens the first file in advance for this number of readings, so that they succeed even if a server
+  // Opens the first file in advance for this number of read() calls, so that they succeed even if a server
   // replaces the file.
   Result<void> hold_open(std::size_t readings);
   // Returns true once after a reading has failed because of an unfinished transaction. The caller should then

@@ -14,8 +14,8 @@ namespace ringhold::transfer {
 
 using CommandWords = std::span<const std::string_view>;
 
-// Receives the content of an AofLog. An incompatible key may also arrive between commands, in which case it replaces its
-// key.
+// Receives the content of an AofLog. take_incompatible() may also be called between commands, in which case
+// the incompatible value replaces the key's earlier value.
 class AofSink : public RecordSink {
  public:
   // Receives a Ringhold command, MOVE, SWAPDB, or an untranslated JSON write to one key. It never receives

@@ -16,10 +16,11 @@ namespace ringhold::transfer {
 
 namespace {
 
-// A script may run for about a minute. It must terminate, because it would not be in the file if it had not
-// ended in Redis.
+// The number of time slices for which a script may run, which is about a minute. The script should end by
+// itself, because it would not be in the file if it had not ended in Redis.
 constexpr std::uint64_t kScriptSlicesMax = 6000;
-// A real server has only a few libraries, and the first incompatible keys are enough to stop an import.
+// The maximum number of incompatible function libraries that are remembered. A real server has only a few
+// libraries, and the first incompatible library is enough to stop an import.
 constexpr std::size_t kIncompatibleLibrariesMax = 1000;
 // Substrings of the errors with which a script fails in the replay although it succeeded in Redis.
 constexpr std::string_view kScriptRefusals[] = {
@@ -104,7 +105,8 @@ Result<void> AofReplay::take_command(SourceDatabase database, CommandWords words
   return check_size();
 }
 
-// The largest value is searched for only after some growth, because the search visits all keys.
+// Fails if the keys exceed the memory limit. The largest value does not count, but it is searched for only
+// after some growth, because the search visits all keys.
 Result<void> AofReplay::check_size() {
   if (!bytes_max_ || keys_.bytes() <= next_check_bytes_) return {};
   const std::uint64_t bytes = keys_.bytes();
@@ -123,7 +125,8 @@ Result<void> AofReplay::dispatch(const Call& call) {
   const CommandRow* const row = find_command_row(call.words);
   if (row == nullptr && equals_ignore_case(call.words[0], "swapdb")) return swap_databases(call);
   if (row == nullptr && equals_ignore_case(call.words[0], "move")) return move_key(call);
-  // The placeholder for an incompatible key is a stream, so stream commands would not fail on it with WRONGTYPE.
+  // The placeholder for an incompatible key is a stream, so stream commands would not fail on it with
+  // WRONGTYPE.
   if ((row == nullptr || row->group == CommandGroup::kStream) && propagate_incompatibility(call)) return {};
   if (row == nullptr)
     return Error{fmt::format("{} has a wrong number of arguments", to_upper(printable(call.words[0])))};
@@ -143,7 +146,7 @@ Result<void> AofReplay::execute(const Call& call, const CommandRow& row) {
   if (error.empty()) return {};
   if (row.id != CommandId::kFunctionLoad && row.id != CommandId::kFunctionRestore)
     return count_failure(call, error);
-  // Redis rejects these cases too, so they are failed commands and not incompatible keys.
+  // Redis rejects these cases too, so they count as failed commands and not as incompatible libraries.
   if (mentions(error, "already exists") || mentions(error, "Unknown option"))
     return count_failure(call, error);
   const std::string_view code = row.id == CommandId::kFunctionLoad ? call.words.back() : "FUNCTION RESTORE";
@@ -151,7 +154,8 @@ Result<void> AofReplay::execute(const Call& call, const CommandRow& row) {
                            {IncompatibilityKind::kFunction, std::string(error)});
 }
 
-// Up to Redis 4, and optionally up to Redis 6, the file contains scripts instead of their effects.
+// Executes a script. Up to Redis 4, and optionally up to Redis 6, the file contains scripts instead of their
+// effects.
 Result<void> AofReplay::execute_script(const Call& call, const CommandRow& row) {
   if (row.id == CommandId::kEval || row.id == CommandId::kScriptLoad) {
     const std::string_view text = call.words[row.id == CommandId::kEval ? 1 : 2];
@@ -202,8 +206,9 @@ void AofReplay::execute_json(const Call& call) {
   }
 }
 
-// Replacing the whole document makes an inexact key exact again, unless the key has an expiry time. That time
-// is still uncertain, because the source may have deleted the key in between.
+// A key whose value may differ from the source's becomes exact again when its whole document is replaced,
+// unless the key has an expiry time. That time is still uncertain, because the source may have deleted the
+// key in between.
 bool AofReplay::execute_translated(const Call& call) {
   const std::string_view key = call.words[1];
   const Incompatibility* cause = keys_.incompatibility(call.store, key);
@@ -217,8 +222,8 @@ bool AofReplay::execute_translated(const Call& call) {
 std::string_view AofReplay::run_handler_of(const Call& call, const CommandRow& row) {
   reply_.clear();
   ReplyWriter reply(reply_, RespVersion::k2);
-  // Libraries are not compiled here. The sink that receives them compiles them, and reports a failure as a
-  // incompatible key.
+  // Function libraries are not compiled here. The sink that receives them compiles them, and reports a
+  // library that fails as incompatible.
   const bool needs_lua = is_script(row) || row.id == CommandId::kScriptLoad;
   CommandContext context{.args = call.words,
                          .reply = reply,
@@ -275,7 +280,7 @@ Result<void> AofReplay::copy_key(const Call& call) {
   return copied ? Result<void>() : copied.error();
 }
 
-// The normal RESTORE handler is not used, because the value may be an incompatible key.
+// Executes RESTORE. The normal handler is not used, because Ringhold may be unable to store the value.
 Result<void> AofReplay::restore_key(const Call& call) {
   const CommandWords options = call.words.subspan(4);
   const auto has = [options](std::string_view name) {
@@ -298,8 +303,8 @@ Result<void> AofReplay::restore_key(const Call& call) {
   return {};
 }
 
-// If one of the command's keys is an incompatible key, marks all its keys as incompatible keys and returns true. The command's
-// effect on them is unknown.
+// If one of the command's keys is incompatible, marks all its keys as incompatible and returns true, because
+// the command's effect on them is unknown.
 bool AofReplay::propagate_incompatibility(const Call& call) {
   if (!keys_.may_have_incompatible_keys()) return false;
   find_command_keys(call.words, positions_);

@@ -53,9 +53,9 @@ class AofSource final : public Source {
 
  private:
   struct Piece {
-    std::unique_ptr<PartitionFile> file;  // Null if the piece is the whole of `files_`.
+    std::unique_ptr<PartitionFile> file;  // The partition's file, or null if the input has not been split.
     std::size_t splits = 0;
-    double share = 1;  // This piece's fraction of the whole input.
+    double share = 1;  // The fraction of the whole input that this partition holds.
     bool is_bounded = true;
   };
   using Pieces = std::list<Piece>;
@@ -107,9 +107,9 @@ class AofSource final : public Source {
     return replay.yield(*sink_, progress_in(range));
   }
 
-  // Replaces `piece` with its partitions, or removes its memory limit if it cannot be split. `part_read` is
-  // the fraction of the piece that was read when it exceeded the limit. Afterwards, `piece` points to the
-  // next piece to replay.
+  // Replaces `piece`, whose keys have exceeded the memory limit, with several partitions. If it cannot be
+  // split, its memory limit is removed instead. `part_read` is the fraction of `piece` that had been read.
+  // Afterwards, `piece` points to the next partition to replay.
   Result<void> split(Pieces::iterator& piece, double part_read, const OnProgress& on_progress) {
     Result<Split> made = Split{.obstacle = std::string(kTiedKeysObstacle)};
     if (piece->file == nullptr) remove_leftovers();
@@ -158,7 +158,7 @@ class AofSource final : public Source {
   std::unique_ptr<AofReplay> whole_;  // The finished replay, if the file was not split.
   std::size_t next_split_ = 0;
   KeyWarnings warnings_;
-  // The remaining members belong to the current reading.
+  // The remaining members belong to the current call of read().
   RecordSink* sink_ = nullptr;
   double progress_ = 0;
   FailedCommands failed_;

@@ -13,8 +13,8 @@ namespace ringhold::transfer {
 
 namespace {
 
-// Keys are grouped by hash bucket, and each bucket takes 4 bytes. Once there are half as many ties as
-// buckets, most buckets end up in one group.
+// Keys that one command uses together are grouped by hash bucket, and each bucket takes 4 bytes. Once half as
+// many pairs of keys have been joined as there are buckets, most buckets end up in one group.
 constexpr std::uint64_t kTieBucketsMin = 1U << 16U;
 constexpr std::uint64_t kTieBucketsMax = 1U << 24U;
 
@@ -46,7 +46,7 @@ class KeyGroups {
  private:
   std::uint64_t buckets_;
   std::uint64_t seed_;
-  std::vector<std::uint32_t> parents_;  // Empty until the first tie.
+  std::vector<std::uint32_t> parents_;  // Empty until the first two keys are joined.
 };
 
 // Returns the number of arguments per key for a command that can be split by key, and 0 for other commands.

@@ -68,7 +68,8 @@ std::string describe_other_file(std::string_view beginning) {
   return fmt::format("of an unknown kind, and begins with \"{}\"", printable(beginning.substr(0, 8)));
 }
 
-// Look for the auxiliary field with the value 1. Redis 7 has renamed that field.
+// Looks for the RDB's auxiliary field that marks a preamble, with the value 1. Redis 7 has renamed that
+// field.
 bool is_aof_preamble(std::string_view beginning) {
   return beginning.find(
              "\xFA\x0C"

@@ -22,7 +22,7 @@ constexpr std::string_view kAofDirectory = "appendonlydir";
 
 struct Sample {
   std::string path;
-  std::string beginning;  // Decompressed, if the file is gzipped.
+  std::string beginning;  // The file's first bytes, decompressed if the file is gzipped.
   std::uint64_t size = 0;
   bool is_gzipped = false;
   FileKind kind = FileKind::kOther;
@@ -41,8 +41,8 @@ bool is_named_as_part(std::string_view path) {
   return name.find(".incr.aof") != std::string_view::npos || name.find(".base.") != std::string_view::npos;
 }
 
-// The name takes precedence over the content, so that a damaged file is rejected instead of being skipped in
-// favour of an older file.
+// Returns the kind of file that the name suggests. The name takes precedence over the content, so that a
+// damaged file is rejected instead of being skipped in favour of an older file.
 std::optional<FileKind> kind_by_name(std::string_view name) {
   if (name.ends_with(".gz")) name.remove_suffix(3);
   if (name.ends_with(".manifest")) return FileKind::kManifest;
@@ -157,8 +157,8 @@ class FileFinder {
     return check_no_later_part(manifest, directory, *names);
   }
 
-  // Checks for parts that the manifest does not list. A manifest looks valid even if it was truncated at the
-  // end of a line, or copied before a rewrite began.
+  // Checks for append-only files that the manifest does not list. A manifest looks valid even if it was
+  // truncated at the end of a line, or copied before a rewrite began.
   Result<void> check_no_later_part(const Sample& manifest, const std::string& directory,
                                    const std::vector<std::string>& listed) {
     const auto last = number_of_part(listed.back());
@@ -178,7 +178,8 @@ class FileFinder {
     return {};
   }
 
-  // Skips the temporary files that Redis is still writing, and the files in which macOS stores attributes.
+  // Reads the beginning of each file in the directory. It skips the temporary files that Redis is still
+  // writing, and the files in which macOS stores attributes.
   Result<Samples> sample_directory(const std::string& directory) {
     const auto names = disk_.list_directory(directory);
     if (!names) return names.error();
@@ -200,7 +201,8 @@ class FileFinder {
     return samples;
   }
 
-  // Follows Redis's order of preference: a manifest, then a single append-only file, then an RDB.
+  // Chooses the directory's files in Redis's order of preference: a manifest, then a single append-only file,
+  // then an RDB.
   Result<void> add_directory(const std::string& directory) {
     if (disk_.file_exists(path_in(directory, "raft/identity")))
       return ringhold_file_error(directory, "a data directory");

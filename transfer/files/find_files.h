@@ -26,7 +26,8 @@ struct FoundFiles {
   std::vector<std::string> warnings;
 };
 
-// An error says what `path` is instead, and what to do. This must be called from a task.
+// Returns the Redis files at `path`. An error says what `path` is instead, and what to do. This must be
+// called from a task.
 Result<FoundFiles> find_redis_files(Tasks& tasks, const std::string& path);
 
 }  // namespace ringhold::transfer

@@ -18,7 +18,7 @@ inline constexpr std::size_t kInputPieceBytes = 256 * limits::kKiB;
 
 class InputFile {
  public:
-  // Bytes beyond `bytes_max` are ignored, because a server may be appending to the file.
+  // Opens the file. Bytes beyond `bytes_max` are ignored, because a server may be appending to the file.
   static Result<std::unique_ptr<InputFile>> open(
       Disk& disk, const std::string& path,
       std::uint64_t bytes_max = std::numeric_limits<std::uint64_t>::max());

@@ -61,7 +61,8 @@ double double_of_token(std::string_view number) {
   return value;
 }
 
-// Valkey prints the result of arithmetic with 17 digits, so its 0.10000000000000001 equals Ringhold's 0.1.
+// Returns true if the two texts denote the same number. Valkey prints the result of arithmetic with 17
+// digits, so its 0.10000000000000001 equals Ringhold's 0.1.
 bool is_same_number(std::string_view given, std::string_view stored) {
   const ExactDecimal value(given);
   return value == ExactDecimal(stored) ||

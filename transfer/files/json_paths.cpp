@@ -14,7 +14,8 @@ namespace {
 
 using SelectorKind = json::Selector::Kind;
 
-// Rejects special characters, because the JSON modules disagree on which characters end an unquoted name.
+// Returns false if the path has special characters, because the JSON modules disagree on which characters end
+// an unquoted name.
 bool has_plain_spelling(std::string_view path) {
   char quote = 0;
   for (const char byte : path.substr(path.starts_with('$') ? 1 : 0)) {
@@ -53,7 +54,8 @@ class LiteralComparison {
 
   bool tests_member() const { return !subject_.is_root(); }
 
-  // Returns nullopt for long numbers, which the modules round or wrap before they compare them.
+  // Evaluates the comparison for one value. Returns nullopt for long numbers, which the modules round or wrap
+  // before they compare them.
   std::optional<bool> holds_for(std::string_view candidate, JsonFlavour flavour) const {
     constexpr std::size_t kExactDigitsMax = 15;
     const std::optional<json::Matches> found = matches_in(candidate, subject_);

@@ -18,7 +18,7 @@ namespace ringhold::transfer {
 // other path.
 std::optional<json::Path> parse_plain_path(std::string_view text);
 bool has_negative_index(const json::Path& path);
-// Returns nullopt if evaluating the path takes too many steps.
+// Returns the path's matches in the document, or nullopt if evaluating the path is too much work.
 std::optional<json::Matches> matches_in(std::string_view document, const json::Path& path);
 
 // The maximum number of matches of a filter. Each match becomes a command, and each command scans the whole

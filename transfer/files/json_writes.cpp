@@ -17,7 +17,8 @@ namespace ringhold::transfer {
 
 namespace {
 
-// The member functions that translate a command return false if its effect is unknown.
+// Translates one JSON write of the source. The member functions that translate a command return false if its
+// effect is unknown.
 class JsonTranslator {
  public:
   using Write = std::vector<std::string_view>;  // A command whose third word is the path.
@@ -36,8 +37,8 @@ class JsonTranslator {
 
  private:
   bool is_valkey() const { return origin_.flavour == JsonFlavour::kValkey; }
-  // Before Redis 8.4, a match is skipped if its path begins like that of another match, as [10] begins like
-  // [1].
+  // Returns true if the source's module updates every match of a path. Before Redis 8.4, a match is skipped
+  // if its path begins like that of another match, as [10] begins like [1].
   bool replaces_all_matches() const { return is_valkey() || origin_.flavour == JsonFlavour::kRedis84; }
 
   bool add(const Write& write) {

@@ -12,8 +12,8 @@
 namespace ringhold::transfer {
 
 struct PartitionFile::Head {
-  // The words after the head depend on the kind: the key and its items, the library's code, the key and the
-  // cause, or the command.
+  // The kind of an entry in the file. It decides which words follow the entry's header: the key and its
+  // items, the library's code, the key and the reason why it is incompatible, or the command.
   enum class Kind : std::uint8_t { kRecord, kLibrary, kIncompatibleKey, kCommand };
 
   UnixMs deadline = 0;

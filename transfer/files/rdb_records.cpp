@@ -193,8 +193,9 @@ class RdbRecordMaker final : public rdb::FileVisitor {
     return is_taken;
   }
 
-  // Sends a full part before the next item is added, so that the last part is never empty. Each item counts 4
-  // extra bytes, so that empty items also fill a part.
+  // Passes the collected items to the sink if they fill a record. This is called before the next item is
+  // added, so that a value's last record is never empty. Each item counts 4 extra bytes, so that empty items
+  // also fill a record.
   bool make_room() {
     return ends_.empty() || bytes_.size() + ends_.size() * sizeof(std::uint32_t) < limits::record_bytes ||
            give_collected(false);

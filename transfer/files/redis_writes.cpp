@@ -151,7 +151,8 @@ WriteKind rewrite_hgetdel(const Rewriting& command) {
   return fields.empty() ? WriteKind::kUnknown : command.rewrite_as("HDEL", fields);
 }
 
-// The time is capped, because Valkey allows later expiry times than Redis and Ringhold do.
+// Rewrites a command that sets the expiry of hash fields. The time is capped, because Valkey allows later
+// expiry times than Redis and Ringhold do.
 template <bool IsSeconds, bool IsDate>
 WriteKind rewrite_hexpire(const Rewriting& command) {
   auto deadline = absolute_ms(command.words[2], IsSeconds, IsDate ? 0 : command.now);

@@ -14,13 +14,13 @@ namespace ringhold::transfer {
 
 namespace {
 
-// A placeholder stream has this count of added entries, which is more than XSETID accepts. Its last ID holds
-// the index of its cause.
+// The count of added entries that marks a stream as the placeholder for an incompatible key. It is more than
+// XSETID accepts. The placeholder's last ID holds an index into causes_.
 constexpr std::uint64_t kPlaceholderMark = std::numeric_limits<std::uint64_t>::max();
-// Causes differ in the names of types and commands. Beyond this number, new causes are distinguished only by
-// their reason.
+// The maximum number of distinct Incompatibility values, which differ in the names of types and commands.
+// Beyond this number, new values are distinguished only by their reason.
 constexpr std::size_t kIncompatibilitiesMax = 256;
-// This must be even, so that pairs stay together.
+// The number of items that copy() transfers at a time. It must be even, so that a field stays with its value.
 constexpr std::size_t kCopiedItemsMax = 1024;
 
 }  // namespace

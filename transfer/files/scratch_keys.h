@@ -51,9 +51,10 @@ class ScratchKeys {
   bool may_have_incompatible_keys() const { return !causes_.empty(); }
 
   std::uint64_t bytes() const;
-  // This visits every key.
+  // Returns the size of the largest value. This visits every key.
   std::uint64_t largest_value_bytes() const;
-  // Passes all records and incompatible keys to `sink`. The order depends only on the operations that were performed.
+  // Passes all records and incompatible keys to `sink`. The order depends only on the operations that were
+  // performed.
   Result<void> yield(RecordSink& sink, const OnProgress& on_progress) const;
 
  private:

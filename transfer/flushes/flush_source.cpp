@@ -75,8 +75,8 @@ class FlushSource final : public Source {
                              first_error->message)};
   }
 
-  // Waits until the replica has stored the files for `part`. The returned list contains only the point of
-  // `part`.
+  // Waits until the replica has stored the files from which `part`, one shard's share of a flush, can be
+  // undone. The returned list describes only those files.
   Result<KeptList> wait_until_kept(Keeper& keeper, const FlushPart& part) {
     for (const MonoTime until = tasks_.now() + limits::kShardTimeout;; tasks_.sleep(kPendingPause)) {
       Result<KeptList> list = keeper.list();
@@ -114,8 +114,8 @@ class FlushSource final : public Source {
                              keeper.name());
         }};
     std::iota(segments.numbers.begin(), segments.numbers.end(), point.first_segment);
-    // If the entry's index and term match, all earlier entries are correct too, regardless of any damage
-    // after it.
+    // Once the flush's own entry is found with the right index and term, all earlier entries are correct too.
+    // Damage after that entry does not matter.
     bool has_ended = false;
     const auto apply = [&](const raft::Entry& entry) -> Result<void> {
       if (entry.position.index < part.entry.index) return replay.apply(entry);

@@ -1,4 +1,4 @@
-// Keeper: gives access to one replica's kept files, from which flushes can be undone (see
+// Keeper: gives access to the snapshots and logs that one replica keeps so that flushes can be undone (see
 // cluster/raft_io/kept_history.h). It may be used only from a task.
 #pragma once
 
@@ -19,7 +19,7 @@ class Keeper {
   // Opens a file that `list` names. The file must not outlive the Keeper.
   virtual Result<std::unique_ptr<ReadableFile>> open(const raft_io::KeptList& list,
                                                      const std::string& file) = 0;
-  // True if the replica is running, so that a pending point will soon be stored.
+  // Returns true if the replica is running, so that it will soon store the files for a recent flush.
   virtual bool is_running() const { return true; }
 };
 

@@ -16,7 +16,8 @@ namespace ringhold::transfer {
 
 namespace {
 
-// The timeout is short, because the servers' own addresses may be unreachable from this machine.
+// The timeout for asking a replica for its flushes. It is short, because the servers' own addresses may be
+// unreachable from this machine.
 constexpr std::chrono::seconds kReplicaListTimeout{3};
 
 std::uint64_t keys_in(const FlushPart& part, DatabaseSet databases) {
@@ -31,13 +32,13 @@ DatabaseSet union_of(const std::vector<FlushPart>& parts, DatabaseSet FlushRecor
   return all;
 }
 
-// True if `part` belongs to `flush`. Parts without an id are matched by time, because a Redis Cluster client
-// sends a separate flush to each shard.
+// Returns true if `part`, which one shard has reported, belongs to `flush`. Parts without an id are matched
+// by time, because a Redis Cluster client sends a separate flush to each shard.
 bool belongs_to(const KeptFlush& flush, const FlushPart& part) {
   const FlushRecord& first = flush.first();
   const FlushRecord& own = part.record;
-  // The databases are not compared here, because several runs of one load may have cleared different
-  // databases.
+  // The databases are not compared here, because several attempts at one restore or import may have cleared
+  // different databases.
   if (own.cause != FlushCause::kCommand) return own.id == first.id && own.cause == first.cause;
   if (own.id != first.id || own.databases != first.databases) return false;
   const auto is_its_shard = [&part](const FlushPart& other) { return other.shard == part.shard; };
@@ -111,7 +112,8 @@ class FlushSearch {
       const auto [found, is_new] = parts_.try_emplace({list->shard, point.entry.index, point.number});
       FlushPart& part = found->second;
       if (is_new) part = {list->shard, name_of_shard(*list), point.entry, point.number, *record, 0, {}};
-      // Combine the marks of all replicas, because a replica may not have applied a mark yet.
+      // Combine the later updates of the flush's record from all replicas, because a replica may not have
+      // applied an update yet.
       part.record.loaded.add(record->loaded);
       part.record.undone.add(record->undone);
       part.record.is_forgotten = part.record.is_forgotten || record->is_forgotten;

@@ -1,4 +1,5 @@
-// Finds the flushes that a cluster's replicas know of, and joins the shards' parts of each flush.
+// Finds the flushes that a cluster's replicas know of, and joins the reports of different shards about the
+// same flush.
 #pragma once
 
 #include <memory>
@@ -10,18 +11,22 @@
 
 namespace ringhold::transfer {
 
+// One shard's share of a flush.
 struct FlushPart {
   Id128 shard;
   std::string shard_name;
+  // The log entry that contains the flush.
   raft::Position entry;
+  // Identifies the flush among the flushes in that entry.
   std::uint32_t number = 0;
   FlushRecord record;
   UnixMs kept_until = 0;                         // When the files expire, or 0 if no replica has the files.
   std::vector<std::shared_ptr<Keeper>> keepers;  // The replicas that may have the files.
 };
 
+// A flush of one or more shards, whose deleted keys the replicas may still keep.
 struct KeptFlush {
-  UnixMs time = 0;  // The time of the first part, adjusted so that it is unique among the flushes.
+  UnixMs time = 0;  // The time at the first shard, adjusted so that it is unique among the flushes.
   std::vector<FlushPart> parts;
 
   const FlushRecord& first() const { return parts.front().record; }
@@ -29,25 +34,26 @@ struct KeptFlush {
   DatabaseSet databases() const;
   // Returns the cleared databases that had keys.
   DatabaseSet filled() const;
-  // Returns the databases that were refilled by the load that caused this flush.
+  // Returns the databases that were refilled by the restore or import that caused this flush.
   DatabaseSet loaded() const;
   // Returns the databases for which this flush has been undone.
   DatabaseSet undone() const;
   // Returns the number of function libraries that are kept with this flush.
   std::uint64_t libraries() const;
-  // True if every part is forgotten or has no content.
+  // Returns true if, at every shard, the flush has been forgotten or has deleted nothing.
   bool is_forgotten() const;
   // Returns the number of deleted keys. This and the following functions consider only `databases`.
   std::uint64_t keys(DatabaseSet databases) const;
   // Returns when the first of the kept files expires, or 0 if no keys are kept.
   UnixMs kept_until(DatabaseSet databases) const;
-  // Describes the slots or databases that no part covers. Returns an empty string if all are covered.
+  // Describes the slots or databases for which no shard has reported this flush. Returns an empty string if
+  // there are none.
   std::string describe_unknown(DatabaseSet databases) const;
   // Returns the reason why some keys cannot be brought back, or an empty string if all can.
   std::string describe_missing(DatabaseSet databases) const;
 };
 
-// Groups the parts into flushes, in ascending order of time. This function is pure.
+// Groups the shards' reports into flushes, in ascending order of time. This function is pure.
 std::vector<KeptFlush> join_parts(std::vector<FlushPart> parts);
 
 struct KeptFlushes {

@@ -168,7 +168,8 @@ Result<void> FitCheck::take_incompatible(SourceDatabase database, std::string_vi
   return {};
 }
 
-// `bytes` is the total size of this record's items.
+// Returns true if the record's value is too large for the shard. `bytes` is the total size of this record's
+// items.
 bool FitCheck::is_too_large(const Record& record, std::size_t bytes, const ShardInfo& shard) {
   if (record.type == ValueType::kString) {
     if (record.is_first && record.is_last) return bytes > shard.value_bytes_max;
@@ -209,7 +210,8 @@ Result<void> FitCheck::take(const Record& record) {
         fmt::format("key '{}' is a JSON document or a stream of Redis 8.8, which its shard does not know "
                     "yet: upgrade all its servers",
                     printable(record.key))};
-  // The key counts twice, because a part also carries it in the temporary name.
+  // The key counts twice, because a large value is built under a temporary name that is about as long as the
+  // key.
   const bool exceeds_step = info.is_durable && bytes + 2 * record.key.size() > durable_step_bytes_max();
   const bool is_incompatible = is_too_large(record, bytes, info) || exceeds_step;
   const bool is_whole = record.is_first && record.is_last;

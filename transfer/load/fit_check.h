@@ -44,13 +44,17 @@ struct Contents {
   std::array<std::uint64_t, kWholeDatabases + 1> min_bytes_by_database{};
   std::array<std::uint64_t, kWholeDatabases + 1> keys_by_database{};  // Excludes expired keys.
   FunctionLibraries::Codes libraries;
+  // The number of keys that cannot be loaded, by reason.
   std::map<IncompatibilityKind, std::uint64_t> incompatible_keys;
-  // The number of IncompatibilityKind::kModule keys of each type, by the type's name (ForeignType::many).
+  // The number of keys of each type that Ringhold lacks, by the type's name (ForeignType::many).
   std::map<std::string, std::uint64_t> foreign_keys;
-  // The first limits::kIncompatibleKeysNamedMax incompatible keys, and the first incompatible key for each reason.
+  // The incompatible keys that the report lists: the first limits::kIncompatibleKeysNamedMax, and the first
+  // for each reason.
   std::vector<IncompatibleKey> named;
-  // The keys to skip: all keys that are too large, and up to limits::kIncompatibleKeysKeptMax other incompatible keys.
+  // The keys to skip: all keys that are too large, and up to limits::kIncompatibleKeysKeptMax other
+  // incompatible keys.
   std::set<SourceKey> left_out;
+  // False if `left_out` lacks some incompatible keys, because there are too many.
   bool has_all_left_out = true;
 };
 
@@ -88,20 +92,20 @@ class FitCheck final : public RecordSink {
   const Target& target_;
   Options options_;
   Contents contents_;
-  // For each value that is split into parts, the bytes seen so far.
+  // For each value that is split into several records, the number of bytes seen so far.
   std::map<SourceKey, std::uint64_t> open_;
   std::unique_ptr<Store> scratch_;
   std::vector<std::string> items_;  // A buffer that build() reuses.
   std::unique_ptr<ScriptEngine> scripts_;
 };
 
-// Adds the incompatible keys and each shard's memory requirement to `report`. Returns an error if a shard is much too
-// small, or if there are incompatible keys that --skip does not cover. The error names the first of those incompatible keys.
-// `replaced` is the set of databases whose current keys the load deletes.
+// Adds the incompatible keys and each shard's memory requirement to `report`. Returns an error if a shard is
+// much too small, or if there are incompatible keys that --skip does not cover. The error names the first of
+// those keys. `replaced` is the set of databases whose current keys will be deleted.
 Result<void> check_fit(const Contents& contents, const Selection& selection, const Target& target,
                        DatabaseSet replaced, Progress& progress, Report& report);
-// Returns an error if a shard is probably too small. Only a dry run checks this. A real run tries the load,
-// and stops if the memory runs out.
+// Returns an error if a shard is probably too small. Only a dry run checks this. Without --dry-run, the keys
+// are loaded until the memory runs out.
 Result<void> check_estimated_memory(const Contents& contents, const Target& target, DatabaseSet replaced);
 
 }  // namespace ringhold::transfer

@@ -1,4 +1,4 @@
-// FunctionPlan: the changes that a load makes to the target's function libraries.
+// FunctionPlan: the changes that a restore or import makes to the cluster's function libraries.
 #pragma once
 
 #include <string>
@@ -25,7 +25,7 @@ Result<FunctionLibraries::Codes> read_libraries(Cluster& cluster);
 Result<FunctionPlan> plan_functions(Cluster& cluster, const FunctionLibraries::Codes& source,
                                     Existing existing, bool replaces_all);
 
-// Sends the plan to all shards, in steps that store `position`. This is idempotent.
+// Sends the plan to all shards, which store `position` as the job's progress. This is idempotent.
 Result<void> send_functions(LoadRun& run, const FunctionPlan& plan, const std::string& position);
 
 }  // namespace ringhold::transfer

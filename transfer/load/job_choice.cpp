@@ -19,7 +19,8 @@ std::string list_jobs(const std::vector<LoadSpec>& jobs) {
   return list;
 }
 
-// A job's title contains the absolute path of an archive, so only the last component of a path is compared.
+// Returns the text by which a source is recognised in a job's title. The title contains the absolute path of
+// an archive, so only the last component of a path is compared.
 std::string phrase_of_place(std::string place) {
   while (place.size() > 1 && place.ends_with('/')) place.pop_back();
   return place.find("://") != std::string::npos ? place : place.substr(place.rfind('/') + 1);

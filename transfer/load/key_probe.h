@@ -1,5 +1,5 @@
-// KeyProbe: before a merge changes anything, asks the shards which of the source's keys already exist. It may
-// be used by only one task.
+// KeyProbe: asks the shards which of the source's keys already exist, before a restore or import with --merge
+// changes anything. It may be used by only one task.
 #pragma once
 
 #include <cstdint>
@@ -32,7 +32,8 @@ class KeyProbe {
   Cluster& cluster_;
   const Target& target_;
   std::map<std::size_t, ShardLink> links_;
-  std::map<NamedKey, std::uint64_t> open_;  // For each value that is split into parts, the bytes seen so far.
+  // For each value that is split into several records, the number of bytes seen so far.
+  std::map<NamedKey, std::uint64_t> open_;
   // The keys that have not been looked up yet, by shard and database.
   std::map<std::pair<std::size_t, Database>, std::vector<ExistingKeys::Key>> pending_;
   std::size_t pending_keys_ = 0;

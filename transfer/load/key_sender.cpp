@@ -62,8 +62,8 @@ std::string KeySender::position() const {
   return fmt::format("{}{}:{:x}", kCountOfPieces, pieces_, order_digest_);
 }
 
-// Counts a piece and adds it to the digest. Skipping pieces by count is correct only if the digest matches
-// the digest in the shard's position.
+// Counts one piece of the source, and adds it to the digest. A resumed job skips pieces by their count, which
+// is correct only if the digest matches the digest that the shard has stored.
 Result<void> KeySender::count_piece(const Record& piece) {
   constexpr std::uint64_t kOddMultiplier = 0x9e3779b97f4a7c15;
   const auto mix = [this](std::uint64_t number) {

@@ -1,8 +1,8 @@
-// KeySender: routes records to their shards, and sends them as the steps of a LoadRun.
+// KeySender: routes records to their shards, and sends them in numbered batches (steps) through a LoadRun.
 //
-// The sender cuts the records into pieces, and counts the pieces. Each step stores the current count as its
-// position. A later process that reads the same records can therefore skip the pieces that a shard already
-// has.
+// The sender cuts the records into pieces, and counts the pieces. With each batch, the shard stores the
+// current count as its position. A later process that reads the same records can therefore skip the pieces
+// that a shard already has.
 #pragma once
 
 #include <cstdint>
@@ -19,9 +19,10 @@ namespace ringhold::transfer {
 class KeySender final : public RecordSink {
  public:
   struct Options {
+    // The number of milliseconds that is added to every expiry time.
     UnixMs deadlines_later_by = 0;
-    // If set, this function supplies the position for each step of a shard, instead of the count of pieces.
-    // No record is skipped in that case.
+    // If set, this function supplies the position that a shard stores with each batch, instead of the count
+    // of pieces. No record is skipped in that case.
     std::function<std::string(std::size_t shard)> position;
   };
   // The referenced objects must outlive the KeySender. `left_out` is the set of keys to skip, from FitCheck.
@@ -37,14 +38,14 @@ class KeySender final : public RecordSink {
   void warn(std::string_view text) override { progress_.warn(text); }
   void advance(std::uint64_t done, std::uint64_t total) override;
 
-  // Returns the position after all records so far. It includes the records that are still buffered in the
-  // run's writers.
+  // Returns the position in the source after all records so far. It includes the records that are still
+  // buffered in the LoadRun.
   std::string position() const;
   // Call this after the last record. Returns an error if the skipped records differ from the records that the
   // shards already have.
   Result<void> check_order();
-  // True if the source has yielded its records in a different order than before. The load must then start
-  // over.
+  // Returns true if the source has yielded its records in a different order than for the interrupted job. The
+  // job must then start over.
   bool has_other_order() const { return has_other_order_; }
 
  private:
@@ -65,11 +66,12 @@ class KeySender final : public RecordSink {
   const std::set<SourceKey>& left_out_;
   Options options_;
   std::uint64_t pieces_ = 0;
-  // For each shard, the number of the first piece that the shard has not applied.
+  // For each shard, the number of pieces of the source that it had applied before this process started.
   std::vector<std::uint64_t> applied_;
   std::map<SourceKey, OpenValue> open_;
-  std::uint64_t order_digest_ = 0;  // A digest of the pieces so far.
-  // The shards' stored positions that the reading has not reached and verified yet, by their count of pieces.
+  std::uint64_t order_digest_ = 0;  // A digest of all pieces of the source so far.
+  // The positions that the shards have stored, and that have not been reached and verified yet, by their
+  // count of pieces.
   std::multimap<std::uint64_t, std::string> unverified_positions_;
   bool has_other_order_ = false;
 };

@@ -43,7 +43,8 @@ std::vector<DatabasePlan> LoadPlan::databases() const {
   const DatabaseSet emptied = emptied_by(*this);
   DatabaseSet::all().for_each([&](Database database) {
     const std::uint64_t both = std::min(keys_in_both.count(database), incoming[database.number]);
-    // Clients keep writing during a merge, so `both` may exceed the earlier count.
+    // Clients keep writing during a merge, so the number of keys on both sides may exceed the earlier count
+    // of the cluster's keys.
     const std::uint64_t had = std::max(present[database.number], both);
     DatabasePlan plan{.database = database, .loaded = incoming[database.number]};
     if (had == 0 && plan.loaded == 0) return;

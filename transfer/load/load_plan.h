@@ -40,21 +40,24 @@ struct LoadPlan {
   bool deletes() const { return databases_losing_keys().any() || !lost_libraries().empty(); }
   // True if `ringhold undo-flush` can bring back what this plan deletes.
   bool is_undoable() const { return existing == Existing::kReplace && why_not_kept.empty(); }
-  // Returns the databases whose existing keys cause the load to be refused.
+  // Returns the databases whose existing keys cause the restore or import to be refused.
   DatabaseSet blocking_databases() const;
   // Returns the plan that the same command would have with --replace.
   LoadPlan with_replace() const;
-  // Sets the databases of `run`, and allows the run to delete keys only where this plan deletes keys.
+  // Sets the databases in the options of a LoadRun, and allows it to delete keys only where this plan deletes
+  // keys.
   void bind(LoadRun::Options& run) const;
   // Copies the target's key counts into `present`. The counts are exact once the databases are closed to
   // clients.
   void count(const Target& target);
 
   Existing existing = Existing::kRefuse;
-  // Here, `needed` also includes the databases that receive keys, and `spare` contains only empty databases.
+  // The source's scope. Here, `needed` also includes the databases that receive keys, and `spare` contains
+  // only empty databases.
   SourceScope scope;
   TenantTable tenants;
   KeyCounts present{};  // The number of keys in each database of the target.
+  // The number of keys that each database of the target receives.
   KeyCounts incoming{};
   ExistingKeys keys_in_both;  // For a merge, the keys that exist in both the source and the target.
   // The target's libraries for which the source has different code.

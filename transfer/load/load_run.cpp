@@ -60,7 +60,7 @@ Result<bool> begin_everywhere(Cluster& cluster, const Target& target, const Load
 }
 
 // Aborts the job with this name on the shards where aborting deletes no keys: where the job has not changed
-// anything yet, or where it is a merge. If the job stayed open, it would block a resize.
+// anything yet, or where it uses --merge. If the job stayed open, it would block slot migrations.
 Result<void> withdraw(Cluster& cluster, std::uint64_t name) {
   const Result<Target> target = survey(cluster, name);
   if (!target) return target.error();
@@ -259,7 +259,7 @@ Result<std::unique_ptr<LoadRun>> LoadRun::begin(Cluster& cluster, Progress& prog
   const std::uint64_t token = draw_token(cluster);
   Result<Target> target = begin_at_rest(cluster, progress, options, spec, token);
   if (!target) return target.error();
-  // A client may have written just before the databases were closed.
+  // Check for existing keys again, because a client may have written just before the databases were closed.
   if (const Result<void> allowed = check_existing(*target, options); !allowed) {
     static_cast<void>(withdraw(cluster, spec.name));
     return allowed.error();
@@ -276,7 +276,8 @@ Result<std::unique_ptr<LoadRun>> LoadRun::resume(Cluster& cluster, Target target
   std::erase_if(members.shards, [&spec](const TargetShard& shard) { return !has_run(shard, spec.run); });
   if (const Result<bool> begun = begin_everywhere(cluster, members, spec, token); !begun)
     return begun.error();
-  // Read the status again, because steps of the previous loader may have arrived until BEGIN displaced it.
+  // Read the status again, because the previous process of this job may have sent more keys until LOAD BEGIN
+  // displaced it.
   for (TargetShard& shard : target.shards) {
     if (!has_run(shard, spec.run)) continue;
     ShardLink link(cluster, shard.name);
@@ -325,7 +326,7 @@ void LoadRun::clear(const Options& options) {
                              });
   for (std::size_t shard = 0; shard < shards(); ++shard) {
     writer(shard).add_phase(LoadPhase::kLoading);
-    // Use the databases of the shard's job, which include the databases that an earlier run has filled.
+    // Use the databases of the shard's job, which include the databases that an earlier attempt has filled.
     if (spec_.mode == LoadMode::kClose) {
       target_.shards[shard].job->spec.databases.for_each(
           [&](Database database) { writer(shard).add_clear(database, nullptr); });
@@ -376,7 +377,7 @@ Result<LoadCounts> LoadRun::end(const std::string& position) {
   if (const Result<void> drained = drain(); !drained) return drained.error();
   if (const Result<void> ended = end_run(cluster_, target_, spec_.run, /*is_done=*/true); !ended)
     return ended.error();
-  // The load has succeeded, even if its statistics cannot be fetched.
+  // The job has succeeded, even if its statistics cannot be fetched.
   const Result<Target> after = survey(cluster_, spec_.name);
   if (!after) return LoadCounts();
   for (const TargetShard& shard : after->shards) {

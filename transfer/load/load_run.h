@@ -1,6 +1,6 @@
-// LoadRun: drives a load job on all shards. It begins the job or takes it over from an earlier process, sends
-// the steps, and ends the job. The rules are in dataserver/load/README.md. A LoadRun may be used by only one
-// task.
+// LoadRun: drives one attempt (a run) at a restore or import on all shards. It begins the job or takes it
+// over from an earlier process, sends the keys in numbered batches (steps), and ends the job. The rules are
+// in dataserver/load/README.md. A LoadRun may be used by only one task.
 //
 // Destroying a LoadRun leaves the job open, as killing the process does. Repeating the command resumes the
 // job.
@@ -20,6 +20,7 @@
 
 namespace ringhold::transfer {
 
+// An update to one shard's record of a flush, for example that the flush has been undone.
 struct ShardMark {
   Id128 shard;
   FlushMark mark;
@@ -30,17 +31,17 @@ class LoadRun {
   struct Options {
     LoadSpec spec;  // begin() fills in `spec.run` and `spec.mode`.
     Existing existing = Existing::kRefuse;
-    // How long to retry when a shard accepts no steps.
+    // How long to retry when a shard accepts no keys.
     std::chrono::microseconds timeout = limits::kShardTimeout;
     // The tenants that the load writes to. See Selection::written_tenants().
     std::vector<Tenant> tenants = {};
     // If set, the shards record whether the restore has left out users.
     std::optional<LeftOutUsers> left_out_users = {};
-    // The databases whose keys may be deleted. Unless the load merges, its other databases must be empty.
+    // The databases whose keys may be deleted. Without --merge, the job's other databases must be empty.
     DatabaseSet replaced = {};
     bool loses_libraries = false;
     bool forgets = false;  // If true, the shards do not keep the deleted data for undo-flush.
-    // Marks on kept flushes, each of which is sent with the last step for its shard.
+    // Updates to the shards' records of flushes. Each is sent with the last batch for its shard.
     std::vector<ShardMark> marks = {};
   };
 
@@ -55,38 +56,39 @@ class LoadRun {
   // Returns the job with this name if it is open and every shard can resume it. Otherwise returns null.
   static const LoadJob* resumable(const Target& target, std::uint64_t name);
 
-  // Begins a new run, which replaces any earlier run with the same name. Waits while the job's slots are
-  // migrating. Unless the load merges, its databases are closed to clients when this returns, and the first
-  // steps clear them.
+  // Begins the job from the start, which replaces any earlier attempt with the same name. Waits while the
+  // job's slots are migrating. Without --merge, the job's databases are closed to clients when this returns,
+  // and the first batches clear them.
   static Result<std::unique_ptr<LoadRun>> begin(Cluster& cluster, Progress& progress, const Options& options);
-  // Takes over an interrupted run. Precondition: resumable(target, options.spec.name) is not null.
+  // Takes over an interrupted job, and continues where it stopped. Precondition: resumable(target,
+  // options.spec.name) is not null.
   static Result<std::unique_ptr<LoadRun>> resume(Cluster& cluster, Target target, const Options& options);
 
   const Target& target() const { return target_; }
   const LoadSpec& spec() const { return spec_; }
   std::size_t shards() const { return feeds_.size(); }
-  // Returns the size at which a step should be sent.
+  // Returns the size at which a shard's batch of keys (a step) should be sent.
   std::size_t step_bytes() const { return step_bytes_; }
-  // Returns the position of the shard's last acknowledged step. It is empty until a step with a position has
-  // been acknowledged.
+  // Returns the position in the source that the shard has stored with its last acknowledged batch. It is
+  // empty until a batch with a position has been acknowledged.
   const std::string& position(std::size_t shard) const { return feeds_[shard]->position(); }
-  // True if the shard had already ended the run before resume(). No steps may be sent to such a shard.
+  // Returns true if the shard had already ended the job before resume(). Nothing may be sent to such a shard.
   bool is_done(std::size_t shard) const;
 
   StepWriter& writer(std::size_t shard) { return feeds_[shard]->writer(); }
-  // Sends the content of the shard's writer as one step, which also stores `position`. Waits while too many
-  // bytes are unacknowledged.
+  // Sends the content of the shard's writer as one batch, with which the shard also stores `position`. Waits
+  // while too many bytes are unacknowledged.
   Result<void> send(std::size_t shard, std::string position);
   std::size_t unacknowledged_bytes(std::size_t shard) const { return feeds_[shard]->unacknowledged_bytes(); }
-  // Returns an error if a shard has stopped accepting steps.
+  // Returns an error if a shard has stopped accepting the job's batches.
   Result<void> check() const;
-  // True if a shard has lost steps because it is a cache that has restarted. Starting the load over may then
-  // succeed.
+  // Returns true if a shard has lost acknowledged batches because it is a cache that has restarted. Starting
+  // the job over may then succeed.
   bool has_lost_steps() const;
-  // Waits until all steps are acknowledged.
+  // Waits until the shards have acknowledged all batches.
   Result<void> drain();
 
-  // Sends each shard its last step, with the remaining content of its writer, and then ends the job. Returns
+  // Sends each shard its last batch, with the remaining content of its writer, and then ends the job. Returns
   // the counts summed over all shards.
   Result<LoadCounts> end(const std::string& position);
   // Returns the keys that already existed during a merge, on all shards. The result is valid once end() has
@@ -108,11 +110,12 @@ class LoadRun {
   ExistingKeys existing_keys_;
 };
 
-// Begins a job that closes its databases, and sends no step, so their keys stay. It waits while the job's
-// slots move, and sets `spec.run`. Returns the target as it is once all shards have begun.
+// Begins a job that closes its databases to clients, but sends nothing, so that their keys stay. It waits
+// while the job's slots migrate, and sets `spec.run`. Returns the state of the shards once all have begun.
 Result<Target> begin_without_steps(Cluster& cluster, Progress& progress, LoadSpec& spec);
 
-// Runs a job that has no databases. Such a job only delivers the marks and the `left_out_users` of `options`.
+// Runs a job that has no databases. Such a job only delivers the `marks` and the `left_out_users` of
+// `options` to the shards.
 Result<void> run_empty_job(Cluster& cluster, Progress& progress, const std::string& title,
                            LoadRun::Options options);
 
@@ -120,10 +123,10 @@ Result<void> run_empty_job(Cluster& cluster, Progress& progress, const std::stri
 // recorded such users.
 Result<bool> waive_left_out_users(Cluster& cluster, Progress& progress);
 
-// True if one shard has completed and ended a run that is still open on other shards. Such a run can be
-// resumed or ended, but cannot start over.
+// Returns true if one shard has completed and ended a job that is still open on other shards. Such a job can
+// be resumed or ended, but cannot start over.
 bool is_partly_done(const Target& target);
-// Returns the counts summed over the shards that have this run.
+// Returns the counts of loaded keys, summed over the shards that have the job's attempt with the id `run`.
 LoadCounts counts_of(const Target& target, std::uint64_t run);
 
 }  // namespace ringhold::transfer

@@ -30,7 +30,7 @@ struct LoadNote {
     note.deadlines_later_by = static_cast<UnixMs>(in.u64());
     return note;
   }
-  // `total_keys` is omitted if it is 0. See LoadSpec::total_keys.
+  // Encodes the note. `total_keys` is omitted if it is 0. See LoadSpec::total_keys.
   std::string encode(std::uint64_t total_keys) const {
     ByteBuffer bytes;
     WireWriter out(bytes);
@@ -71,7 +71,7 @@ class SourceLoad {
     const LoadJob* job = target_.open_job();
     if (is_partly_done(target_) && all_are_complete() && !request_.is_dry_run)
       return end_remaining_shards(job->spec.run);
-    // A job that has to start over still loads the point in time that its first run chose.
+    // A job that has to start over still loads the point in time that its first attempt chose.
     Result<OpenedSource> opened = open(target_, job != nullptr ? LoadNote::of(*job).moment : 0);
     if (!opened) return opened.error();
     opened_ = std::move(*opened);
@@ -147,8 +147,8 @@ class SourceLoad {
     const UnixMs now = cluster_.tasks().wall_ms();
     const UnixMs later = request_.ttl_remaining ? now - opened_.moment_by_clock : 0;
     progress_.begin("checking");
-    // Probe for existing keys only if they must be known in advance, or if the shards are too old to report
-    // them after the merge.
+    // Look up the existing keys only if they must be known in advance, or if the shards' release is too old
+    // to report them after the merge.
     const bool may_ask =
         request_.confirm && (request_.always_asks || request_.existing == Existing::kOverwrite);
     const bool probes = is_merge(request_.existing) &&
@@ -177,8 +177,8 @@ class SourceLoad {
     return opened_.same_if == SameLoad::kAlways || earlier.fingerprint == note_.fingerprint;
   }
 
-  // Returns the job of an earlier, completed run of this command, or null. A script may repeat the command
-  // after it was killed, and loading again would undo what clients have written since.
+  // Returns the job that an earlier invocation of this command has completed, or null. A script may repeat
+  // the command after it was killed, and loading again would undo what clients have written since.
   const LoadJob* completed_job() const {
     if (request_.again || target_.open_job() != nullptr || !target_.filled(options_.spec.databases).any())
       return nullptr;
@@ -196,8 +196,8 @@ class SourceLoad {
         "nothing was loaded now: this command was completed at {}. To load once more, say --again",
         format_time(job.changed_at)));
     report_.fields.flag("loaded", false).time("completed", job.changed_at);
-    // A live source may have changed since then. Report a failure, so that a script does not assume that it
-    // has a current copy.
+    // A running Redis may have changed since the completed import. Report a failure, so that a script does
+    // not assume that it has a current copy.
     if (opened_.is_live) {
       report_.failure = std::move(report_.lines.back());
       report_.lines.pop_back();
@@ -205,7 +205,8 @@ class SourceLoad {
     return std::move(report_);
   }
 
-  // The line includes the age, so that the user notices a mistaken time zone.
+  // Returns the line that says which point in time is loaded. It includes the age, so that the user notices a
+  // mistaken time zone.
   std::string point_in_time() const {
     if (!opened_.is_earlier_state || opened_.moment_by_clock == 0) return {};
     const UnixMs age = std::max<UnixMs>(cluster_.tasks().wall_ms() - opened_.moment_by_clock, 0);
@@ -261,7 +262,7 @@ class SourceLoad {
     return request_.is_dry_run ? predict_errors(merges) : Result<void>();
   }
 
-  // Returns the errors that a real run would encounter, so that a dry run can report them.
+  // Returns the errors that the command would encounter without --dry-run, so that a dry run can report them.
   Result<void> predict_errors(bool merges) const {
     if (job_to_resume() != nullptr || (is_partly_done(target_) && all_are_complete())) return {};
     if (is_partly_done(target_)) return Error{kPartlyDone};
@@ -342,7 +343,8 @@ class SourceLoad {
   bool has_other_order_ = false;
   OpenedSource opened_;
   Contents contents_;
-  ExistingKeys keys_in_both_;  // Holds the probe's result until it is moved into `plan_`.
+  // The keys that KeyProbe has found in both the source and the cluster, until they are moved into `plan_`.
+  ExistingKeys keys_in_both_;
   LoadPlan plan_;
   LoadNote note_;
   LoadRun::Options options_;

@@ -14,7 +14,7 @@
 
 namespace ringhold::transfer {
 
-// How to decide whether a command repeats a completed load that had the same command line.
+// Says how to decide whether a command repeats a completed job that had the same command line.
 enum class SameLoad : std::uint8_t {
   kByFingerprint,
   kByMoment,  // Compare the point in time, because the archive may have new objects for the same time.
@@ -30,7 +30,7 @@ struct OpenedSource {
   UnixMs moment_by_clock = 0;
   // True if Ringhold has not written the source. See FitCheck::Options::builds_values.
   bool is_foreign = false;
-  // True if the source changes while it is read. An interrupted load of such a source cannot be resumed.
+  // True if the source changes while it is read. An interrupted import of such a source cannot be resumed.
   bool is_live = false;
   SameLoad same_if = SameLoad::kByFingerprint;
   // True if the source is an earlier state of a Ringhold cluster. Loading more databases than the user
@@ -39,21 +39,22 @@ struct OpenedSource {
   SourceScope scope = {};
   // If set, this replaces the selection of the request.
   std::optional<Selection> selection;
-  // If set, this is called after the first reading of the source. It may refuse the load, or add to the run's
-  // options.
+  // If set, this is called after the source has been checked. It may refuse to load the source, or add to the
+  // options of the LoadRun.
   std::function<Result<void>(const Target&, const Contents&, LoadRun::Options&)> after_check = {};
   // If set, this builds and checks the plan instead of make_plan(). The dry run of `import --follow` uses it.
   std::function<Result<LoadPlan>(const Target&, const Contents&, Report&)> own_plan = {};
   // If set, this adds advice to the report on how to retrieve the values that a merge has not loaded.
   std::function<void(const Target&, const LoadPlan&, Report&)> advise = {};
-  std::vector<ShardMark> marks = {};  // See LoadRun::Options::marks.
+  // Updates to the shards' records of flushes. See LoadRun::Options::marks.
+  std::vector<ShardMark> marks = {};
 };
 
 // Opens the source. `moment` is the point in time of the job that is being resumed, or 0 for a new job.
 using OpenSource = std::function<Result<OpenedSource>(const Target& target, UnixMs moment)>;
 
-// If the source does not fit or the plan is refused, the result is a Report with `failure` set, whose lines
-// give the details.
+// Checks the source and loads it. If the cluster cannot hold the source, or the plan is refused, the result
+// is a Report with `failure` set, whose lines give the details.
 Result<Report> load_source(Cluster& cluster, Progress& progress, const LoadRequest& request,
                            const OpenSource& open);
 

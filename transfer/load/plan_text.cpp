@@ -88,7 +88,8 @@ std::vector<std::string> lines_of_plan(const LoadPlan& plan, const PlanVerbs& ve
   return lines;
 }
 
-// Describes what prevents the load. Returns an empty string if nothing does.
+// Describes the existing keys or libraries that prevent the restore or import. Returns an empty string if
+// nothing does.
 std::string obstacle_of(const LoadPlan& plan, bool follows) {
   if (plan.existing != Existing::kRefuse) return {};
   if (plan.blocking_databases().any()) return "keys in " + describe(plan.blocking_databases(), plan.tenants);

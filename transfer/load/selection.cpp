@@ -98,8 +98,8 @@ void Selection::take_only_renamed() {
   for (const auto& [from, to] : renamed_) only_.insert(from);
 }
 
-// The redirection is expressed as a renaming, so that text() has the same meaning at both addresses of a
-// proxy.
+// The redirection is recorded as a renaming of database 0, so that text() has the same meaning at a proxy's
+// main address and at its --one-redis address.
 Result<void> Selection::redirect_to_one_redis() {
   int sources = 0;
   for (auto& [from, to] : renamed_) {

@@ -19,7 +19,7 @@ class Selection {
   // renames database 0.
   Result<void> add_databases(std::string_view text);
   Result<void> set_match(const std::string& pattern);
-  // Parses the argument of --skip, a comma-separated list of IncompatibilityKind names.
+  // Parses the argument of --skip, a comma-separated list of the kinds of incompatible keys to leave out.
   Result<void> add_skipped(std::string_view text);
   void take_only(DatabaseSet databases);
   // Selects only the databases that are renamed. Precondition: renames().
@@ -81,7 +81,7 @@ class Selection {
   bool has_database_filter() const { return !only_.empty() || !source_tenant_.empty(); }
   // True if nothing is filtered or renamed. Only then does a restore include all tenants.
   bool takes_all() const { return !is_partial() && renamed_.empty(); }
-  // True if only a part of the source is selected. A partial load does not change the function libraries.
+  // Returns true if only a part of the source is selected. The function libraries are then left unchanged.
   bool is_partial() const { return has_match() || has_database_filter(); }
   bool skips(IncompatibilityKind reason) const { return skipped_.contains(reason); }
   // Returns the selection as command-line options, each preceded by a space. --skip is omitted. Equal

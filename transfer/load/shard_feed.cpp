@@ -18,8 +18,8 @@ void ShardFeed::seal(std::string position) {
   add_step(writer_, std::move(position));
 }
 
-// Heartbeats are needed because a source may take minutes to produce its next key, for example while it
-// replays a log.
+// Sends empty batches as a heartbeat. They are needed because a source may take minutes to produce its next
+// key, for example while it replays a log.
 void ShardFeed::keep_alive() {
   while (!options_.has_ended && !error_ && !has_left_) {
     const std::uint64_t step = options_.next_step;
@@ -64,8 +64,8 @@ Error ShardFeed::send_on(RespConnection& connection) {
       connection.send(words);
     }
     const auto has_work = [&] { return sent < steps_.size() || connection.can_receive(); };
-    // Send new steps without waiting for earlier replies. But if no reply has come for a while, stop sending
-    // and wait for the reply.
+    // Send new batches without waiting for earlier replies. But if no reply has come for a while, stop
+    // sending and wait for the reply.
     sent == 0 ? tasks.wait(has_work) : void(tasks.wait_for(has_work, limits::kReplySilenceMax / 2));
     if (sent < steps_.size() && !connection.can_receive() &&
         (sent == 0 || tasks.now() - acknowledged_at_ < limits::kReplySilenceMax)) {
@@ -85,8 +85,8 @@ Error ShardFeed::send_on(RespConnection& connection) {
   }
 }
 
-// `is_first` is true if the reply is for the first step on this connection. That step cannot have overtaken
-// an earlier step.
+// Handles the shard's error reply to a batch. `is_first` is true if the reply is for the first batch on this
+// connection, which cannot have overtaken an earlier batch.
 Error ShardFeed::on_error(const ReplyValue& reply, bool is_first) {
   Error why = explain(reply, shard_);
   if (is_temporary(reply) || (has_code(reply, kLoadOutOfOrder) && !is_first)) return why;

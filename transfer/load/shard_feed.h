@@ -1,6 +1,7 @@
-// ShardFeed: sends the steps of a load to one shard. Steps are pipelined, and are resent until they are
-// acknowledged. Resending is safe, because the shard applies each step number only once. While there is
-// nothing to send, the feed sends empty steps as a heartbeat.
+// ShardFeed: sends the keys of a restore or import to one shard, in numbered batches that are called steps.
+// Steps are pipelined, and are resent until they are acknowledged. Resending is safe, because the shard
+// applies each step number only once. While there is nothing to send, the feed sends empty steps as a
+// heartbeat.
 #pragma once
 
 #include <cstdint>
@@ -17,28 +18,30 @@ namespace ringhold::transfer {
 class ShardFeed {
  public:
   struct Options {
+    // Identifies this process to the shard, which refuses batches with any other token.
     std::uint64_t token = 0;
     std::uint64_t next_step = 0;
     std::string position;
-    std::uint64_t life = 0;  // The shard's ShardInfo::life, which is used to detect a restart.
+    std::uint64_t life = 0;  // The shard's ShardInfo::life, which changes when a cache restarts.
     std::size_t piece_bytes_max = limits::kStepPieceBytes;
     bool may_leave = false;  // True if the shard owns none of the job's slots, so it may leave the cluster.
-    bool has_ended = false;  // True if the shard has already ended the job. It then receives no steps.
+    bool has_ended = false;  // True if the shard has already ended the job. Nothing is sent to it then.
     std::chrono::microseconds timeout = limits::kShardTimeout;
   };
   ShardFeed(Cluster& cluster, ShardName shard, Options options);
 
-  // Returns the writer that collects the operations of the next step.
+  // Returns the writer that collects the operations of the next batch.
   StepWriter& writer() { return writer_; }
-  // Queues the writer's operations as one step, which also stores `position`. This does not wait, so the
-  // caller must limit unacknowledged_bytes().
+  // Queues the writer's operations as one batch, with which the shard also stores `position`. This does not
+  // wait, so the caller must limit unacknowledged_bytes().
   void seal(std::string position);
   std::size_t unacknowledged_bytes() const { return bytes_; }
-  // Returns the position of the last acknowledged step.
+  // Returns the position in the source that was stored with the last acknowledged batch.
   const std::string& position() const { return options_.position; }
 
   const std::optional<Error>& error() const { return error_; }
-  // True if error() means that the shard has lost steps or the whole job. This happens when a cache restarts.
+  // Returns true if error() means that the shard has lost acknowledged batches or the whole job. This happens
+  // when a cache restarts.
   bool has_lost_steps() const { return has_lost_steps_; }
 
  private:
@@ -51,7 +54,7 @@ class ShardFeed {
   void add_step(StepWriter& writer, std::string position);
   void keep_alive();
   void run();
-  // Sends steps until the connection becomes unusable, and returns the reason.
+  // Sends batches until the connection becomes unusable, and returns the reason.
   Error send_on(RespConnection& connection);
   Error on_error(const ReplyValue& reply, bool is_first);
 
@@ -59,7 +62,7 @@ class ShardFeed {
   ShardName shard_;
   Options options_;
   StepWriter writer_;
-  std::deque<Step> steps_;  // The steps that are not acknowledged yet.
+  std::deque<Step> steps_;
   std::size_t bytes_ = 0;
   MonoTime acknowledged_at_{};
   std::optional<MonoTime> failing_since_;

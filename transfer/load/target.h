@@ -1,4 +1,5 @@
-// Target: the state that all shards of a cluster reported at about the same time.
+// Target: the state of the cluster that a restore or import writes to, as all shards reported it at about the
+// same time.
 #pragma once
 
 #include <optional>
@@ -45,13 +46,14 @@ struct Target {
   std::vector<TargetShard> shards;  // In the same order as `layout.shards`.
 };
 
+// Asks every shard for its key counts, memory and jobs.
 Result<Target> survey(Cluster& cluster);
 // Like survey(cluster), but also chooses the job with this name.
 Result<Target> survey(Cluster& cluster, std::uint64_t name);
 Result<LoadStatus> load_status(ShardLink& link);
 
-// Sends LOAD END to every shard on which the chosen job is open with this run. Returns an error if a shard is
-// unreachable or refuses to end the run as requested.
+// Sends LOAD END to every shard on which the chosen job is open with the attempt id `run`. Returns an error
+// if a shard is unreachable, or refuses to end the job as requested.
 Result<void> end_run(Cluster& cluster, const Target& target, std::uint64_t run, bool is_done);
 
 }  // namespace ringhold::transfer

@@ -70,7 +70,7 @@ constexpr VerbHelp kVerbs[] = {
      "  ringhold export --abort\n"},
 };
 
-// --help only names these, and --help-all explains them.
+// The rarely used options. --help only names them, and --help-all explains them.
 constexpr std::string_view kRareOptions =
     "snapshot-every give-up-after no-snapshot force again job forget no-users ttl skip partial cluster "
     "allow-cut-end s3-endpoint s3-region s3-credentials s3-host-style s3-kms-key s3-ca source-user "
@@ -214,7 +214,7 @@ class Parser {
         "The id of the restore or import to end, if several are unfinished; `ringhold status` shows the ids");
   }
 
-  // `role` is "source" or "target".
+  // Declares the options for connecting to a Redis. `role` is "source" or "target".
   void declare_redis(const std::string& role) {
     line_.text(role + "-user", request_.source_user, "The user at the " + role, IfEmpty::kWarn);
     line_.text(role + "-password-file", source_password_file_,
@@ -334,8 +334,8 @@ class Parser {
     places.erase(places.begin());
   }
 
-  // `backup lst` must not write a backup into a new directory of that name. A word with other letters than
-  // the verb's, such as "last", is taken as a directory.
+  // Rejects a mistyped subcommand, so that `backup lst` does not write a backup into a new directory of that
+  // name. A word with other letters than the subcommand's, such as "last", is taken as a directory.
   Result<void> check_second_verb() const {
     if (request_.verb != Verb::kBackup || request_.places.empty()) return {};
     const std::string& word = request_.places.front();
@@ -364,7 +364,7 @@ class Parser {
       return Error{fmt::format("there can be only one {}", help_.places)};
     if (request_.verb == Verb::kVerify && !has_url())
       return Error{"verify compares with a running Redis: name it as redis://HOST:PORT"};
-    // It is not quoted, since it may be a mistyped URL with a password.
+    // The error does not quote the argument, because it may be a mistyped URL with a password.
     if (request_.verb == Verb::kExport && !has_url() && places.front().find("://") != std::string::npos)
       return Error{"the URL must begin with redis://, rediss://, redis+sentinel:// or rediss+sentinel://"};
     // The export is written to a temporary file and renamed, which would replace a device node.

@@ -60,8 +60,8 @@ void Applier::begin_stream(std::size_t index, const MasterPosition& at, std::set
   Master& master = masters_[index];
   master.at = at;
   master.at.has_skipped_keys = !skipped.empty();
-  // Use the largest limits, because the source has accepted these commands even if Ringhold would reject them
-  // from a client.
+  // Use the parser's largest limits, because the source has accepted these commands even if Ringhold would
+  // reject them from a client.
   master.parser =
       RequestParser({.bulk_bytes_max = limits::kRequestBytesMax, .arguments_max = limits::kRequestBytesMax});
   master.fetcher.emplace(tasks_, following_.source, index);
@@ -131,7 +131,7 @@ Result<void> Applier::check_source() const {
   return {};
 }
 
-// --- copies ---
+// --- full copies (RDB files) of the masters ---
 
 Result<void> Applier::replace_copy(std::size_t master) {
   Progress& progress = following_.progress;
@@ -249,8 +249,8 @@ Result<void> Applier::apply_writes(std::size_t index) {
     if (master.translator->is_in_transaction()) continue;
     const bool waits_for_shards = !master.spanning.empty();
     if (taken = commit(index); !taken) return taken;
-    // Pause from time to time. One piece of the spool may contain thousands of cross-slot commands, and
-    // --finish or SIGTERM must not wait for all of them.
+    // Pause from time to time. One read from the buffered stream may contain thousands of commands on several
+    // slots, and --finish or SIGTERM must not wait for all of them.
     master.has_paused = waits_for_shards && tasks_.now() >= until;
   }
   master.input.consume(master.input.size() - rest.size());
@@ -340,7 +340,8 @@ Result<void> Applier::follow_spanning(std::size_t index, const Spanning& place) 
   const auto write_source = [&] {
     if (!write.on_source.empty() && lacks(from, index)) run_.writer(from).add_command({}, write.on_source);
   };
-  // No other shard may reach this position before the destination's shard has acknowledged its write.
+  // No other shard may store this stream position before the shard of the destination key has acknowledged
+  // its write.
   const std::size_t first = broken("import-source-first") ? from : to;
   if (from == first) write_source();
   if (lacks(first, index)) {
@@ -352,8 +353,8 @@ Result<void> Applier::follow_spanning(std::size_t index, const Spanning& place) 
 }
 
 Result<void> Applier::write_destination(std::size_t index, const SpanningWrite& write, std::uint64_t end) {
-  // Another shard can be past this command only if the destination's shard is a cache that has restarted. The
-  // inputs may have changed by now, so a new copy is needed.
+  // Another shard can be past this command only if the shard of the destination key is a cache that has
+  // restarted. The command's input keys may have changed by now, so a new full copy of the master is needed.
   const auto is_beyond = [&](std::size_t shard) { return stored_[shard][index].mark.offset >= end; };
   if (std::ranges::any_of(shards_, is_beyond) && !broken("import-source-first")) return ask_for_copy(index);
   WriteBatch batch;
@@ -366,7 +367,7 @@ Result<void> Applier::write_destination(std::size_t index, const SpanningWrite& 
   return {};
 }
 
-// Stores positions without a copy, which makes the next attempt request a full copy from the master.
+// Makes the shards store that they have no full copy of the master, so that the next attempt requests one.
 Error Applier::ask_for_copy(std::size_t index) {
   masters_[index].at.copy = 0;
   for (const std::size_t shard : shards_) stored_[shard][index] = {};
@@ -375,15 +376,15 @@ Error Applier::ask_for_copy(std::size_t index) {
   return sent ? Error{"a shard has lost writes that others depend on"} : sent.error();
 }
 
-// --- stale keys ---
+// --- stale keys, whose values must be fetched from the master ---
 
 Result<void> Applier::fetch_stale_keys(std::size_t index) {
   Master& master = masters_[index];
   if (!master.at.has_stale_keys || master.translator->is_in_transaction()) return {};
   WriteTranslator& translator = *master.translator;
   const std::optional<StreamMark> applied = sent(index);
-  // Do not fetch while a shard is ahead after a restart. That shard would skip the commands that must be
-  // applied after the fetched value.
+  // After the importer has restarted, do not fetch while a shard is ahead of the stream. That shard would
+  // skip the commands that must be applied after the fetched value.
   const auto is_ahead = [&](std::size_t shard) {
     return stored_[shard][index].mark.offset > master.at.mark.offset;
   };
@@ -444,7 +445,7 @@ std::string Applier::describe_stale_keys() const {
   return text;
 }
 
-// --- steps ---
+// --- sending batches (steps) to the shards ---
 
 std::string Applier::position(std::size_t shard) const {
   ShardPosition position = stored_[shard];
@@ -470,8 +471,9 @@ Result<void> Applier::send(std::size_t bytes_min) {
   return {};
 }
 
-// Sends empty steps to idle shards, so that their positions stay within the master's backlog. These steps
-// also detect a cache that has restarted, and show `--finish` that the importer is alive.
+// Sends empty batches to idle shards, so that their stored positions stay within the master's replication
+// backlog. These batches also detect a cache that has restarted, and show `--finish` that the importer is
+// alive.
 Result<void> Applier::renew_positions() {
   if (tasks_.now() - renewed_at_ < limits::kFollowHeartbeat) return {};
   renewed_at_ = tasks_.now();
@@ -487,8 +489,8 @@ Result<void> Applier::answer(std::size_t shard, std::uint64_t request, std::stri
   return send(1);
 }
 
-// The last step stores the same position on all shards. If the shards' positions differ, no position is
-// stored. They differ if the master was lost just after the importer restarted.
+// The last batch stores the same stream position on all shards. If the shards' positions differ, no position
+// is stored. They differ if the master was lost just after the importer restarted.
 Result<LoadCounts> Applier::end() {
   const std::string last = position(shards_.front());
   const bool is_common =

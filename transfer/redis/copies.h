@@ -1,4 +1,5 @@
-// Reads the spooled full copies (RDB files) of a source's masters, and checks them against the target's keys.
+// Reads the buffered full copies (RDB files) of a source's masters, and checks them against the target's
+// keys.
 #pragma once
 
 #include <cstdint>
@@ -16,11 +17,12 @@ namespace ringhold::transfer {
 // its own function libraries, and only the first master's libraries are forwarded.
 class MastersSink final : public RecordSink {
  public:
-  // `bytes` is the total size of the copies that will be read. The referenced objects must outlive the sink.
+  // `bytes` is the total size of the RDB files that will be read. The referenced objects must outlive the
+  // sink.
   MastersSink(const RedisSource& source, RecordSink& sink, std::uint64_t bytes)
       : source_(source), sink_(sink), bytes_(bytes) {}
 
-  // Reads one master's copy. The masters must be read in order.
+  // Reads one master's RDB file. The masters must be read in order.
   Result<RdbSummary> read_copy(std::size_t master, Spool& copy);
   // True if a JSON document read so far may contain an integer beyond ±2^62.
   bool has_huge_integers() const { return has_huge_integers_; }
@@ -46,9 +48,9 @@ class MastersSink final : public RecordSink {
 
 // Returns the number of keys that the open job has loaded into the target.
 std::uint64_t copied_keys(const Target& target);
-// Returns an error if a new copy with `keys` keys is less than half as large as the data that it would
-// replace. The source may then have restarted empty. `slots` are the master's slots, or null to compare with
-// all of the job's keys.
+// Returns an error if a master's new full copy, which has `keys` keys, is less than half as large as the data
+// that it would replace. The source may then have restarted empty. `slots` are the master's slots, or null to
+// compare with all of the job's keys.
 Result<void> check_not_emptied(Cluster& cluster, const Target& target, const SlotSet* slots,
                                std::uint64_t keys);
 

@@ -12,7 +12,7 @@ namespace ringhold::transfer {
 namespace {
 
 constexpr const char* kForceAdvice = "; repeat the command, or say --force if the source is lost for good";
-// The lag that is assumed for a master whose current stream is not the stream that is being applied.
+// The lag in bytes that is assumed for a master whose current stream is not the stream that is being applied.
 constexpr std::uint64_t kBytesOfAnotherStream = std::uint64_t{1} << 48U;
 
 }  // namespace

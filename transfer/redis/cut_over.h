@@ -26,9 +26,10 @@ class CutOver {
   // Starts to poll for requests. The referenced objects must outlive the CutOver.
   CutOver(const Following& following, const LoadRun& run, Applier& applier);
 
+  // Returns true if `ringhold import --finish` has made a request that has not been handled yet.
   bool is_asked() const { return request_.number != 0 && request_.number != served_; }
-  // Handles a request. Returns true if the links are disconnected and all writes are sent, so that the job
-  // can be ended. Precondition: is_asked().
+  // Handles the request of `--finish`. Returns true if the masters are disconnected and all writes are sent,
+  // so that the job can be ended. Precondition: is_asked().
   Result<bool> serve();
 
  private:
@@ -40,7 +41,8 @@ class CutOver {
   Result<void> run_while_applying(const std::function<void()>& work);
   Result<Refusal> decide(bool is_forced);
   Result<Refusal> catch_up(std::vector<StreamMark>& ends);
-  // Waits until no key is stale, or until the number of stale keys stops falling.
+  // Waits until no key's value remains to be fetched (stale_keys.h), or until the number of such keys stops
+  // falling.
   Result<Refusal> wait_for_stale_keys();
   std::uint64_t bytes_missing(const std::vector<StreamMark>& ends) const;
 

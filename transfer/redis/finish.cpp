@@ -90,8 +90,8 @@ class FinishCall {
   }
 
  private:
-  // A DISPLACED error is ignored, because the job may have just ended. read_job() then finds out how it
-  // ended.
+  // Stores the request to finish in the job. A DISPLACED error is ignored, because the job may have just
+  // ended. read_job() then finds out how it ended.
   Result<void> ask(std::uint64_t number) {
     const Result<ReplyValue> reply = link_.call({"LOAD", "FINISH", link_.shard().id, std::to_string(run_),
                                                  std::to_string(number), is_forced_ ? "FORCE" : "WAIT"});
@@ -177,7 +177,7 @@ Result<Report> finish_import(Cluster& cluster, Progress& progress, const JobChoi
   Result<void> ended;
   if (!is_partly_done(*target)) ended = request_finish(cluster, progress, *target, job->spec, is_forced);
   // End the job on the remaining shards, in case the importer dies first. Once one shard has ended the job,
-  // all shards have received their last step.
+  // all shards have received all their keys.
   if (ended) ended = end_run(cluster, *target, job->spec.run, /*is_done=*/true);
   if (!ended) return ended.error();
   return finished_report(job->spec);

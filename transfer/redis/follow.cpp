@@ -72,8 +72,8 @@ std::set<std::uint64_t> ended_imports(const Target& target, DatabaseSet database
   return runs;
 }
 
-// Another import may end during the minutes that a copy takes, and clients start to write as soon as an
-// import is finished.
+// Returns true if another import into these databases has ended between the two states. That may happen
+// during the minutes that a full copy takes, and clients start to write as soon as an import is finished.
 bool has_import_ended_since(const Target& before, const Target& now, DatabaseSet databases) {
   return !std::ranges::includes(ended_imports(before, databases), ended_imports(now, databases));
 }
@@ -91,9 +91,9 @@ LoadRun::Options options_to_follow(const LoadRequest& request, const RedisSource
           .forgets = request.forgets};
 }
 
-// A database that has keys only in the cluster is assumed to belong to another application, unless --database
-// selects it. The cluster's function libraries are replaced by the source's, and again at each FUNCTION FLUSH
-// and each new copy.
+// Makes the plan for `import --follow`. A database that has keys only in the cluster is assumed to belong to
+// another application, unless --database selects it. The cluster's function libraries are replaced by the
+// source's, and again at each FUNCTION FLUSH and each new full copy.
 Result<LoadPlan> plan_following(Cluster& cluster, const Target& target, const LoadRequest& request,
                                 const RedisSource& source, const Contents& contents, Report& report) {
   const Selection& selection = request.selection;
@@ -111,7 +111,8 @@ Result<LoadPlan> plan_following(Cluster& cluster, const Target& target, const Lo
   return plan;
 }
 
-// One attempt at following the source. It lasts until the job ends or a shard loses steps.
+// One attempt at following the source. It lasts until the job ends, or until a cache restarts and loses
+// imported keys.
 class FollowAttempt {
  public:
   FollowAttempt(Cluster& cluster, Progress& progress, const LoadRequest& request,
@@ -126,8 +127,8 @@ class FollowAttempt {
         source_(tasks_, options),
         following_{cluster, progress, request.selection, source_, links_} {}
 
-  // `is_first` is true until this process has had a run. An unreachable source is then treated as a wrong
-  // address, unless there is a job to resume.
+  // `is_first` is true until this process has begun or resumed the job. An unreachable source is then treated
+  // as a wrong address, unless there is a job to resume.
   Result<Report> run(const Target& target, bool is_first) {
     const LoadJob* job = LoadRun::resumable(target, request_.name());
     const std::optional<SourceShape> known = known_shape(target);
@@ -263,7 +264,7 @@ class FollowAttempt {
     return {};
   }
 
-  // Checks the copies, makes the plan, and applies the plan to `options`.
+  // Checks the masters' full copies, makes the plan, and applies the plan to `options`.
   Result<Contents> check_copies(const std::vector<std::shared_ptr<Replication>>& copies,
                                 LoadRun::Options& options) {
     const Target target = survey_with_retries(cluster_, progress_, request_.name());
@@ -293,8 +294,8 @@ class FollowAttempt {
     return std::move(fit.contents());
   }
 
-  // Lists the stale keys in warnings. No other process knows them, and `--finish --force` leaves them
-  // inexact.
+  // Warns of the keys whose values have not been fetched from their master yet. No other process knows these
+  // keys, and `--finish --force` leaves them with outdated values.
   void report_stale_keys() {
     const std::vector<SourceKey> named = applier_->stale_keys(KeyWarnings::kKeysNamedMax);
     for (const auto& [database, key] : named)
@@ -329,7 +330,7 @@ class FollowAttempt {
   const LoadRequest& request_;
   const RedisSourceOptions& options_;
   SpoolSpace& space_;
-  DatabaseSet& announced_;  // The databases that the first attempt has announced.
+  DatabaseSet& announced_;  // The databases that the first attempt's plan has shown to the user.
   RedisSource source_;
   std::vector<std::unique_ptr<MasterLink>> links_;
   Following following_;
@@ -337,13 +338,13 @@ class FollowAttempt {
   std::optional<Applier> applier_;
   std::optional<FollowMonitor> monitor_;
   std::unique_ptr<Task> watcher_;
-  LoadPlan plan_;  // The plan of the first copy. Empty if another process has loaded that copy.
+  LoadPlan plan_;  // The plan for the first full copy. Empty if another process has loaded that copy.
   Report report_;  // Collects the incompatible keys.
   bool is_failure_temporary_ = false;
 };
 
 // Returns the command's result if the import has already ended, or nullopt if the source should be followed.
-// `run` is this process's last run, or 0.
+// `run` is the id of this process's last attempt, or 0.
 std::optional<Result<Report>> outcome_without_following(Cluster& cluster, const Target& target,
                                                         const LoadRequest& request, std::uint64_t run) {
   if (is_partly_done(target)) {

@@ -3,7 +3,7 @@
 //   no job ──▶ receive and check all copies ─▶ begin the job ─▶ load them ─┐
 //   a job ───▶ take it over ─▶ ask each master to continue ────────────────┴─▶ apply ─▶ cut over
 //
-// If a cache has lost steps, the import starts again from the left.
+// If a cache has restarted and lost imported keys, the import starts again from the left.
 #pragma once
 
 #include "transfer/redis/redis_commands.h"

@@ -30,8 +30,8 @@ FollowMonitor::FollowMonitor(const Following& following, const LoadRun& run, con
   });
 }
 
-// Under load, some writes are always in transit. The import therefore counts as in step if the shards have
-// everything that had arrived by the previous check.
+// Shows the import's lag. Under load, some writes are always in transit. The import therefore counts as
+// caught up if the shards have everything that had arrived by the previous check.
 void FollowMonitor::look_at_masters() {
   std::uint64_t behind = 0;
   bool is_in_step = true;
@@ -68,8 +68,8 @@ void FollowMonitor::look_at_shards() {
   for (std::size_t index = 0; index < shards_.size(); ++index) {
     ShardWatch& shard = shards_[index];
     const std::string& name = run_.target().shards[index].name.name;
-    // The position does not change during a copy, so the unacknowledged bytes also count as a sign of
-    // progress.
+    // A shard's stream position does not change while a full copy is loaded, so a change in the
+    // unacknowledged bytes also counts as a sign of progress.
     const std::string state = fmt::format("{}{}", run_.position(index),
                                           applier_.is_readable() ? 0 : run_.unacknowledged_bytes(index));
     if (std::exchange(shard.position, state) != state || run_.unacknowledged_bytes(index) == 0) {

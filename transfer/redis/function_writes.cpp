@@ -15,8 +15,8 @@ void add_for_every_shard(WriteBatch& batch, std::initializer_list<std::string_vi
   batch.add_command(WriteBatch::kEveryShard, {}, Items(words.begin(), words.size()));
 }
 
-// A library that may have been skipped is created before it is deleted, because an error reply would end the
-// job.
+// Adds the deletion of a function library to `batch`. A library that --skip may have left out is created
+// before it is deleted, because deleting a missing library is an error that would end the job.
 void add_library_deletion(std::string_view name, const Selection& selection, WriteBatch& batch) {
   if (selection.skips(IncompatibilityKind::kFunction)) {
     const std::string code = fmt::format(

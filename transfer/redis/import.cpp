@@ -1,5 +1,5 @@
-// Implements `ringhold import URL`. Without --follow, the source is spooled first, and then loaded like a
-// file.
+// Implements `ringhold import URL`. Without --follow, the source's data is first buffered in the work
+// directory, and then loaded like a file.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -20,8 +20,8 @@ namespace ringhold::transfer {
 
 namespace {
 
-// A spooled copy of the masters' data, read by PSYNC or by --scan. It is fetched only once, even if the load
-// starts over.
+// A buffered copy of the masters' data, read by PSYNC or by --scan. It is fetched only once, even if the
+// import starts over.
 class SpooledRedis {
  public:
   SpooledRedis(Tasks& tasks, Progress& progress, const Selection& selection,
@@ -132,7 +132,7 @@ class SpooledRedis {
   SpoolSpace space_;
   RedisSource source_;
   UnixMs moment_ = 0;
-  std::vector<std::unique_ptr<Spool>> copies_;  // One copy for each master.
+  std::vector<std::unique_ptr<Spool>> copies_;  // The RDB file of each master.
   std::optional<RecordSpool> records_;
   std::uint64_t keys_ = 0;
   std::uint64_t scanned_ = 0;

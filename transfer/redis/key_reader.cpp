@@ -103,7 +103,8 @@ Result<void> KeyReader::print_documents(
   return {};
 }
 
-// If the node refuses MEMORY USAGE, all sizes are 0, so that every key is read with DUMP.
+// Returns the memory that each key takes. If the node refuses MEMORY USAGE, all sizes are 0, so that every
+// key is read with DUMP.
 Result<std::vector<std::uint64_t>> KeyReader::sizes_of(std::span<const std::string> keys) {
   std::vector<std::uint64_t> sizes(keys.size());
   if (!reports_sizes_) return sizes;

@@ -25,7 +25,8 @@ class KeyReader {
   // Database 0 and the databases that --database names are included even if INFO does not list them. Warns if
   // INFO has no keyspace section.
   std::map<SourceDatabase, std::uint64_t> databases(const Selection& selection, Progress& progress) const;
-  // False before Redis 7.0, which reports only the remaining time to live.
+  // Returns true if the node reports absolute expiry times. Before Redis 7.0, it reports only the remaining
+  // time to live.
   bool has_exact_deadlines() const { return has_exact_deadlines_; }
   const Address& address() const { return node_.address(); }
   JsonFlavour flavour() const {
@@ -34,9 +35,11 @@ class KeyReader {
   // Returns the stream position after all writes that this node has executed.
   Result<StreamMark> end_of_stream();
 
-  // Returns false if the node has no such database. The functions below select their database themselves.
+  // Selects a database, and returns false if the node has no such database. The functions below select their
+  // database themselves.
   Result<bool> select(SourceDatabase database);
-  // A key may be visited twice, because SCAN may return duplicates.
+  // Calls `visit` with batches of the database's keys. A key may be visited twice, because SCAN may return
+  // duplicates.
   Result<void> scan(SourceDatabase database, const std::function<Result<void>(Keys)>& visit);
   // Passes `keys` to `sink`. Keys that do not exist are skipped.
   Result<void> read(SourceDatabase database, std::span<const std::string> keys, RecordSink& sink);

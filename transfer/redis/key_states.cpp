@@ -12,7 +12,7 @@ namespace ringhold::transfer {
 
 namespace {
 
-// Computes the state of each key. It requires the parts of a key to arrive consecutively.
+// Computes the KeyState of each key. It requires the records of a key to arrive consecutively.
 class DigestSink final : public RecordSink {
  public:
   DigestSink(const Target& target, Database database, UnixMs now)
@@ -65,7 +65,7 @@ class DigestSink final : public RecordSink {
   }
 
   std::size_t document_bytes_ = 0;
-  std::string rounding_;  // The rounding that applies to the next record.
+  std::string rounding_;  // The description of a rounded number, which applies to the next record.
   const Target& target_;
   Database database_;
   UnixMs now_;

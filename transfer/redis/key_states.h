@@ -17,7 +17,7 @@ struct KeyState {
   bool exists = false;
   std::uint64_t digest = 0;  // See ValueDigest.
   UnixMs deadline = kNoDeadline;
-  std::optional<IncompatibilityKind> incompatibility;  // Set if the source's key does not fit.
+  std::optional<IncompatibilityKind> incompatibility;  // Set if Ringhold cannot hold the source's key.
   std::string change = {};  // For a JSON document of the source, describes what an import would change in it.
 };
 
@@ -46,7 +46,8 @@ class KeyStates {
   std::vector<Keys> by_master(const Keys& keys) const;
   Result<void> read_source(SourceDatabase from, Database to, const Keys& keys,
                            std::vector<StatePair>& states);
-  // Returns false if a key has moved away from the shard that the layout names.
+  // Reads the keys' states from the cluster. Returns false if a key has migrated away from the shard that was
+  // expected to have it.
   Result<bool> read_target(Database database, const Keys& keys, std::vector<StatePair>& states);
   void use_target(Target target);
 

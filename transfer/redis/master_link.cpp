@@ -64,7 +64,8 @@ void MasterLink::run() {
   }
 }
 
-// `newest_` changes only when a copy is complete, so a broken copy is never continued with PSYNC.
+// Starts or resumes the replication. `newest_` changes only when a full copy is complete, so a broken copy is
+// never continued with PSYNC.
 Result<void> MasterLink::begin(ReplicaConnection& connection) {
   std::optional<StreamMark> from;
   if (newest_ != nullptr) from = {newest_->start.id, newest_->end()};
@@ -96,8 +97,8 @@ Result<void> MasterLink::begin(ReplicaConnection& connection) {
 Error MasterLink::stream(ReplicaConnection& connection) {
   Tasks& tasks = space_.tasks;
   is_streaming_ = true;
-  // Acknowledge frequently at first. After a copy, the master sends nothing until it gets an acknowledgement,
-  // and it ignores those that arrive before it is ready.
+  // Acknowledge frequently at first. After a full copy, the master sends nothing until it gets an
+  // acknowledgement, and it ignores acknowledgements that arrive before it is ready.
   std::chrono::microseconds interval = limits::kFollowBatchTime;
   for (MonoTime due = tasks.now();;) {
     if (tasks.now() >= due) {

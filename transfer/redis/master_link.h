@@ -1,6 +1,6 @@
-// MasterLink: a task that receives one master's replication stream. It only writes the stream to spools, so
-// that a slow target never fills the master's output buffer. When the connection breaks, it keeps asking the
-// current master to continue the stream.
+// MasterLink: a task that receives one master's replication stream. It only writes the stream to local
+// buffers (spool.h), so that a slow target never fills the master's output buffer. When the connection
+// breaks, it keeps asking the current master to continue the stream.
 #pragma once
 
 #include <deque>
@@ -38,7 +38,8 @@ class MasterLink {
   struct Options {
     std::size_t master = 0;
     std::optional<StreamMark> from;  // Where to resume the stream, or nullopt to begin with a full copy.
-    std::uint64_t needed = 0;        // See ReplicaConnection::open().
+    // The highest offset that any shard has applied. See ReplicaConnection::open().
+    std::uint64_t needed = 0;
   };
   // The referenced objects must outlive the MasterLink.
   MasterLink(SpoolSpace& space, Progress& progress, RedisSource& source, const Options& options);
@@ -51,8 +52,8 @@ class MasterLink {
   bool is_streaming() const { return is_streaming_; }
   // Returns the last known offset of the master's stream.
   std::uint64_t master_offset() const;
-  // The bytes received and the total size of the current or last copy. The total is 0 if the master does not
-  // announce it.
+  // These two functions return the number of bytes received, and the total size, of the current or last full
+  // copy. The total is 0 if the master does not announce it.
   std::uint64_t copy_bytes() const { return copy_bytes_; }
   std::uint64_t copy_size() const { return copy_size_; }
 

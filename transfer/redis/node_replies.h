@@ -52,8 +52,9 @@ struct ClusterView {
   std::vector<Address> nodes;
   bool is_migrating = false;  // True if the queried node is importing or migrating a slot.
 };
-// `asked` is the queried node's address, which is used if that node does not know its own address. If
-// `prefers_names` is true, host names are used instead of IP addresses, because certificates list names.
+// Parses the reply to CLUSTER NODES. `asked` is the queried node's address, which is used if that node does
+// not know its own address. If `prefers_names` is true, host names are used instead of IP addresses, because
+// certificates list names.
 Result<ClusterView> parse_cluster_nodes(std::string_view text, const Address& asked, bool prefers_names);
 
 // Builds an address from a host and a port as Redis reports them. Redis writes IPv6 addresses without

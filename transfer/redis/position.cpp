@@ -107,9 +107,9 @@ std::optional<SourceShape> decode_source_note(std::string_view bytes) {
   return in.done() && !shape.masters.empty() ? std::optional(std::move(shape)) : std::nullopt;
 }
 
-// All shards with the same copy share one history, because a new replication id is adopted only from a master
-// that has everything that any shard has. The id of the most advanced shard is therefore also valid for
-// earlier offsets.
+// All shards that loaded the same full copy share one replication history, because a new replication id is
+// adopted only from a master that has everything that any shard has. The id of the most advanced shard is
+// therefore also valid for earlier offsets.
 std::optional<Resumption> find_resumption(const std::vector<ShardPosition>& shards, std::size_t master) {
   if (shards.empty()) return std::nullopt;
   const MasterPosition* least = &shards.front()[master];

@@ -37,7 +37,8 @@ class RangeReader {
     }
   }
 
-  // The larger the elements are, the fewer are requested at a time.
+  // Reads a collection of about `bytes` bytes in ranges. The larger the elements are, the fewer are requested
+  // at a time.
   Result<void> read_collection(std::uint64_t bytes) {
     const ValueType type = record_.type;
     const Result<ReplyValue> size = node_.call({type == ValueType::kList   ? "LLEN"
@@ -88,7 +89,8 @@ class RangeReader {
     return {};
   }
 
-  // Sends a full part. This is called only before adding another item, so that the last part is never empty.
+  // Passes the collected items to the sink if they fill a record. This is called only before adding another
+  // item, so that the value's last record is never empty.
   Result<void> make_room() {
     return bytes_ < limits::record_bytes ? Result<void>() : send(/*is_last=*/false);
   }

@@ -12,8 +12,8 @@ namespace ringhold::transfer {
 // Converts a reply to TYPE. Returns nullopt for types that only DUMP can read completely.
 std::optional<ValueType> type_with_ranges(std::string_view name);
 
-// `key` has all fields set except the items. `bytes` is the key's approximate size. Nothing is passed to
-// `sink` if the key no longer exists.
+// Passes one large key to `sink`. `key` has all fields set except the items. `bytes` is the key's approximate
+// size. Nothing is passed to `sink` if the key no longer exists.
 Result<void> read_in_ranges(RedisNode& node, const Record& key, std::uint64_t bytes, RecordSink& sink);
 
 }  // namespace ringhold::transfer

@@ -26,7 +26,7 @@ struct RedisUrl {
   std::optional<std::string> password;
 };
 bool is_redis_url(std::string_view text);
-// Errors never contain the password.
+// Parses the URL of a Redis. Errors never contain the password.
 Result<RedisUrl> parse_redis_url(std::string_view text);
 
 struct RedisSourceOptions {

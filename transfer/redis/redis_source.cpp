@@ -18,7 +18,8 @@ SlotSet slots_of_all(const std::vector<RedisMaster>& masters) {
   return slots;
 }
 
-// Returns an empty string if the node does not report these statistics.
+// Returns the node's statistics of the commands that delete keys or fields, or an empty string if the node
+// does not report them.
 std::string read_delete_statistics(RedisNode& node) {
   const Result<ReplyValue> reply = node.call({"INFO", "commandstats"});
   if (!reply) return {};

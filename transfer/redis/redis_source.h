@@ -58,7 +58,8 @@ class RedisSource {
 
   // Finds the masters through the URL, or else through one of the `remembered` nodes.
   Result<void> discover(const std::vector<Address>& remembered = {});
-  // Uses a remembered shape instead of discover(), while the source is unreachable.
+  // Uses the masters that an earlier process has stored, instead of discover(), while the source is
+  // unreachable.
   void assume(SourceShape shape) { shape_ = std::move(shape); }
   // True if a node has rejected the password, or requires a password that was not given.
   bool is_locked_out() const { return is_locked_out_; }
@@ -73,7 +74,7 @@ class RedisSource {
   }
   // True if the source can have databases other than 0. A cluster can have them only with Valkey 9.
   bool has_databases() const { return !shape_.is_cluster || cluster_has_databases_; }
-  // Returns the source's JSON flavour, which is known before the first write of a stream arrives.
+  // Returns which JSON module the source runs. This is known before the first write of a stream arrives.
   const JsonFlavour& flavour() const { return flavour_; }
   void set_flavour(JsonFlavour flavour) { flavour_ = flavour; }
   // Returns the target databases that this source can fill.

@@ -12,7 +12,8 @@ namespace ringhold::transfer {
 
 namespace {
 
-constexpr std::size_t kReplicationIdBytes = 40;  // The end marker of a copy has this size too.
+// The length of a replication id. The marker at the end of an RDB transfer has this length too.
+constexpr std::size_t kReplicationIdBytes = 40;
 constexpr std::size_t kReplicationLineBytesMax = 1024;
 // The newest Valkey release whose RDB format this program reads.
 constexpr std::string_view kValkeyVersionRead = "9.0.0";
@@ -78,7 +79,7 @@ Result<ReplicaConnection::Answer> ReplicaConnection::read_answer(const std::opti
                             : "")};
 }
 
-// A master sends empty lines while it prepares a copy.
+// Reads the next line that is not empty. A master sends empty lines while it prepares a full copy.
 Result<std::string> ReplicaConnection::read_line() {
   while (true) {
     input().consume(std::min(input().view().find_first_not_of("\r\n"), input().size()));
@@ -139,8 +140,8 @@ Result<void> ReplicaConnection::keep(std::size_t bytes, Spool& spool) {
   return kept;
 }
 
-// The offset is always 0. With the real offset, FAILOVER could choose this program as the new master, and
-// WAIT would count it.
+// The acknowledged offset is always 0. With the real offset, FAILOVER could choose this program as the new
+// master, and WAIT would count it.
 void ReplicaConnection::acknowledge() {
   // Do not queue more acknowledgements for a master that is not reading.
   if (node_->connection().stream().unsent() < kReplicationLineBytesMax)

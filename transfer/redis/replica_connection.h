@@ -36,7 +36,7 @@ class ReplicaConnection {
   // size, which is 0 if it is unknown.
   Result<void> receive_copy(Spool& spool, const std::function<void(std::uint64_t, std::uint64_t)>& advance);
   // Waits for writes for up to `time`, and returns the number of available bytes. They stay in the connection
-  // until keep() moves them to a spool.
+  // until keep() appends them to `spool`.
   Result<std::size_t> wait_for_writes(std::chrono::microseconds time);
   Result<void> keep(std::size_t bytes, Spool& spool);
   // Sends an acknowledgement that keeps the connection alive, but confirms no write.

@@ -98,8 +98,8 @@ Result<void> SpanningReader::compute(const SpanningWrite& write, WriteBatch& bat
   return computed;
 }
 
-// The reply includes the shard's position, which proves that the reply is neither stale nor from a cache that
-// has restarted.
+// Reads a key from its shard with LOAD READ. The reply includes the shard's stream position, which proves
+// that the reply is neither outdated nor from a cache that has restarted.
 Result<ReplyValue> SpanningReader::read(std::string_view what, std::string_view key) {
   const std::size_t shard = owner(key);
   const ShardName& name = run_.target().shards[shard].name;

@@ -19,7 +19,8 @@
 
 namespace ringhold::transfer {
 
-// The string views point into the command's words.
+// A command on keys of several slots, divided into its inputs and its destination. The string views point
+// into the command's words.
 struct SpanningWrite {
   // Returns nullopt unless the command has exactly one destination key.
   static std::optional<SpanningWrite> of(const CommandRow& row, Words words);
@@ -38,8 +39,8 @@ class SpanningReader {
  public:
   SpanningReader(Cluster& cluster, LoadRun& run) : cluster_(cluster), run_(run), links_(run.shards()) {}
 
-  // Adds the destination's write to `batch`. Precondition: all steps are acknowledged, and each shard with an
-  // input has applied the stream up to this command.
+  // Adds the write to the destination key to `batch`. Precondition: the shards have acknowledged everything
+  // that was sent, and each shard with an input key has applied the stream up to this command.
   Result<void> compute(const SpanningWrite& write, WriteBatch& batch);
   // True if the last error came from a shard that has lost acknowledged writes.
   bool has_lost_steps() const { return has_lost_steps_; }

@@ -51,7 +51,8 @@ Result<void> Spool::append(std::string_view bytes) {
   return is_due ? write_out(last.offset) : Result<void>();
 }
 
-// The reader may read the chunk from memory and release it while the file is being written.
+// Moves the chunk at `offset` from memory to a file. The reader may read the chunk from memory and release it
+// while the file is being written.
 Result<void> Spool::write_out(std::uint64_t offset) {
   const std::string path = fmt::format("{}/spool-{}", space_.directory, ++space_.files);
   const Result<void> written = write_spool_file(space_.tasks, path, find(offset)->bytes);

@@ -21,13 +21,13 @@ struct SpoolSpace {
 
 class Spool {
  public:
-  // `bytes_max` limits the bytes that have not been released.
+  // `bytes_max` limits the number of bytes that have been appended but not released.
   Spool(SpoolSpace& space, std::uint64_t bytes_max) : space_(space), bytes_max_(bytes_max) {}
   ~Spool();
   Spool(const Spool&) = delete;
   Spool& operator=(const Spool&) = delete;
 
-  // The appended bytes are readable immediately. `bytes` is copied before the call first waits. After an
+  // Appends `bytes`, which are readable immediately. They are copied before the call first waits. After an
   // error, everything up to size() is still readable.
   Result<void> append(std::string_view bytes);
   // Returns the total number of bytes ever appended, including released bytes.

@@ -53,7 +53,8 @@ Result<void> StaleKeyFetcher::fetch(StaleKeys& keys, SourceDatabase database, co
   const Result<void> read = reader_->read(database, names, sink);
   const Result<StreamMark> mark = read ? reader_->end_of_stream() : read.error();
   if (!mark) return mark.error();
-  // Do not delete absent keys if the history has changed, because the master may have restarted empty.
+  // Do not delete absent keys if the master's replication id has changed, because the master may have
+  // restarted empty.
   if (mark->id != history) return Error{reader_->address().text() + " has begun another history"};
   for (const std::string_view name : absent) {
     if (Result<void> loaded = load({database, std::string(name)}, {}); !loaded) return loaded;

@@ -200,7 +200,7 @@ class Verification {
     return {};
   }
 
-  // Reads a batch of suspects from `next` on, and advances `next` past them.
+  // Reads a batch of the mismatching keys again, from `next` on, and advances `next` past them.
   Result<void> read_again(SourceDatabase database, Suspects& suspects, Suspects::iterator& next,
                           MonoTime began, bool is_last) {
     KeyStates::Keys keys;

@@ -1,5 +1,5 @@
-// WholeValues: a sink that joins the parts of each key, and passes on the complete value. The parts of a key
-// must arrive consecutively.
+// WholeValues: a sink that joins the records of each key, and passes on the complete value. The records of a
+// key must arrive consecutively.
 #pragma once
 
 #include <functional>
@@ -15,7 +15,7 @@ namespace ringhold::transfer {
 struct WholeValue {
   ItemForm form;
   UnixMs deadline = kNoDeadline;
-  std::vector<std::string> items;  // Empty if the key does not exist or does not fit.
+  std::vector<std::string> items;  // Empty if the key does not exist, or if Ringhold cannot hold it.
   std::optional<Incompatibility> incompatibility;
   std::vector<std::string> warnings;
 };

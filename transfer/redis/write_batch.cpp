@@ -6,7 +6,7 @@ namespace ringhold::transfer {
 
 namespace {
 
-// The overhead of each word and each operation in a step.
+// The bytes that each word and each operation add to a batch (a step) when it is encoded for a shard.
 constexpr std::size_t kStepWordBytes = 5;
 constexpr std::size_t kStepOperationBytes = 24;
 

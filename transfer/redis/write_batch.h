@@ -1,5 +1,5 @@
 // WriteBatch: the operations on the shards that result from one command or transaction of the source. They
-// are collected first, so that the steps receive all of them or none. The batch reuses its memory after
+// are collected first, so that either all of them are sent or none. The batch reuses its memory after
 // clear().
 #pragma once
 
@@ -36,11 +36,11 @@ class WriteBatch {
   void clear();
 
   const std::vector<Operation>& operations() const { return operations_; }
-  // Returns an upper bound for the batch's size in a step.
+  // Returns an upper bound for the size of the operations when they are encoded for the shards.
   std::size_t bytes() const;
   std::size_t bytes_for(std::size_t shard) const;
   bool has_clear() const { return has_clear_; }
-  // The result is valid until the next call of words() or write().
+  // Returns the operation's arguments. The result is valid until the next call of words() or write().
   Items words(const Operation& operation);
   void write(const Operation& operation, StepWriter& writer);
 

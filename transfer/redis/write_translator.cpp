@@ -171,8 +171,8 @@ Result<void> WriteTranslator::take_json(Words words, UnixMs now) {
   if (known->writes_huge_integer) options_.has_huge_integers = true;
   for (const std::vector<std::string>& command : known->commands) {
     views_.assign(command.begin(), command.end());
-    // A skipped document fits again after it is replaced. It is marked as stale, because only the source
-    // knows its expiry time.
+    // A document that was skipped as incompatible can be imported again once it is replaced. Its value is
+    // then fetched from the master (stale_keys.h), because only the source knows its expiry time.
     const bool returns = replaces_document(views_) && stop_skipping(key);
     if (Result<void> taken = returns ? mark_stale(words, key) : take_write(views_, now); !taken) return taken;
   }
@@ -259,7 +259,8 @@ Result<void> WriteTranslator::take_restore(Words words, UnixMs now) {
   return add_value(words, value);
 }
 
-// `cause` is the command that supplied the value. Its second word is the key.
+// Adds a complete value to the batch. `cause` is the command that supplied the value. Its second word is the
+// key.
 Result<void> WriteTranslator::add_value(Words cause, const WholeValue& value) {
   const std::string_view key = cause[1];
   for (const std::string& text : value.warnings) warn(text);
@@ -315,8 +316,8 @@ Result<void> WriteTranslator::take_on_keys(const CommandRow& row, Words words) {
   return add(words, words[keys_.front()]);
 }
 
-// The source propagates only commands that had an effect, so SMOVE and MSETEX can be split without reading
-// any keys.
+// Translates a command on keys of several slots. The source propagates only commands that had an effect, so
+// SMOVE and MSETEX can be split without reading any keys.
 Result<void> WriteTranslator::take_spanning(const CommandRow& row, Words words) {
   Result<void> added;
   if (row.id == CommandId::kSmove) {

@@ -28,14 +28,16 @@ class WriteTranslator {
     const SlotSet* slots = nullptr;        // This master's slots, or null if it has all keys.
     bool has_functions = false;            // True if the target takes its libraries from this master.
     const JsonFlavour* flavour = nullptr;  // If null, JsonFlavour::kRedisStack is assumed.
-    bool has_huge_integers = false;        // See JsonOrigin. A later write may set it.
+    // True if a document may hold an integer beyond ±2^62 (see JsonOrigin). A later write may set it.
+    bool has_huge_integers = false;
   };
   WriteTranslator(const Options& options, SourceDatabase database, std::set<SourceKey> skipped);
 
   // Translates a command, and adds the result to batch(). Relative expiry times count from `now`. After an
   // error, the import cannot continue.
   Result<void> take(Words words, UnixMs now);
-  // Adds the fetched value of a stale key to batch().
+  // Adds a key's value to batch() that was fetched from the master, because a write to it could not be
+  // translated.
   Result<void> take_fetched(const SourceKey& key, const WholeValue& value);
 
   // True while a transaction is open. The batch is incomplete until then.

@@ -14,7 +14,7 @@ namespace ringhold::transfer {
 namespace {
 
 constexpr std::size_t kSecretBytesMin = 32;
-// This is enough for 4 KB of text in UTF-16 with CRLF line endings.
+// The maximum size of the key file. This is enough for 4 KB of text in UTF-16 with CRLF line endings.
 constexpr std::size_t kSecretFileBytesMax = 16 * limits::kKiB;
 constexpr std::string_view kSecretBlanks = " \t\r\n";
 
@@ -34,7 +34,7 @@ std::string undecoded_secret(const std::string& bytes) {
   return is_ascii_secret(bytes) ? trimmed_secret(bytes) : bytes;
 }
 
-// Returns nullopt if the file is not text.
+// Returns the file's content as normalised UTF-8 text, or nullopt if the file is not text.
 std::optional<std::string> decoded_secret(const std::string& bytes) {
   const Result<TextFile> file = read_text(bytes);
   if (!file || !check_utf8(file->text)) return std::nullopt;

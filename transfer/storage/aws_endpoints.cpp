@@ -28,7 +28,7 @@ constexpr std::array<AwsPartition, 7> kAwsPartitions = {{
     {"", "amazonaws.com", "api.aws"},
 }};
 
-// The variable AWS_<SETTING> overrides the profile's `setting`.
+// Reads a setting that is true or false. The variable AWS_<SETTING> overrides the profile's `setting`.
 Result<bool> read_aws_switch(const AwsSettings& settings, const std::string& setting, AwsService service) {
   std::string name = "AWS_" + to_upper(setting);
   std::string value = settings.variable(name.c_str());

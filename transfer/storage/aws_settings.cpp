@@ -13,7 +13,8 @@ namespace ringhold::transfer {
 
 namespace {
 
-// This is enough for hundreds of profiles with session tokens.
+// The maximum size of a credentials or config file. This is enough for hundreds of profiles with session
+// tokens.
 constexpr std::size_t kAwsFileBytesMax = limits::kMiB;
 
 std::string_view without_blanks(std::string_view text) {
@@ -32,7 +33,8 @@ std::string unquoted_setting(std::string_view value) {
   return std::string(is_quoted ? value.substr(1, value.size() - 2) : value);
 }
 
-// A heading has the form [KIND NAME]. The heading of a profile may also be [NAME].
+// Returns true if `heading` begins the named section. A heading has the form [KIND NAME]. The heading of a
+// profile may also be [NAME].
 bool is_aws_heading(std::string_view heading, const std::string& kind, const std::string& name) {
   if (heading.starts_with(kind + ' ')) return unquoted_setting(heading.substr(kind.size())) == name;
   return kind == "profile" && heading == name;

@@ -31,7 +31,7 @@ class ChildProcess {
   ChildProcess(const ChildProcess&) = delete;
   ChildProcess& operator=(const ChildProcess&) = delete;
 
-  // Returns 0 on success, and otherwise an errno value.
+  // Starts the process. Returns 0 on success, and otherwise an errno value.
   int start(std::string command) {
     std::array<int, 2> ends{};
     if (::pipe2(ends.data(), O_CLOEXEC) != 0) return errno;

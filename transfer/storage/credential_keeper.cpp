@@ -30,7 +30,8 @@ class ScopedFlag {
   bool& flag_;
 };
 
-// All providers of credentials use the same field names. `field` returns "" for a missing field.
+// Builds credentials from a provider's reply. All providers use the same field names. `field` returns "" for
+// a missing field.
 Result<S3Credentials> credentials_of(const std::function<std::string(const char*)>& field) {
   S3Credentials found{field("AccessKeyId"), field("SecretAccessKey"), field("SessionToken")};
   if (found.token.empty()) found.token = field("Token");
@@ -92,7 +93,7 @@ Result<S3Credentials> CredentialKeeper::current() {
 bool CredentialKeeper::replace(const S3Credentials& refused) {
   tasks_.wait([this] { return !is_fetching_; });
   if (credentials_ != refused) return true;
-  // Another program may have renewed the file.
+  // Read the credentials again, because another program may have renewed their file.
   if (Result<CredentialSource> found = options_.find_again()) options_.source = std::move(*found);
   if (!options_.source.needs_fetching()) credentials_ = options_.source.keys;
   if (options_.source.needs_fetching() && tasks_.now() >= fetch_allowed_at_) fetch();

@@ -102,8 +102,8 @@ Result<bool> DirectoryStore::exists(const std::string& name, PathInfo::Kind expe
                            expected == PathInfo::Kind::kFile ? "file" : "directory")};
 }
 
-// An existing folder is also created and synced once, because the process that created it may have ended
-// before the sync.
+// Creates a folder durably. An existing folder is also created and synced once, because the process that
+// created it may have ended before the sync.
 Result<void> DirectoryStore::make_folder(const std::string& folder) {
   const Result<bool> is_there = exists(folder, PathInfo::Kind::kDirectory);
   if (!is_there) return is_there.error();

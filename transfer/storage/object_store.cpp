@@ -7,7 +7,8 @@
 namespace ringhold::transfer {
 
 bool is_lack_of_room(const Error& error) {
-  // These are the system's messages for ENOSPC and EDQUOT, and the error codes of Ceph and MinIO.
+  // The texts that show a full store: the system's messages for ENOSPC and EDQUOT, and the error codes of
+  // Ceph and MinIO.
   constexpr std::string_view kSigns[] = {"no space left", "quota exceeded", "quotaexceeded", "storagefull"};
   const std::string text = to_lower(error.message);
   return std::any_of(std::begin(kSigns), std::end(kSigns),

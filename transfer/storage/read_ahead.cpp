@@ -5,7 +5,7 @@
 namespace ringhold::transfer {
 
 void ReadAhead::expect(const std::string& name) {
-  // The cache grows this large only through objects that were prefetched but never taken, so drop everything.
+  // The cache grows this large only through objects that were prefetched but never read, so drop everything.
   if (weight_ > 2 * limits::kSmallObjectCacheBytes) {
     std::erase_if(objects_, [](const auto& item) { return item.second.has_arrived; });
     weight_ = 0;

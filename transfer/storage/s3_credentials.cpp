@@ -12,7 +12,8 @@ namespace ringhold::transfer {
 
 namespace {
 
-// Real chains of source_profile have two or three roles. A chain longer than this limit is treated as a loop.
+// The maximum length of a chain of source_profile settings. Real chains have two or three roles, so a longer
+// chain is treated as a loop.
 constexpr std::size_t kAssumedRolesMax = 8;
 
 // As in AWS's own libraries, plain HTTP is allowed only for this machine and for the addresses of ECS and
@@ -65,7 +66,7 @@ class CredentialSearch {
   }
 
  private:
-  // Nullopt means that the source is not configured.
+  // The credentials from one source, or nullopt if that source is not configured.
   using Found = std::optional<Result<CredentialSource>>;
 
   std::string value(const char* name) const { return settings_.variable(name); }
@@ -120,8 +121,8 @@ class CredentialSearch {
                                    .token = value("AWS_CONTAINER_AUTHORIZATION_TOKEN")}};
   }
 
-  // `depth` is the number of roles that will be assumed with these credentials. As in botocore, the keys of a
-  // source profile take precedence over its role.
+  // Returns the credentials that a profile configures. `depth` is the number of roles that will be assumed
+  // with these credentials. As in botocore, the keys of a source profile take precedence over its role.
   Result<CredentialSource> of_profile(const AwsSection& profile, std::size_t depth) const {
     const std::string arn = profile.get("role_arn");
     if (arn.empty() || (depth > 0 && !profile.get("aws_access_key_id").empty())) return without_role(profile);

@@ -14,7 +14,8 @@ namespace ringhold::transfer {
 
 namespace {
 
-// An S3 key has at most 1024 bytes, and the rest is reserved for the names of the archive's objects.
+// The maximum length of a prefix. An S3 key has at most 1024 bytes, and the rest is reserved for the names of
+// the archive's objects.
 constexpr std::size_t kS3PrefixBytesMax = 768;
 
 bool is_alphanumeric_or(char c, std::string_view others) {
@@ -62,7 +63,8 @@ Result<std::string> parse_prefix(std::string_view text) {
   return framed.substr(1);
 }
 
-// The error does not quote the endpoint, because it may contain a password.
+// Validates and normalises the URL of an S3 service. An error does not quote the URL, because it may contain
+// a password.
 Result<std::string> parse_endpoint(std::string_view text) {
   while (text.ends_with('/')) text.remove_suffix(1);
   for (const std::string_view scheme : {"https://", "http://"}) {
@@ -91,7 +93,8 @@ Result<std::string> choose_aws_hosts(S3Place& place, const AwsSettings& settings
   return std::string();
 }
 
-// AWS's certificate covers only one label before "s3", so a bucket with dots must be in the path.
+// Sets the URLs for a bucket at AWS itself. AWS's certificate covers only one label before "s3", so a bucket
+// with dots must be in the path.
 void use_aws(S3Place& place, const std::string& host) {
   const bool is_label = is_word_with(place.bucket, "-") && place.bucket == to_lower(place.bucket);
   place.server = is_label ? fmt::format("https://{}.{}", place.bucket, host) : "https://" + host;

@@ -26,7 +26,7 @@ struct S3Place {
   std::string location(const std::string& name = {}) const;
 };
 
-// `path` is the part of the name after s3://.
+// Returns the address of the bucket and prefix in `path`, which is the part of the name after s3://.
 Result<S3Place> find_place(std::string_view path, const S3Options& options, const AwsSettings& settings);
 
 // Percent-encodes everything except letters, digits and "-._~", as Signature Version 4 prescribes.

@@ -24,7 +24,7 @@ TEST_CASE("find_subcommand: the verbs of transfers, but not Redis's RESTORE") {
   CHECK(find_subcommand(Line{"restore", "k", "0"}, /*lacks_last_word=*/true) == nullptr);
 }
 
-TEST_CASE("sort_transfer_words: the client takes only what says how to connect") {
+TEST_CASE("split_transfer_words: the client takes only what says how to connect") {
   const TransferWords sorted =
       split_transfer_words(Line{"restore", "-h", "db", "dir", "--database", "3", "--pass=x", "--json",
                                 "--match=-a", "--key", "k", "--keep", "7d", "--", "--user", "--help"});
