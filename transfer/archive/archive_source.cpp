@@ -127,7 +127,7 @@ Result<void> ArchiveSource::choose_time(const Id128& cluster, bool explains) {
   const SlotSet wanted = units_of(request_.databases);
   const SlotSet missing = cut_.missing & wanted;
   if (missing.none() || (request_.is_partial && missing != wanted)) return {};
-  return explains ? not_covered(*time) : Error{};
+  return explains ? not_covered_error(*time) : Error{};
 }
 
 bool ArchiveSource::has_tenants() const {
@@ -146,7 +146,7 @@ SourceUsers ArchiveSource::read_users() {
   for (const Pick& pick : cut_.picks) {
     TopologyPtr topology;
     const Result<void> read = find_topology(tasks_, store_, *pick.span, cut_.time, topology);
-    if (!read && !request_.is_partial) users_read_ = read;
+    if (!read && !request_.is_partial) users_read_result_ = read;
     if (topology != nullptr) users.add(topology, pick.units());
   }
   return users;
@@ -157,14 +157,14 @@ DatabaseSet ArchiveSource::databases_for_flushes() const {
   return shared.any() ? shared : request_.databases;
 }
 
-std::vector<Flush> ArchiveSource::wanted_flushes() const {
+std::vector<Flush> ArchiveSource::flushes_of_requested_databases() const {
   std::vector<Flush> flushes = join_flushes(catalog_.flushes(cluster_));
   std::erase_if(flushes,
                 [this](const Flush& flush) { return !flush.databases.meets(databases_for_flushes()); });
   return flushes;
 }
 
-Error ArchiveSource::no_such_flush() const {
+Error ArchiveSource::no_such_flush_error() const {
   const std::vector<Flush> flushes = catalog_.flushes(cluster_);
   const auto is_of_tenant = [](const Flush& flush) {
     return flush.databases.meets(DatabaseSet::for_tenants());
@@ -181,8 +181,8 @@ Error ArchiveSource::no_such_flush() const {
 }
 
 Result<UnixMs> ArchiveSource::time_before_flush() const {
-  const std::vector<Flush> flushes = wanted_flushes();
-  if (flushes.empty()) return no_such_flush();
+  const std::vector<Flush> flushes = flushes_of_requested_databases();
+  if (flushes.empty()) return no_such_flush_error();
   const UnixMs time = flushes.back().time - 1;
   const std::optional<Period> gap =
       first_log_gap(catalog_.spans(cluster_), time, units_of(databases_for_flushes()));
@@ -200,7 +200,7 @@ std::string ArchiveSource::format_clock_time(UnixMs time) const {
 
 std::vector<Flush> ArchiveSource::flushes_just_before() const {
   std::vector<Flush> found;
-  for (const Flush& flush : wanted_flushes()) {
+  for (const Flush& flush : flushes_of_requested_databases()) {
     if (flush.time <= cut_.time && are_close(flush, {cut_.time, {}}))
       found.push_back({catalog_.clock_at_time(cluster_, flush.time), flush.databases});
   }
@@ -215,15 +215,15 @@ DatabaseSet ArchiveSource::flushed() const {
   return databases & databases_for_flushes();
 }
 
-std::string ArchiveSource::nearest_to(UnixMs time) const {
+std::string ArchiveSource::describe_nearest_times(UnixMs time) const {
   std::string nearest;
   for (const UnixMs one : nearest_restorable(tasks_, store_, spans_, request_.databases, time))
     nearest += (nearest.empty() ? "" : " and ") + format_clock_time(one);
   return nearest;
 }
 
-Error ArchiveSource::not_covered(UnixMs time) const {
-  const std::string nearest = nearest_to(time);
+Error ArchiveSource::not_covered_error(UnixMs time) const {
+  const std::string nearest = describe_nearest_times(time);
   if (nearest.empty() && !covered_periods(spans_, units_of(request_.databases)).empty())
     return Error{
         fmt::format("{} does not cover {}, and has no other time at which these databases were whole",
@@ -307,8 +307,8 @@ Result<void> ArchiveSource::read(RecordSink& sink) {
       .on_topology = [this](const TopologyPtr& topology) { users_seen_.add(topology, {}); },
       .half_loaded = request_.half_loaded};
   Result<void> read = read_picks(tasks_, store_, cut_, options, sink);
-  if (read) return users_read_;
-  const std::string nearest = is_time_unrestorable ? nearest_to(cut_.time) : "";
+  if (read) return users_read_result_;
+  const std::string nearest = is_time_unrestorable ? describe_nearest_times(cut_.time) : "";
   return nearest.empty() ? read : Error{fmt::format("{}; nearest: {}", read.error().message, nearest)};
 }
 

@@ -84,15 +84,15 @@ class ArchiveSource final : public Source {
   // Finding them reads logs, so pass true only if the error will be shown.
   Result<void> choose_time(const Id128& cluster, bool explains = false);
   Error no_matching_cluster_error(const std::vector<Id128>& clusters);
-  std::vector<Flush> wanted_flushes() const;
-  Error no_such_flush() const;
+  std::vector<Flush> flushes_of_requested_databases() const;
+  Error no_such_flush_error() const;
   Result<UnixMs> time_before_flush() const;
   // Formats a time by the servers' clocks as the user would type it, which is by the archiver's clock.
   std::string format_clock_time(UnixMs time) const;
   Result<void> on_damaged_snapshot(const Span& span, const Error& damage, RecordSink& sink) const;
   // Returns the nearest restorable times as "A and B", or an empty string if no time can be restored.
-  std::string nearest_to(UnixMs time) const;
-  Error not_covered(UnixMs time) const;
+  std::string describe_nearest_times(UnixMs time) const;
+  Error not_covered_error(UnixMs time) const;
   void warn_of_inexact_restore(Progress& progress) const;
 
   Tasks& tasks_;
@@ -102,7 +102,7 @@ class ArchiveSource final : public Source {
   Id128 cluster_;
   std::vector<Span> spans_;
   Cut cut_;
-  Result<void> users_read_;
+  Result<void> users_read_result_;
   SourceUsers users_seen_;
 };
 

@@ -35,7 +35,7 @@ class ArchiveWriter {
   std::uint64_t bytes_written() const { return bytes_written_; }
 
   // Returns the volume that receives new records.
-  Volume& volume() { return *current_; }
+  Volume& volume() { return *current_volume_; }
   // Begins a new volume (a folder of objects with its own index), unless the current volume is younger than
   // `age`. This is called before new snapshots, because retention deletes only whole volumes.
   void renew_volume(std::chrono::milliseconds age);
@@ -50,7 +50,7 @@ class ArchiveWriter {
   // Deletes the abandoned objects, and stops at the first error. Only one task may call this at a time.
   void remove_abandoned();
   // Marks the volume's index as changed. Call this after adding or changing a record of the volume.
-  void touch(const Volume& volume) { own_.at(&volume).is_changed = true; }
+  void touch(const Volume& volume) { own_volumes_.at(&volume).is_changed = true; }
   // Records the offset between the servers' time and the archiver's clock. `time` was the servers' newest
   // time at some instant between the clock readings `clock_before` and `clock_after`.
   void compare_clocks(UnixMs time, UnixMs clock_before, UnixMs clock_after);
@@ -78,16 +78,16 @@ class ArchiveWriter {
   ObjectStore& store_;
   Catalog catalog_;
   Options options_;
-  std::map<const Volume*, OwnVolume> own_;
-  std::vector<OwnVolume*> order_;  // The volumes in the order in which they were begun.
-  Volume* current_ = nullptr;
-  MonoTime begun_at_{};
+  std::map<const Volume*, OwnVolume> own_volumes_;
+  std::vector<OwnVolume*> volumes_in_order_;  // The volumes in the order in which they were begun.
+  Volume* current_volume_ = nullptr;
+  MonoTime volume_begun_at_{};
   UnixMs took_over_at_ = 0;
   std::uint64_t archive_id_ = 0;
-  std::vector<std::pair<const Volume*, ObjectRun>> abandoned_;
-  std::uint32_t runs_ = 0;
+  std::vector<std::pair<const Volume*, ObjectRun>> abandoned_objects_;
+  std::uint32_t object_run_count_ = 0;
   std::uint64_t bytes_written_ = 0;
-  std::map<std::uint64_t, std::uint64_t> published_;
+  std::map<std::uint64_t, std::uint64_t> published_index_by_history_;
 };
 
 }  // namespace ringhold::transfer

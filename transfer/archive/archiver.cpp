@@ -60,7 +60,7 @@ class Archiver {
     update_note({});
     for (const Span& span : writer.catalog().spans(writer.cluster()))
       run_.claim.time = std::max(run_.claim.time, span.end_time);
-    wanted_ = run_.claim.time + 1;
+    target_time_ = run_.claim.time + 1;
     // When a continuous backup resumes, a shard that the archive does not know must have joined the cluster
     // in the meantime. Such a shard is archived from the start of its log, so that the archive has no gap.
     if (options.follows && run_.claim.time != 0) return;
@@ -71,7 +71,7 @@ class Archiver {
     // Write an index first, so that an unwritable archive is reported immediately.
     if (const Result<void> published = run_.writer.publish(); !published)
       return run_.store_failed(published.error(), index_failures_);
-    if (const Result<void> ready = options_.follows ? Result<void>() : find_start(); !ready)
+    if (const Result<void> ready = options_.follows ? Result<void>() : find_target_time(); !ready)
       return ready.error();
     run_.progress.begin("copying");
     auto watcher = tasks_.spawn([this] { watch_layout(); });
@@ -85,7 +85,7 @@ class Archiver {
   bool lacks_room() const { return run_.lacks_room; }
 
  private:
-  struct Member {
+  struct ArchivedShard {
     // Null if the archiver has not started yet, or the shard is a cache.
     std::unique_ptr<ShardArchiver> archiver;
     std::optional<Error> trouble;  // The error that has prevented the shard's archiver from starting.
@@ -96,13 +96,13 @@ class Archiver {
 
   // Finds the time, by the servers' clocks, that the backup must reach in order to contain every write that
   // was acknowledged before it began.
-  Result<void> find_start() {
+  Result<void> find_target_time() {
     return tasks_.run_all(
         layout_.shards.size(), limits::kShardsAtOnce, [this](std::size_t index) -> Result<void> {
           if (layout_.units_of(index).none()) return {};
           const Result<ShardInfo> info = ShardLink(run_.cluster, layout_.shards[index]).info();
           if (info) run_.claim.time = std::max(run_.claim.time, info->time);
-          wanted_ = std::max(wanted_, run_.claim.time);
+          target_time_ = std::max(target_time_, run_.claim.time);
           // A failure does not matter if the topology has changed, because the shard may have left.
           const Result<Layout> now = info ? layout_ : run_.cluster.layout();
           return info || (now && now->version() != layout_.version()) ? Result<void>() : info.error();
@@ -126,7 +126,7 @@ class Archiver {
     return !volume.is_finished && is_recent && !options_.no_snapshot ? last : std::nullopt;
   }
 
-  void start(Member& member, const ShardName& shard) {
+  void start(ArchivedShard& member, const ShardName& shard) {
     for (member.trouble_since = tasks_.now();; tasks_.sleep(limits::kArchivePullInterval)) {
       const Result<ShardInfo> info = ShardLink(run_.cluster, shard).info();
       member.trouble = info ? std::nullopt : std::optional(info.error());
@@ -147,11 +147,11 @@ class Archiver {
         return std::any_of(layout_.shards.begin(), layout_.shards.end(),
                            [&id](const ShardName& shard) { return shard.id == id; });
       };
-      std::erase_if(members_, [&](const auto& item) {
+      std::erase_if(archived_shards_, [&](const auto& item) {
         return item.second.archiver != nullptr ? item.second.archiver->has_left() : !is_listed(item.first);
       });
       for (const ShardName& shard : layout_.shards) {
-        const auto [found, is_new] = members_.try_emplace(shard.id);
+        const auto [found, is_new] = archived_shards_.try_emplace(shard.id);
         if (is_new)
           found->second.starter =
               tasks_.spawn([this, &member = found->second, shard] { start(member, shard); });
@@ -172,20 +172,21 @@ class Archiver {
   }
 
   bool has_logs() const {
-    return std::any_of(members_.begin(), members_.end(),
+    return std::any_of(archived_shards_.begin(), archived_shards_.end(),
                        [](const auto& item) { return item.second.archiver != nullptr; });
   }
 
   // True if the archive has a starting snapshot for every shard.
   bool have_all_snapshots() const {
-    return !members_.empty() && std::all_of(members_.begin(), members_.end(), [this](const auto& item) {
-      const Member& member = item.second;
-      return member.is_cache ? caches_->sets() > 0
-                             : member.archiver != nullptr && member.archiver->has_history();
-    });
+    return !archived_shards_.empty() &&
+           std::all_of(archived_shards_.begin(), archived_shards_.end(), [this](const auto& item) {
+             const ArchivedShard& member = item.second;
+             return member.is_cache ? caches_->sets() > 0
+                                    : member.archiver != nullptr && member.archiver->has_history();
+           });
   }
   bool is_round_over() const {
-    return std::all_of(members_.begin(), members_.end(), [this](const auto& item) {
+    return std::all_of(archived_shards_.begin(), archived_shards_.end(), [this](const auto& item) {
       const ShardArchiver* shard = item.second.archiver.get();
       return shard == nullptr || !shard->has_history() || shard->trouble() || shard->has_left() ||
              shard->round() >= run_.round;
@@ -203,9 +204,10 @@ class Archiver {
     if (run_.fatal) return *run_.fatal;
     const bool has_new_set =
         caches_ != nullptr && std::exchange(sets_seen_, caches_->sets()) != caches_->sets();
-    const bool are_in_step = std::any_of(members_.begin(), members_.end(), [this](const auto& item) {
-      return item.second.archiver != nullptr && item.second.archiver->round() == run_.round;
-    });
+    const bool are_in_step =
+        std::any_of(archived_shards_.begin(), archived_shards_.end(), [this](const auto& item) {
+          return item.second.archiver != nullptr && item.second.archiver->round() == run_.round;
+        });
     if (are_in_step && is_round_over() && run_.claim.time > seen)
       run_.writer.compare_clocks(run_.claim.time, before, tasks_.wall_ms());
     // The cluster is idle, so the archive already has the current keys. Report the backup as current,
@@ -225,7 +227,7 @@ class Archiver {
       return run_.store_failed(published.error(), index_failures_);
     index_failures_ = {};
     published_at_ = tasks_.now();
-    newest_ = periods.empty() ? 0 : periods.back().to;
+    newest_restorable_time_ = periods.empty() ? 0 : periods.back().to;
     if (options_.follows) run_.claim.backup_at = newest_by_clock();
     update_note(periods);
     return {};
@@ -247,9 +249,9 @@ class Archiver {
   // change and nothing has changed for a while.
   std::chrono::microseconds idle_pause() const {
     const std::chrono::microseconds pause = idle_upload_pause(tasks_.now() - run_.change_seen_at);
-    const bool is_idle = pause.count() > 0 && newest_ >= std::max(wanted_, run_.changed_at) &&
-                         index_failures_.count == 0 && has_logs() && have_all_snapshots() &&
-                         !oldest_trouble();
+    const bool is_idle =
+        pause.count() > 0 && newest_restorable_time_ >= std::max(target_time_, run_.changed_at) &&
+        index_failures_.count == 0 && has_logs() && have_all_snapshots() && !longest_lasting_error();
     return is_idle ? pause : std::chrono::microseconds();
   }
 
@@ -266,7 +268,7 @@ class Archiver {
     constexpr std::int64_t kUsualRounds = 2;
     const std::int64_t rounds = static_cast<std::int64_t>(run_.round - answered_round_) - kUsualRounds;
     if (rounds * limits::kArchivePullInterval < run_.give_up_after) return {};
-    const auto trouble = oldest_trouble();
+    const auto trouble = longest_lasting_error();
     return Error{
         fmt::format("{}. Giving up after {}",
                     trouble ? trouble->second.message : run_.cluster.address().text() + " does not answer",
@@ -274,7 +276,9 @@ class Archiver {
   }
 
   UnixMs newest_by_clock() const {
-    return newest_ == 0 ? 0 : run_.writer.catalog().clock_at_time(run_.writer.cluster(), newest_);
+    return newest_restorable_time_ == 0
+               ? 0
+               : run_.writer.catalog().clock_at_time(run_.writer.cluster(), newest_restorable_time_);
   }
 
   void show_copies() {
@@ -288,14 +292,14 @@ class Archiver {
   }
 
   // Returns the error that has lasted longest, and when it began. Shards that own no keys are ignored.
-  std::optional<std::pair<MonoTime, Error>> oldest_trouble() const {
+  std::optional<std::pair<MonoTime, Error>> longest_lasting_error() const {
     std::optional<std::pair<MonoTime, Error>> oldest;
     const auto add = [&oldest](const std::optional<Error>& trouble, MonoTime since) {
       if (trouble && (!oldest || since < oldest->first)) oldest = {since, *trouble};
     };
     for (std::size_t index = 0; index < layout_.shards.size(); ++index) {
-      const auto member = members_.find(layout_.shards[index].id);
-      if (member == members_.end() || layout_.units_of(index).none()) continue;
+      const auto member = archived_shards_.find(layout_.shards[index].id);
+      if (member == archived_shards_.end() || layout_.units_of(index).none()) continue;
       add(member->second.trouble, member->second.trouble_since);
       if (const auto& shard = member->second.archiver; shard != nullptr)
         add(shard->trouble(), shard->trouble_since());
@@ -308,26 +312,26 @@ class Archiver {
     constexpr auto kLookInterval = std::chrono::milliseconds(250);
     constexpr auto kRoundPause = std::chrono::milliseconds(20);
     MonoTime next_round = tasks_.now() + limits::kArchivePullInterval;
-    for (MonoTime copied_at = tasks_.now(); newest_ < wanted_;) {
+    for (MonoTime copied_at = tasks_.now(); newest_restorable_time_ < target_time_;) {
       const bool have_all =
           tasks_.wait_for([this] { return have_all_snapshots() || run_.fatal; }, kLookInterval);
       warn_of_trouble();
       show_copies();
       if (run_.copies > 0) copied_at = tasks_.now();
-      const auto trouble = oldest_trouble();
+      const auto trouble = longest_lasting_error();
       if (trouble && tasks_.now() - trouble->first >= limits::kShardTimeout) return trouble->second;
       if (tasks_.now() - copied_at >= 2 * limits::kShardTimeout)
         return Error{"the shards' logs do not add up to a moment with all slots: see `ringhold status`"};
       if (!have_all && tasks_.now() < next_round) continue;
       if (Result<void> done = run_round(/*uploads=*/true); !done) return done;
       next_round = tasks_.now() + limits::kArchivePullInterval;
-      if (newest_ < wanted_) tasks_.sleep(kRoundPause);
+      if (newest_restorable_time_ < target_time_) tasks_.sleep(kRoundPause);
     }
     return {};
   }
 
   Result<void> finish_backup() {
-    members_.clear();
+    archived_shards_.clear();
     caches_.reset();
     run_.writer.mark_finished();
     if (Result<void> published = publish(); !published) return published;
@@ -368,15 +372,16 @@ class Archiver {
     for (bool is_last = false; !is_last;) {
       const MonoTime began = tasks_.now();
       is_last = options_.is_stopping();
-      const UnixMs before = newest_;
-      const bool is_first = newest_ < wanted_ && have_all_snapshots();
+      const UnixMs before = newest_restorable_time_;
+      const bool is_first = newest_restorable_time_ < target_time_ && have_all_snapshots();
       Result<void> done = run_round(is_last || is_first || is_upload_due());
       if (run_.fatal) return *run_.fatal;
       if (!done && is_last) return done;
       if (Result<void> answers = check_cluster_answers(); !answers) return answers;
       if (!done && !std::exchange(is_store_reported_, true)) run_.progress.warn(done.error().message);
-      if (newest_ != before) is_store_reported_ = false;
-      if ((newest_ != before || run_.lacks_room) && (maintenance == nullptr || maintenance->has_ended()))
+      if (newest_restorable_time_ != before) is_store_reported_ = false;
+      if ((newest_restorable_time_ != before || run_.lacks_room) &&
+          (maintenance == nullptr || maintenance->has_ended()))
         maintenance = tasks_.spawn([this] { run_maintenance(); });
       show_state();
       if (!is_last)
@@ -389,7 +394,7 @@ class Archiver {
     std::vector<ShardName> caches;
     std::copy_if(layout_.shards.begin(), layout_.shards.end(), std::back_inserter(caches),
                  [this](const ShardName& shard) {
-                   return members_.contains(shard.id) && members_.at(shard.id).is_cache;
+                   return archived_shards_.contains(shard.id) && archived_shards_.at(shard.id).is_cache;
                  });
     // Caches are only copied periodically, so withdraw this archive's claims on them (claims.h). Otherwise
     // the age of a claim would look like a failing backup.
@@ -404,7 +409,7 @@ class Archiver {
 
   void warn_of_trouble() {
     constexpr auto kReportAfter = std::chrono::seconds(10);
-    const auto trouble = oldest_trouble();
+    const auto trouble = longest_lasting_error();
     const bool is_lasting = trouble && tasks_.now() - trouble->first >= kReportAfter;
     if (is_lasting && !is_trouble_reported_) run_.progress.warn(trouble->second.message + "; trying again");
     is_trouble_reported_ = is_lasting;
@@ -412,7 +417,7 @@ class Archiver {
 
   void show_state() {
     warn_of_trouble();
-    if (newest_ < wanted_) return show_copies();
+    if (newest_restorable_time_ < target_time_) return show_copies();
     if (!std::exchange(is_following_, true))
       run_.progress.say("backed up to " + format_time(newest_by_clock()) + "; following");
     run_.progress.show(fmt::format("backed up to {}, {} written", format_time(newest_by_clock()),
@@ -425,8 +430,8 @@ class Archiver {
   ArchiveRun run_;
   std::set<std::string> first_shards_;
   // The backup is complete once the archive can restore this time, by the servers' clocks.
-  UnixMs wanted_ = 0;
-  UnixMs newest_ = 0;  // The newest time that can be restored from the stored indexes.
+  UnixMs target_time_ = 0;
+  UnixMs newest_restorable_time_ = 0;  // The newest time that can be restored from the stored indexes.
   MonoTime published_at_{};
   StoreFailures index_failures_;
   // The number of the last poll (ArchiveRun::round) in which the cluster returned its list of shards.
@@ -440,7 +445,7 @@ class Archiver {
   bool is_trouble_reported_ = false;
   bool is_store_reported_ = false;
   std::unique_ptr<CacheArchiver> caches_;
-  std::map<std::string, Member> members_;  // The archiver of each shard, by shard id.
+  std::map<std::string, ArchivedShard> archived_shards_;  // The archiver of each shard, by shard id.
 };
 
 }  // namespace

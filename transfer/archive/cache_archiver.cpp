@@ -9,10 +9,10 @@ CacheArchiver::CacheArchiver(ArchiveRun& run) : run_(run) {
   task_ = run.cluster.tasks().spawn([this, &tasks = run.cluster.tasks()] {
     for (;;) {
       const std::uint64_t failures = store_failures_.count;
-      const Result<void> taken = take_set();
+      const Result<void> taken = take_snapshot_set();
       if (store_failures_.count == failures) store_failures_ = {};
-      if (!taken && !trouble_) trouble_since_ = tasks.now();
-      trouble_ = taken ? std::nullopt : std::optional(taken.error());
+      if (!taken && !last_error_) failing_since_ = tasks.now();
+      last_error_ = taken ? std::nullopt : std::optional(taken.error());
       if (taken && !run_.claim.follows) return;
       tasks.sleep(
           taken ? run_.cache_interval
@@ -36,12 +36,12 @@ Result<std::vector<std::pair<ShardName, ShardInfo>>> CacheArchiver::caches_with_
   return caches;
 }
 
-Result<void> CacheArchiver::take_set() {
+Result<void> CacheArchiver::take_snapshot_set() {
   // The maximum number of passes over the caches. Each pass captures the slots of at least one completed
   // migration, so the limit is reached only if slots keep moving.
   constexpr int kRoundsMax = 20;
   Tasks& tasks = run_.cluster.tasks();
-  if (sets_ > 0) run_.writer.renew_volume({});
+  if (snapshot_sets_ > 0) run_.writer.renew_volume({});
   std::vector<CopiedSnapshot> set;
   SlotSet have;
   for (int round = 0;; ++round) {
@@ -74,7 +74,7 @@ Result<void> CacheArchiver::take_set() {
     one.volume->snapshots.push_back(std::move(one.record));
     run_.writer.touch(*one.volume);
   }
-  ++sets_;
+  ++snapshot_sets_;
   return {};
 }
 

@@ -8,7 +8,7 @@
 namespace ringhold::transfer {
 
 const TenantTable& FlushedTenants::tenants_after(const Volume& volume, const LogRecord& log) {
-  const auto [table, is_new] = tables_.try_emplace(&log);
+  const auto [table, is_new] = tenants_by_log_.try_emplace(&log);
   if (!is_new) return table->second;
   const Result<std::string> bytes = get_object(store_, volume.state_name(log.objects, log.state));
   const auto state = bytes ? LogScanner::decode_state(*bytes, log) : std::nullopt;

@@ -23,7 +23,7 @@ class FlushedTenants {
 
   ObjectStore& store_;
   const Catalog& catalog_;
-  std::map<const LogRecord*, TenantTable> tables_;
+  std::map<const LogRecord*, TenantTable> tenants_by_log_;
 };
 
 }  // namespace ringhold::transfer

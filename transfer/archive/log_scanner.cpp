@@ -41,7 +41,7 @@ bool may_flush(std::string_view name) {
 
 // Returns the slots and databases that the shard owns. Unsharded databases that the topology has not assigned
 // yet belong to the shard that founded the cluster.
-SlotSet LogScanner::owned() const {
+SlotSet LogScanner::owned_units() const {
   if (is_standalone_) return ~SlotSet();
   const Topology* topology = state_.topology.get();
   const Shard* own = topology == nullptr ? nullptr : topology->find_shard(shard_);
@@ -51,13 +51,13 @@ SlotSet LogScanner::owned() const {
                        topology->units());
 }
 
-SlotSet LogScanner::fenced() const {
+SlotSet LogScanner::frozen_units() const {
   return state_.fence && state_.topology != nullptr
              ? with_unplaced(state_.fence->slots, state_.topology->units())
              : SlotSet();
 }
 
-SlotSet LogScanner::placed_for_tenants() const {
+SlotSet LogScanner::assigned_tenant_databases() const {
   return state_.topology == nullptr ? SlotSet() : ~(shared_units() | ~SlotSet() << state_.topology->units());
 }
 
@@ -65,7 +65,7 @@ SlotSet LogScanner::placed_for_tenants() const {
 // databases get separate changes, from which a reader can tell that the cluster has tenants.
 void LogScanner::add_change(UnitChange change, std::vector<UnitChange>& changes) const {
   if (change.units.none()) return;
-  if (const SlotSet of_tenants = change.units & placed_for_tenants();
+  if (const SlotSet of_tenants = change.units & assigned_tenant_databases();
       of_tenants.any() && of_tenants != change.units) {
     change.units ^= of_tenants;
     add_change(change, changes);
@@ -96,8 +96,8 @@ void LogScanner::add_change(UnitChange change, std::vector<UnitChange>& changes)
 
 std::vector<UnitChange> LogScanner::units() const {
   std::vector<UnitChange> changes;
-  add_change({.state = UnitChange::State::kServed, .units = owned() & ~fenced()}, changes);
-  add_change({.state = UnitChange::State::kFenced, .units = fenced()}, changes);
+  add_change({.state = UnitChange::State::kServed, .units = owned_units() & ~frozen_units()}, changes);
+  add_change({.state = UnitChange::State::kFenced, .units = frozen_units()}, changes);
   return changes;
 }
 
@@ -118,28 +118,28 @@ void LogScanner::scan(const raft::Entry& entry, LogRecord& record) {
 // on_topology() and on_fence() must make the same decisions as SlotMoves does in a data server. A replay
 // verifies that the shard has the slots and databases that the index lists.
 void LogScanner::on_topology(TopologyPtr topology, LogRecord& record) {
-  const auto served = [this] { return owned() & ~fenced(); };
-  const SlotSet owned_before = owned();
+  const auto served = [this] { return owned_units() & ~frozen_units(); };
+  const SlotSet owned_before = owned_units();
   const SlotSet served_before = served();
-  const SlotSet placed_before = placed_for_tenants();
+  const SlotSet placed_before = assigned_tenant_databases();
   state_.topology = std::move(topology);
   const Shard* own = state_.topology->find_shard(shard_);
   if (state_.fence && (own == nullptr || own->settled != state_.fence->number)) state_.fence.reset();
   const std::uint64_t index = record.last.index.value;
-  add_change({.index = index, .state = UnitChange::State::kGone, .units = owned_before & ~owned()},
+  add_change({.index = index, .state = UnitChange::State::kGone, .units = owned_before & ~owned_units()},
              record.changes);
   add_change({.index = index,
               .state = UnitChange::State::kServed,
-              .units = served() & (~served_before | (placed_for_tenants() & ~placed_before))},
+              .units = served() & (~served_before | (assigned_tenant_databases() & ~placed_before))},
              record.changes);
 }
 
 void LogScanner::on_fence(const Fence& fence, LogRecord& record) {
   const Shard* own = state_.topology == nullptr ? nullptr : state_.topology->find_shard(shard_);
-  if (own == nullptr || own->settled != fence.number || state_.fence || (fence.slots & ~owned()).any())
+  if (own == nullptr || own->settled != fence.number || state_.fence || (fence.slots & ~owned_units()).any())
     return;
   state_.fence = fence;
-  add_change({.index = record.last.index.value, .state = UnitChange::State::kFenced, .units = fenced()},
+  add_change({.index = record.last.index.value, .state = UnitChange::State::kFenced, .units = frozen_units()},
              record.changes);
 }
 

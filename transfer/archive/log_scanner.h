@@ -48,10 +48,10 @@ class LogScanner {
   static std::optional<State> decode_state(std::string_view bytes, const LogRecord& record);
 
  private:
-  SlotSet owned() const;
-  SlotSet fenced() const;
+  SlotSet owned_units() const;
+  SlotSet frozen_units() const;
   // Returns the tenant databases that the topology has assigned to a shard.
-  SlotSet placed_for_tenants() const;
+  SlotSet assigned_tenant_databases() const;
   void add_change(UnitChange change, std::vector<UnitChange>& changes) const;
   void on_topology(TopologyPtr topology, LogRecord& record);
   void on_fence(const Fence& fence, LogRecord& record);

@@ -19,14 +19,14 @@ void OpenLocks::take_locked(ShardReplay& replay, const SlotSet& wanted) {
   }
   if (locked.locks.empty()) return;
   locked.store = replay.take_units(locked.slots);
-  shards_.push_back(std::move(locked));
+  locked_keys_by_shard_.push_back(std::move(locked));
 }
 
 void OpenLocks::take_outcomes(const ShardReplay& replay) {
   outcomes_.insert(replay.locks().outcomes().begin(), replay.locks().outcomes().end());
 }
 
-const TransactionOutcome::Part* OpenLocks::part_of(const SlotLock& lock) const {
+const TransactionOutcome::Part* OpenLocks::committed_writes_of(const SlotLock& lock) const {
   const auto outcome = outcomes_.find(lock.claim.attempt);
   if (outcome == outcomes_.end() || broken("restore-drops-locks")) return nullptr;
   const auto& parts = outcome->second->parts;
@@ -38,10 +38,10 @@ const TransactionOutcome::Part* OpenLocks::part_of(const SlotLock& lock) const {
 
 Result<void> OpenLocks::yield(RecordSink& sink, ShardKeys::Scale scale) {
   const LoadJobs no_jobs;
-  for (const LockedKeys& locked : shards_) {
+  for (const LockedKeys& locked : locked_keys_by_shard_) {
     SlotLocks unused(*locked.store);
     for (const auto& lock : locked.locks) {
-      const TransactionOutcome::Part* part = part_of(*lock);
+      const TransactionOutcome::Part* part = committed_writes_of(*lock);
       if (part == nullptr) continue;
       for (const std::string_view work : parts_in(part->work))
         execute_part(work, *lock, *locked.store, unused, 0);

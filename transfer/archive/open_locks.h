@@ -31,9 +31,9 @@ class OpenLocks {
   };
 
   // Returns the transaction's writes for the locked slots, or null if the transaction has not committed.
-  const TransactionOutcome::Part* part_of(const SlotLock& lock) const;
+  const TransactionOutcome::Part* committed_writes_of(const SlotLock& lock) const;
 
-  std::vector<LockedKeys> shards_;
+  std::vector<LockedKeys> locked_keys_by_shard_;
   SlotLocks::Outcomes outcomes_;
 };
 

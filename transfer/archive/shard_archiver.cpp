@@ -79,33 +79,34 @@ ShardArchiver::ShardArchiver(ArchiveRun& run, ShardName shard, const ShardInfo& 
   history_begin_ = run.no_snapshot || may_have_joined_late ? 0 : info.applied.value;
   if (last != nullptr && !last->logs.empty()) {
     const Span::Log& log = last->logs.back();
-    last_ = {log.volume->state_name(log.record->objects, log.record->state),
-             {.history = log.record->history, .last = log.record->last, .last_time = log.record->last_time}};
+    log_to_resume_ = {
+        log.volume->state_name(log.record->objects, log.record->state),
+        {.history = log.record->history, .last = log.record->last, .last_time = log.record->last_time}};
     history_begin_ = last->last.index.value;
     snapshot_time_ = last->snapshot->time != 0 ? last->snapshot->time : last->logs.front().record->last_time;
     snapshot_bytes_ = last->snapshot->objects.bytes;
-    for (const Span::Log& one : last->logs) log_bytes_ += one.record->objects.bytes;
+    for (const Span::Log& one : last->logs) log_bytes_since_snapshot_ += one.record->objects.bytes;
   }
   task_ = tasks_.spawn([this] { this->run(); });
 }
 
 void ShardArchiver::run() {
-  while (!is_gone_ || !entries_.empty()) {
+  while (!has_shard_left_ || !fetched_entries_.empty()) {
     const std::uint64_t failures = store_failures_.count;
     const Result<void> done = step();
-    if (done || is_gone_) trouble_.reset();
+    if (done || has_shard_left_) last_error_.reset();
     if (done) {
       store_failures_ = {};
       continue;
     }
-    if (!trouble_) trouble_since_ = tasks_.now();
-    if (!is_gone_) trouble_ = done.error();
+    if (!last_error_) failing_since_ = tasks_.now();
+    if (!has_shard_left_) last_error_ = done.error();
     // Upload the fetched entries even after a failure, so that the shard can be restored up to those entries.
     const bool may_upload = scanner_ && store_failures_.count == failures;
-    if (may_upload && (is_gone_ || uploaded_round_ < run_.upload_round) && upload())
+    if (may_upload && (has_shard_left_ || uploaded_round_ < run_.upload_round) && upload())
       uploaded_round_ = run_.upload_round;
     if (store_failures_.count == failures) store_failures_ = {};
-    if (is_gone_ && scanner_ && scanner_->is_within_payload()) return;
+    if (has_shard_left_ && scanner_ && scanner_->is_within_payload()) return;
     tasks_.sleep(std::max<std::chrono::milliseconds>(
         store_failures_.pause, scanner_ ? limits::kTransferRetryPause : limits::kArchivePullInterval));
   }
@@ -114,10 +115,11 @@ void ShardArchiver::run() {
 Result<void> ShardArchiver::step() {
   if (!scanner_) {
     if (Result<void> claimed = acknowledge(); !claimed) return claimed;
-    if (Result<void> begun = last_ ? resume_history(*last_) : begin_history(); !begun || !scanner_)
+    if (Result<void> begun = log_to_resume_ ? resume_history(*log_to_resume_) : begin_history();
+        !begun || !scanner_)
       return begun;
   } else {
-    tasks_.wait([this] { return run_.round > round_; });
+    tasks_.wait([this] { return run_.round > completed_round_; });
   }
   const std::uint64_t round = run_.round;
   if (Result<void> acknowledged = acknowledge(); !acknowledged) return acknowledged;
@@ -126,7 +128,7 @@ Result<void> ShardArchiver::step() {
     if (Result<void> uploaded = upload(); !uploaded) return uploaded;
     uploaded_round_ = round;
   }
-  round_ = round;
+  completed_round_ = round;
   if (run_.claim.follows) take_snapshot_if_due();
   return {};
 }
@@ -135,7 +137,7 @@ Result<ReplyValue> ShardArchiver::call(std::initializer_list<std::string_view> w
   Result<ReplyValue> reply = link_.call(Words(words.begin(), words.size()), kArchiveCallTimeout);
   if (!reply || !reply->is_error() || has_code(*reply, kArchiveGap)) return reply;
   if (has_code(*reply, kArchiveDisplaced)) run_.fatal = explain(*reply, link_.shard());
-  is_gone_ = has_code(*reply, "NOSHARD");
+  has_shard_left_ = has_code(*reply, "NOSHARD");
   return explain(*reply, link_.shard());
 }
 
@@ -163,9 +165,9 @@ Result<void> ShardArchiver::resume_history(const LastLog& last) {
     snapshot_level_ = state->level;
     scanner_.emplace(info_.shard, link_.shard().id == kOnlyShard, std::move(*state));
     history_ = last.record.history;
-    scanned_ = {.last = last.record.last, .last_time = last.record.last_time};
+    fetched_record_ = {.last = last.record.last, .last_time = last.record.last_time};
   }
-  last_.reset();
+  log_to_resume_.reset();
   return {};
 }
 
@@ -192,7 +194,7 @@ Result<void> ShardArchiver::begin_history() {
   may_have_joined_late_ = false;
   history_ = tasks_.world().rng.next();
   history_begin_ = start.record.position.index.value;
-  scanned_ = {.last = start.record.position, .last_time = start.record.time};
+  fetched_record_ = {.last = start.record.position, .last_time = start.record.time};
   scanner_.emplace(info_.shard, is_standalone, start.state);
   add_snapshot(std::move(start));
   return {};
@@ -210,7 +212,7 @@ void ShardArchiver::add_snapshot(CopiedSnapshot copied) {
   snapshot_time_ = is_empty ? info_.time : copied.record.time;
   snapshot_bytes_ = copied.record.objects.bytes;
   snapshot_level_ = is_empty ? info_.level : copied.state.level;
-  log_bytes_ = 0;
+  log_bytes_since_snapshot_ = 0;
   copied.record.history = history_;
   run_.claim.time = std::max(run_.claim.time, copied.record.time);
   run_.record_change(copied.record.time);
@@ -220,24 +222,24 @@ void ShardArchiver::add_snapshot(CopiedSnapshot copied) {
 
 // Fetches the shard's log, up to the entry that was the last one at the time of the first reply.
 Result<void> ShardArchiver::fetch() {
-  for (std::optional<raft::LogIndex> end; !end || scanned_.last.index < *end;) {
-    if (entries_.size() >= run_.buffer_bytes) {
+  for (std::optional<raft::LogIndex> end; !end || fetched_record_.last.index < *end;) {
+    if (fetched_entries_.size() >= run_.buffer_bytes) {
       if (Result<void> uploaded = upload(); !uploaded) return uploaded;
     }
     const Result<ReplyValue> reply =
-        call({"ARCHIVE", "LOG", link_.shard().id, std::to_string(scanned_.last.index.value),
-              std::to_string(scanned_.last.term.value)});
+        call({"ARCHIVE", "LOG", link_.shard().id, std::to_string(fetched_record_.last.index.value),
+              std::to_string(fetched_record_.last.term.value)});
     if (!reply) return reply.error();
     if (reply->is_error()) return end_history();
     const std::optional<LogRange> range = decode_log_range(reply->text);
     if (!range) return Error{fmt::format("the log of shard '{}' cannot be read", link_.shard().name)};
     if (range->entries.empty()) break;
     end = end.value_or(range->applied);
-    WireWriter out(entries_);
+    WireWriter out(fetched_entries_);
     for (const raft::Entry& entry : range->entries) {
-      if (entries_.empty()) scanned_.first = entry.position.index.value;
+      if (fetched_entries_.empty()) fetched_record_.first = entry.position.index.value;
       write_log_entry(out, entry);
-      scanner_->scan(entry, scanned_);
+      scanner_->scan(entry, fetched_record_);
       if (!changes_nothing(entry)) run_.record_change(scanner_->time());
     }
     run_.claim.time = std::max(run_.claim.time, scanner_->time());
@@ -253,7 +255,7 @@ Result<void> ShardArchiver::end_history() {
       const Result<ReplyValue> reply = call(
           {"ARCHIVE", "LOG", link_.shard().id, std::to_string(info->applied.value), std::to_string(term)});
       if (!reply || reply->is_error()) continue;
-      scanned_.last = {info->applied, {term}};
+      fetched_record_.last = {info->applied, {term}};
       return {};
     }
   }
@@ -263,24 +265,24 @@ Result<void> ShardArchiver::end_history() {
         link_.shard().name));
   snapshot_task_.reset();
   scanner_.reset();
-  entries_.clear();
-  record_ = nullptr;
-  history_begin_ = std::max(history_begin_, scanned_.last.index.value);
+  fetched_entries_.clear();
+  open_record_ = nullptr;
+  history_begin_ = std::max(history_begin_, fetched_record_.last.index.value);
   return {};
 }
 
 // Uploads the fetched entries. A payload that is split over several entries is uploaded only when it is
 // complete, so that the next archiver can continue from the end of the index.
 Result<void> ShardArchiver::upload() {
-  if (entries_.empty() || scanner_->is_within_payload()) return {};
+  if (fetched_entries_.empty() || scanner_->is_within_payload()) return {};
   ArchiveWriter& writer = run_.writer;
-  if (volume_ != &writer.volume()) record_ = nullptr;
+  if (volume_ != &writer.volume()) open_record_ = nullptr;
   Volume& volume = writer.volume();
   LogRecord next =
-      record_ != nullptr
-          ? *record_
-          : LogRecord{.history = history_, .first = scanned_.first, .objects = writer.new_objects()};
-  for (WireReader in(entries_.view()); in.left() > 0;) {
+      open_record_ != nullptr
+          ? *open_record_
+          : LogRecord{.history = history_, .first = fetched_record_.first, .objects = writer.new_objects()};
+  for (WireReader in(fetched_entries_.view()); in.left() > 0;) {
     const std::string_view rest = in.rest();
     while (in.left() > 0 && rest.size() - in.left() < limits::object_bytes)
       static_cast<void>(read_log_entry(in));
@@ -288,24 +290,25 @@ Result<void> ShardArchiver::upload() {
         writer.put(volume, next.objects, rest.substr(0, rest.size() - in.left()), /*is_log=*/true);
     if (!stored) return run_.store_failed(stored.error(), store_failures_);
   }
-  if (std::string state = scanner_->encode_state(); record_ == nullptr || state != stored_state_) {
+  if (std::string state = scanner_->encode_state();
+      open_record_ == nullptr || state != stored_scanner_state_) {
     next.state = next.objects.count - 1;
     const Result<std::size_t> stored =
         put_object(writer.store(), volume.state_name(next.objects, next.state), state, {.compresses = true});
     if (!stored) return run_.store_failed(stored.error(), store_failures_);
-    stored_state_ = std::move(state);
+    stored_scanner_state_ = std::move(state);
   }
-  next.last = scanned_.last;
-  next.last_time = scanned_.last_time;
-  next.changes.insert(next.changes.end(), scanned_.changes.begin(), scanned_.changes.end());
-  next.flushes.insert(next.flushes.end(), scanned_.flushes.begin(), scanned_.flushes.end());
-  if (record_ == nullptr) record_ = &volume.logs.emplace_back();
-  *record_ = std::move(next);
+  next.last = fetched_record_.last;
+  next.last_time = fetched_record_.last_time;
+  next.changes.insert(next.changes.end(), fetched_record_.changes.begin(), fetched_record_.changes.end());
+  next.flushes.insert(next.flushes.end(), fetched_record_.flushes.begin(), fetched_record_.flushes.end());
+  if (open_record_ == nullptr) open_record_ = &volume.logs.emplace_back();
+  *open_record_ = std::move(next);
   volume_ = &volume;
   writer.touch(volume);
-  log_bytes_ += entries_.size();
-  entries_.clear();
-  scanned_ = {.last = scanned_.last, .last_time = scanned_.last_time};
+  log_bytes_since_snapshot_ += fetched_entries_.size();
+  fetched_entries_.clear();
+  fetched_record_ = {.last = fetched_record_.last, .last_time = fetched_record_.last_time};
   return {};
 }
 
@@ -314,13 +317,13 @@ Result<void> ShardArchiver::upload() {
 // earlier level as possible.
 void ShardArchiver::take_snapshot_if_due() {
   const bool is_due = scanner_->time() - snapshot_time_ >= run_.snapshot_interval.count() ||
-                      log_bytes_ > std::max(snapshot_bytes_, limits::kSnapshotLogBytes) ||
+                      log_bytes_since_snapshot_ > std::max(snapshot_bytes_, limits::kSnapshotLogBytes) ||
                       scanner_->level() > snapshot_level_;
   const bool is_running = snapshot_task_ != nullptr && !snapshot_task_->has_ended();
   // Wait until all entries are uploaded. The log after the snapshot then begins a new record, so that a
   // replay need not read earlier entries.
-  if (!is_due || is_running || !entries_.empty() || tasks_.now() < next_snapshot_attempt_) return;
-  record_ = nullptr;
+  if (!is_due || is_running || !fetched_entries_.empty() || tasks_.now() < next_snapshot_attempt_) return;
+  open_record_ = nullptr;
   run_.writer.renew_volume(
       std::min<std::chrono::milliseconds>(run_.snapshot_interval / 2, std::chrono::minutes(10)));
   snapshot_task_ = tasks_.spawn([this] {

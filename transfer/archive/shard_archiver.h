@@ -68,13 +68,13 @@ class ShardArchiver {
                 bool may_have_joined_late);
 
   // Returns the last poll (ArchiveRun::round) that this archiver has completed.
-  std::uint64_t round() const { return round_; }
+  std::uint64_t round() const { return completed_round_; }
   // Returns true once the archive has a starting point from which this shard's log is being archived.
   bool has_history() const { return scanner_.has_value(); }
   bool has_left() const { return task_->has_ended(); }
   // Returns the error of the recent failed attempts, or nullopt while the archiver makes progress.
-  const std::optional<Error>& trouble() const { return trouble_; }
-  MonoTime trouble_since() const { return trouble_since_; }
+  const std::optional<Error>& trouble() const { return last_error_; }
+  MonoTime trouble_since() const { return failing_since_; }
 
  private:
   struct LastLog {
@@ -100,30 +100,32 @@ class ShardArchiver {
   ShardLink link_;
   ShardInfo info_;
   bool may_have_joined_late_;
-  std::optional<LastLog> last_;
+  std::optional<LastLog> log_to_resume_;
   bool has_claimed_ = false;
-  bool is_gone_ = false;
-  std::uint64_t round_ = 0;
+  bool has_shard_left_ = false;
+  std::uint64_t completed_round_ = 0;
   std::uint64_t uploaded_round_ = 0;
-  std::optional<Error> trouble_;
-  MonoTime trouble_since_{};
+  std::optional<Error> last_error_;
+  MonoTime failing_since_{};
   StoreFailures store_failures_;
 
   // The id of the current history, which is a sequence of the shard's log entries without a gap.
   std::uint64_t history_ = 0;
   std::uint64_t history_begin_ = 0;  // The shard may discard the entries up to and including this index.
   std::optional<LogScanner> scanner_;
-  ByteBuffer entries_;  // Entries that are fetched and scanned, but not uploaded yet.
-  LogRecord scanned_;   // Describes `entries_`. Its field `last` is kept after an upload.
+  ByteBuffer fetched_entries_;  // Entries that are fetched and scanned, but not uploaded yet.
+  LogRecord fetched_record_;    // Describes `fetched_entries_`. Its field `last` is kept after an upload.
   Volume* volume_ = nullptr;
-  LogRecord* record_ = nullptr;  // The record that the next upload extends, or null to begin a new record.
-  std::string stored_state_;
+  LogRecord* open_record_ =
+      nullptr;  // The record that the next upload extends, or null to begin a new record.
+  std::string stored_scanner_state_;
 
   // The next three fields describe the shard's newest archived snapshot.
   UnixMs snapshot_time_ = 0;
   std::uint64_t snapshot_bytes_ = 0;
   ReleaseLevel snapshot_level_ = kOwnLevel;
-  std::uint64_t log_bytes_ = 0;  // The number of bytes of log that were uploaded since that snapshot.
+  std::uint64_t log_bytes_since_snapshot_ =
+      0;  // The number of bytes of log that were uploaded since that snapshot.
   MonoTime next_snapshot_attempt_{};
   std::unique_ptr<Task> snapshot_task_;
   std::unique_ptr<Task> task_;

@@ -48,7 +48,7 @@ Result<void> ShardReplay::apply(const raft::Entry& entry) {
   if (hides_info) log::set_level(log::Level::kWarn);
   machine_.apply(entry);
   if (hides_info) log::set_level(log::Level::kInfo);
-  if (is_stopped_)
+  if (has_unknown_entry_)
     return Error{fmt::format("entry {} of a log was written by a newer release: upgrade this program",
                              entry.position.index.value)};
   position_ = entry.position;
@@ -60,14 +60,14 @@ Result<std::unique_ptr<Store>> ShardReplay::take_flushed(const raft::Entry& entr
   wanted_flush_ = number;
   if (broken("flush-cut-by-batch")) before_flush(number, ~SlotSet());
   if (const Result<void> applied = apply(entry); !applied) return applied.error();
-  if (flushed_ == nullptr)
+  if (flushed_keys_ == nullptr)
     return Error{fmt::format("entry {} has no such flush", entry.position.index.value)};
-  return std::move(flushed_);
+  return std::move(flushed_keys_);
 }
 
 void ShardReplay::before_flush(std::uint32_t number, const SlotSet& units) {
-  if (number != wanted_flush_ || flushed_ != nullptr) return;
-  flushed_ = take_units(units);
+  if (number != wanted_flush_ || flushed_keys_ != nullptr) return;
+  flushed_keys_ = take_units(units);
   flushed_libraries_ = libraries();
 }
 

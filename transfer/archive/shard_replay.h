@@ -58,7 +58,7 @@ class ShardReplay final : private ReplyTaker {
   Id128 own_shard() const override { return shard_; }
   void before_flush(std::uint32_t number, const SlotSet& units) override;
   void on_log_level(ReleaseLevel /*level*/) override {}
-  void on_unknown(const std::string& /*why*/) override { is_stopped_ = true; }
+  void on_unknown(const std::string& /*why*/) override { has_unknown_entry_ = true; }
 
   Id128 shard_;
   Store store_;
@@ -66,9 +66,9 @@ class ShardReplay final : private ReplyTaker {
   ReplicatedStore machine_;
   raft::Position position_;
   TopologyPtr cache_topology_;
-  bool is_stopped_ = false;
+  bool has_unknown_entry_ = false;
   std::optional<std::uint32_t> wanted_flush_;
-  std::unique_ptr<Store> flushed_;
+  std::unique_ptr<Store> flushed_keys_;
   FunctionLibraries::Codes flushed_libraries_;
 };
 

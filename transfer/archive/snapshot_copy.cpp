@@ -40,7 +40,7 @@ class SnapshotCopy {
     // An error is harmless, because the shard also releases the snapshot by itself.
     static_cast<void>(ask("RELEASE"));
     if (!header) return unusable(header.error());
-    if (const Result<void> stored = store(0); !stored) return stored.error();
+    if (const Result<void> stored = upload_buffered(0); !stored) return stored.error();
     Result<CopiedSnapshot> copied = describe(*header);
     is_complete_ = copied.ok();
     return copied;
@@ -51,7 +51,7 @@ class SnapshotCopy {
     if (bytes) {
       offset_ += bytes->size();
       unstored_ += *bytes;
-      if (const Result<void> stored = store(limits::object_bytes); !stored) bytes = stored.error();
+      if (const Result<void> stored = upload_buffered(limits::object_bytes); !stored) bytes = stored.error();
     }
     if (!bytes) failure_ = bytes.error();
     return bytes;
@@ -94,7 +94,7 @@ class SnapshotCopy {
   }
 
   // Uploads objects until at most `bytes_left` bytes remain buffered.
-  Result<void> store(std::size_t bytes_left) {
+  Result<void> upload_buffered(std::size_t bytes_left) {
     while (unstored_.size() > bytes_left) {
       const std::string_view body = std::string_view(unstored_).substr(0, limits::object_bytes);
       if (Result<void> stored = writer_.put(volume_, objects_, body, /*is_log=*/false); !stored) {

@@ -23,24 +23,24 @@ class ObjectQueue {
   ObjectQueue(Tasks& tasks, ObjectStore& store, const Volume& volume, const ObjectRun& run)
       : tasks_(tasks), store_(store), volume_(volume), run_(run) {}
 
-  bool at_end() const { return taken_ == run_.count; }
-  std::string last_name() const { return volume_.object_name(run_, taken_ - 1); }
+  bool at_end() const { return objects_read_ == run_.count; }
+  std::string last_name() const { return volume_.object_name(run_, objects_read_ - 1); }
 
   Result<std::string> next() {
     constexpr std::uint32_t kAheadMax = 4;
     // Do not prefetch at first, because often only the first object is needed.
-    const std::uint32_t ahead = taken_ == 0 ? 1 : kAheadMax;
+    const std::uint32_t ahead = objects_read_ == 0 ? 1 : kAheadMax;
     expect_small_objects(ahead);
-    while (fetches_.size() < ahead && taken_ + fetches_.size() < run_.count) {
+    while (fetches_.size() < ahead && objects_read_ + fetches_.size() < run_.count) {
       const std::string name =
-          volume_.object_name(run_, taken_ + static_cast<std::uint32_t>(fetches_.size()));
+          volume_.object_name(run_, objects_read_ + static_cast<std::uint32_t>(fetches_.size()));
       Fetch& fetch = fetches_.emplace_back();
       fetch.task = tasks_.spawn([this, &fetch, name] { fetch.body = get_object(store_, name); });
     }
     tasks_.wait([this] { return fetches_.front().task->has_ended(); });
     Result<std::string> body = std::move(*fetches_.front().body);
     fetches_.pop_front();
-    ++taken_;
+    ++objects_read_;
     return body;
   }
 
@@ -53,8 +53,8 @@ class ObjectQueue {
   // The prefetch window grows with the number of objects that have been read.
   void expect_small_objects(std::uint32_t ahead) {
     if (run_.bytes > std::uint64_t{run_.count} * limits::kSmallObjectBytes) return;
-    const std::uint32_t end =
-        std::min(run_.count, taken_ + ahead + 2 * std::min(taken_, limits::kSmallObjectsAtOnce));
+    const std::uint32_t end = std::min(
+        run_.count, objects_read_ + ahead + 2 * std::min(objects_read_, limits::kSmallObjectsAtOnce));
     for (; expected_ < end; ++expected_) store_.expect(volume_.object_name(run_, expected_));
   }
 
@@ -62,7 +62,7 @@ class ObjectQueue {
   ObjectStore& store_;
   const Volume& volume_;
   ObjectRun run_;
-  std::uint32_t taken_ = 0;
+  std::uint32_t objects_read_ = 0;
   std::uint32_t expected_ = 0;
   std::deque<Fetch> fetches_;
 };

@@ -50,7 +50,7 @@ bool Task::has_ended() const {
 }
 
 Tasks::Tasks(const World& world)
-    : world_(world), timer_(world.scheduler.make_timer([this] { run_ready(); })) {}
+    : world_(world), wakeup_timer_(world.scheduler.make_timer([this] { run_ready(); })) {}
 
 Tasks::~Tasks() {
   INVARIANT(tasks_.empty());
@@ -67,9 +67,9 @@ std::unique_ptr<Task> Tasks::spawn(std::function<void()> body) {
 }
 
 void Tasks::wake() {
-  if (std::exchange(runs_soon_, true)) return;
+  if (std::exchange(is_run_scheduled_, true)) return;
   world_.scheduler.defer(guard_.wrap([this] {
-    runs_soon_ = false;
+    is_run_scheduled_ = false;
     run_ready();
   }));
 }
@@ -92,13 +92,14 @@ void Tasks::run_ready() {
   for (const auto& [id, task] : tasks_) {
     if (const auto until = task->state_->until) earliest = std::min(earliest.value_or(*until), *until);
   }
-  earliest ? timer_->start(std::max(*earliest - now(), std::chrono::microseconds(1))) : timer_->stop();
+  earliest ? wakeup_timer_->start(std::max(*earliest - now(), std::chrono::microseconds(1)))
+           : wakeup_timer_->stop();
 }
 
 void Tasks::enter(Task& task) {
   Task::State& state = *task.state_;
-  Task* const outer = std::exchange(running_, &task);
-  slice_began_ = now();
+  Task* const outer = std::exchange(running_task_, &task);
+  time_slice_began_ = now();
   const auto body = [&state] {
     try {
       state.body();
@@ -107,12 +108,12 @@ void Tasks::enter(Task& task) {
     }
   };
   state.has_ended = std::exchange(state.has_begun, true) ? state.fiber.resume() : state.fiber.run(body);
-  running_ = outer;
+  running_task_ = outer;
 }
 
 void Tasks::pause(const Condition& condition, std::optional<MonoTime> until) {
-  INVARIANT(running_ != nullptr);
-  Task::State& state = *running_->state_;
+  INVARIANT(running_task_ != nullptr);
+  Task::State& state = *running_task_->state_;
   state.condition = &condition;
   state.until = until;
   state.fiber.pause();
@@ -140,7 +141,7 @@ void Tasks::yield() {
 }
 
 void Tasks::yield_if_due() {
-  if (now() - slice_began_ >= limits::kTaskSliceTime) yield();
+  if (now() - time_slice_began_ >= limits::kTaskSliceTime) yield();
 }
 
 Result<void> Tasks::run_all(std::size_t count, std::size_t width,

@@ -101,10 +101,10 @@ class Tasks {
   World world_;
   std::map<std::uint64_t, Task*> tasks_;
   std::uint64_t next_id_ = 1;
-  Task* running_ = nullptr;
-  MonoTime slice_began_{};
-  bool runs_soon_ = false;
-  std::unique_ptr<Timer> timer_;
+  Task* running_task_ = nullptr;
+  MonoTime time_slice_began_{};
+  bool is_run_scheduled_ = false;
+  std::unique_ptr<Timer> wakeup_timer_;
   Guard guard_;
 };
 

@@ -16,7 +16,8 @@ Result<std::unique_ptr<RespConnection>> RespConnection::open(Tasks& tasks, Netwo
   self->stream_ = network.connect(endpoint.address, Protocol::kRedis, handler);
   tasks.wait([&self] { return self->is_connected_ || self->is_closed(); });
   if (self->is_closed())
-    return Error{fmt::format("cannot connect to {}: {}", endpoint.address.text(), self->closed_->message)};
+    return Error{
+        fmt::format("cannot connect to {}: {}", endpoint.address.text(), self->close_reason_->message)};
   if (Result<void> known = self->authenticate(endpoint); !known) return known.error();
   return self;
 }
@@ -41,7 +42,7 @@ void RespConnection::on_connected() {
 }
 
 void RespConnection::on_closed(const Error& why) {
-  closed_ = why;
+  close_reason_ = why;
   tasks_.wake();
 }
 
@@ -54,9 +55,9 @@ void RespConnection::send(Words words) {
 }
 
 bool RespConnection::can_receive() {
-  if (status_ == ReplyParser::Status::kNeedMore && !stream_->input().empty())
-    status_ = parser_.next(stream_->input().view());
-  return status_ != ReplyParser::Status::kNeedMore || is_closed();
+  if (parser_status_ == ReplyParser::Status::kNeedMore && !stream_->input().empty())
+    parser_status_ = parser_.next(stream_->input().view());
+  return parser_status_ != ReplyParser::Status::kNeedMore || is_closed();
 }
 
 Result<void> RespConnection::wait_until(const Tasks::Condition& condition,
@@ -76,11 +77,11 @@ Result<void> RespConnection::wait_until(const Tasks::Condition& condition,
 Result<ReplyValue> RespConnection::receive(std::chrono::microseconds silence_max) {
   if (Result<void> came = wait_until([this] { return can_receive(); }, silence_max); !came)
     return came.error();
-  if (status_ == ReplyParser::Status::kError)
+  if (parser_status_ == ReplyParser::Status::kError)
     return Error{fmt::format("{} does not speak RESP: {}", address_.text(), parser_.error())};
-  if (status_ == ReplyParser::Status::kNeedMore)
-    return Error{fmt::format("the connection to {} was lost: {}", address_.text(), closed_->message)};
-  status_ = ReplyParser::Status::kNeedMore;
+  if (parser_status_ == ReplyParser::Status::kNeedMore)
+    return Error{fmt::format("the connection to {} was lost: {}", address_.text(), close_reason_->message)};
+  parser_status_ = ReplyParser::Status::kNeedMore;
   Result<ReplyValue> reply = decode_reply(stream_->input().view().substr(0, parser_.consumed()));
   stream_->input().consume(parser_.consumed());
   return reply;
@@ -91,7 +92,7 @@ Result<void> RespConnection::wait_for_input(std::size_t bytes, std::chrono::micr
   if (Result<void> came = wait_until([&] { return has_them() || is_closed(); }, silence_max); !came)
     return came;
   if (has_them()) return {};
-  return Error{fmt::format("the connection to {} was lost: {}", address_.text(), closed_->message)};
+  return Error{fmt::format("the connection to {} was lost: {}", address_.text(), close_reason_->message)};
 }
 
 }  // namespace ringhold::transfer

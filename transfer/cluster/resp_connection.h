@@ -43,7 +43,7 @@ class RespConnection final : private StreamHandler {
   // stream().input(), and calls wait_for_input() for more.
   Stream& stream() { return *stream_; }
   Result<void> wait_for_input(std::size_t bytes, std::chrono::microseconds silence_max);
-  bool is_closed() const { return closed_.has_value(); }
+  bool is_closed() const { return close_reason_.has_value(); }
 
  private:
   RespConnection(Tasks& tasks, Address address) : tasks_(tasks), address_(std::move(address)) {}
@@ -59,9 +59,9 @@ class RespConnection final : private StreamHandler {
   Address address_;
   std::unique_ptr<Stream> stream_;
   bool is_connected_ = false;
-  std::optional<Error> closed_;
+  std::optional<Error> close_reason_;
   ReplyParser parser_;
-  ReplyParser::Status status_ = ReplyParser::Status::kNeedMore;
+  ReplyParser::Status parser_status_ = ReplyParser::Status::kNeedMore;
 };
 
 }  // namespace ringhold::transfer

@@ -46,9 +46,9 @@ void warn_of_earlier_flushes(const ArchiveSource& source, Progress& progress) {
 
 // Tracks the databases that another restore or import had only half loaded at the source's point in time. An
 // attempt to restore fails when it finds such databases, and the next attempt may leave them out.
-class HalfLoads {
+class HalfLoadedDatabases {
  public:
-  explicit HalfLoads(const Context& context) : context_(context) {}
+  explicit HalfLoadedDatabases(const Context& context) : context_(context) {}
 
   DatabaseSet* found() { return &found_; }
   DatabaseSet left_out() const { return left_out_; }
@@ -59,7 +59,7 @@ class HalfLoads {
 
   // Returns true if the restore should be retried without the databases just found. Otherwise it adds any
   // advice and the list of omitted databases to `outcome`.
-  bool tries_again(Result<Report>& outcome, const SourceUsers& users) {
+  bool should_retry(Result<Report>& outcome, const SourceUsers& users) {
     if (outcome && !names_.empty()) outcome->fields.texts("left_out", names_);
     const DatabaseSet found = std::exchange(found_, {});
     if (outcome || !found.any() || !without(wanted_, found).any()) return false;
@@ -91,7 +91,7 @@ class HalfLoads {
 };
 
 Result<OpenedSource> open_cut(const Context& context, ObjectStore& store, const Target& target, UnixMs moment,
-                              std::set<std::string>& damaged, HalfLoads& half, SourceUsers& users) {
+                              std::set<std::string>& damaged, HalfLoadedDatabases& half, SourceUsers& users) {
   CutRequest cut = context.cut();
   cut.time = moment;
   cut.damaged = &damaged;
@@ -189,7 +189,7 @@ Result<Report> restore_archive(const Context& context) {
   if (!request.to.empty()) load.options = fmt::format(" --to '{}'", request.to);
   if (!request.cluster_id.empty()) load.options += " --cluster " + request.cluster_id;
   if (request.partial) load.options += " --partial";
-  HalfLoads half(context);
+  HalfLoadedDatabases half(context);
   // Each retry excludes a damaged snapshot or some half-loaded databases, so the loop ends.
   for (std::set<std::string> damaged;;) {
     const std::size_t known = damaged.size();
@@ -201,7 +201,7 @@ Result<Report> restore_archive(const Context& context) {
               cut ? std::nullopt : open_flush_of_shards(context, **store, target, moment);
           return kept ? Result<OpenedSource>(std::move(*kept)) : std::move(cut);
         });
-    if (damaged.size() == known && !half.tries_again(report, users))
+    if (damaged.size() == known && !half.should_retry(report, users))
       return with_users(context, users, std::move(report));
   }
 }
@@ -214,7 +214,7 @@ Result<Report> restore_server_files(const Context& context) {
   load.title = "restore " + request.places.front() + (request.places.size() > 1 ? " ..." : "");
   load.options = request.partial ? " --partial" : "";
   for (const std::string& place : request.places) load.words += "\n" + place;
-  HalfLoads half(context);
+  HalfLoadedDatabases half(context);
   SourceUsers users;
   const auto open = [&](const Target& /*target*/, UnixMs /*moment*/) -> Result<OpenedSource> {
     Result<ServerFiles> files =
@@ -246,7 +246,7 @@ Result<Report> restore_server_files(const Context& context) {
   };
   while (true) {
     Result<Report> report = load_source(context.cluster, context.progress, load, open);
-    if (!half.tries_again(report, users)) return with_users(context, users, std::move(report));
+    if (!half.should_retry(report, users)) return with_users(context, users, std::move(report));
   }
 }
 

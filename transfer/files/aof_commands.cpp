@@ -32,7 +32,7 @@ Result<void> AofCommands::take(CommandWords words, std::uint64_t offset) {
 }
 
 Result<void> AofCommands::translate(CommandWords words) {
-  switch (rewrite_redis_write(words, now_, rewritten_)) {
+  switch (rewrite_redis_write(words, now_, rewritten_command_)) {
     case WriteKind::kWrite:
     case WriteKind::kFieldDeadlines:
       break;
@@ -47,13 +47,13 @@ Result<void> AofCommands::translate(CommandWords words) {
       }
       return {};
     case WriteKind::kUnknown:
-      return take_unknown(words);
+      return handle_unknown_command(words);
   }
   const std::vector<std::vector<std::string>> further = further_writes(words);
   // MSETNX is not rewritten to MSET here, because a file from another program may contain an MSETNX that
   // fails.
-  if (!rewritten_.empty() && !equals_ignore_case(words[0], "msetnx")) {
-    views_.assign(rewritten_.begin(), rewritten_.end());
+  if (!rewritten_command_.empty() && !equals_ignore_case(words[0], "msetnx")) {
+    views_.assign(rewritten_command_.begin(), rewritten_command_.end());
     words = views_;
   }
   Result<void> taken =
@@ -79,8 +79,8 @@ Result<void> AofCommands::split_msetex(CommandWords words) {
   return {};
 }
 
-Result<void> AofCommands::take_unknown(CommandWords words) {
-  if (const auto write = find_module_write(words)) return take_module_write(*write);
+Result<void> AofCommands::handle_unknown_command(CommandWords words) {
+  if (const auto write = find_module_write(words)) return handle_module_write(*write);
   std::string shown = to_upper(printable(words[0]));
   for (const std::string_view word : words.subspan(1, std::min<std::size_t>(words.size() - 1, 4)))
     shown.append(" ").append(printable(word, 32));
@@ -90,7 +90,7 @@ Result<void> AofCommands::take_unknown(CommandWords words) {
                   shown)};
 }
 
-Result<void> AofCommands::take_module_write(const ModuleWrite& write) {
+Result<void> AofCommands::handle_module_write(const ModuleWrite& write) {
   if (write.keys.empty()) warnings_.emplace(kSearchIndexesLeftOut);
   for (const std::string_view key : write.keys) {
     if (Result<void> taken = sink_.take_incompatible(database_, key, write.incompatibility); !taken)

@@ -26,8 +26,8 @@ class AofCommands {
 
  private:
   Result<void> translate(CommandWords words);
-  Result<void> take_unknown(CommandWords words);
-  Result<void> take_module_write(const ModuleWrite& write);
+  Result<void> handle_unknown_command(CommandWords words);
+  Result<void> handle_module_write(const ModuleWrite& write);
   Result<void> split_msetex(CommandWords words);
 
   AofSink& sink_;
@@ -35,7 +35,7 @@ class AofCommands {
   std::set<std::string>& warnings_;
   SourceDatabase database_ = 0;
   std::optional<std::uint64_t> open_transaction_;
-  std::vector<std::string> rewritten_;
+  std::vector<std::string> rewritten_command_;
   std::vector<std::string_view> views_;
 };
 

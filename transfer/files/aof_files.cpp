@@ -45,18 +45,18 @@ AofFiles::AofFiles(Disk& disk, FoundFiles found, Options options)
 }
 
 Result<void> AofFiles::hold_open(std::size_t readings) {
-  while (held_.size() < readings) {
+  while (held_files_.size() < readings) {
     auto file = InputFile::open(disk_, files_.front().path, files_.front().size);
     if (!file) return file.error();
-    held_.push_back(std::move(*file));
+    held_files_.push_back(std::move(*file));
   }
   return {};
 }
 
 Result<std::unique_ptr<InputFile>> AofFiles::open(std::size_t index) {
-  if (index > 0 || held_.empty()) return InputFile::open(disk_, files_[index].path, files_[index].size);
-  std::unique_ptr<InputFile> file = std::move(held_.back());
-  held_.pop_back();
+  if (index > 0 || held_files_.empty()) return InputFile::open(disk_, files_[index].path, files_[index].size);
+  std::unique_ptr<InputFile> file = std::move(held_files_.back());
+  held_files_.pop_back();
   return file;
 }
 
@@ -130,7 +130,7 @@ Result<void> AofFiles::read_commands(std::size_t index, aof::Reader& reader, Aof
                       "`redis-check-aof --fix`",
                       path, has_command.error().message)};
     if (*has_command) {
-      if (index + 1 == files_.size() && reader.offset() == end_) return {};
+      if (index + 1 == files_.size() && reader.offset() == unfinished_transaction_offset_) return {};
       if (const Result<void> taken = commands.take(reader.words(), reader.offset()); !taken)
         return Error{fmt::format("{}: at byte {}: {}", path, reader.offset(), taken.error().message)};
       continue;
@@ -156,8 +156,8 @@ Result<void> AofFiles::check_end(std::size_t index, const aof::Reader& reader,
   warnings_.insert(fmt::format("{}; its last {} bytes are left out", what,
                                reader.offset() + reader.unfinished_bytes() - end));
   if (!transaction) return {};
-  has_new_end_ = !end_.has_value();
-  end_ = end;
+  has_new_end_ = !unfinished_transaction_offset_.has_value();
+  unfinished_transaction_offset_ = end;
   return Error{what};
 }
 

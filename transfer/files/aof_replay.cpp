@@ -59,7 +59,7 @@ AofReplay::AofReplay(UnixMs now, std::optional<std::uint64_t> bytes_max,
     : now_(now),
       flavour_(flavour),
       bytes_max_(bytes_max),
-      next_check_bytes_(bytes_max.value_or(0)),
+      next_size_check_bytes_(bytes_max.value_or(0)),
       keys_(now),
       scripts_({.is_full = [] { return false; },
                 .on_slice_end =
@@ -108,11 +108,11 @@ Result<void> AofReplay::take_command(SourceDatabase database, CommandWords words
 // Fails if the keys exceed the memory limit. The largest value does not count, but it is searched for only
 // after some growth, because the search visits all keys.
 Result<void> AofReplay::check_size() {
-  if (!bytes_max_ || keys_.bytes() <= next_check_bytes_) return {};
+  if (!bytes_max_ || keys_.bytes() <= next_size_check_bytes_) return {};
   const std::uint64_t bytes = keys_.bytes();
   const std::uint64_t others = bytes - std::min(bytes, keys_.largest_value_bytes());
   is_too_large_ = others > *bytes_max_ - *bytes_max_ / 8;
-  next_check_bytes_ = bytes + *bytes_max_ - std::min(others, *bytes_max_);
+  next_size_check_bytes_ = bytes + *bytes_max_ - std::min(others, *bytes_max_);
   if (is_too_large_) return Error{"the keys do not fit into the memory for a replay"};
   return {};
 }
@@ -307,14 +307,14 @@ Result<void> AofReplay::restore_key(const Call& call) {
 // the command's effect on them is unknown.
 bool AofReplay::propagate_incompatibility(const Call& call) {
   if (!keys_.may_have_incompatible_keys()) return false;
-  find_command_keys(call.words, positions_);
+  find_command_keys(call.words, key_positions_);
   const Incompatibility* found = nullptr;
-  for (const std::uint32_t at : positions_) {
+  for (const std::uint32_t at : key_positions_) {
     if (found == nullptr) found = keys_.incompatibility(call.store, call.words[at]);
   }
   if (found == nullptr) return false;
   const Incompatibility cause = *found;
-  for (const std::uint32_t at : positions_) {
+  for (const std::uint32_t at : key_positions_) {
     if (keys_.incompatibility(call.store, call.words[at]) == nullptr)
       keys_.mark_incompatible(call.store, call.words[at], cause);
   }
@@ -323,9 +323,10 @@ bool AofReplay::propagate_incompatibility(const Call& call) {
 
 Result<void> AofReplay::count_failure(const Call& call, std::string_view reply) {
   if (mentions(reply, "WRONGTYPE") && propagate_incompatibility(call)) return {};
-  if (failed_.count++ > 0) return {};
-  failed_.example = fmt::format("{} {}: {}", to_upper(printable(call.words[0])),
-                                call.words.size() > 1 ? printable(call.words[1]) : "", printable(reply, 200));
+  if (failed_commands_.count++ > 0) return {};
+  failed_commands_.example =
+      fmt::format("{} {}: {}", to_upper(printable(call.words[0])),
+                  call.words.size() > 1 ? printable(call.words[1]) : "", printable(reply, 200));
   return {};
 }
 

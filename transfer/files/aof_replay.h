@@ -40,7 +40,7 @@ class AofReplay final : public AofSink {
 
   // True if the replay has failed because it exceeded `bytes_max`.
   bool is_too_large() const { return is_too_large_; }
-  const FailedCommands& failed() const { return failed_; }
+  const FailedCommands& failed() const { return failed_commands_; }
   const std::set<std::string>& warnings() const { return warnings_.all(); }
   // Passes the function libraries and then the keys to `sink`. This may be called repeatedly.
   Result<void> yield(RecordSink& sink, const OnProgress& on_progress) const;
@@ -72,7 +72,7 @@ class AofReplay final : public AofSink {
   UnixMs now_;
   const std::optional<JsonFlavour>& flavour_;
   std::optional<std::uint64_t> bytes_max_;
-  std::uint64_t next_check_bytes_;
+  std::uint64_t next_size_check_bytes_;
   bool is_too_large_ = false;
   ScratchKeys keys_;
   FunctionLibraries functions_;
@@ -82,8 +82,8 @@ class AofReplay final : public AofSink {
   std::uint64_t script_slices_ = 0;
   bool has_script_with_select_ = false;
   ByteBuffer reply_;
-  std::vector<std::uint32_t> positions_;
-  FailedCommands failed_;
+  std::vector<std::uint32_t> key_positions_;
+  FailedCommands failed_commands_;
   KeyWarnings warnings_;
 };
 

@@ -74,7 +74,7 @@ class AofSource final : public Source {
   }
 
   Result<void> read_pieces() {
-    if (whole_ != nullptr) return yield(*whole_, {});
+    if (unsplit_replay_ != nullptr) return yield(*unsplit_replay_, {});
     ProgressRange all;
     double before = 0;
     for (auto piece = pieces_.begin(); piece != pieces_.end();) {
@@ -94,7 +94,7 @@ class AofSource final : public Source {
       }
       if (done) done = yield(*replay, range.within(0.5, 1));
       if (!done) return done;
-      if (piece->file == nullptr) whole_ = std::move(replay);
+      if (piece->file == nullptr) unsplit_replay_ = std::move(replay);
       before += piece++->share;
     }
     return {};
@@ -155,7 +155,7 @@ class AofSource final : public Source {
   std::unique_ptr<AofFiles> files_;
   AofSourceOptions options_;
   Pieces pieces_;
-  std::unique_ptr<AofReplay> whole_;  // The finished replay, if the file was not split.
+  std::unique_ptr<AofReplay> unsplit_replay_;  // The finished replay, if the file was not split.
   std::size_t next_split_ = 0;
   KeyWarnings warnings_;
   // The remaining members belong to the current call of read().

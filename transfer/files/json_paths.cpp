@@ -81,9 +81,9 @@ class LiteralComparison {
 
 // Returns the path segment that replaces the filter for each match: an index, or an empty string if `value`
 // itself matches.
-std::optional<std::vector<std::string>> chosen_places(std::string_view value,
-                                                      const LiteralComparison& comparison,
-                                                      JsonFlavour flavour) {
+std::optional<std::vector<std::string>> matching_segments(std::string_view value,
+                                                          const LiteralComparison& comparison,
+                                                          JsonFlavour flavour) {
   std::vector<std::string> places;
   const auto consider = [&](std::string_view candidate, std::string place) {
     const std::optional<bool> holds = comparison.holds_for(candidate, flavour);
@@ -147,7 +147,7 @@ std::optional<std::vector<std::string>> resolve_filter(std::string_view text, st
   const std::optional<json::Matches> found = matches_in(document, *parent);
   if (!found) return std::nullopt;
   if (found->empty()) return std::vector<std::string>();
-  auto paths = chosen_places(found->front().in(document), *comparison, flavour);
+  auto paths = matching_segments(found->front().in(document), *comparison, flavour);
   if (!paths) return std::nullopt;
   for (std::string& path : *paths) {
     path = fmt::format("{}{}{}", front, path, back);

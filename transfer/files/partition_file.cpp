@@ -108,7 +108,7 @@ Result<void> PartitionFile::finish() {
   return outcome;
 }
 
-Error PartitionFile::changed() const {
+Error PartitionFile::file_changed_error() const {
   return {fmt::format("{} is not as it was written; give each import a --work-dir of its own", path_)};
 }
 
@@ -118,21 +118,21 @@ Result<void> PartitionFile::read(AofSink& sink, Part /*part*/, const OnProgress&
   aof::Reader reader(0, {.word_bytes_max = bytes_, .command_bytes_max = bytes_});
   while (true) {
     const Result<bool> has_command = reader.next();
-    if (!has_command) return changed();
+    if (!has_command) return file_changed_error();
     if (*has_command) {
       if (Result<void> taken = deliver(reader.words(), sink); !taken) return taken;
       continue;
     }
     const Result<std::string> more = (*file)->read();
     if (!more) return more.error();
-    if (more->empty()) return (*file)->checksum_so_far() == checksum_ ? Result<void>() : changed();
+    if (more->empty()) return (*file)->checksum_so_far() == checksum_ ? Result<void>() : file_changed_error();
     reader.feed(*more);
     on_progress(static_cast<double>((*file)->bytes_read()) / static_cast<double>((*file)->size()));
   }
 }
 
 Result<void> PartitionFile::deliver(CommandWords words, AofSink& sink) const {
-  if (words.size() < 2 || words[0].size() != Head::kBytes) return changed();
+  if (words.size() < 2 || words[0].size() != Head::kBytes) return file_changed_error();
   Head head;
   std::memcpy(static_cast<void*>(&head), words[0].data(), Head::kBytes);
   switch (head.kind) {
@@ -149,14 +149,14 @@ Result<void> PartitionFile::deliver(CommandWords words, AofSink& sink) const {
     case Head::Kind::kLibrary:
       return sink.take_library(words[1]);
     case Head::Kind::kIncompatibleKey:
-      if (words.size() != 4) return changed();
+      if (words.size() != 4) return file_changed_error();
       return sink.take_incompatible(head.database, words[1],
                                     {static_cast<IncompatibilityKind>(head.type_or_reason),
                                      std::string(words[2]), std::string(words[3])});
     case Head::Kind::kCommand:
       return sink.take_command(head.database, words.subspan(1));
   }
-  return changed();
+  return file_changed_error();
 }
 
 }  // namespace ringhold::transfer

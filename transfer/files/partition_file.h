@@ -40,7 +40,7 @@ class PartitionFile final : public AofLog, public AofSink {
   Result<void> write(const Head& head, CommandWords first, CommandWords rest);
   Result<void> write_piece();
   Result<void> deliver(CommandWords words, AofSink& sink) const;
-  Error changed() const;
+  Error file_changed_error() const;
 
   Tasks& tasks_;
   std::string path_;

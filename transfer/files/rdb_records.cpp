@@ -75,12 +75,12 @@ class RdbRecordMaker final : public rdb::FileVisitor {
                  key.type);
   }
 
-  bool end_key() override { return ends_.empty() || give_collected(true); }
+  bool end_key() override { return item_ends_.empty() || give_collected(true); }
 
   bool string_piece(std::string_view piece, bool is_last) override { return give({&piece, 1}, is_last); }
 
   bool item(const rdb::Item& item) override {
-    if (!make_room()) return false;
+    if (!send_record_if_full()) return false;
     record_.has_field_deadlines = item.may_expire;
     item.may_expire ? collect(encode_field_item({item.name, item.deadline})) : collect(item.name);
     if (record_.type == ValueType::kHash) collect(item.value);
@@ -183,31 +183,32 @@ class RdbRecordMaker final : public rdb::FileVisitor {
   bool give_collected(bool is_last) {
     views_.clear();
     std::size_t start = 0;
-    for (const std::size_t end : ends_) {
-      views_.emplace_back(bytes_.data() + start, end - start);
+    for (const std::size_t end : item_ends_) {
+      views_.emplace_back(item_bytes_.data() + start, end - start);
       start = end;
     }
     const bool is_taken = give(views_, is_last);
-    bytes_.clear();
-    ends_.clear();
+    item_bytes_.clear();
+    item_ends_.clear();
     return is_taken;
   }
 
   // Passes the collected items to the sink if they fill a record. This is called before the next item is
   // added, so that a value's last record is never empty. Each item counts 4 extra bytes, so that empty items
   // also fill a record.
-  bool make_room() {
-    return ends_.empty() || bytes_.size() + ends_.size() * sizeof(std::uint32_t) < limits::record_bytes ||
+  bool send_record_if_full() {
+    return item_ends_.empty() ||
+           item_bytes_.size() + item_ends_.size() * sizeof(std::uint32_t) < limits::record_bytes ||
            give_collected(false);
   }
 
   void collect(std::string_view item) {
-    bytes_ += item;
-    ends_.push_back(bytes_.size());
+    item_bytes_ += item;
+    item_ends_.push_back(item_bytes_.size());
   }
 
   bool add(const StreamItem& item) {
-    if (!make_room()) return false;
+    if (!send_record_if_full()) return false;
     collect(encode_stream_item(item));
     return true;
   }
@@ -249,8 +250,8 @@ class RdbRecordMaker final : public rdb::FileVisitor {
 
   RecordSink& sink_;
   Record record_;
-  std::string bytes_;              // The collected items, concatenated.
-  std::vector<std::size_t> ends_;  // The end offset of each item in `bytes_`.
+  std::string item_bytes_;              // The collected items, concatenated.
+  std::vector<std::size_t> item_ends_;  // The end offset of each item in `item_bytes_`.
   std::vector<std::string_view> views_;
   std::set<std::string, std::less<>> warnings_;
   KeyWarnings rounded_;

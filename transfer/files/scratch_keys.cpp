@@ -30,7 +30,7 @@ class ScratchKeys::Renumbering final : public RecordSink {
  public:
   Renumbering(const ScratchKeys& keys, std::size_t index, RecordSink& sink, const OnProgress& on_progress)
       : keys_(keys), index_(index), sink_(sink), on_progress_(on_progress) {
-    for (const auto& [database, place] : keys.places_) {
+    for (const auto& [database, place] : keys.locations_) {
       if (place / kSelectableDatabases == index) numbers_.at(place % kSelectableDatabases) = database;
     }
   }
@@ -64,13 +64,13 @@ class ScratchKeys::Renumbering final : public RecordSink {
 };
 
 Result<Store*> ScratchKeys::select(SourceDatabase database) {
-  auto found = places_.find(database);
-  if (found == places_.end()) {
+  auto found = locations_.find(database);
+  if (found == locations_.end()) {
     const bool is_usual = database < kSelectableDatabases;
-    if (!is_usual && next_place_ == kScratchDatabasesMax)
+    if (!is_usual && next_location_ == kScratchDatabasesMax)
       return Error{
           fmt::format("more than {} databases are in use; import an RDB instead", kScratchDatabasesMax)};
-    found = places_.emplace(database, is_usual ? database : next_place_++).first;
+    found = locations_.emplace(database, is_usual ? database : next_location_++).first;
   }
   const std::size_t index = found->second / kSelectableDatabases;
   while (stores_.size() <= index) {
@@ -86,7 +86,7 @@ Result<void> ScratchKeys::swap(SourceDatabase one, SourceDatabase other) {
   for (const SourceDatabase database : {one, other}) {
     if (const Result<Store*> store = select(database); !store) return store.error();
   }
-  std::swap(places_[one], places_[other]);
+  std::swap(locations_[one], locations_[other]);
   return {};
 }
 

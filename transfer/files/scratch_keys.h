@@ -64,8 +64,8 @@ class ScratchKeys {
   UnixMs now_;
   std::vector<std::unique_ptr<Store>> stores_;
   // For each source database in use: 16 times the index of its store, plus its number in that store.
-  std::map<SourceDatabase, std::size_t> places_;
-  std::size_t next_place_ = kSelectableDatabases;
+  std::map<SourceDatabase, std::size_t> locations_;
+  std::size_t next_location_ = kSelectableDatabases;
   std::vector<Incompatibility> causes_;  // Contains no duplicates.
   std::vector<std::string> items_;
 };

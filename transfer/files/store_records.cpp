@@ -54,27 +54,27 @@ class KeyYielder {
       add(item.substr(0, limits::record_bytes));
       item.remove_prefix(limits::record_bytes);
     }
-    const bool is_within_pair = type_row(record_.type).has_pairs && ends_.size() % 2 != 0;
-    if (bytes_.size() + kItemBytes * ends_.size() >= limits::record_bytes && !is_within_pair)
+    const bool is_within_pair = type_row(record_.type).has_pairs && item_ends_.size() % 2 != 0;
+    if (item_bytes_.size() + kItemBytes * item_ends_.size() >= limits::record_bytes && !is_within_pair)
       send(/*is_last=*/false);
-    bytes_ += item;
-    ends_.push_back(bytes_.size());
+    item_bytes_ += item;
+    item_ends_.push_back(item_bytes_.size());
   }
 
   void send(bool is_last) {
     items_.clear();
     std::size_t begin = 0;
-    for (const std::size_t end : ends_) {
-      items_.push_back(std::string_view(bytes_).substr(begin, end - begin));
+    for (const std::size_t end : item_ends_) {
+      items_.push_back(std::string_view(item_bytes_).substr(begin, end - begin));
       begin = end;
     }
     record_.items = items_;
     record_.is_last = is_last;
     if (outcome_.ok()) outcome_ = sink_.take(record_);
     record_.is_first = false;
-    count_work(bytes_.size() + kItemBytes * ends_.size());
-    bytes_.clear();
-    ends_.clear();
+    count_work(item_bytes_.size() + kItemBytes * item_ends_.size());
+    item_bytes_.clear();
+    item_ends_.clear();
   }
 
   void count_work(std::size_t work) {
@@ -91,8 +91,8 @@ class KeyYielder {
   std::uint64_t done_ = 0;
   std::size_t work_ = 0;
   Record record_;
-  std::string bytes_;              // The items of the next record, concatenated.
-  std::vector<std::size_t> ends_;  // The end offset of each item in `bytes_`.
+  std::string item_bytes_;              // The items of the next record, concatenated.
+  std::vector<std::size_t> item_ends_;  // The end offset of each item in `item_bytes_`.
   std::vector<std::string_view> items_;
 };
 

@@ -173,7 +173,8 @@ Result<void> FitCheck::take_incompatible(SourceDatabase database, std::string_vi
 bool FitCheck::is_too_large(const Record& record, std::size_t bytes, const ShardInfo& shard) {
   if (record.type == ValueType::kString) {
     if (record.is_first && record.is_last) return bytes > shard.value_bytes_max;
-    return (open_[{record.database, std::string(record.key)}] += bytes) > shard.value_bytes_max;
+    return (bytes_of_split_values_[{record.database, std::string(record.key)}] += bytes) >
+           shard.value_bytes_max;
   }
   if (bytes <= shard.value_bytes_max || record.type == ValueType::kStream) return false;
   for (std::size_t i = 0; i < record.items.size(); ++i) {
@@ -216,7 +217,7 @@ Result<void> FitCheck::take(const Record& record) {
   const bool is_incompatible = is_too_large(record, bytes, info) || exceeds_step;
   const bool is_whole = record.is_first && record.is_last;
   if (!is_whole && (is_incompatible || record.is_last))
-    open_.erase({record.database, std::string(record.key)});
+    bytes_of_split_values_.erase({record.database, std::string(record.key)});
   if (is_incompatible) {
     add_incompatible_key(
         record.database, record.key,
@@ -243,22 +244,23 @@ Result<void> FitCheck::take(const Record& record) {
     ++contents_.keys;
     contents_.expired += is_expired ? 1 : 0;
   }
-  return options_.builds_values && record.type != ValueType::kString ? build(record) : Result<void>();
+  return options_.builds_values && record.type != ValueType::kString ? build_in_scratch_store(record)
+                                                                     : Result<void>();
 }
 
-Result<void> FitCheck::build(const Record& record) {
-  if (scratch_ == nullptr)
-    scratch_ = std::make_unique<Store>(StoreOptions{.value_bytes_max = limits::kStringBytesMax});
-  const HashedKey key = scratch_->hash(record.key);
-  if (!record.is_first && !record.items.empty()) drop_checked_items(*scratch_, key);
+Result<void> FitCheck::build_in_scratch_store(const Record& record) {
+  if (scratch_store_ == nullptr)
+    scratch_store_ = std::make_unique<Store>(StoreOptions{.value_bytes_max = limits::kStringBytesMax});
+  const HashedKey key = scratch_store_->hash(record.key);
+  if (!record.is_first && !record.items.empty()) drop_checked_items(*scratch_store_, key);
   items_.assign(record.items.begin(), record.items.end());
-  if (const Result<void> added = add_items(*scratch_, record.form(), record.key, items_, 0); !added) {
+  if (const Result<void> added = add_items(*scratch_store_, record.form(), record.key, items_, 0); !added) {
     return Error{fmt::format("{} at key '{}' of database {}: {}", kDamagedRecord, printable(record.key),
                              source_database_name(record.database), added.error().message)};
   }
-  if (const Place place = scratch_->find(key, 0, Use::kWrite); place && record.is_last)
-    scratch_->erase(key, place);
-  scratch_->free_slice(std::numeric_limits<std::size_t>::max());
+  if (const Place place = scratch_store_->find(key, 0, Use::kWrite); place && record.is_last)
+    scratch_store_->erase(key, place);
+  scratch_store_->free_slice(std::numeric_limits<std::size_t>::max());
   return {};
 }
 

@@ -84,7 +84,7 @@ class FitCheck final : public RecordSink {
  private:
   void add_incompatible_key(SourceDatabase database, std::string_view key, const Incompatibility& cause);
   bool is_too_large(const Record& record, std::size_t bytes, const ShardInfo& shard);
-  Result<void> build(const Record& record);
+  Result<void> build_in_scratch_store(const Record& record);
 
   Tasks& tasks_;
   Progress& progress_;
@@ -93,9 +93,9 @@ class FitCheck final : public RecordSink {
   Options options_;
   Contents contents_;
   // For each value that is split into several records, the number of bytes seen so far.
-  std::map<SourceKey, std::uint64_t> open_;
-  std::unique_ptr<Store> scratch_;
-  std::vector<std::string> items_;  // A buffer that build() reuses.
+  std::map<SourceKey, std::uint64_t> bytes_of_split_values_;
+  std::unique_ptr<Store> scratch_store_;
+  std::vector<std::string> items_;  // A buffer that build_in_scratch_store() reuses.
   std::unique_ptr<ScriptEngine> scripts_;
 };
 

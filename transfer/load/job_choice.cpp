@@ -21,7 +21,7 @@ std::string list_jobs(const std::vector<LoadSpec>& jobs) {
 
 // Returns the text by which a source is recognised in a job's title. The title contains the absolute path of
 // an archive, so only the last component of a path is compared.
-std::string phrase_of_place(std::string place) {
+std::string title_phrase_of(std::string place) {
   while (place.size() > 1 && place.ends_with('/')) place.pop_back();
   return place.find("://") != std::string::npos ? place : place.substr(place.rfind('/') + 1);
 }
@@ -32,7 +32,7 @@ JobChoice::JobChoice(std::string id, const std::vector<std::string>& places, con
     : id_(std::move(id)) {
   // An id identifies the job exactly, so the other arguments are ignored.
   if (!id_.empty()) return;
-  if (!places.empty()) phrases_.push_back(phrase_of_place(places.front()));
+  if (!places.empty()) phrases_.push_back(title_phrase_of(places.front()));
   const std::string options = selection.text();
   for (std::size_t at = 0; at < options.size();) {
     const std::size_t end = std::min(options.find(" --", at + 1), options.size());

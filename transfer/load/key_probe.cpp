@@ -17,31 +17,31 @@ void KeyProbe::take(const Record& record, Database database, std::size_t shard, 
   if (target_.shards[shard].status.keys[database.number] == 0) return;
   NamedKey key{database, std::string(record.key)};
   if (!record.is_last) {
-    open_[key] += bytes;
+    bytes_of_split_values_[key] += bytes;
     return;
   }
-  if (const auto before = open_.extract(key)) bytes += before.mapped();
+  if (const auto before = bytes_of_split_values_.extract(key)) bytes += before.mapped();
   pending_bytes_ += key.name.size() + bytes;
   pending_[{shard, database}].push_back({database, std::move(key.name), bytes});
-  if (++pending_keys_ >= kProbedKeysMax || pending_bytes_ >= kProbedBytesMax) ask_all();
+  if (++pending_keys_ >= kProbedKeysMax || pending_bytes_ >= kProbedBytesMax) look_up_pending();
 }
 
 Result<ExistingKeys> KeyProbe::finish() {
-  ask_all();
-  if (!outcome_) return outcome_.error();
-  return std::move(found_);
+  look_up_pending();
+  if (!lookup_result_) return lookup_result_.error();
+  return std::move(existing_keys_);
 }
 
-void KeyProbe::ask_all() {
+void KeyProbe::look_up_pending() {
   for (const auto& [place, keys] : pending_) {
-    if (outcome_) outcome_ = ask(place.first, keys);
+    if (lookup_result_) lookup_result_ = look_up(place.first, keys);
   }
   pending_.clear();
   pending_keys_ = 0;
   pending_bytes_ = 0;
 }
 
-Result<void> KeyProbe::ask(std::size_t shard, const std::vector<ExistingKeys::Key>& keys) {
+Result<void> KeyProbe::look_up(std::size_t shard, const std::vector<ExistingKeys::Key>& keys) {
   ShardLink& link = links_.try_emplace(shard, cluster_, target_.shards[shard].name).first->second;
   const std::string database = std::to_string(keys.front().database.number);
   std::vector<std::string_view> words = {"LOAD", "DIGEST", link.shard().id, database};
@@ -50,7 +50,8 @@ Result<void> KeyProbe::ask(std::size_t shard, const std::vector<ExistingKeys::Ke
   if (!reply) return reply.error();
   if (reply->elements.size() != keys.size()) return explain(*reply, link.shard());
   for (std::size_t at = 0; at < keys.size(); ++at) {
-    if (!reply->elements[at].elements.empty()) found_.add(keys[at].database, keys[at].name, keys[at].bytes);
+    if (!reply->elements[at].elements.empty())
+      existing_keys_.add(keys[at].database, keys[at].name, keys[at].bytes);
   }
   return {};
 }

@@ -26,20 +26,20 @@ class KeyProbe {
   Result<ExistingKeys> finish();
 
  private:
-  void ask_all();
-  Result<void> ask(std::size_t shard, const std::vector<ExistingKeys::Key>& keys);
+  void look_up_pending();
+  Result<void> look_up(std::size_t shard, const std::vector<ExistingKeys::Key>& keys);
 
   Cluster& cluster_;
   const Target& target_;
   std::map<std::size_t, ShardLink> links_;
   // For each value that is split into several records, the number of bytes seen so far.
-  std::map<NamedKey, std::uint64_t> open_;
+  std::map<NamedKey, std::uint64_t> bytes_of_split_values_;
   // The keys that have not been looked up yet, by shard and database.
   std::map<std::pair<std::size_t, Database>, std::vector<ExistingKeys::Key>> pending_;
   std::size_t pending_keys_ = 0;
   std::uint64_t pending_bytes_ = 0;
-  ExistingKeys found_;
-  Result<void> outcome_;
+  ExistingKeys existing_keys_;
+  Result<void> lookup_result_;
 };
 
 }  // namespace ringhold::transfer

@@ -53,13 +53,13 @@ KeySender::KeySender(Tasks& tasks, Progress& progress, LoadRun& run, const Selec
     const std::string_view stored = run.position(shard);
     const bool counts = !options_.position && stored.starts_with(kCountOfPieces);
     const std::uint64_t count = counts ? parse_uint64(stored.substr(1, stored.find(':') - 1)).value_or(0) : 0;
-    applied_.push_back(run.is_done(shard) ? std::numeric_limits<std::uint64_t>::max() : count);
+    applied_pieces_.push_back(run.is_done(shard) ? std::numeric_limits<std::uint64_t>::max() : count);
     if (count > 0) unverified_positions_.emplace(count, stored);
   }
 }
 
 std::string KeySender::position() const {
-  return fmt::format("{}{}:{:x}", kCountOfPieces, pieces_, order_digest_);
+  return fmt::format("{}{}:{:x}", kCountOfPieces, piece_count_, order_digest_);
 }
 
 // Counts one piece of the source, and adds it to the digest. A resumed job skips pieces by their count, which
@@ -74,8 +74,8 @@ Result<void> KeySender::count_piece(const Record& piece) {
   if (!piece.is_first || !piece.is_last) {
     for (const std::string_view item : piece.items) mix(checksum(item));
   }
-  ++pieces_;
-  for (; !unverified_positions_.empty() && unverified_positions_.begin()->first == pieces_;
+  ++piece_count_;
+  for (; !unverified_positions_.empty() && unverified_positions_.begin()->first == piece_count_;
        unverified_positions_.erase(unverified_positions_.begin())) {
     if (unverified_positions_.begin()->second != position()) return check_order();
   }
@@ -99,27 +99,27 @@ Result<void> KeySender::take(const Record& record) {
   if (!left_out_.empty() && left_out_.contains({record.database, std::string(record.key)})) return {};
   const BackupKey about{record.type, later_by(record.deadline, options_.deadlines_later_by), record.idle_s,
                         *database, record.has_field_deadlines};
-  if (record.has_field_deadlines) return take_timed_hash(record, about);
+  if (record.has_field_deadlines) return send_timed_hash(record, about);
   const bool is_small = record.items.size() == 1 && record.items.front().size() <= limits::record_bytes;
-  return record.type == ValueType::kString && !is_small ? take_string(record, about)
-                                                        : take_piece(record, about);
+  return record.type == ValueType::kString && !is_small ? send_string(record, about)
+                                                        : send_piece(record, about);
 }
 
-Result<void> KeySender::take_timed_hash(const Record& record, const BackupKey& about) {
+Result<void> KeySender::send_timed_hash(const Record& record, const BackupKey& about) {
   if (!run_.target().knows_field_deadlines(record.key, about.database)) {
     if (selection_.skips(IncompatibilityKind::kFieldDeadlines)) return {};
     return Error{fmt::format("key '{}': {}", printable(record.key), kFieldDeadlinesUnknown)};
   }
-  if (options_.deadlines_later_by == 0) return take_piece(record, about);
+  if (options_.deadlines_later_by == 0) return send_piece(record, about);
   std::vector<std::string> items(record.items.begin(), record.items.end());
   shift_field_deadlines(items, options_.deadlines_later_by);
   const std::vector<std::string_view> views(items.begin(), items.end());
   Record shifted = record;
   shifted.items = views;
-  return take_piece(shifted, about);
+  return send_piece(shifted, about);
 }
 
-Result<void> KeySender::take_string(const Record& record, const BackupKey& about) {
+Result<void> KeySender::send_string(const Record& record, const BackupKey& about) {
   std::vector<std::string_view> cuts;
   for (std::string_view rest : record.items) {
     for (; rest.size() > limits::record_bytes; rest.remove_prefix(limits::record_bytes))
@@ -132,14 +132,14 @@ Result<void> KeySender::take_string(const Record& record, const BackupKey& about
     piece.items = std::span(cuts).subspan(i, 1);
     piece.is_first = record.is_first && i == 0;
     piece.is_last = record.is_last && i + 1 == cuts.size();
-    if (Result<void> taken = take_piece(piece, about); !taken) return taken;
+    if (Result<void> taken = send_piece(piece, about); !taken) return taken;
   }
   return {};
 }
 
-Result<void> KeySender::take_piece(const Record& piece, const BackupKey& about) {
+Result<void> KeySender::send_piece(const Record& piece, const BackupKey& about) {
   const std::size_t shard = run_.target().layout.owner(piece.key, about.database);
-  const bool is_wanted = pieces_ >= applied_[shard];
+  const bool is_wanted = piece_count_ >= applied_pieces_[shard];
   StepWriter& writer = run_.writer(shard);
   if (is_wanted && writer.bytes() > 0) {
     std::size_t bytes = writer.bytes() + piece.key.size();
@@ -150,19 +150,19 @@ Result<void> KeySender::take_piece(const Record& piece, const BackupKey& about) 
         return sent;
     }
   }
-  const std::uint64_t number = pieces_;
+  const std::uint64_t number = piece_count_;
   if (Result<void> counted = count_piece(piece); !counted) return counted;
   if (piece.is_first && piece.is_last) {
     if (is_wanted) writer.add_key(about, piece.key, piece.items);
     return {};
   }
-  const auto open = open_.try_emplace({piece.database, std::string(piece.key)}).first;
+  const auto open = incomplete_values_.try_emplace({piece.database, std::string(piece.key)}).first;
   OpenValue& value = open->second;
   if (piece.is_first) value = {temporary_name(slot_of(piece.key), number), 0};
   if (is_wanted)
     writer.add_part(about, piece.key, {value.temporary_name, value.items, piece.is_last}, piece.items);
   value.items += piece.items.size();
-  if (piece.is_last) open_.erase(open);
+  if (piece.is_last) incomplete_values_.erase(open);
   return {};
 }
 

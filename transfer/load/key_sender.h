@@ -54,10 +54,10 @@ class KeySender final : public RecordSink {
     std::uint64_t items = 0;
   };
 
-  Result<void> take_string(const Record& record, const BackupKey& about);
-  Result<void> take_timed_hash(const Record& record, const BackupKey& about);
+  Result<void> send_string(const Record& record, const BackupKey& about);
+  Result<void> send_timed_hash(const Record& record, const BackupKey& about);
   Result<void> count_piece(const Record& piece);
-  Result<void> take_piece(const Record& piece, const BackupKey& about);
+  Result<void> send_piece(const Record& piece, const BackupKey& about);
 
   Tasks& tasks_;
   Progress& progress_;
@@ -65,10 +65,10 @@ class KeySender final : public RecordSink {
   const Selection& selection_;
   const std::set<SourceKey>& left_out_;
   Options options_;
-  std::uint64_t pieces_ = 0;
+  std::uint64_t piece_count_ = 0;
   // For each shard, the number of pieces of the source that it had applied before this process started.
-  std::vector<std::uint64_t> applied_;
-  std::map<SourceKey, OpenValue> open_;
+  std::vector<std::uint64_t> applied_pieces_;
+  std::map<SourceKey, OpenValue> incomplete_values_;
   std::uint64_t order_digest_ = 0;  // A digest of all pieces of the source so far.
   // The positions that the shards have stored, and that have not been reached and verified yet, by their
   // count of pieces.

@@ -61,7 +61,7 @@ Result<bool> begin_everywhere(Cluster& cluster, const Target& target, const Load
 
 // Aborts the job with this name on the shards where aborting deletes no keys: where the job has not changed
 // anything yet, or where it uses --merge. If the job stayed open, it would block slot migrations.
-Result<void> withdraw(Cluster& cluster, std::uint64_t name) {
+Result<void> abort_where_harmless(Cluster& cluster, std::uint64_t name) {
   const Result<Target> target = survey(cluster, name);
   if (!target) return target.error();
   for (const TargetShard& shard : target->shards) {
@@ -95,8 +95,8 @@ Error unfinished_job_error(const LoadSpec& other, std::string_view consequence) 
 
 // Waits until none of the job's slots is migrating, and then begins the job. Returns the state of the target
 // after all shards have begun.
-Result<Target> begin_at_rest(Cluster& cluster, Progress& progress, const LoadRun::Options& options,
-                             LoadSpec& spec, std::uint64_t token) {
+Result<Target> begin_after_migrations(Cluster& cluster, Progress& progress, const LoadRun::Options& options,
+                                      LoadSpec& spec, std::uint64_t token) {
   constexpr auto kLookAgain = std::chrono::milliseconds(250);
   Tasks& tasks = cluster.tasks();
   std::uint32_t left = 0;
@@ -106,7 +106,7 @@ Result<Target> begin_at_rest(Cluster& cluster, Progress& progress, const LoadRun
     if (!target) return target.error();
     if (Result<void> free = LoadRun::check_no_other_job(*target, spec); !free) return free.error();
     if (const Result<void> allowed = LoadRun::check_existing(*target, options); !allowed) {
-      static_cast<void>(withdraw(cluster, spec.name));
+      static_cast<void>(abort_where_harmless(cluster, spec.name));
       return allowed.error();
     }
     const std::uint32_t moving = static_cast<std::uint32_t>(units_to_move(*target, spec).count());
@@ -128,7 +128,7 @@ Result<Target> begin_at_rest(Cluster& cluster, Progress& progress, const LoadRun
       }
       if (shards.size() == target->shards.size()) return Target{target->layout, std::move(shards)};
     }
-    const Result<void> withdrawn = withdraw(cluster, spec.name);
+    const Result<void> withdrawn = abort_where_harmless(cluster, spec.name);
     if (!begun) return begun.error();
     if (!withdrawn) return withdrawn.error();
   }
@@ -141,8 +141,8 @@ Result<Target> begin_at_rest(Cluster& cluster, Progress& progress, const LoadRun
 }  // namespace
 
 Result<Target> begin_without_steps(Cluster& cluster, Progress& progress, LoadSpec& spec) {
-  return begin_at_rest(cluster, progress, {.spec = spec, .replaced = spec.databases}, spec,
-                       draw_token(cluster));
+  return begin_after_migrations(cluster, progress, {.spec = spec, .replaced = spec.databases}, spec,
+                                draw_token(cluster));
 }
 
 Result<void> run_empty_job(Cluster& cluster, Progress& progress, const std::string& title,
@@ -257,11 +257,11 @@ Result<std::unique_ptr<LoadRun>> LoadRun::begin(Cluster& cluster, Progress& prog
   LoadSpec spec = options.spec;
   spec.mode = mode_of(options.existing);
   const std::uint64_t token = draw_token(cluster);
-  Result<Target> target = begin_at_rest(cluster, progress, options, spec, token);
+  Result<Target> target = begin_after_migrations(cluster, progress, options, spec, token);
   if (!target) return target.error();
   // Check for existing keys again, because a client may have written just before the databases were closed.
   if (const Result<void> allowed = check_existing(*target, options); !allowed) {
-    static_cast<void>(withdraw(cluster, spec.name));
+    static_cast<void>(abort_where_harmless(cluster, spec.name));
     return allowed.error();
   }
   std::unique_ptr<LoadRun> run(new LoadRun(cluster, std::move(*target), std::move(spec), options, token));

@@ -54,15 +54,15 @@ Result<void> Selection::add_databases(std::string_view text) {
           "and one-redis",
           printable(word))};
     if (equals == std::string_view::npos) {
-      only_.insert(*from);
+      selected_numbers_.insert(*from);
       continue;
     }
     const auto clashes = [&](const auto& other) {
       return (other.first == *from) != (other.second == *target);
     };
-    if (std::any_of(renamed_.begin(), renamed_.end(), clashes))
+    if (std::any_of(renamings_.begin(), renamings_.end(), clashes))
       return Error{fmt::format("'{}' contradicts another renaming", printable(word))};
-    renamed_[*from] = *target;
+    renamings_[*from] = *target;
   }
   return {};
 }
@@ -80,41 +80,42 @@ Result<void> Selection::add_skipped(std::string_view text) {
     const std::optional<IncompatibilityKind> reason = parse_incompatibility(word);
     if (!reason)
       return Error{fmt::format("'{}' is not one of {}", printable(word), all_incompatibility_names())};
-    skipped_.insert(*reason);
+    skipped_reasons_.insert(*reason);
   }
   return {};
 }
 
 void Selection::take_only(DatabaseSet databases) {
-  only_.clear();
+  selected_numbers_.clear();
   databases.for_each([this](Database database) {
-    if (const auto number = number_of(source_database(database))) only_.insert(*number);
+    if (const auto number = number_of(source_database(database))) selected_numbers_.insert(*number);
   });
-  std::erase_if(renamed_, [this](const auto& renaming) { return !only_.contains(renaming.first); });
+  std::erase_if(renamings_,
+                [this](const auto& renaming) { return !selected_numbers_.contains(renaming.first); });
 }
 
 void Selection::take_only_renamed() {
-  only_.clear();
-  for (const auto& [from, to] : renamed_) only_.insert(from);
+  selected_numbers_.clear();
+  for (const auto& [from, to] : renamings_) selected_numbers_.insert(from);
 }
 
 // The redirection is recorded as a renaming of database 0, so that text() has the same meaning at a proxy's
 // main address and at its --one-redis address.
 Result<void> Selection::redirect_to_one_redis() {
   int sources = 0;
-  for (auto& [from, to] : renamed_) {
+  for (auto& [from, to] : renamings_) {
     if (to == Database()) to = kOneRedis;
     sources += to == kOneRedis ? 1 : 0;
   }
   if (sources > 1) return Error{"at the address of --one-redis, 0 and one-redis are the same database"};
-  if (sources == 0 && takes_number(0)) renamed_.try_emplace(0, kOneRedis);
+  if (sources == 0 && takes_number(0)) renamings_.try_emplace(0, kOneRedis);
   is_redirected_ = true;
   return {};
 }
 
 bool Selection::names(Database database) const {
   return named_databases().contains(source_database(database)) ||
-         std::ranges::any_of(renamed_, [database](const auto& one) { return one.second == database; });
+         std::ranges::any_of(renamings_, [database](const auto& one) { return one.second == database; });
 }
 
 Result<void> Selection::set_tenant(std::string_view text) {
@@ -128,36 +129,36 @@ Result<void> Selection::set_tenant(std::string_view text) {
 void Selection::add_tenant(const Tenant& source, const Tenant& target) {
   for (std::size_t number = 0; number < kSelectableDatabases; ++number) {
     if (source.databases[number].is_whole())
-      of_tenants_[source_database(source.databases[number])] = target.databases[number];
+      tenant_database_targets_[source_database(source.databases[number])] = target.databases[number];
   }
-  written_.push_back(target);
+  written_tenants_.push_back(target);
 }
 
 std::optional<SourceDatabase> Selection::number_of(SourceDatabase database) const {
-  if (is_of_tenant(database) != from_.has_value()) return std::nullopt;
-  if (!from_) return database;
-  const std::optional<int> number = from_->number_of(own_database(database));
+  if (is_of_tenant(database) != read_tenant_.has_value()) return std::nullopt;
+  if (!read_tenant_) return database;
+  const std::optional<int> number = read_tenant_->number_of(own_database(database));
   return number ? std::optional(static_cast<SourceDatabase>(*number)) : std::nullopt;
 }
 
 std::optional<Database> Selection::target_of(SourceDatabase database) const {
   if (const std::optional<SourceDatabase> number = number_of(database)) return target_of_number(*number);
-  const auto found = of_tenants_.find(database);
-  return found != of_tenants_.end() ? std::optional(found->second) : std::nullopt;
+  const auto found = tenant_database_targets_.find(database);
+  return found != tenant_database_targets_.end() ? std::optional(found->second) : std::nullopt;
 }
 
 std::optional<Database> Selection::target_of_number(SourceDatabase number) const {
   std::optional<Database> target = same_database(number);
-  if (const auto found = renamed_.find(number); found != renamed_.end()) {
+  if (const auto found = renamings_.find(number); found != renamings_.end()) {
     target = found->second;
-  } else if (std::any_of(renamed_.begin(), renamed_.end(),
+  } else if (std::any_of(renamings_.begin(), renamings_.end(),
                          [&](const auto& other) { return other.second == target; })) {
     return std::nullopt;
   }
   if (is_redirected_ && target == Database()) return std::nullopt;
-  if (!into_ || !target) return target;
-  if (*target == kOneRedis || !into_->databases[target->number].is_whole()) return std::nullopt;
-  return into_->databases[target->number];
+  if (!write_tenant_ || !target) return target;
+  if (*target == kOneRedis || !write_tenant_->databases[target->number].is_whole()) return std::nullopt;
+  return write_tenant_->databases[target->number];
 }
 
 DatabaseSet Selection::sources() const {
@@ -174,11 +175,11 @@ DatabaseSet Selection::targets(bool with_one_redis) const {
     if (const std::optional<Database> target = target_of_number(number); target && takes_number(number))
       targets.add(*target);
   };
-  for (const auto& [from, to] : renamed_) add(from);
+  for (const auto& [from, to] : renamings_) add(from);
   for (SourceDatabase number = 0; number < kSelectableDatabases; ++number) add(number);
   if (with_one_redis) add(kOneRedisSource);
-  for (const auto& [from, to] : of_tenants_) targets.add(to);
-  return without(targets, targets_of(left_out_));
+  for (const auto& [from, to] : tenant_database_targets_) targets.add(to);
+  return without(targets, targets_of(excluded_databases_));
 }
 
 DatabaseSet Selection::targets_of(DatabaseSet sources) const {
@@ -190,16 +191,16 @@ DatabaseSet Selection::targets_of(DatabaseSet sources) const {
 }
 
 std::set<SourceDatabase> Selection::named_databases() const {
-  std::set<SourceDatabase> named = only_;
-  for (const auto& [from, to] : renamed_) named.insert(from);
+  std::set<SourceDatabase> named = selected_numbers_;
+  for (const auto& [from, to] : renamings_) named.insert(from);
   return named;
 }
 
 std::string Selection::text() const {
   std::string text;
   const auto add = [&text](const std::string& word) { text += (text.empty() ? " --database " : ",") + word; };
-  for (const SourceDatabase database : only_) add(source_database_name(database));
-  for (const auto& [from, to] : renamed_) add(source_database_name(from) + "=" + name_of(to));
+  for (const SourceDatabase database : selected_numbers_) add(source_database_name(database));
+  for (const auto& [from, to] : renamings_) add(source_database_name(from) + "=" + name_of(to));
   if (!source_tenant_.empty()) text += " --tenant " + source_tenant_;
   if (target_tenant_ != source_tenant_) text += "=" + target_tenant_;
   return match_ ? fmt::format("{} --match '{}'", text, pattern_) : text;

@@ -25,7 +25,7 @@ class Selection {
   // Selects only the databases that are renamed. Precondition: renames().
   void take_only_renamed();
   // Excludes these databases of a Ringhold source, regardless of the other options.
-  void leave_out(DatabaseSet databases) { left_out_.add(databases); }
+  void leave_out(DatabaseSet databases) { excluded_databases_.add(databases); }
   // Redirects the keys for database 0 to the one-redis database. This is used when the target address is a
   // proxy's --one-redis address.
   Result<void> redirect_to_one_redis();
@@ -37,22 +37,22 @@ class Selection {
   const std::string& source_tenant() const { return source_tenant_; }
   const std::string& target_tenant() const { return target_tenant_; }
   // Selects only the databases of this source tenant, under the numbers that the tenant uses.
-  void read_from(const Tenant& tenant) { from_ = tenant; }
+  void read_from(const Tenant& tenant) { read_tenant_ = tenant; }
   // Directs the selected keys into the databases of this target tenant.
   void write_into(const Tenant& tenant) {
-    into_ = tenant;
-    written_.push_back(tenant);
+    write_tenant_ = tenant;
+    written_tenants_.push_back(tenant);
   }
   // Additionally selects all databases of the tenant `source`, and maps them to the tenant `target`. `target`
   // must have every database number that `source` has.
   void add_tenant(const Tenant& source, const Tenant& target);
   // Returns the target tenants that the load writes to, as they were when they were added to the selection.
-  const std::vector<Tenant>& written_tenants() const { return written_; }
+  const std::vector<Tenant>& written_tenants() const { return written_tenants_; }
 
   bool takes(SourceDatabase database) const {
-    if (left_out_.any() && left_out_.has(own_database(database))) return false;
+    if (excluded_databases_.any() && excluded_databases_.has(own_database(database))) return false;
     const std::optional<SourceDatabase> number = number_of(database);
-    return number ? takes_number(*number) : of_tenants_.contains(database);
+    return number ? takes_number(*number) : tenant_database_targets_.contains(database);
   }
   bool takes(SourceDatabase database, std::string_view key) const {
     return takes(database) && (!match_ || match_->matches(key));
@@ -70,20 +70,22 @@ class Selection {
   DatabaseSet targets_of(DatabaseSet sources) const;
   // Returns all databases that the target's clients can use: the tenant's databases with --tenant, and
   // otherwise the databases that belong to no tenant.
-  DatabaseSet target_space() const { return into_ ? into_->all_databases() : DatabaseSet::shared(); }
+  DatabaseSet target_space() const {
+    return write_tenant_ ? write_tenant_->all_databases() : DatabaseSet::shared();
+  }
   // True if --database mentions `database`, including on either side of a renaming.
   bool names(Database database) const;
-  bool renames() const { return !renamed_.empty(); }
+  bool renames() const { return !renamings_.empty(); }
   // Returns the source databases that --database selects or renames.
   std::set<SourceDatabase> named_databases() const;
-  bool chooses_databases() const { return !only_.empty(); }
+  bool chooses_databases() const { return !selected_numbers_.empty(); }
   bool has_match() const { return match_.has_value(); }
-  bool has_database_filter() const { return !only_.empty() || !source_tenant_.empty(); }
+  bool has_database_filter() const { return !selected_numbers_.empty() || !source_tenant_.empty(); }
   // True if nothing is filtered or renamed. Only then does a restore include all tenants.
-  bool takes_all() const { return !is_partial() && renamed_.empty(); }
+  bool takes_all() const { return !is_partial() && renamings_.empty(); }
   // Returns true if only a part of the source is selected. The function libraries are then left unchanged.
   bool is_partial() const { return has_match() || has_database_filter(); }
-  bool skips(IncompatibilityKind reason) const { return skipped_.contains(reason); }
+  bool skips(IncompatibilityKind reason) const { return skipped_reasons_.contains(reason); }
   // Returns the selection as command-line options, each preceded by a space. --skip is omitted. Equal
   // selections give equal text.
   std::string text() const;
@@ -92,24 +94,24 @@ class Selection {
   // Returns the number by which --database refers to `database`, or nullopt if --database cannot refer to it.
   std::optional<SourceDatabase> number_of(SourceDatabase database) const;
   bool takes_number(SourceDatabase number) const {
-    return only_.empty() || only_.contains(number) || renamed_.contains(number);
+    return selected_numbers_.empty() || selected_numbers_.contains(number) || renamings_.contains(number);
   }
   std::optional<Database> target_of_number(SourceDatabase number) const;
 
   std::string source_tenant_;
   std::string target_tenant_;
-  std::optional<Tenant> from_;
-  std::optional<Tenant> into_;
+  std::optional<Tenant> read_tenant_;
+  std::optional<Tenant> write_tenant_;
   // Maps source to target databases for the tenants from add_tenant().
-  std::map<SourceDatabase, Database> of_tenants_;
-  std::vector<Tenant> written_;
-  std::set<SourceDatabase> only_;
-  std::map<SourceDatabase, Database> renamed_;
-  DatabaseSet left_out_;
+  std::map<SourceDatabase, Database> tenant_database_targets_;
+  std::vector<Tenant> written_tenants_;
+  std::set<SourceDatabase> selected_numbers_;
+  std::map<SourceDatabase, Database> renamings_;
+  DatabaseSet excluded_databases_;
   bool is_redirected_ = false;
   std::string pattern_;
   std::optional<Glob> match_;
-  std::set<IncompatibilityKind> skipped_;
+  std::set<IncompatibilityKind> skipped_reasons_;
 };
 
 inline DatabaseSet without(DatabaseSet databases, DatabaseSet others) {

@@ -35,7 +35,7 @@ class ShardFeed {
   // Queues the writer's operations as one batch, with which the shard also stores `position`. This does not
   // wait, so the caller must limit unacknowledged_bytes().
   void seal(std::string position);
-  std::size_t unacknowledged_bytes() const { return bytes_; }
+  std::size_t unacknowledged_bytes() const { return unacknowledged_bytes_; }
   // Returns the position in the source that was stored with the last acknowledged batch.
   const std::string& position() const { return options_.position; }
 
@@ -62,15 +62,15 @@ class ShardFeed {
   ShardName shard_;
   Options options_;
   StepWriter writer_;
-  std::deque<Step> steps_;
-  std::size_t bytes_ = 0;
+  std::deque<Step> unacknowledged_steps_;
+  std::size_t unacknowledged_bytes_ = 0;
   MonoTime acknowledged_at_{};
   std::optional<MonoTime> failing_since_;
   std::optional<Error> error_;
   bool has_lost_steps_ = false;
-  bool has_left_ = false;
+  bool has_shard_left_ = false;
   std::unique_ptr<Task> task_;
-  std::unique_ptr<Task> heartbeat_;
+  std::unique_ptr<Task> heartbeat_task_;
 };
 
 }  // namespace ringhold::transfer

@@ -32,10 +32,10 @@ RedisStream::RedisStream(Resolver& resolver, const Address& address, SSL_CTX* tl
     : loop_(resolver.loop()),
       handler_(&handler),
       connect_timeout_(connect_timeout),
-      timer_(loop_.make_timer([this] { on_timer(); })) {
+      timeout_timer_(loop_.make_timer([this] { on_timer(); })) {
   peer_.address = address;
   if (tls != nullptr) tls_ = TlsSession::connect_foreign(*tls, address.host);
-  timer_->start(connect_timeout_);
+  timeout_timer_->start(connect_timeout_);
   connect_ = TcpConnect::start(resolver, address,
                                [this](const Result<uv_tcp_t*>& connected) { on_dialed(connected); });
 }
@@ -62,7 +62,7 @@ void RedisStream::on_timer() {
         state_ == State::kHandshaking ? " to the TLS handshake; check that this port uses TLS" : "")});
   }
   if (state_ == State::kClosing) return finish(Error{kClosedHere});
-  finish(input_end_.value_or(write_error_.value_or(Error{kClosedThere})));
+  finish(input_end_reason_.value_or(write_error_.value_or(Error{kClosedThere})));
 }
 
 // --- Input ---
@@ -75,13 +75,13 @@ void RedisStream::pause_reading() {
 void RedisStream::resume_reading() {
   if (!std::exchange(is_paused_, false)) return;
   update_reading();
-  if (input_end_) loop_.at_turn_end(guard_.wrap([this] { end_after_input(); }));
+  if (input_end_reason_) loop_.at_turn_end(guard_.wrap([this] { end_after_input(); }));
 }
 
 void RedisStream::update_reading() {
   if (socket_ == nullptr) return;
   const bool is_full = state_ == State::kOpen && is_paused_ && input_.size() >= input_room();
-  const bool wanted = !input_end_ && !is_full;
+  const bool wanted = !input_end_reason_ && !is_full;
   if (std::exchange(is_reading_, wanted) == wanted) return;
   if (!wanted) return static_cast<void>(uv_read_stop(handle()));
   const auto allocate = [](uv_handle_t* socket, std::size_t /*suggested*/, uv_buf_t* buffer) {
@@ -106,16 +106,16 @@ void RedisStream::receive(std::string_view wire) {
   const std::size_t before = input_.size();
   Status status = Status::kOk;
   if (tls_) tls_->feed(wire);
-  if (tls_ && state_ == State::kHandshaking) status = tls_->handshake(cipher_);
+  if (tls_ && state_ == State::kHandshaking) status = tls_->handshake(unwritten_ciphertext_);
   const bool is_established = status == Status::kOk;
-  if (tls_ && is_established) status = tls_->read(input_, cipher_);
+  if (tls_ && is_established) status = tls_->read(input_, unwritten_ciphertext_);
   if (!tls_) input_.append(wire);
   has_tls_failed_ = status == Status::kFailed;
   const bool has_grown = input_.size() > before;
   if (state_ == State::kHandshaking && is_established) {
     state_ = State::kOpen;
     peer_.has_certificate = tls_ != nullptr;
-    if (!write_error_) timer_->stop();
+    if (!write_error_) timeout_timer_->stop();
     if (handler_ != nullptr) handler_->on_connected();
     flush();
   }
@@ -149,7 +149,7 @@ void RedisStream::on_input_ended(Error why) {
     return finish(Error{fmt::format("cannot connect to {} by TLS: {}", peer_.address.text(), why.message)});
   }
   if (state_ == State::kClosed) return;
-  input_end_ = std::move(why);
+  input_end_reason_ = std::move(why);
   update_reading();
   state_ == State::kClosing ? send_output() : end_after_input();
 }
@@ -157,10 +157,10 @@ void RedisStream::on_input_ended(Error why) {
 // Ends the stream after its input has ended. An owner that has paused reading first gets a chance to read the
 // buffered input.
 void RedisStream::end_after_input() {
-  if (state_ != State::kOpen || !input_end_) return;
-  timer_->start(limits::kCloseTimeout);
-  if (is_paused_ || std::exchange(has_heard_goodbye_, true)) return;
-  if (handler_ == nullptr || !handler_->on_goodbye()) finish(*input_end_);
+  if (state_ != State::kOpen || !input_end_reason_) return;
+  timeout_timer_->start(limits::kCloseTimeout);
+  if (is_paused_ || std::exchange(has_received_close_notify_, true)) return;
+  if (handler_ == nullptr || !handler_->on_goodbye()) finish(*input_end_reason_);
 }
 
 // --- Output ---
@@ -184,13 +184,13 @@ std::string RedisStream::next_piece() {
   const bool is_ready = state_ != State::kHandshaking;
   const std::string_view plain = output_.view().substr(0, is_ready ? limits::kRedisWriteBytes : 0);
   if (tls_ && is_ready && !has_tls_failed_) {
-    has_tls_failed_ = tls_->write(plain, cipher_) == TlsSession::Status::kFailed;
-    if (plain.empty() && state_ == State::kClosing && !std::exchange(has_said_goodbye_, true))
-      tls_->goodbye(cipher_);
+    has_tls_failed_ = tls_->write(plain, unwritten_ciphertext_) == TlsSession::Status::kFailed;
+    if (plain.empty() && state_ == State::kClosing && !std::exchange(has_sent_close_notify_, true))
+      tls_->goodbye(unwritten_ciphertext_);
   }
   if (has_tls_failed_) write_error_ = tls_failure();
-  std::string piece(tls_ ? cipher_.view() : plain);
-  cipher_.clear();
+  std::string piece(tls_ ? unwritten_ciphertext_.view() : plain);
+  unwritten_ciphertext_.clear();
   output_.consume(plain.size());
   return piece;
 }
@@ -216,20 +216,20 @@ void RedisStream::send_output() {
     write_error_ = connection_failure(code);
   }
   if (state_ == State::kClosing) {
-    if (input_end_ || write_error_) return finish(Error{kClosedHere});
+    if (input_end_reason_ || write_error_) return finish(Error{kClosedHere});
     // Closing the socket with unread input would reset the connection, and might lose what was sent.
     uv_os_fd_t descriptor = -1;
     uv_fileno(reinterpret_cast<uv_handle_t*>(socket_), &descriptor);
     ::shutdown(descriptor, SHUT_WR);
-  } else if (write_error_ && !timer_->active()) {
-    timer_->start(limits::kCloseTimeout);
+  } else if (write_error_ && !timeout_timer_->active()) {
+    timeout_timer_->start(limits::kCloseTimeout);
   }
 }
 
 void RedisStream::on_written(int status) {
   is_writing_ = false;
   if (status != 0) write_error_ = connection_failure(status);
-  if (state_ == State::kClosing) timer_->start(limits::kCloseTimeout);
+  if (state_ == State::kClosing) timeout_timer_->start(limits::kCloseTimeout);
   send_output();
   if (state_ != State::kOpen || write_error_ || unsent() > limits::kOutputLowBytes) return;
   if (std::exchange(is_drain_due_, false) && handler_ != nullptr) handler_->on_drained();
@@ -241,7 +241,7 @@ void RedisStream::close() {
   if (state_ == State::kClosing) return;
   if (state_ != State::kOpen) return abort();
   state_ = State::kClosing;
-  timer_->start(limits::kCloseTimeout);
+  timeout_timer_->start(limits::kCloseTimeout);
   update_reading();
   flush();
 }
@@ -262,7 +262,7 @@ void RedisStream::finish(Error why) {
 
 void RedisStream::dispose() {
   state_ = State::kClosed;
-  timer_->stop();
+  timeout_timer_->stop();
   if (connect_ != nullptr) std::exchange(connect_, nullptr)->cancel();
   if (socket_ == nullptr) return;
   socket_->data = nullptr;

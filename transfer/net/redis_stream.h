@@ -74,19 +74,19 @@ class RedisStream final : public Stream {
   State state_ = State::kConnecting;
   TcpConnect* connect_ = nullptr;
   std::unique_ptr<TlsSession> tls_;
-  ByteBuffer cipher_;  // Encrypted bytes from `tls_` that have not been written yet.
-  std::unique_ptr<Timer> timer_;
+  ByteBuffer unwritten_ciphertext_;  // Encrypted bytes from `tls_` that have not been written yet.
+  std::unique_ptr<Timer> timeout_timer_;
   uv_tcp_t* socket_ = nullptr;
-  std::optional<Error> input_end_;    // If set, the reason why no more input will arrive.
-  std::optional<Error> write_error_;  // If set, the reason why no more output can be sent.
+  std::optional<Error> input_end_reason_;  // If set, the reason why no more input will arrive.
+  std::optional<Error> write_error_;       // If set, the reason why no more output can be sent.
   bool has_tls_failed_ = false;
   bool is_paused_ = false;
   bool is_reading_ = false;
   bool is_writing_ = false;
   bool is_flush_due_ = false;
   bool is_drain_due_ = false;
-  bool has_said_goodbye_ = false;
-  bool has_heard_goodbye_ = false;
+  bool has_sent_close_notify_ = false;
+  bool has_received_close_notify_ = false;
   Guard guard_;
 };
 

@@ -22,27 +22,28 @@ constexpr std::size_t kWarningsKeptMax = 1000;
 
 void ProgressLines::begin(std::string_view stage) {
   stage_ = stage;
-  began_ = clock_.now();
-  shown_ = began_;
+  stage_began_at_ = clock_.now();
+  last_shown_at_ = stage_began_at_;
   shows_state_ = false;
-  put_state(stage_ + " ...");
+  write_status_line(stage_ + " ...");
 }
 
 void ProgressLines::advance(std::uint64_t done, std::uint64_t total) {
-  const auto spent = std::chrono::duration_cast<milliseconds>(clock_.now() - began_);
+  const auto spent = std::chrono::duration_cast<milliseconds>(clock_.now() - stage_began_at_);
   // The interval grows with the elapsed time, so that an hour of work prints only a few dozen lines.
   if (!is_due(std::clamp(spent / 10, kLogInterval, kLogStateInterval))) return;
-  if (total == 0 || done == 0) return put_state(fmt::format("{}: for {}", stage_, format_period(spent)));
+  if (total == 0 || done == 0)
+    return write_status_line(fmt::format("{}: for {}", stage_, format_period(spent)));
   const double share = std::min(1.0, static_cast<double>(done) / static_cast<double>(total));
   const auto left = std::chrono::duration_cast<milliseconds>(spent * ((1 - share) / share));
-  put_state(fmt::format("{}: {}%, about {} left", stage_, static_cast<int>(share * 100),
-                        format_period(std::max<milliseconds>(left, std::chrono::seconds(1)))));
+  write_status_line(fmt::format("{}: {}%, about {} left", stage_, static_cast<int>(share * 100),
+                                format_period(std::max<milliseconds>(left, std::chrono::seconds(1)))));
 }
 
 void ProgressLines::show(std::string_view state) {
-  if (!shows_state_) shown_.reset();
+  if (!shows_state_) last_shown_at_.reset();
   shows_state_ = true;
-  if (is_due(kLogStateInterval)) put_state(state);
+  if (is_due(kLogStateInterval)) write_status_line(state);
 }
 
 void ProgressLines::say(std::string_view text) {
@@ -51,28 +52,30 @@ void ProgressLines::say(std::string_view text) {
 }
 
 void ProgressLines::warn(std::string_view text) {
-  if (warned_.size() >= kWarningsKeptMax || clock_.now() - first_warned_ > kWarningsKeptTime) warned_.clear();
-  if (warned_.empty()) first_warned_ = clock_.now();
-  if (warned_.emplace(text).second) say(fmt::format("warning: {}", text));
+  if (recent_warnings_.size() >= kWarningsKeptMax || clock_.now() - first_warning_at_ > kWarningsKeptTime)
+    recent_warnings_.clear();
+  if (recent_warnings_.empty()) first_warning_at_ = clock_.now();
+  if (recent_warnings_.emplace(text).second) say(fmt::format("warning: {}", text));
 }
 
 void ProgressLines::clear() {
-  if (has_line_) write_("\r\x1b[K");
-  has_line_ = false;
+  if (has_status_line_) write_("\r\x1b[K");
+  has_status_line_ = false;
 }
 
 bool ProgressLines::is_due(milliseconds log_interval) {
   const MonoTime now = clock_.now();
-  if (shown_ && now - *shown_ < (is_terminal_ ? kTerminalInterval : log_interval)) return false;
-  shown_ = now;
+  if (last_shown_at_ && now - *last_shown_at_ < (is_terminal_ ? kTerminalInterval : log_interval))
+    return false;
+  last_shown_at_ = now;
   return true;
 }
 
-void ProgressLines::put_state(std::string_view text) {
+void ProgressLines::write_status_line(std::string_view text) {
   if (!is_terminal_) return say(text);
   // Line wrapping is turned off, so that the next status line overwrites this one completely.
   write_(fmt::format("\r\x1b[?7l{}\x1b[?7h\x1b[K", text));
-  has_line_ = true;
+  has_status_line_ = true;
 }
 
 }  // namespace ringhold::transfer

@@ -31,22 +31,22 @@ class ProgressLines final : public Progress {
   // Erases the status line.
   void clear();
   // Returns the recent warnings.
-  std::vector<std::string> warnings() const { return {warned_.begin(), warned_.end()}; }
+  std::vector<std::string> warnings() const { return {recent_warnings_.begin(), recent_warnings_.end()}; }
 
  private:
   bool is_due(std::chrono::milliseconds log_interval);
-  void put_state(std::string_view text);
+  void write_status_line(std::string_view text);
 
   Clock& clock_;
   Write write_;
   bool is_terminal_;
-  bool has_line_ = false;
+  bool has_status_line_ = false;
   std::string stage_;
-  MonoTime began_{};
-  std::optional<MonoTime> shown_;
+  MonoTime stage_began_at_{};
+  std::optional<MonoTime> last_shown_at_;
   bool shows_state_ = false;
-  std::set<std::string, std::less<>> warned_;
-  MonoTime first_warned_{};
+  std::set<std::string, std::less<>> recent_warnings_;
+  MonoTime first_warning_at_{};
 };
 
 }  // namespace ringhold::transfer

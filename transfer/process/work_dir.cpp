@@ -24,7 +24,7 @@ constexpr int kAttempts = 5;
 }  // namespace
 
 // Locks the directory. Returns null if it is in use, does not exist, or belongs to another user.
-std::unique_ptr<WorkDir> WorkDir::take(const std::string& path) {
+std::unique_ptr<WorkDir> WorkDir::try_lock(const std::string& path) {
   const int lock = open(path.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
   if (lock < 0) return nullptr;
   struct stat status {};
@@ -40,12 +40,12 @@ Result<std::unique_ptr<WorkDir>> WorkDir::make(const std::string& root) {
   for (std::filesystem::directory_iterator entry(root, code), end; !code && entry != end;
        entry.increment(code)) {
     const std::string name = entry->path().filename();
-    if (name.starts_with(kPrefix) && name.size() == kPattern.size()) take(entry->path()).reset();
+    if (name.starts_with(kPrefix) && name.size() == kPattern.size()) try_lock(entry->path()).reset();
   }
   for (int attempt = 0; attempt < kAttempts; ++attempt) {
     std::string path = fmt::format("{}/{}", root, kPattern);
     if (mkdtemp(path.data()) == nullptr) break;
-    if (std::unique_ptr<WorkDir> made = take(path)) return made;
+    if (std::unique_ptr<WorkDir> made = try_lock(path)) return made;
   }
   return Error{fmt::format("cannot make and lock a directory in {}: {}; name another with --work-dir", root,
                            std::strerror(errno))};
@@ -54,7 +54,7 @@ Result<std::unique_ptr<WorkDir>> WorkDir::make(const std::string& root) {
 WorkDir::~WorkDir() {
   std::error_code ignored;
   std::filesystem::remove_all(path_, ignored);
-  close(lock_);
+  close(lock_descriptor_);
 }
 
 }  // namespace ringhold::transfer

@@ -21,11 +21,11 @@ class WorkDir {
   const std::string& path() const { return path_; }
 
  private:
-  WorkDir(std::string path, int lock) : path_(std::move(path)), lock_(lock) {}
-  static std::unique_ptr<WorkDir> take(const std::string& path);
+  WorkDir(std::string path, int lock) : path_(std::move(path)), lock_descriptor_(lock) {}
+  static std::unique_ptr<WorkDir> try_lock(const std::string& path);
 
   std::string path_;
-  int lock_;
+  int lock_descriptor_;
 };
 
 }  // namespace ringhold::transfer

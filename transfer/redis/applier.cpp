@@ -41,11 +41,11 @@ Applier::Applier(const Following& following, LoadRun& run)
       tasks_(following.cluster.tasks()),
       run_(run),
       masters_(following.source.masters()),
-      reader_(following.cluster, run),
+      spanning_reader_(following.cluster, run),
       is_readable_(is_readable_everywhere(run.target())) {
   for (std::size_t shard = 0; shard < run.shards(); ++shard) {
     if (!run.is_done(shard)) shards_.push_back(shard);
-    stored_.push_back(decode_position(run.position(shard), masters_.size()));
+    initial_positions_.push_back(decode_position(run.position(shard), masters_.size()));
   }
   const std::vector<ShardPosition> positions = stored_positions(run, masters_.size());
   for (std::size_t index = 0; index < masters_.size(); ++index) {
@@ -77,7 +77,7 @@ void Applier::begin_stream(std::size_t index, const MasterPosition& at, std::set
 
 bool Applier::has_unread(const Master& master) const {
   return master.has_paused || (master.replication != nullptr &&
-                               master.parsed + master.input.size() < master.replication->writes.size());
+                               master.parsed_bytes + master.input.size() < master.replication->writes.size());
 }
 
 bool Applier::has_work() const {
@@ -167,9 +167,9 @@ Result<void> Applier::load_copy(std::size_t master, const std::shared_ptr<Replic
   masters_[master] = Master();
   masters_[master].replication = replication;
   is_readable_ = false;
-  ++copies_;
+  ++copies_loaded_;
   for (const std::size_t shard : shards_) {
-    stored_[shard][master] = {};
+    initial_positions_[shard][master] = {};
     run_.writer(shard).add_phase(LoadPhase::kLoading);
     run_.spec().databases.for_each([&](Database database) { run_.writer(shard).add_clear(database, slots); });
   }
@@ -224,10 +224,10 @@ Result<void> Applier::apply_writes(std::size_t index) {
   Master& master = masters_[index];
   Replication& replication = *master.replication;
   if (!std::exchange(master.has_paused, false)) {
-    const Result<std::string> bytes = replication.writes.read(master.parsed + master.input.size());
+    const Result<std::string> bytes = replication.writes.read(master.parsed_bytes + master.input.size());
     if (!bytes) return bytes.error();
     master.input.append(*bytes);
-    replication.writes.release(master.parsed + master.input.size());
+    replication.writes.release(master.parsed_bytes + master.input.size());
   }
   const MonoTime until = tasks_.now() + limits::kFinishPollInterval;
   std::string_view rest = master.input.view();
@@ -235,14 +235,14 @@ Result<void> Applier::apply_writes(std::size_t index) {
   while (!master.has_paused && (status = master.parser.next(rest)) == RequestParser::Status::kRequest) {
     const std::vector<WriteBatch::Operation>& operations = master.translator->batch().operations();
     const std::size_t next = operations.size();
-    const std::uint64_t offset = replication.start.offset + master.parsed;
+    const std::uint64_t offset = replication.start.offset + master.parsed_bytes;
     Result<void> taken =
-        master.translator->take(master.parser.args(), replication.received_at(master.parsed));
+        master.translator->take(master.parser.args(), replication.received_at(master.parsed_bytes));
     if (next < operations.size() && operations[next].shard == WriteBatch::kSpanning)
       master.spanning.push_back(
           {next, offset, offset + master.parser.consumed(), master.translator->database()});
     rest.remove_prefix(master.parser.consumed());
-    master.parsed += master.parser.consumed();
+    master.parsed_bytes += master.parser.consumed();
     if (!master.translator->stale_keys().empty()) master.at.has_stale_keys = true;
     if (taken) taken = check_size(master.translator->batch());
     if (!taken) return taken;
@@ -257,8 +257,8 @@ Result<void> Applier::apply_writes(std::size_t index) {
   if (master.input.capacity() > limits::kMiB) master.input.release_if_empty();
   if (status == RequestParser::Status::kNeedMore || master.has_paused) return {};
   return Error{fmt::format("the stream of {} cannot be read at offset {}: {}",
-                           following_.source.address(index).text(), replication.start.offset + master.parsed,
-                           master.parser.error())};
+                           following_.source.address(index).text(),
+                           replication.start.offset + master.parsed_bytes, master.parser.error())};
 }
 
 Result<void> Applier::check_size(const WriteBatch& batch) const {
@@ -267,7 +267,7 @@ Result<void> Applier::check_size(const WriteBatch& batch) const {
                            format_bytes(limits::kBulkBytesMax))};
 }
 
-Result<void> Applier::make_room_for(const WriteBatch& batch) {
+Result<void> Applier::send_steps_before(const WriteBatch& batch) {
   for (const std::size_t shard : shards_) {
     const TargetShard& to = run_.target().shards[shard];
     if (!to.info.is_durable || batch.bytes_for(shard) <= durable_step_bytes_max()) continue;
@@ -278,8 +278,8 @@ Result<void> Applier::make_room_for(const WriteBatch& batch) {
   return send(1);
 }
 
-bool Applier::lacks(std::size_t shard, std::size_t master) const {
-  return masters_[master].at.mark.offset > stored_[shard][master].mark.offset;
+bool Applier::shard_lacks_position(std::size_t shard, std::size_t master) const {
+  return masters_[master].at.mark.offset > initial_positions_[shard][master].mark.offset;
 }
 
 Result<void> Applier::commit(std::size_t index) {
@@ -287,17 +287,17 @@ Result<void> Applier::commit(std::size_t index) {
   WriteTranslator& translator = *master.translator;
   WriteBatch& batch = translator.batch();
   const bool stands_alone = batch.has_clear() || batch.bytes() >= run_.step_bytes();
-  if (Result<void> made = stands_alone ? make_room_for(batch) : Result<void>(); !made) return made;
-  const std::uint64_t end = master.replication->start.offset + master.parsed;
+  if (Result<void> made = stands_alone ? send_steps_before(batch) : Result<void>(); !made) return made;
+  const std::uint64_t end = master.replication->start.offset + master.parsed_bytes;
   master.at.has_skipped_keys = translator.has_skipped_keys();
   if (translator.has_written()) master.last_write = end;
   const std::span<const WriteBatch::Operation> operations = batch.operations();
   std::size_t next = 0;
-  for (const Spanning& place : std::exchange(master.spanning, {})) {
+  for (const SpanningWriteLocation& place : std::exchange(master.spanning, {})) {
     master.at.mark.offset = place.begin;
     master.at.database = place.database;
     write(index, batch, operations.subspan(next, place.operation - next));
-    if (Result<void> followed = follow_spanning(index, place); !followed) return followed;
+    if (Result<void> followed = apply_spanning_write(index, place); !followed) return followed;
     next = place.operation + 1;
   }
   master.at.mark.offset = end;
@@ -310,7 +310,7 @@ Result<void> Applier::commit(std::size_t index) {
 bool Applier::write(std::size_t index, WriteBatch& batch, std::span<const WriteBatch::Operation> operations) {
   bool is_full = false;
   const auto write_to = [&](const WriteBatch::Operation& operation, std::size_t shard) {
-    if (lacks(shard, index)) batch.write(operation, run_.writer(shard));
+    if (shard_lacks_position(shard, index)) batch.write(operation, run_.writer(shard));
     is_full = is_full || run_.writer(shard).bytes() >= run_.step_bytes();
   };
   for (const WriteBatch::Operation& operation : operations) {
@@ -325,26 +325,27 @@ bool Applier::write(std::size_t index, WriteBatch& batch, std::span<const WriteB
 
 // --- commands on keys of several slots ---
 
-Result<void> Applier::follow_spanning(std::size_t index, const Spanning& place) {
+Result<void> Applier::apply_spanning_write(std::size_t index, const SpanningWriteLocation& place) {
   Master& master = masters_[index];
   WriteBatch& batch = master.translator->batch();
   const Items words = batch.words(batch.operations()[place.operation]);
   const SpanningWrite write = *SpanningWrite::of(*find_command_row(words), words);
   const Layout& layout = run_.target().layout;
   const std::size_t to = layout.owner(write.destination, {});
-  if (place.end > stored_[to][index].mark.offset) {
+  if (place.end > initial_positions_[to][index].mark.offset) {
     if (Result<void> written = write_destination(index, write, place.end); !written) return written;
   }
   master.at.mark.offset = place.end;
   const std::size_t from = write.on_source.empty() ? to : layout.owner(write.on_source[1], {});
   const auto write_source = [&] {
-    if (!write.on_source.empty() && lacks(from, index)) run_.writer(from).add_command({}, write.on_source);
+    if (!write.on_source.empty() && shard_lacks_position(from, index))
+      run_.writer(from).add_command({}, write.on_source);
   };
   // No other shard may store this stream position before the shard of the destination key has acknowledged
   // its write.
   const std::size_t first = broken("import-source-first") ? from : to;
   if (from == first) write_source();
-  if (lacks(first, index)) {
+  if (shard_lacks_position(first, index)) {
     if (Result<void> sent = run_.send(first, position(first)); !sent) return sent;
     if (Result<void> drained = run_.drain(); !drained) return drained;
   }
@@ -355,12 +356,14 @@ Result<void> Applier::follow_spanning(std::size_t index, const Spanning& place) 
 Result<void> Applier::write_destination(std::size_t index, const SpanningWrite& write, std::uint64_t end) {
   // Another shard can be past this command only if the shard of the destination key is a cache that has
   // restarted. The command's input keys may have changed by now, so a new full copy of the master is needed.
-  const auto is_beyond = [&](std::size_t shard) { return stored_[shard][index].mark.offset >= end; };
+  const auto is_beyond = [&](std::size_t shard) {
+    return initial_positions_[shard][index].mark.offset >= end;
+  };
   if (std::ranges::any_of(shards_, is_beyond) && !broken("import-source-first")) return ask_for_copy(index);
   WriteBatch batch;
   Result<void> good = send(1);
   if (good) good = run_.drain();
-  if (good) good = reader_.compute(write, batch);
+  if (good) good = spanning_reader_.compute(write, batch);
   if (!good) return good;
   for (const WriteBatch::Operation& operation : batch.operations())
     batch.write(operation, run_.writer(operation.shard));
@@ -370,7 +373,7 @@ Result<void> Applier::write_destination(std::size_t index, const SpanningWrite& 
 // Makes the shards store that they have no full copy of the master, so that the next attempt requests one.
 Error Applier::ask_for_copy(std::size_t index) {
   masters_[index].at.copy = 0;
-  for (const std::size_t shard : shards_) stored_[shard][index] = {};
+  for (const std::size_t shard : shards_) initial_positions_[shard][index] = {};
   needs_copy_ = true;
   const Result<void> sent = send(0);
   return sent ? Error{"a shard has lost writes that others depend on"} : sent.error();
@@ -386,7 +389,7 @@ Result<void> Applier::fetch_stale_keys(std::size_t index) {
   // After the importer has restarted, do not fetch while a shard is ahead of the stream. That shard would
   // skip the commands that must be applied after the fetched value.
   const auto is_ahead = [&](std::size_t shard) {
-    return stored_[shard][index].mark.offset > master.at.mark.offset;
+    return initial_positions_[shard][index].mark.offset > master.at.mark.offset;
   };
   if (applied && master.fetcher->is_due() && following_.links[index]->is_streaming() &&
       std::ranges::none_of(shards_, is_ahead)) {
@@ -407,7 +410,7 @@ Result<void> Applier::load_fetched(WriteTranslator& translator, const SourceKey&
   WriteBatch& batch = translator.batch();
   Result<void> good = translator.take_fetched(key, value);
   if (good) good = check_size(batch);
-  if (good && batch.bytes() >= run_.step_bytes()) good = make_room_for(batch);
+  if (good && batch.bytes() >= run_.step_bytes()) good = send_steps_before(batch);
   if (!good) return good;
   for (const WriteBatch::Operation& operation : batch.operations())
     batch.write(operation, run_.writer(operation.shard));
@@ -448,11 +451,11 @@ std::string Applier::describe_stale_keys() const {
 // --- sending batches (steps) to the shards ---
 
 std::string Applier::position(std::size_t shard) const {
-  ShardPosition position = stored_[shard];
+  ShardPosition position = initial_positions_[shard];
   for (std::size_t index = 0; index < masters_.size(); ++index) {
     const Master& master = masters_[index];
     if (master.at.copy != 0) {
-      if (lacks(shard, index) || position[index].copy == 0) position[index] = master.at;
+      if (shard_lacks_position(shard, index) || position[index].copy == 0) position[index] = master.at;
       position[index].has_stale_keys = master.at.has_stale_keys;
       if (master.at.has_skipped_keys) position[index].has_skipped_keys = true;
       if (master.translator->has_huge_integers()) position[index].has_huge_integers = true;
@@ -475,8 +478,8 @@ Result<void> Applier::send(std::size_t bytes_min) {
 // backlog. These batches also detect a cache that has restarted, and show `--finish` that the importer is
 // alive.
 Result<void> Applier::renew_positions() {
-  if (tasks_.now() - renewed_at_ < limits::kFollowHeartbeat) return {};
-  renewed_at_ = tasks_.now();
+  if (tasks_.now() - positions_renewed_at_ < limits::kFollowHeartbeat) return {};
+  positions_renewed_at_ = tasks_.now();
   for (const std::size_t shard : shards_) {
     if (run_.unacknowledged_bytes(shard) > 0) continue;
     if (Result<void> sent = run_.send(shard, position(shard)); !sent) return sent;

@@ -65,7 +65,7 @@ class Applier {
   std::uint64_t acknowledged(std::size_t master) const;
   // Returns the offset after the master's last command that did more than delete.
   std::uint64_t last_write(std::size_t master) const { return masters_[master].last_write; }
-  std::uint64_t copies() const { return copies_; }
+  std::uint64_t copies() const { return copies_loaded_; }
   std::size_t stale_key_count() const;
   // Returns the first `count_max` keys whose values must still be fetched from their master (see
   // stale_keys.h).
@@ -74,11 +74,11 @@ class Applier {
   // been.
   std::string describe_stale_keys() const;
   // True if a shard has lost writes, so that starting over may succeed after an error.
-  bool has_lost_steps() const { return needs_copy_ || reader_.has_lost_steps(); }
+  bool has_lost_steps() const { return needs_copy_ || spanning_reader_.has_lost_steps(); }
 
  private:
   // The location of a command on keys of several slots, in the open WriteBatch and in the stream.
-  struct Spanning {
+  struct SpanningWriteLocation {
     std::size_t operation = 0;
     std::uint64_t begin = 0;  // `begin` and `end` are offsets in the stream.
     std::uint64_t end = 0;
@@ -92,9 +92,9 @@ class Applier {
     RequestParser parser;
     ByteBuffer input;
     // The number of bytes of `replication->writes` that are parsed. `input` holds the next bytes.
-    std::uint64_t parsed = 0;
+    std::uint64_t parsed_bytes = 0;
     std::uint64_t last_write = 0;
-    std::vector<Spanning> spanning;
+    std::vector<SpanningWriteLocation> spanning;
     bool has_paused = false;  // True if parsing was interrupted, so `input` may hold complete commands.
   };
 
@@ -110,15 +110,15 @@ class Applier {
   // Adds `operations`, which end at the master's current stream position, to the pending batches of the
   // shards that lack them. Returns true if a shard's batch has become full.
   bool write(std::size_t index, WriteBatch& batch, std::span<const WriteBatch::Operation> operations);
-  Result<void> follow_spanning(std::size_t index, const Spanning& place);
+  Result<void> apply_spanning_write(std::size_t index, const SpanningWriteLocation& place);
   Result<void> write_destination(std::size_t index, const SpanningWrite& write, std::uint64_t end);
   Error ask_for_copy(std::size_t index);
   Result<void> fetch_stale_keys(std::size_t index);
   Result<void> load_fetched(WriteTranslator& translator, const SourceKey& key, const WholeValue& value);
   // Sends what is pending for the shards, so that the operations of `batch` are sent on their own.
-  Result<void> make_room_for(const WriteBatch& batch);
+  Result<void> send_steps_before(const WriteBatch& batch);
   Result<void> check_size(const WriteBatch& batch) const;
-  bool lacks(std::size_t shard, std::size_t master) const;
+  bool shard_lacks_position(std::size_t shard, std::size_t master) const;
 
   std::string position(std::size_t shard) const;
   // Sends the pending batch of each shard for which at least `bytes_min` bytes are pending.
@@ -128,14 +128,15 @@ class Applier {
   Following following_;
   Tasks& tasks_;
   LoadRun& run_;
-  std::vector<std::size_t> shards_;    // The shards that take part in the import.
-  std::vector<ShardPosition> stored_;  // Each shard's stream positions when this process took over the job.
+  std::vector<std::size_t> shards_;  // The shards that take part in the import.
+  std::vector<ShardPosition>
+      initial_positions_;  // Each shard's stream positions when this process took over the job.
   std::vector<Master> masters_;
-  SpanningReader reader_;
+  SpanningReader spanning_reader_;
   bool needs_copy_ = false;
   bool is_readable_ = false;
-  std::uint64_t copies_ = 0;
-  MonoTime renewed_at_{};
+  std::uint64_t copies_loaded_ = 0;
+  MonoTime positions_renewed_at_{};
 };
 
 }  // namespace ringhold::transfer

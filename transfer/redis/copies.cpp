@@ -41,14 +41,14 @@ Result<RdbSummary> MastersSink::read_copy(std::size_t master, Spool& copy) {
   has_read_first_ = has_read_first_ || master == 0;
   std::uint64_t offset = 0;
   const auto read = [&] {
-    sink_.advance(done_ + offset, bytes_);
+    sink_.advance(bytes_read_ + offset, total_bytes_);
     Result<std::string> bytes = copy.read(offset);
     if (bytes) offset += bytes->size();
     return bytes;
   };
   Result<RdbSummary> summary =
       read_rdb(read, *this, "the copy from " + source_.address(master).text() + ", ");
-  done_ += copy.size();
+  bytes_read_ += copy.size();
   return summary;
 }
 
@@ -62,7 +62,7 @@ Result<void> MastersSink::take(const Record& record) {
 }
 
 Result<void> MastersSink::take_library(std::string_view code) {
-  const bool is_new = libraries_.insert(checksum(code)).second;
+  const bool is_new = library_checksums_.insert(checksum(code)).second;
   if (master_ == 0) return sink_.take_library(code);
   if (is_new && has_read_first_)
     sink_.warn(fmt::format("the library '{}' of {} is left out: functions come from {}, which has other ones",

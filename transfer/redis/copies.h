@@ -20,7 +20,7 @@ class MastersSink final : public RecordSink {
   // `bytes` is the total size of the RDB files that will be read. The referenced objects must outlive the
   // sink.
   MastersSink(const RedisSource& source, RecordSink& sink, std::uint64_t bytes)
-      : source_(source), sink_(sink), bytes_(bytes) {}
+      : source_(source), sink_(sink), total_bytes_(bytes) {}
 
   // Reads one master's RDB file. The masters must be read in order.
   Result<RdbSummary> read_copy(std::size_t master, Spool& copy);
@@ -38,12 +38,12 @@ class MastersSink final : public RecordSink {
  private:
   const RedisSource& source_;
   RecordSink& sink_;
-  std::uint64_t bytes_;
-  std::uint64_t done_ = 0;
+  std::uint64_t total_bytes_;
+  std::uint64_t bytes_read_ = 0;
   std::size_t master_ = 0;
   bool has_read_first_ = false;
   bool has_huge_integers_ = false;
-  std::set<std::uint64_t> libraries_;  // The checksums of the libraries seen so far.
+  std::set<std::uint64_t> library_checksums_;  // The checksums of the libraries seen so far.
 };
 
 // Returns the number of keys that the open job has loaded into the target.

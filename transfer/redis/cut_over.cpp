@@ -30,9 +30,9 @@ CutOver::CutOver(const Following& following, const LoadRun& run, Applier& applie
       tasks_(following.cluster.tasks()),
       run_(run),
       applier_(applier),
-      shard_(finish_shard(run.target(), run.spec())) {
-  task_ = tasks_.spawn([this] {
-    for (ShardLink link(following_.cluster, run_.target().shards[shard_].name);;
+      finish_shard_(finish_shard(run.target(), run.spec())) {
+  poll_task_ = tasks_.spawn([this] {
+    for (ShardLink link(following_.cluster, run_.target().shards[finish_shard_].name);;
          tasks_.sleep(limits::kFinishPollInterval)) {
       if (Result<FinishRequest> request = read_request(link)) request_ = std::move(*request);
     }
@@ -53,21 +53,23 @@ Result<void> CutOver::run_while_applying(const std::function<void()>& work) {
 
 Result<bool> CutOver::serve() {
   const FinishRequest request = request_;
-  served_ = request.number;
-  if (const Result<void> answered = applier_.answer(shard_, served_, ""); !answered) return answered.error();
-  const Result<Refusal> refusal = decide(request.is_forced);
+  last_handled_request_ = request.number;
+  if (const Result<void> answered = applier_.answer(finish_shard_, last_handled_request_, ""); !answered)
+    return answered.error();
+  const Result<Refusal> refusal = decide_on_request(request.is_forced);
   if (!refusal) return refusal.error();
   if (!refusal->empty()) {
     following_.progress.say("not finishing: " + *refusal);
-    if (const Result<void> answered = applier_.answer(shard_, served_, *refusal); !answered)
+    if (const Result<void> answered = applier_.answer(finish_shard_, last_handled_request_, *refusal);
+        !answered)
       return answered.error();
     return false;
   }
   // Check that the request still stands. `--finish` may have given up in the meantime, and reported that to
   // its user.
-  ShardLink link(following_.cluster, run_.target().shards[shard_].name);
+  ShardLink link(following_.cluster, run_.target().shards[finish_shard_].name);
   const Result<FinishRequest> standing = read_request(link);
-  if (!standing) served_ = 0;
+  if (!standing) last_handled_request_ = 0;
   if (!standing || standing->number != request.number) return false;
   for (const std::unique_ptr<MasterLink>& master : following_.links) master->disconnect();
   if (const Result<void> rest = applier_.work_until([this] { return !applier_.has_work(); }); !rest)
@@ -75,7 +77,7 @@ Result<bool> CutOver::serve() {
   return true;
 }
 
-Result<CutOver::Refusal> CutOver::decide(bool is_forced) {
+Result<CutOver::Refusal> CutOver::decide_on_request(bool is_forced) {
   if (!applier_.is_readable())
     return Refusal("the copy of the source is not complete yet: wait until the import is in step");
   std::vector<StreamMark> first;

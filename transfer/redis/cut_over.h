@@ -27,7 +27,7 @@ class CutOver {
   CutOver(const Following& following, const LoadRun& run, Applier& applier);
 
   // Returns true if `ringhold import --finish` has made a request that has not been handled yet.
-  bool is_asked() const { return request_.number != 0 && request_.number != served_; }
+  bool is_asked() const { return request_.number != 0 && request_.number != last_handled_request_; }
   // Handles the request of `--finish`. Returns true if the masters are disconnected and all writes are sent,
   // so that the job can be ended. Precondition: is_asked().
   Result<bool> serve();
@@ -39,7 +39,7 @@ class CutOver {
   Result<FinishRequest> read_request(ShardLink& link) const;
   // Runs `work` in another task, and keeps the applier running until `work` ends.
   Result<void> run_while_applying(const std::function<void()>& work);
-  Result<Refusal> decide(bool is_forced);
+  Result<Refusal> decide_on_request(bool is_forced);
   Result<Refusal> catch_up(std::vector<StreamMark>& ends);
   // Waits until no key's value remains to be fetched (stale_keys.h), or until the number of such keys stops
   // falling.
@@ -50,10 +50,10 @@ class CutOver {
   Tasks& tasks_;
   const LoadRun& run_;
   Applier& applier_;
-  std::size_t shard_;
-  FinishRequest request_;     // The request that the shard has reported last.
-  std::uint64_t served_ = 0;  // The number of the last request whose handling has begun.
-  std::unique_ptr<Task> task_;
+  std::size_t finish_shard_;
+  FinishRequest request_;                   // The request that the shard has reported last.
+  std::uint64_t last_handled_request_ = 0;  // The number of the last request whose handling has begun.
+  std::unique_ptr<Task> poll_task_;
 };
 
 }  // namespace ringhold::transfer

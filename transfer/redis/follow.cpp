@@ -123,7 +123,7 @@ class FollowAttempt {
         request_(request),
         options_(options),
         space_(space),
-        announced_(announced),
+        announced_databases_(announced),
         source_(tasks_, options),
         following_{cluster, progress, request.selection, source_, links_} {}
 
@@ -192,7 +192,7 @@ class FollowAttempt {
     is_failure_temporary_ = !run;
     if (!run) return run.error();
     run_ = std::move(*run);
-    announced_.add(run_->spec().databases);
+    announced_databases_.add(run_->spec().databases);
     progress_.say("going on where this command was interrupted");
     const std::vector<ShardPosition> positions = stored_positions(*run_, source_.masters());
     for (std::size_t master = 0; master < source_.masters(); ++master) {
@@ -223,8 +223,8 @@ class FollowAttempt {
     // announced.
     if (is_first) good = announce_plan(plan_, request_, progress_);
     if (!good) return good;
-    if (is_first) announced_ = options.spec.databases;
-    options.replaced = options.replaced & announced_;
+    if (is_first) announced_databases_ = options.spec.databases;
+    options.replaced = options.replaced & announced_databases_;
     const Target now = survey_with_retries(cluster_, progress_, request_.name());
     if (has_import_ended_since(target, now, options.spec.databases))
       return Error{
@@ -330,7 +330,7 @@ class FollowAttempt {
   const LoadRequest& request_;
   const RedisSourceOptions& options_;
   SpoolSpace& space_;
-  DatabaseSet& announced_;  // The databases that the first attempt's plan has shown to the user.
+  DatabaseSet& announced_databases_;  // The databases that the first attempt's plan has shown to the user.
   RedisSource source_;
   std::vector<std::unique_ptr<MasterLink>> links_;
   Following following_;

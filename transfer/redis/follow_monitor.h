@@ -18,19 +18,19 @@ class FollowMonitor {
  private:
   struct ShardWatch {
     std::string position;
-    MonoTime moved_at{};
-    bool is_named = false;
+    MonoTime progressed_at{};
+    bool has_warned = false;
   };
 
-  void look_at_masters();
-  void look_at_shards();
+  void show_lag();
+  void warn_of_stalled_shards();
 
   Following following_;
   const LoadRun& run_;
   const Applier& applier_;
-  std::vector<std::uint64_t> ends_;  // The end of each master's stream at the previous check.
+  std::vector<std::uint64_t> previous_stream_ends_;  // The end of each master's stream at the previous check.
   std::vector<ShardWatch> shards_;
-  MonoTime in_step_at_;
+  MonoTime caught_up_at_;
   std::uint64_t announced_copies_;  // The value of Applier::copies() at the last "in step" message.
   std::unique_ptr<Task> task_;
 };

@@ -13,24 +13,27 @@ Replication::Replication(SpoolSpace& space, StreamMark first, std::unique_ptr<Sp
     : start(std::move(first)), copy(std::move(rdb)), writes(space, limits::kSpooledWritesBytesMax) {}
 
 void Replication::record_receipt(UnixMs now) {
-  if (!receipts_.empty() && now - receipts_.back().second < limits::kReceiptTimeStep.count()) return;
-  if (receipts_.size() == limits::kReceiptTimesMax) receipts_.pop_back();
-  receipts_.emplace_back(writes.size(), now);
+  if (!receipt_times_.empty() && now - receipt_times_.back().second < limits::kReceiptTimeStep.count())
+    return;
+  if (receipt_times_.size() == limits::kReceiptTimesMax) receipt_times_.pop_back();
+  receipt_times_.emplace_back(writes.size(), now);
 }
 
 UnixMs Replication::received_at(std::uint64_t offset) {
-  while (receipts_.size() > 1 && receipts_[1].first <= offset) receipts_.pop_front();
-  return receipts_.front().second;
+  while (receipt_times_.size() > 1 && receipt_times_[1].first <= offset) receipt_times_.pop_front();
+  return receipt_times_.front().second;
 }
 
 MasterLink::MasterLink(SpoolSpace& space, Progress& progress, RedisSource& source, const Options& options)
     : space_(space), progress_(progress), source_(source), options_(options) {
-  if (options.from) newest_ = std::make_shared<Replication>(space, *options.from, nullptr);
+  if (options.from) newest_replication_ = std::make_shared<Replication>(space, *options.from, nullptr);
   task_ = space.tasks.spawn([this] { run(); });
 }
 
 std::uint64_t MasterLink::master_offset() const {
-  return newest_ == nullptr ? 0 : std::max(newest_->end(), is_streaming_ ? first_offset_ : 0);
+  return newest_replication_ == nullptr
+             ? 0
+             : std::max(newest_replication_->end(), is_streaming_ ? first_offset_ : 0);
 }
 
 void MasterLink::disconnect() {
@@ -64,16 +67,16 @@ void MasterLink::run() {
   }
 }
 
-// Starts or resumes the replication. `newest_` changes only when a full copy is complete, so a broken copy is
+// Starts or resumes the replication. `newest_replication_` changes only when a full copy is complete, so a broken copy is
 // never continued with PSYNC.
 Result<void> MasterLink::begin(ReplicaConnection& connection) {
   std::optional<StreamMark> from;
-  if (newest_ != nullptr) from = {newest_->start.id, newest_->end()};
+  if (newest_replication_ != nullptr) from = {newest_replication_->start.id, newest_replication_->end()};
   Result<ReplicaConnection::Answer> answer = connection.open(from, options_.needed);
   if (!answer) return answer.error();
   first_offset_ = connection.first_offset();
   if (!answer->sends_copy) {
-    newest_->start.id = answer->mark.id;
+    newest_replication_->start.id = answer->mark.id;
     return {};
   }
   if (from)
@@ -89,7 +92,7 @@ Result<void> MasterLink::begin(ReplicaConnection& connection) {
   });
   if (!received) return received;
   is_copying_ = false;
-  newest_ = std::make_shared<Replication>(space_, std::move(answer->mark), std::move(copy));
+  newest_replication_ = std::make_shared<Replication>(space_, std::move(answer->mark), std::move(copy));
   options_.needed = 0;
   return {};
 }
@@ -109,8 +112,9 @@ Error MasterLink::stream(ReplicaConnection& connection) {
     const Result<std::size_t> bytes = connection.wait_for_writes(due - tasks.now());
     if (!bytes) return bytes.error();
     if (*bytes == 0) continue;
-    newest_->record_receipt(tasks.wall_ms());
-    if (const Result<void> kept = connection.keep(*bytes, newest_->writes); !kept) return kept.error();
+    newest_replication_->record_receipt(tasks.wall_ms());
+    if (const Result<void> kept = connection.keep(*bytes, newest_replication_->writes); !kept)
+      return kept.error();
   }
 }
 

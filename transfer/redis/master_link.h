@@ -30,7 +30,7 @@ class Replication {
   Spool writes;
 
  private:
-  std::deque<std::pair<std::uint64_t, UnixMs>> receipts_;
+  std::deque<std::pair<std::uint64_t, UnixMs>> receipt_times_;
 };
 
 class MasterLink {
@@ -46,7 +46,7 @@ class MasterLink {
 
   // Returns the current Replication, or null until the first copy is complete. It is shared, because the
   // Applier may still be reading an older Replication after a new copy has arrived.
-  const std::shared_ptr<Replication>& newest() const { return newest_; }
+  const std::shared_ptr<Replication>& newest() const { return newest_replication_; }
   // Returns the error that has ended the link, if any.
   const std::optional<Error>& error() const { return error_; }
   bool is_streaming() const { return is_streaming_; }
@@ -68,7 +68,7 @@ class MasterLink {
   Progress& progress_;
   RedisSource& source_;
   Options options_;
-  std::shared_ptr<Replication> newest_;
+  std::shared_ptr<Replication> newest_replication_;
   std::optional<Error> error_;
   bool is_streaming_ = false;
   bool is_copying_ = false;

@@ -32,7 +32,7 @@ class RangeReader {
       Result<ReplyValue> reply = node_.call(
           {"GETRANGE", record_.key, std::to_string(at), std::to_string(at + limits::record_bytes - 1)});
       if (!reply || reply->text.empty()) return reply ? Result<void>() : reply.error();
-      if (Result<void> room = make_room(); !room) return room;
+      if (Result<void> room = send_record_if_full(); !room) return room;
       add(std::move(reply->text));
     }
   }
@@ -62,7 +62,7 @@ class RangeReader {
           node_.call({"LRANGE", record_.key, std::to_string(at), std::to_string(at + count - 1)});
       if (!reply || reply->elements.empty()) return reply ? Result<void>() : reply.error();
       for (ReplyValue& element : reply->elements) {
-        if (Result<void> room = make_room(); !room) return room;
+        if (Result<void> room = send_record_if_full(); !room) return room;
         add(std::move(element.text));
       }
     }
@@ -78,8 +78,9 @@ class RangeReader {
       cursor = reply->elements[0].text;
       std::vector<ReplyValue>& found = reply->elements[1].elements;
       for (std::size_t at = 0; at + width <= found.size(); at += width) {
-        if (!seen_.emplace(checksum(found[at].text, 1), checksum(found[at].text, 2)).second) continue;
-        if (Result<void> room = make_room(); !room) return room;
+        if (!seen_member_hashes_.emplace(checksum(found[at].text, 1), checksum(found[at].text, 2)).second)
+          continue;
+        if (Result<void> room = send_record_if_full(); !room) return room;
         add(std::move(found[at].text));
         if (record_.type == ValueType::kHash) add(std::move(found[at + 1].text));
         if (record_.type == ValueType::kZset)
@@ -91,7 +92,7 @@ class RangeReader {
 
   // Passes the collected items to the sink if they fill a record. This is called only before adding another
   // item, so that the value's last record is never empty.
-  Result<void> make_room() {
+  Result<void> send_record_if_full() {
     return bytes_ < limits::record_bytes ? Result<void>() : send(/*is_last=*/false);
   }
 
@@ -119,7 +120,7 @@ class RangeReader {
   std::size_t bytes_ = 0;
   // The hashes of the members seen so far, because a scan may return a member twice. This takes 64 bytes for
   // each member.
-  std::set<std::pair<std::uint64_t, std::uint64_t>> seen_;
+  std::set<std::pair<std::uint64_t, std::uint64_t>> seen_member_hashes_;
 };
 
 }  // namespace

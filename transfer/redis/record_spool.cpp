@@ -47,14 +47,14 @@ Result<void> RecordSpool::take(const Record& record) {
   out.u8(record.is_first ? 1 : 0);
   out.u8(record.is_last ? 1 : 0);
   for (const std::string_view item : record.items) out.bytes(item);
-  return keep_frame();
+  return append_frame();
 }
 
 Result<void> RecordSpool::take_library(std::string_view code) {
   WireWriter out(frame_);
   out.u8(static_cast<std::uint8_t>(SpooledKind::kLibrary));
   out.bytes(code);
-  return keep_frame();
+  return append_frame();
 }
 
 Result<void> RecordSpool::take_incompatible(SourceDatabase database, std::string_view key,
@@ -66,10 +66,10 @@ Result<void> RecordSpool::take_incompatible(SourceDatabase database, std::string
   out.u8(static_cast<std::uint8_t>(cause.reason));
   out.bytes(cause.detail);
   out.bytes(cause.foreign_type);
-  return keep_frame();
+  return append_frame();
 }
 
-Result<void> RecordSpool::keep_frame() {
+Result<void> RecordSpool::append_frame() {
   const std::size_t size = frame_.size();
   const std::uint64_t sum = checksum(frame_.view());
   WireWriter out(frame_);

@@ -24,7 +24,7 @@ class RecordSpool final : public RecordSink {
   Result<void> replay(RecordSink& sink);
 
  private:
-  Result<void> keep_frame();
+  Result<void> append_frame();
 
   Spool spool_;
   ByteBuffer frame_;  // A reused buffer for the current frame.

@@ -118,8 +118,8 @@ Result<void> RedisSource::discover(const std::vector<Address>& remembered) {
   std::vector<Address> seeds = options_.url.addresses;
   seeds.insert(seeds.end(), remembered.begin(), remembered.end());
   std::optional<Error> first;
-  for (next_seed_ = 0; next_seed_ < seeds.size(); ++next_seed_) {
-    const Address& seed = seeds[next_seed_];
+  for (next_node_to_ask_ = 0; next_node_to_ask_ < seeds.size(); ++next_node_to_ask_) {
+    const Address& seed = seeds[next_node_to_ask_];
     const Result<Address> node = options_.url.sentinel_name.empty() ? seed : ask_sentinel(seed);
     const Result<void> found = node ? discover_at(*node) : node.error();
     if (found) return {};
@@ -180,7 +180,7 @@ Result<ClusterView> RedisSource::view_of(RedisNode& node) const {
   return view;
 }
 
-Result<void> RedisSource::learn_from(const Address& address) {
+Result<void> RedisSource::update_masters_from(const Address& address) {
   Result<RedisNode> node = connect(address);
   Result<ClusterView> view = node ? view_of(*node) : node.error();
   if (!view) return view.error();
@@ -188,8 +188,8 @@ Result<void> RedisSource::learn_from(const Address& address) {
   if ((slots_of_all(shape_.masters) & ~slots_of_all(view->masters)).any())
     return Error{fmt::format("{} does not know the masters of all slots", address.text())};
   if (view->is_migrating || !shape_.has_slots_of(view->masters)) {
-    resharding_ = resharding_error();
-    return *resharding_;
+    resharding_error_ = resharding_error();
+    return *resharding_error_;
   }
   for (std::size_t master = 0; master < masters(); ++master) {
     if (view->masters[master].epoch >= shape_.masters[master].epoch)
@@ -205,12 +205,12 @@ Result<void> RedisSource::learn_from(const Address& address) {
 void RedisSource::look_for_failover() {
   // The nodes are asked in rotation, because a partitioned node does not learn that it was replaced.
   if (shape_.is_cluster && !shape_.nodes.empty())
-    static_cast<void>(learn_from(Address(shape_.nodes[next_seed_++ % shape_.nodes.size()])));
+    static_cast<void>(update_masters_from(Address(shape_.nodes[next_node_to_ask_++ % shape_.nodes.size()])));
   if (options_.url.sentinel_name.empty()) return;
   const std::vector<Address>& sentinels = options_.url.addresses;
-  const Result<Address> master = ask_sentinel(sentinels[next_seed_ % sentinels.size()]);
+  const Result<Address> master = ask_sentinel(sentinels[next_node_to_ask_ % sentinels.size()]);
   if (master) shape_.masters.front().address = *master;
-  if (!master) ++next_seed_;
+  if (!master) ++next_node_to_ask_;
 }
 
 Result<void> RedisSource::confirm_by_sentinels() {
@@ -218,7 +218,7 @@ Result<void> RedisSource::confirm_by_sentinels() {
   for (std::size_t index = 0; index < options_.url.addresses.size(); ++index) {
     const Result<Address> master = ask_sentinel(options_.url.addresses[index]);
     if (master && *master != address(0)) {
-      next_seed_ = index;
+      next_node_to_ask_ = index;
       return Error{fmt::format("a failover from {} to {} is going on", address(0).text(), master->text())};
     }
     if (!outcome) outcome = master ? Result<void>() : master.error();
@@ -230,7 +230,7 @@ Result<void> RedisSource::confirm_masters() {
   if (!options_.url.sentinel_name.empty()) return confirm_by_sentinels();
   if (!shape_.is_cluster) return {};
   return tasks_.run_all(masters(), limits::kShardsAtOnce,
-                        [this](std::size_t master) { return learn_from(Address(address(master))); });
+                        [this](std::size_t master) { return update_masters_from(Address(address(master))); });
 }
 
 Result<StreamMark> RedisSource::end_of_stream(std::size_t index) {

@@ -87,7 +87,7 @@ class RedisSource {
   // Asks all sentinels or masters. Returns an error if they disagree, or if a slot is migrating.
   Result<void> confirm_masters();
   // Returns an error once any node has shown that slots are migrating. The error is never cleared.
-  const std::optional<Error>& resharding() const { return resharding_; }
+  const std::optional<Error>& resharding() const { return resharding_error_; }
   // Returns each master's stream position after all writes that it has acknowledged. If a node is a replica,
   // its master is asked.
   Result<std::vector<StreamMark>> ends_of_streams();
@@ -101,18 +101,18 @@ class RedisSource {
   Result<void> discover_at(const Address& address);
   Result<Address> ask_sentinel(const Address& address);
   Result<ClusterView> view_of(RedisNode& node) const;
-  Result<void> learn_from(const Address& address);
+  Result<void> update_masters_from(const Address& address);
   Result<void> confirm_by_sentinels();
   Result<StreamMark> end_of_stream(std::size_t index);
 
   Tasks& tasks_;
   const RedisSourceOptions& options_;
   SourceShape shape_;
-  std::size_t next_seed_ = 0;
+  std::size_t next_node_to_ask_ = 0;
   bool is_locked_out_ = false;
   bool cluster_has_databases_ = false;
   JsonFlavour flavour_ = JsonFlavour::kRedisStack;
-  std::optional<Error> resharding_;
+  std::optional<Error> resharding_error_;
   std::map<std::size_t, std::string> delete_statistics_;  // By master.
 };
 

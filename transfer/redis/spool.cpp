@@ -48,12 +48,12 @@ Result<void> Spool::append(std::string_view bytes) {
   const bool is_due =
       last.size >= limits::spool_file_bytes && space_.memory_bytes > limits::spool_memory_bytes;
   if (last.size >= limits::spool_file_bytes && !is_due) last.bytes.shrink_to_fit();
-  return is_due ? write_out(last.offset) : Result<void>();
+  return is_due ? move_chunk_to_file(last.offset) : Result<void>();
 }
 
 // Moves the chunk at `offset` from memory to a file. The reader may read the chunk from memory and release it
 // while the file is being written.
-Result<void> Spool::write_out(std::uint64_t offset) {
+Result<void> Spool::move_chunk_to_file(std::uint64_t offset) {
   const std::string path = fmt::format("{}/spool-{}", space_.directory, ++space_.files);
   const Result<void> written = write_spool_file(space_.tasks, path, find(offset)->bytes);
   Chunk* chunk = find(offset);

@@ -47,7 +47,7 @@ class Spool {
   };
 
   Chunk* find(std::uint64_t offset);
-  Result<void> write_out(std::uint64_t offset);
+  Result<void> move_chunk_to_file(std::uint64_t offset);
   void drop_first();
 
   SpoolSpace& space_;

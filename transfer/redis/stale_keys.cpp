@@ -16,7 +16,7 @@ Result<void> StaleKeyFetcher::work(StaleKeys& keys, const StreamMark& applied, c
     return mark && mark->id == applied.id;
   };
   Result<void> fetched;
-  auto at = keys.lower_bound(next_);
+  auto at = keys.lower_bound(next_key_);
   for (const MonoTime until = tasks_->now() + limits::kFetchSlice;
        fetched && at != keys.end() && tasks_->now() < until;) {
     const SourceDatabase database = at->first.first;
@@ -26,10 +26,10 @@ Result<void> StaleKeyFetcher::work(StaleKeys& keys, const StreamMark& applied, c
     }
     if (!names.empty()) fetched = fetch(keys, database, names, applied.id, watched);
   }
-  next_ = at == keys.end() ? SourceKey() : at->first;
+  next_key_ = at == keys.end() ? SourceKey() : at->first;
   std::erase_if(
       keys, [&](const auto& key) { return is_fetched(key.second) && key.second->offset <= applied.offset; });
-  trouble_ = fetched ? "" : fetched.error().message;
+  last_error_ = fetched ? "" : fetched.error().message;
   if (!fetched) reader_.reset();
   due_at_ = tasks_->now() + (fetched ? limits::kFetchSlice : limits::kReconnectPauseMax);
   return loaded;

@@ -37,7 +37,7 @@ class StaleKeyFetcher {
   // position `applied`. Only errors of `load` are returned. `load` must not change `keys`.
   Result<void> work(StaleKeys& keys, const StreamMark& applied, const Load& load);
   // Returns the reason why the last fetch from the master failed, or an empty string if it succeeded.
-  const std::string& trouble() const { return trouble_; }
+  const std::string& trouble() const { return last_error_; }
 
  private:
   Result<void> fetch(StaleKeys& keys, SourceDatabase database, const KeyReader::Keys& names,
@@ -47,9 +47,9 @@ class StaleKeyFetcher {
   RedisSource* source_;
   std::size_t master_;
   std::optional<KeyReader> reader_;
-  SourceKey next_;
+  SourceKey next_key_;
   MonoTime due_at_{};
-  std::string trouble_;
+  std::string last_error_;
 };
 
 }  // namespace ringhold::transfer

@@ -23,25 +23,25 @@ struct WholeValue {
 class WholeValues final : public RecordSink {
  public:
   using Take = std::function<Result<void>(std::string_view key, WholeValue value)>;
-  explicit WholeValues(Take take_whole) : take_(std::move(take_whole)) {}
+  explicit WholeValues(Take take_whole) : on_complete_value_(std::move(take_whole)) {}
 
   Result<void> take(const Record& record) override {
     if (record.is_first) value_.items.clear();
     value_.form = record.form();
     value_.deadline = record.deadline;
     value_.items.insert(value_.items.end(), record.items.begin(), record.items.end());
-    return record.is_last ? take_(record.key, std::exchange(value_, {})) : Result<void>();
+    return record.is_last ? on_complete_value_(record.key, std::exchange(value_, {})) : Result<void>();
   }
   Result<void> take_library(std::string_view /*code*/) override { return {}; }
   Result<void> take_incompatible(SourceDatabase /*database*/, std::string_view key,
                                  const Incompatibility& cause) override {
     value_.incompatibility = cause;
-    return take_(key, std::exchange(value_, {}));
+    return on_complete_value_(key, std::exchange(value_, {}));
   }
   void warn(std::string_view text) override { value_.warnings.emplace_back(text); }
 
  private:
-  Take take_;
+  Take on_complete_value_;
   WholeValue value_;
 };
 

@@ -13,19 +13,19 @@ constexpr std::size_t kStepOperationBytes = 24;
 }  // namespace
 
 void WriteBatch::add_command(std::size_t shard, Database database, Items words) {
-  operations_.push_back({.shard = shard, .about = {.database = database}, .first_word = ends_.size()});
+  operations_.push_back({.shard = shard, .about = {.database = database}, .first_word = word_ends_.size()});
   add_words(words);
 }
 
 void WriteBatch::add_key(std::size_t shard, const BackupKey& about, std::string_view name) {
-  operations_.push_back({StepOperation::Kind::kKey, shard, about, nullptr, ends_.size(), 0});
+  operations_.push_back({StepOperation::Kind::kKey, shard, about, nullptr, word_ends_.size(), 0});
   add_words({&name, 1});
 }
 
 void WriteBatch::add_words(Items words) {
   for (const std::string_view word : words) {
-    text_ += word;
-    ends_.push_back(text_.size());
+    word_bytes_ += word;
+    word_ends_.push_back(word_bytes_.size());
   }
   operations_.back().words += words.size();
 }
@@ -37,15 +37,15 @@ void WriteBatch::add_clear(Database database, const SlotSet* slots) {
 
 void WriteBatch::clear() {
   if (bytes() > limits::kMiB) *this = {};
-  if (text_.capacity() > 2 * limits::kMiB) std::string().swap(text_);
+  if (word_bytes_.capacity() > 2 * limits::kMiB) std::string().swap(word_bytes_);
   operations_.clear();
-  text_.clear();
-  ends_.clear();
+  word_bytes_.clear();
+  word_ends_.clear();
   has_clear_ = false;
 }
 
 std::size_t WriteBatch::bytes() const {
-  return text_.size() + kStepWordBytes * ends_.size() + kStepOperationBytes * operations_.size();
+  return word_bytes_.size() + kStepWordBytes * word_ends_.size() + kStepOperationBytes * operations_.size();
 }
 
 std::size_t WriteBatch::bytes_for(std::size_t shard) const {
@@ -61,7 +61,7 @@ std::size_t WriteBatch::bytes_for(std::size_t shard) const {
 Items WriteBatch::words(const Operation& operation) {
   views_.clear();
   for (std::size_t word = operation.first_word; word < operation.first_word + operation.words; ++word)
-    views_.emplace_back(text_.data() + start_of(word), ends_[word] - start_of(word));
+    views_.emplace_back(word_bytes_.data() + start_of(word), word_ends_[word] - start_of(word));
   return views_;
 }
 

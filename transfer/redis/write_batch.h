@@ -45,11 +45,11 @@ class WriteBatch {
   void write(const Operation& operation, StepWriter& writer);
 
  private:
-  std::size_t start_of(std::size_t word) const { return word == 0 ? 0 : ends_[word - 1]; }
+  std::size_t start_of(std::size_t word) const { return word == 0 ? 0 : word_ends_[word - 1]; }
 
   std::vector<Operation> operations_;
-  std::string text_;               // All words, concatenated.
-  std::vector<std::size_t> ends_;  // The end offset of each word in `text_`.
+  std::string word_bytes_;              // All words, concatenated.
+  std::vector<std::size_t> word_ends_;  // The end offset of each word in `word_bytes_`.
   bool has_clear_ = false;
   std::vector<std::string_view> views_;  // A buffer that words() reuses.
 };

@@ -48,23 +48,23 @@ class WriteTranslator {
   void begin_batch();
 
   SourceDatabase database() const { return database_; }
-  bool has_skipped_keys() const { return !skipped_.empty(); }
+  bool has_skipped_keys() const { return !skipped_keys_.empty(); }
   bool has_huge_integers() const { return options_.has_huge_integers; }
-  StaleKeys& stale_keys() { return stale_; }
-  const StaleKeys& stale_keys() const { return stale_; }
+  StaleKeys& stale_keys() { return stale_keys_; }
+  const StaleKeys& stale_keys() const { return stale_keys_; }
 
  private:
   Result<void> select(std::string_view number);
-  Result<void> take_write(Words words, UnixMs now);
-  Result<void> take_json(Words words, UnixMs now);
-  Result<void> take_unknown(Words words);
-  Result<void> take_across_databases(Words words, std::string_view from, std::string_view to);
-  void take_flush(bool is_of_all);
-  Result<void> take_restore(Words words, UnixMs now);
-  Result<void> take_on_keys(const CommandRow& row, Words words);
-  Result<void> take_split(const CommandRow& row, Words words);
-  Result<void> take_partly_wanted(const CommandRow& row, Words words) const;
-  Result<void> take_spanning(const CommandRow& row, Words words);
+  Result<void> translate_write(Words words, UnixMs now);
+  Result<void> translate_json_write_command(Words words, UnixMs now);
+  Result<void> handle_unknown_command(Words words);
+  Result<void> translate_across_databases(Words words, std::string_view from, std::string_view to);
+  void translate_flush(bool is_of_all);
+  Result<void> translate_restore(Words words, UnixMs now);
+  Result<void> translate_command_on_keys(const CommandRow& row, Words words);
+  Result<void> split_by_key(const CommandRow& row, Words words);
+  Result<void> handle_partly_imported(const CommandRow& row, Words words) const;
+  Result<void> translate_spanning_write(const CommandRow& row, Words words);
   Result<void> check_patterns(const CommandRow& row, Words words) const;
   Result<void> add(Words words, std::string_view key);
   Result<void> add_value(Words cause, const WholeValue& value);
@@ -77,24 +77,26 @@ class WriteTranslator {
   // Removes `key` from the skipped keys, and returns true if it was skipped.
   bool stop_skipping(std::string_view key);
   bool is_in_job(SourceDatabase database) const;
-  std::size_t owner(std::string_view key) const { return options_.target->layout.owner(key, *target_); }
+  std::size_t owner(std::string_view key) const {
+    return options_.target->layout.owner(key, *target_database_);
+  }
 
   Options options_;
   SourceDatabase database_ = 0;
-  bool is_taken_ = false;           // True if the selected database is imported.
-  std::optional<Database> target_;  // The selected database's target, if the job includes it.
+  bool is_database_imported_ = false;        // True if the selected database is imported.
+  std::optional<Database> target_database_;  // The selected database's target, if the job includes it.
   bool is_in_transaction_ = false;
-  std::set<SourceKey> skipped_;
-  StaleKeys stale_;
+  std::set<SourceKey> skipped_keys_;
+  StaleKeys stale_keys_;
   KeyWarnings warnings_;
-  std::uint64_t named_ = 0;  // The number of keys that were skipped while following the stream.
+  std::uint64_t skipped_key_count_ = 0;  // The number of keys that were skipped while following the stream.
   WriteBatch batch_;
   bool has_written_ = false;
-  bool has_seen_index_ = false;
+  bool has_seen_search_index_ = false;
   // Buffers that are reused between commands.
   std::vector<std::string> rewritten_;
   std::vector<std::string_view> views_;
-  std::vector<std::uint32_t> keys_;
+  std::vector<std::uint32_t> key_positions_;
 };
 
 // Returns the error that stops the import, such as "the source has executed RENAME a, which ...".

@@ -127,7 +127,7 @@ Result<void> AwsSettings::add_file(const std::string& path, Disk& disk) {
   if (path.empty()) return {};
   const Result<std::string> bytes = disk.read_file(path, kAwsFileBytesMax);
   if (!bytes) {
-    if (!unreadable_) unreadable_ = bytes.error();
+    if (!read_error_) read_error_ = bytes.error();
     return {};
   }
   Result<TextFile> file = read_text(*bytes);

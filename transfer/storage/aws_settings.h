@@ -45,7 +45,7 @@ class AwsSettings {
   std::string first_path() const { return files_.empty() ? "" : files_.front().path; }
   // Returns the reason why a file could not be read. This is not an error by itself, because a service may
   // have no access to its home directory.
-  const std::optional<Error>& unreadable() const { return unreadable_; }
+  const std::optional<Error>& unreadable() const { return read_error_; }
 
  private:
   struct File {
@@ -60,7 +60,7 @@ class AwsSettings {
 
   Variables variables_;
   std::vector<File> files_;
-  std::optional<Error> unreadable_;
+  std::optional<Error> read_error_;
   AwsSection profile_;
   AwsSection services_;  // The section that the profile's `services` setting names.
 };

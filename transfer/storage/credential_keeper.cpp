@@ -86,7 +86,7 @@ bool CredentialKeeper::is_valid() const {
 Result<S3Credentials> CredentialKeeper::current() {
   tasks_.wait([this] { return !is_fetching_ || is_valid(); });
   if (options_.source.needs_fetching() && !is_fetching_ && tasks_.now() >= fetch_due_at_) fetch();
-  if (failure_ && !is_valid()) return *failure_;
+  if (last_fetch_error_ && !is_valid()) return *last_fetch_error_;
   return credentials_;
 }
 
@@ -107,12 +107,12 @@ void CredentialKeeper::fetch() {
   if (!options_.source.assumed.empty()) {
     if (Result<CredentialSource> found = options_.find_again()) options_.source = std::move(*found);
   }
-  Result<S3Credentials> fetched = with_origin(fetch_first(), options_.source.keys.origin);
+  Result<S3Credentials> fetched = with_origin(fetch_source_credentials(), options_.source.keys.origin);
   for (const AssumedRole& role : options_.source.assumed) {
     if (fetched) fetched = with_origin(assume(role, *fetched), "the role " + printable(role.arn, 200));
   }
   fetch_due_at_ = fetch_allowed_at_ = tasks_.now() + options_.pause;
-  failure_ = fetched ? std::nullopt : std::optional(fetched.error());
+  last_fetch_error_ = fetched ? std::nullopt : std::optional(fetched.error());
   if (!fetched) return;
   credentials_ = std::move(*fetched);
   const std::chrono::milliseconds life(credentials_.expires_at - tasks_.wall_ms());
@@ -121,7 +121,7 @@ void CredentialKeeper::fetch() {
       credentials_.expires_at == 0 ? MonoTime::max() : std::max(fetch_due_at_, tasks_.now() + life - lead);
 }
 
-Result<S3Credentials> CredentialKeeper::fetch_first() {
+Result<S3Credentials> CredentialKeeper::fetch_source_credentials() {
   if (!options_.source.role) return options_.source.keys;
   const S3Role& role = *options_.source.role;
   if (role.kind == S3Role::Kind::kWebIdentity) return ask_sts(role);

@@ -44,7 +44,7 @@ class CredentialKeeper {
  private:
   bool is_valid() const;
   void fetch();
-  Result<S3Credentials> fetch_first();
+  Result<S3Credentials> fetch_source_credentials();
   Result<S3Credentials> assume(const AssumedRole& role, const S3Credentials& source);
   Result<std::string> read_token(const S3Role& role) const;
   Result<std::string> ask(S3Request request, const S3Credentials& hidden);
@@ -57,7 +57,7 @@ class CredentialKeeper {
   S3Thread& thread_;
   Options options_;
   S3Credentials credentials_;
-  std::optional<Error> failure_;  // The error of the last fetch.
+  std::optional<Error> last_fetch_error_;  // The error of the last fetch.
   bool is_failure_temporary_ = false;
   bool is_fetching_ = false;
   MonoTime fetch_due_at_ = MonoTime::min();

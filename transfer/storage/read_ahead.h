@@ -31,7 +31,7 @@ class ReadAhead {
   struct Object {
     bool has_arrived = false;
     std::optional<std::string> bytes;
-    std::size_t weight = 0;  // The memory that the object takes once it has arrived.
+    std::size_t memory_bytes = 0;  // The memory that the object takes once it has arrived.
   };
 
   void run_worker();
@@ -39,8 +39,8 @@ class ReadAhead {
   Tasks& tasks_;
   Fetch fetch_;
   std::map<std::string, Object> objects_;
-  std::size_t weight_ = 0;
-  std::deque<std::string> queue_;
+  std::size_t cached_bytes_ = 0;
+  std::deque<std::string> prefetch_queue_;
   // Declared last, because the workers' stacks refer to the other members.
   std::vector<std::unique_ptr<Task>> workers_;
 };

@@ -67,13 +67,13 @@ class CredentialSearch {
 
  private:
   // The credentials from one source, or nullopt if that source is not configured.
-  using Found = std::optional<Result<CredentialSource>>;
+  using ConfiguredSource = std::optional<Result<CredentialSource>>;
 
   std::string value(const char* name) const { return settings_.variable(name); }
 
   static std::string session_or_default(const std::string& name) { return name.empty() ? "ringhold" : name; }
 
-  Found of_variables() const {
+  ConfiguredSource of_variables() const {
     const std::string key_id = value("AWS_ACCESS_KEY_ID");
     const std::string secret = value("AWS_SECRET_ACCESS_KEY");
     if (key_id.empty() != secret.empty())
@@ -103,7 +103,7 @@ class CredentialSearch {
                    .session = session_or_default(session)}};
   }
 
-  Found of_container() const {
+  ConfiguredSource of_container() const {
     const std::string relative = value("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI");
     std::string url =
         relative.empty() ? value("AWS_CONTAINER_CREDENTIALS_FULL_URI") : "http://169.254.170.2" + relative;
@@ -149,9 +149,9 @@ class CredentialSearch {
     if (const std::string kind = profile.get("credential_source"); !kind.empty()) {
       if (!name.empty())
         return profile_error(profile, "has both source_profile and credential_source; remove one");
-      Found found = kind == "Environment"    ? of_variables()
-                    : kind == "EcsContainer" ? of_container()
-                                             : Found();
+      ConfiguredSource found = kind == "Environment"    ? of_variables()
+                               : kind == "EcsContainer" ? of_container()
+                                                        : ConfiguredSource();
       if (found) return std::move(*found);
       return profile_error(profile,
                            "has a credential_source that gives nothing; use Environment or EcsContainer, and "

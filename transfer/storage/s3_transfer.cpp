@@ -79,7 +79,7 @@ S3Transfer::~S3Transfer() {
 // Redirects are not followed, and certificates are verified: both are libcurl's defaults.
 void S3Transfer::set_up_connection() {
   const long stall_seconds = request_.stall_timeout.count();
-  set(CURLOPT_ERRORBUFFER, detail_.data());
+  set(CURLOPT_ERRORBUFFER, curl_error_text_.data());
   set(CURLOPT_URL, request_.url.c_str());
 #if CURL_AT_LEAST_VERSION(7, 87, 0)
   set(CURLOPT_PROTOCOLS_STR, "http,https");
@@ -127,14 +127,14 @@ void S3Transfer::set_up_headers() {
 void S3Transfer::set_up_upload() {
   const curl_read_callback read = [](char* to, std::size_t size, std::size_t count, void* user) {
     auto& self = *static_cast<S3Transfer*>(user);
-    const std::size_t copied = self.request_.body->copy(to, size * count, self.sent_);
-    self.sent_ += copied;
+    const std::size_t copied = self.request_.body->copy(to, size * count, self.uploaded_bytes_);
+    self.uploaded_bytes_ += copied;
     return copied;
   };
   // libcurl rewinds the body if a reused connection turns out to be closed.
   const curl_seek_callback seek = [](void* user, curl_off_t offset, int origin) {
     if (origin != SEEK_SET || offset != 0) return CURL_SEEKFUNC_CANTSEEK;
-    static_cast<S3Transfer*>(user)->sent_ = 0;
+    static_cast<S3Transfer*>(user)->uploaded_bytes_ = 0;
     return CURL_SEEKFUNC_OK;
   };
   set(CURLOPT_UPLOAD, 1L);
@@ -167,7 +167,7 @@ void S3Transfer::set_up_download() {
 }
 
 std::string S3Transfer::describe(CURLcode code) const {
-  std::string detail = detail_[0] != '\0' ? detail_.data() : curl_easy_strerror(code);
+  std::string detail = curl_error_text_[0] != '\0' ? curl_error_text_.data() : curl_easy_strerror(code);
   if (code == CURLE_WRITE_ERROR)
     return fmt::format("the reply is larger than {} bytes, the limit", request_.reply_bytes_max);
   if (code == CURLE_PEER_FAILED_VERIFICATION) {

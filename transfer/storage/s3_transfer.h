@@ -85,9 +85,9 @@ class S3Transfer {
   CURL* handle_;
   CURLcode setup_code_ = CURLE_OK;
   curl_slist* headers_ = nullptr;
-  std::size_t sent_ = 0;
+  std::size_t uploaded_bytes_ = 0;
   S3Reply reply_;
-  std::array<char, CURL_ERROR_SIZE> detail_{};
+  std::array<char, CURL_ERROR_SIZE> curl_error_text_{};
 };
 
 }  // namespace ringhold::transfer
