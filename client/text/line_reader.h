@@ -43,8 +43,8 @@ class LineReader {
   TextDecoder decoder_;
   ByteBuffer pending_;
   std::size_t returned_bytes_ = 0;  // The number of bytes of pending_ that have been returned as lines.
-  // The size of the text after returned_bytes_, up to the next '\n' or the end of the input. It is one line, or
-  // several lines that end with '\r'.
+  // The size of the text after returned_bytes_, up to the next '\n' or the end of the input. It is one line,
+  // or several lines that end with '\r'.
   std::size_t segment_bytes_ = 0;
   // The number of bytes of the unfinished line that have already been searched for '\n'.
   std::size_t searched_bytes_ = 0;

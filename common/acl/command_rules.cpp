@@ -39,8 +39,8 @@ std::string carrier_of(std::string rule) {
   return std::string(kDisguisePrefix) + rule;
 }
 
-// If `rule` is a rule that was disguised with kDisguisePrefix, and this release knows its command, returns the
-// original rule. Otherwise returns `rule`.
+// If `rule` is a rule that was disguised with kDisguisePrefix, and this release knows its command, returns
+// the original rule. Otherwise returns `rule`.
 std::string without_disguise(std::string rule) {
   if (!rule.starts_with(kDisguisePrefix) ||
       rule.find_first_of("+-", kDisguisePrefix.size()) != kDisguisePrefix.size())

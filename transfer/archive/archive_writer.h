@@ -23,7 +23,7 @@ class ArchiveWriter {
     Id128 cluster;
     // True for a continuous backup (--follow).
     bool follows = false;
-    // If true, objects are read back for verification after they are written.
+    // If true, objects are read back for verification. A continuous backup reads back only its snapshots.
     bool reads_back = true;
   };
   ArchiveWriter(Tasks& tasks, ObjectStore& store, Catalog catalog, const Options& options);

@@ -79,6 +79,7 @@ struct Request {
   bool yes = false;  // Also for restore and import.
 
   // Options of import and verify. An export also uses `finish`, and the user and passwords for its Redis.
+  // If allows_cut_end is true, an append-only file may end in the middle of a command.
   bool allows_cut_end = false;
   bool scan = false;
   bool finish = false;

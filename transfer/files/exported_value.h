@@ -55,8 +55,8 @@ struct ExportedValue {
   // These two functions add the record's items, and return false if the items are malformed.
   bool add(const Record& record);
   bool add_timed_items(const Record& record);
-  // Removes the hash fields that have expired at `now`, and resets `earliest_expiry`, so that the other fields are
-  // exported without an expiry.
+  // Removes the hash fields that have expired at `now`, and resets `earliest_expiry`, so that the other
+  // fields are exported without an expiry.
   void drop_field_deadlines(UnixMs now);
 
   std::uint64_t count = 0;  // The sum of exported_count() over the value's records.

@@ -211,8 +211,7 @@ Result<void> FitCheck::take(const Record& record) {
         fmt::format("key '{}' is a JSON document or a stream of Redis 8.8, which its shard does not know "
                     "yet: upgrade all its servers",
                     printable(record.key))};
-  // The key counts twice, because a large value is built under a temporary name that is about as long as the
-  // key.
+  // Count the key twice, to leave room for the temporary name under which a large value is built.
   const bool exceeds_step = info.is_durable && bytes + 2 * record.key.size() > durable_step_bytes_max();
   const bool is_incompatible = is_too_large(record, bytes, info) || exceeds_step;
   const bool is_whole = record.is_first && record.is_last;

@@ -94,7 +94,7 @@ inline constexpr std::size_t kScanKeys = 256;
 inline constexpr std::size_t kDumpedKeyBytesMax = 4 * kMiB;
 // The maximum total size of the keys in one pipeline of DUMPs.
 inline constexpr std::size_t kDumpPipelineBytes = 16 * kMiB;
-// The number of elements that one command reads from a large key.
+// The maximum number of elements that one command reads from a large key.
 inline constexpr std::size_t kRangeItems = 1000;
 // A mismatching key counts as a difference once neither side has changed it for this long.
 inline constexpr auto kVerifySettleTime = std::chrono::seconds(2);

@@ -67,8 +67,8 @@ void MasterLink::run() {
   }
 }
 
-// Starts or resumes the replication. `newest_replication_` changes only when a full copy is complete, so a broken copy is
-// never continued with PSYNC.
+// Starts or resumes the replication. `newest_replication_` changes only when a full copy is complete, so a
+// broken copy is never continued with PSYNC.
 Result<void> MasterLink::begin(ReplicaConnection& connection) {
   std::optional<StreamMark> from;
   if (newest_replication_ != nullptr) from = {newest_replication_->start.id, newest_replication_->end()};
