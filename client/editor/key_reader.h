@@ -73,8 +73,8 @@ class KeyReader {
   bool awaits_paste_end_ = false;
   bool skips_paste_ = false;
   bool in_paste_ = false;
-  bool is_after_carriage_return_ =
-      false;  // True if the last byte was '\r', so that "\r\n" counts as one Enter.
+  // True if the last byte was '\r', so that "\r\n" counts as one Enter.
+  bool is_after_carriage_return_ = false;
 };
 
 }  // namespace ringhold::client

@@ -49,6 +49,7 @@ struct MemoryForecast {
   std::vector<ShardForecast> shards;  // In the order of the topology.
   std::vector<MoveStatus> moves;
   TenantTable tenants;
+  // The total size of the slots that the shards have reported individually because they are large.
   double large_slot_bytes = 0;
 
   // Returns the size that database 0 can reach before the first shard is full, assuming that new keys are

@@ -76,8 +76,8 @@ class FileBasis {
   Id128 cluster_;
   std::uint64_t running_epoch_ = 0;    // The epoch of the running topology.
   std::deque<ShardList> shard_lists_;  // Oldest first. The last element is the running list.
-  std::deque<SavedFile>
-      unapplied_files_;  // The saved contents of the file that have not been applied, oldest first.
+  // The saved contents of the file that have not been applied, oldest first.
+  std::deque<SavedFile> unapplied_files_;
   bool is_assumed_ = false;
 };
 

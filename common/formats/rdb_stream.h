@@ -100,6 +100,7 @@ struct StreamState {
 
 // Says which information in the input was lost, because a StreamState cannot hold it.
 struct StreamLosses {
+  // True if the times at which consumers were last active have been dropped.
   bool active_times = false;
   // True if the stated length differs from the number of entries. Redis loads such streams.
   bool wrong_length = false;

@@ -56,6 +56,7 @@ class ArchiveSource final : public Source {
   const Id128& cluster() const { return cluster_; }
   const std::vector<Span>& spans() const { return spans_; }
   const Cut& cut() const { return cut_; }
+  // Returns the chosen point in time, converted to the archiver's clock, which is the time that users see.
   UnixMs time_by_clock() const;
   bool has_tenants() const;
   // Returns the users at the chosen point in time, which requires one pass over the logs. If a log cannot be

@@ -116,16 +116,16 @@ class ShardArchiver {
   ByteBuffer fetched_entries_;  // Entries that are fetched and scanned, but not uploaded yet.
   LogRecord fetched_record_;    // Describes `fetched_entries_`. Its field `last` is kept after an upload.
   Volume* volume_ = nullptr;
-  LogRecord* open_record_ =
-      nullptr;  // The record that the next upload extends, or null to begin a new record.
+  // The record that the next upload extends, or null to begin a new record.
+  LogRecord* open_record_ = nullptr;
   std::string stored_scanner_state_;
 
   // The next three fields describe the shard's newest archived snapshot.
   UnixMs snapshot_time_ = 0;
   std::uint64_t snapshot_bytes_ = 0;
   ReleaseLevel snapshot_level_ = kOwnLevel;
-  std::uint64_t log_bytes_since_snapshot_ =
-      0;  // The number of bytes of log that were uploaded since that snapshot.
+  // The number of bytes of log that were uploaded since that snapshot.
+  std::uint64_t log_bytes_since_snapshot_ = 0;
   MonoTime next_snapshot_attempt_{};
   std::unique_ptr<Task> snapshot_task_;
   std::unique_ptr<Task> task_;

@@ -29,8 +29,8 @@ struct ExportContents {
   std::uint64_t bytes = 0;
   // The number of keys that the server cannot hold, by reason. Keys that --skip leaves out are not counted.
   std::map<IncompatibilityKind, std::uint64_t> incompatible_keys;
-  std::vector<std::string>
-      incompatible_lines;  // One line of text for each of the first keys that the server cannot hold.
+  // One line of text for each of the first keys that the server cannot hold.
+  std::vector<std::string> incompatible_lines;
   // The same keys as JSON objects, for the machine-readable report.
   std::vector<JsonObject> incompatible_fields;
   // The number of keys that --skip leaves out.

@@ -25,6 +25,7 @@ struct Candidate {
   std::uint64_t keys() const { return flush->keys(databases); }
   std::uint64_t libraries() const { return selection.is_partial() ? 0 : flush->libraries(); }
   UnixMs kept_until() const { return obstacle.empty() ? flush->kept_until(databases) : 0; }
+  // Returns why some of the deleted keys cannot be brought back, or an empty string if all can.
   std::string missing() const { return obstacle.empty() ? flush->describe_missing(databases) : obstacle; }
   bool is_undone() const {
     return flush->undone().any() && !without(flush->filled() & databases, flush->undone()).any();

@@ -45,8 +45,8 @@ class RedisSender {
   std::uint32_t marker_database_;
   std::string token_;
   CommandList next_transaction_;
-  std::uint32_t selected_database_ =
-      marker_database_;  // The database that is selected after the commands in next_transaction_.
+  // The database that is selected after the commands in next_transaction_.
+  std::uint32_t selected_database_ = marker_database_;
   // The labels of the commands in the transaction that is in flight, if there is one.
   std::optional<std::vector<std::string>> labels_in_flight_;
 };

@@ -63,8 +63,8 @@ class AofFiles final : public AofLog {
   std::uint64_t bytes_ = 0;
   std::vector<std::optional<std::uint64_t>> checksums_;  // The checksum of each file, once it has been read.
   std::vector<std::unique_ptr<InputFile>> held_files_;
-  std::optional<std::uint64_t>
-      unfinished_transaction_offset_;  // The offset in the last file of a MULTI that has no EXEC.
+  // The offset in the last file of a MULTI that has no EXEC.
+  std::optional<std::uint64_t> unfinished_transaction_offset_;
   bool has_new_end_ = false;
   std::set<std::string> warnings_;
   std::optional<JsonFlavour> flavour_;

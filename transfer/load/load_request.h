@@ -23,8 +23,11 @@ struct LoadRequest {
   std::string words;    // Further text that distinguishes this command from others. It only affects name().
   Selection selection;
   Existing existing = Existing::kRefuse;
+  // True for --ttl remaining, which gives each key the time to live that it had at the source's point in
+  // time.
   bool ttl_remaining = false;
   bool is_dry_run = false;
+  // True for --again, which repeats a command that has already completed.
   bool again = false;
   bool forgets = false;  // If true, the shards do not keep the deleted data for undo-flush.
   // If true, the job records the source's number of keys. See LoadSpec::total_keys.

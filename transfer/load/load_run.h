@@ -39,6 +39,7 @@ class LoadRun {
     std::optional<LeftOutUsers> left_out_users = {};
     // The databases whose keys may be deleted. Without --merge, the job's other databases must be empty.
     DatabaseSet replaced = {};
+    // True if the job deletes or overwrites function libraries.
     bool loses_libraries = false;
     bool forgets = false;  // If true, the shards do not keep the deleted data for undo-flush.
     // Updates to the shards' records of flushes. Each is sent with the last batch for its shard.

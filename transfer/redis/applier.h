@@ -129,8 +129,8 @@ class Applier {
   Tasks& tasks_;
   LoadRun& run_;
   std::vector<std::size_t> shards_;  // The shards that take part in the import.
-  std::vector<ShardPosition>
-      initial_positions_;  // Each shard's stream positions when this process took over the job.
+  // Each shard's stream positions when this process took over the job.
+  std::vector<ShardPosition> initial_positions_;
   std::vector<Master> masters_;
   SpanningReader spanning_reader_;
   bool needs_copy_ = false;

@@ -20,6 +20,7 @@ namespace ringhold::transfer {
 class ReplicaConnection {
  public:
   struct Answer {
+    // True if the master sends a full copy (an RDB file) before its writes.
     bool sends_copy = false;
     StreamMark mark;  // The position at which the writes begin.
   };

@@ -21,6 +21,7 @@ class WriteBatch {
   struct Operation {
     StepOperation::Kind kind = StepOperation::Kind::kCommand;
     std::size_t shard = kEveryShard;
+    // The key's type, expiry time and database.
     BackupKey about;
     const SlotSet* slots = nullptr;  // The slots to clear, for Kind::kClear.
     std::size_t first_word = 0;
