@@ -79,12 +79,12 @@ bool takes_value(const std::string& option) {
 // option such as --database before the subcommand is recorded as misplaced, so that it is not silently
 // ignored.
 void parse_transfer_words(const std::vector<std::string>& line, CommandWords& words) {
-  const std::vector<std::string> others = split_transfer_words(words.options).passed;
-  if (!others.empty()) words.misplaced = others.front().substr(0, others.front().find('='));
+  const std::vector<std::string> others = split_transfer_words(words.options).forwarded_words;
+  if (!others.empty()) words.misplaced_option = others.front().substr(0, others.front().find('='));
   TransferWords sorted = split_transfer_words(line);
   words.transfer_help = sorted.asks_for_help;
-  words.options.insert(words.options.end(), sorted.own.begin(), sorted.own.end());
-  words.command = std::move(sorted.passed);
+  words.options.insert(words.options.end(), sorted.client_options.begin(), sorted.client_options.end());
+  words.command = std::move(sorted.forwarded_words);
 }
 
 // After `tunnel` and `dashboard`, --port is the port to listen on.
@@ -164,7 +164,7 @@ CommandWords split_command_line(int argc, const char* const* argv) {
     if (option == "-2" || option == "-3") option = "--resp=" + option.substr(1);
     const bool is_endless = option == "-r" && i + 1 < words.options.size() && words.options[i + 1] == "-1";
     const std::string name = is_endless ? "-r -1" : option.substr(0, option.find('='));
-    if (words.absent.empty() && !replacement_of(name).empty()) words.absent = name;
+    if (words.unsupported_option.empty() && !replacement_of(name).empty()) words.unsupported_option = name;
     if (takes_value(option)) ++i;
   }
   return words;

@@ -23,8 +23,8 @@ struct CommandWords {
   bool transfer_help = false;
   // An option that precedes a subcommand of ringhold-transfer, such as `backup`, although it belongs after
   // it. Empty if there is none.
-  std::string misplaced;
-  std::string absent;  // The first option that only redis-cli supports.
+  std::string misplaced_option;
+  std::string unsupported_option;  // The first option that only redis-cli supports.
 
   bool is(SubcommandKind kind) const { return subcommand != nullptr && subcommand->kind == kind; }
   bool listens() const { return is(SubcommandKind::kTunnel) || is(SubcommandKind::kDashboard); }

@@ -354,9 +354,9 @@ std::vector<std::string> modes_of(const ClientOptions& options) {
 // Returns an error message for options that cannot be combined, or an empty string.
 std::string describe_misuse(const ClientOptions& options, const CommandWords& words) {
   if (words.is(SubcommandKind::kTransfer)) {
-    if (words.misplaced.empty()) return "";
-    return fmt::format("{0} cannot stand before '{1}'; the options of '{1}' go after it", words.misplaced,
-                       words.command.front());
+    if (words.misplaced_option.empty()) return "";
+    return fmt::format("{0} cannot stand before '{1}'; the options of '{1}' go after it",
+                       words.misplaced_option, words.command.front());
   }
   if (words.subcommand != nullptr && !words.listens() && !words.is(SubcommandKind::kEvents) &&
       std::ranges::count(words.command, "") > 0)
@@ -447,9 +447,9 @@ std::variant<ClientOptions, int> parse_options(int argc, const char* const* argv
   ClientOptions options;
   CommandLine line("ringhold", summary());
   if (has_stray_url(words)) return line.usage_error("a URL goes after -u, as a word of its own");
-  if (!words.absent.empty())
-    return line.usage_error(
-        fmt::format("{} is an option of redis-cli only: {}", words.absent, replacement_of(words.absent)));
+  if (!words.unsupported_option.empty())
+    return line.usage_error(fmt::format("{} is an option of redis-cli only: {}", words.unsupported_option,
+                                        replacement_of(words.unsupported_option)));
   const Settings settings = find_settings();
   options.ca_file = settings.ca_file();
   options.cert_file = settings.cert_file();

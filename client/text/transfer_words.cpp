@@ -44,15 +44,15 @@ TransferWords split_transfer_words(std::span<const std::string> words) {
     if (word == "--help" || (word == "-h" && (!has_next || words[i + 1].starts_with('-')))) {
       sorted.asks_for_help = true;
     } else if (is_among(kOwnSwitches, name) || is_among(kOwnValuedOptions, name)) {
-      sorted.own.push_back(word);
-      if (is_among(kOwnValuedOptions, word) && has_next) sorted.own.push_back(words[++i]);
+      sorted.client_options.push_back(word);
+      if (is_among(kOwnValuedOptions, word) && has_next) sorted.client_options.push_back(words[++i]);
     } else {
       sorted.asks_for_help = sorted.asks_for_help || word == "--help-all";
-      sorted.passed.push_back(word);
+      sorted.forwarded_words.push_back(word);
     }
   }
   const std::span<const std::string> rest = words.subspan(i);
-  sorted.passed.insert(sorted.passed.end(), rest.begin(), rest.end());
+  sorted.forwarded_words.insert(sorted.forwarded_words.end(), rest.begin(), rest.end());
   return sorted;
 }
 

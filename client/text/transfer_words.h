@@ -18,8 +18,8 @@ bool is_restore_of_redis(std::span<const std::string> words, bool lacks_last_wor
 bool reads_only_archive(std::span<const std::string> words);
 
 struct TransferWords {
-  std::vector<std::string> own;     // The client's connection options, with their values.
-  std::vector<std::string> passed;  // All other words, in their original order.
+  std::vector<std::string> client_options;   // The client's connection options, with their values.
+  std::vector<std::string> forwarded_words;  // All other words, in their original order.
   bool asks_for_help = false;
 };
 // Separates the client's options from the words for ringhold-transfer. All words after "--" are passed on.

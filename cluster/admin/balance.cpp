@@ -13,11 +13,12 @@ namespace ringhold {
 
 namespace {
 
-// Returns ShardForecast::spare for each shard that is not leaving the cluster, in the order of the forecast.
+// Returns ShardForecast::spare_bytes for each shard that is not leaving the cluster, in the order of the
+// forecast.
 std::vector<double> spare_bytes_by_shard(const MemoryForecast& forecast) {
   std::vector<double> spares;
   for (const ShardForecast& shard : forecast.shards) {
-    if (!shard.leaves) spares.push_back(shard.spare);
+    if (!shard.leaves) spares.push_back(shard.spare_bytes);
   }
   return spares;
 }

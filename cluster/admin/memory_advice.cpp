@@ -14,8 +14,8 @@ namespace {
 // Returns the fraction of the shard's memory limit that is taken by data which weights cannot split between
 // shards, such as unsharded databases and large slots. `more` bytes are added to that data first.
 double unsplittable_fraction(const ShardForecast& shard, std::uint64_t more = 0) {
-  if (shard.room == 0 || shard.leaves) return 0;
-  return 1 - (shard.spare - static_cast<double>(more)) / static_cast<double>(shard.room);
+  if (shard.memory_limit == 0 || shard.leaves) return 0;
+  return 1 - (shard.spare_bytes - static_cast<double>(more)) / static_cast<double>(shard.memory_limit);
 }
 
 // Returns the shard that would be least full after receiving the largest slot or unsharded database of
@@ -53,7 +53,7 @@ std::string advice_on_largest(const MemoryForecast& forecast, const ShardForecas
 
 // Returns true if unsharded databases and large slots take up most of the shard's memory limit.
 bool is_filled_by_large_units(const ShardForecast& shard) {
-  return unsplittable_fraction(shard) > 0.5 && shard.largest.bytes > shard.room / 100;
+  return unsplittable_fraction(shard) > 0.5 && shard.largest.bytes > shard.memory_limit / 100;
 }
 
 std::string advice_for_shard(const MemoryForecast& forecast, const ShardForecast& shard, bool weights_help) {
@@ -63,12 +63,13 @@ std::string advice_for_shard(const MemoryForecast& forecast, const ShardForecast
 }
 
 bool would_weights_help(const MemoryForecast& forecast) {
-  const auto is_known = [](const ShardForecast& shard) { return shard.room > 0 && shard.bytes_now; };
+  const auto is_known = [](const ShardForecast& shard) { return shard.memory_limit > 0 && shard.bytes_now; };
   return std::ranges::all_of(forecast.shards, is_known) && may_gain_by_weights(forecast);
 }
 
 bool ends_nearly_full(const ShardForecast& shard) {
-  return !shard.evicts && shard.room > 0 && shard.bytes > kNearlyFull * static_cast<double>(shard.room);
+  return !shard.evicts && shard.memory_limit > 0 &&
+         shard.bytes > kNearlyFull * static_cast<double>(shard.memory_limit);
 }
 
 void warn_of_assumptions(const ShardForecast& shard, std::vector<std::string>& out) {
@@ -77,9 +78,9 @@ void warn_of_assumptions(const ShardForecast& shard, std::vector<std::string>& o
         fmt::format("shard {} has not reported its memory, so its keys are not counted", shard.name));
   if (shard.is_averaged)
     out.push_back(fmt::format("shard {} runs an earlier release, so its slots count as equal", shard.name));
-  if (shard.is_new && shard.room > 0)
+  if (shard.is_new && shard.memory_limit > 0)
     out.push_back(fmt::format("the new shard {} is assumed to have {}, like the smallest other", shard.name,
-                              format_bytes(shard.room)));
+                              format_bytes(shard.memory_limit)));
 }
 
 }  // namespace
@@ -106,12 +107,12 @@ std::vector<std::string> plan_warnings(const MemoryForecast& forecast) {
   for (const ShardForecast& shard : forecast.shards) {
     if (ends_nearly_full(shard))
       out.push_back(fmt::format("shard {} would be {:.0f}% full: {}{}", shard.name,
-                                100 * shard.bytes / static_cast<double>(shard.room),
+                                100 * shard.bytes / static_cast<double>(shard.memory_limit),
                                 advice_for_shard(forecast, shard, weights_help),
                                 weights_help ? " with this file" : ""));
-    if (shard.room > 0 && shard.quotas > shard.room)
+    if (shard.memory_limit > 0 && shard.quotas > shard.memory_limit)
       out.push_back(fmt::format("the tenants of shard {} have quotas of {}, but it has only {}", shard.name,
-                                format_bytes(shard.quotas), format_bytes(shard.room)));
+                                format_bytes(shard.quotas), format_bytes(shard.memory_limit)));
     if (shard.is_new && shard.weight == 1 && heaviest >= kFarHeavier)
       out.push_back(fmt::format("the new shard {} has weight 1 and another has {}, so it gets few slots",
                                 shard.name, heaviest));

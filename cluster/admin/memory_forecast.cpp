@@ -70,7 +70,7 @@ ShardForecast describe_shard_now(const Shard& shard, const Topology& running,
   forecast.leaves = shard.leaves;
   forecast.is_new = same == nullptr;
   forecast.evicts = report.memory.evicts;
-  forecast.room = report.memory.room;
+  forecast.memory_limit = report.memory.room;
   if (forecast.is_new) {
     forecast.bytes_now = 0;
   } else if (report.keys) {
@@ -122,8 +122,8 @@ void reserve_quotas(const Topology& next, const std::vector<UnitEstimate>& units
   }
   for (const auto& [index, reservation] : by_shard) {
     ShardForecast& shard = forecast.shards[index];
-    if (shard.quotas >= shard.room || reservation.bytes >= shard.spare) continue;
-    shard.spare -= reservation.bytes;
+    if (shard.quotas >= shard.memory_limit || reservation.bytes >= shard.spare_bytes) continue;
+    shard.spare_bytes -= reservation.bytes;
     if (reservation.largest.bytes > shard.largest.bytes) shard.largest = reservation.largest;
   }
 }
@@ -137,14 +137,14 @@ std::uint64_t round_estimate(double estimate) {
 double MemoryForecast::capacity() const {
   double per_slot = std::numeric_limits<double>::max() / kUnitCount;
   for (const ShardForecast& shard : shards) {
-    if (shard.slots > 0) per_slot = std::min(per_slot, shard.spare / shard.slots);
+    if (shard.slots > 0) per_slot = std::min(per_slot, shard.spare_bytes / shard.slots);
   }
   return per_slot <= 0 ? 0 : large_slot_bytes + per_slot * kSlotCount;
 }
 
 bool MemoryForecast::fits() const {
   return std::ranges::none_of(shards, [](const ShardForecast& shard) {
-    return shard.receives && round_estimate(shard.bytes) > shard.room;
+    return shard.receives && round_estimate(shard.bytes) > shard.memory_limit;
   });
 }
 
@@ -170,7 +170,8 @@ MemoryForecast forecast_memory(const Topology& running, const std::vector<ShardS
     (size.is_exact ? forecast.large_slot_bytes : ordinary_bytes) += size.bytes;
   }
   for (ShardForecast& shard : forecast.shards)
-    shard.spare = static_cast<double>(shard.room) - shard.bytes + ordinary_bytes * shard.slots / kSlotCount;
+    shard.spare_bytes =
+        static_cast<double>(shard.memory_limit) - shard.bytes + ordinary_bytes * shard.slots / kSlotCount;
   reserve_quotas(next, units, forecast);
   return forecast;
 }

@@ -23,10 +23,11 @@ struct ShardForecast {
   std::uint32_t weight = 1;
   // True if the shard is being removed from the cluster.
   bool leaves = false;
-  bool is_new = false;  // For a new shard, `room` and `evicts` are copied from the smallest running shard.
+  // For a new shard, `memory_limit` and `evicts` are copied from the smallest running shard.
+  bool is_new = false;
   // True if the shard evicts keys when it is full.
   bool evicts = false;
-  std::uint64_t room = 0;  // The memory limit, or 0 if there is none or it is unknown.
+  std::uint64_t memory_limit = 0;  // In bytes, or 0 if there is no limit or it is unknown.
   // The memory that the shard's keys use now, or nullopt if the shard has not reported it.
   std::optional<std::uint64_t> bytes_now;
   // True if the shard runs an older release that does not report large slots. The forecast then assumes that
@@ -39,7 +40,7 @@ struct ShardForecast {
   std::uint64_t quotas = 0;  // The sum of the quotas of the tenants' databases.
   // The bytes of memory that are left for slots of ordinary size. The number is negative if the shard's
   // unsharded databases and large slots alone exceed the memory limit.
-  double spare = 0;
+  double spare_bytes = 0;
   // The shard's largest slot or unsharded database. A tenant's database counts with its quota if the forecast
   // reserves memory for that quota.
   LargeUnit largest;

@@ -32,7 +32,7 @@ PlanJson plan_document(const MemoryForecast& forecast) {
   for (const ShardForecast& shard : forecast.shards) {
     shards.push_back({{"name", shard.name},
                       {"weight", shard.leaves ? PlanJson() : PlanJson(shard.weight)},
-                      {"room_bytes", shard.room == 0 ? PlanJson() : PlanJson(shard.room)},
+                      {"room_bytes", shard.memory_limit == 0 ? PlanJson() : PlanJson(shard.memory_limit)},
                       {"bytes", shard.bytes_now ? PlanJson(*shard.bytes_now) : PlanJson()},
                       {"bytes_after", shard.bytes_now ? PlanJson(round_estimate(shard.bytes)) : PlanJson()}});
   }

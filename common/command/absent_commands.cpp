@@ -51,7 +51,7 @@ bool has_word(std::string_view words, std::string_view word) {
 
 std::string what_is_missing_for(std::string_view command) {
   if (const ForeignType* type = foreign_type_of_command(command))
-    return "Ringhold has no " + std::string(type->many);
+    return "Ringhold has no " + std::string(type->plural_name);
   for (const Absent& absent : kAbsent) {
     if (has_word(absent.commands, command)) return std::string(absent.missing);
   }

@@ -35,7 +35,7 @@ const ForeignType* first_foreign_type(Fits&& fits) {
 }  // namespace
 
 std::string ForeignType::unsupported_reason() const {
-  return "it is " + std::string(one) + ", a type that Ringhold does not have";
+  return "it is " + std::string(singular_name) + ", a type that Ringhold does not have";
 }
 
 const ForeignType* foreign_type_of_command(std::string_view name) {

@@ -9,9 +9,9 @@ namespace ringhold {
 
 struct ForeignType {
   // The type's name in the singular, such as "an array".
-  std::string_view one;
+  std::string_view singular_name;
   // The type's name in the plural, such as "arrays".
-  std::string_view many;
+  std::string_view plural_name;
   std::string_view module_types;  // The type's names in RDB files, separated by spaces.
   // The type's commands, separated by spaces. A word that ends in a dot is a prefix of command names.
   std::string_view commands;

@@ -27,13 +27,13 @@ bool is_shard_offer(const CommandRow& row, std::span<const std::string_view> arg
 }
 
 WaitingCommand unwrap_waiting(const CommandRow& row, std::span<const std::string_view> args) {
-  const bool is_take = row.id == CommandId::kTakeTurn;
-  if (!is_take && row.id != CommandId::kOffer) return {&row, args, std::nullopt};
-  const auto inner = is_take ? only_command_in(row, args) : args.subspan(kOfferShownArgument + 1);
+  const bool is_take_turn = row.id == CommandId::kTakeTurn;
+  if (!is_take_turn && row.id != CommandId::kOffer) return {&row, args, std::nullopt};
+  const auto inner = is_take_turn ? only_command_in(row, args) : args.subspan(kOfferShownArgument + 1);
   const WaitingCommand command{find_command_row(inner), inner,
-                               is_take ? std::nullopt : offer_mode_named(args[2]), is_take};
+                               is_take_turn ? std::nullopt : offer_mode_named(args[2]), is_take_turn};
   if (command.row == nullptr || !command.row->has(kBlocking) || !chooses_among_keys(*command.row) ||
-      (!is_take && !command.offer))
+      (!is_take_turn && !command.offer))
     return {};
   const Result<PerKeyCommands> keys = PerKeyCommands::parse(*command.row, inner);
   if (!keys || keys->size() == 0 || keys->key(0) != args[1]) return {};
@@ -41,7 +41,8 @@ WaitingCommand unwrap_waiting(const CommandRow& row, std::span<const std::string
     const bool is_pop = command.row->id == CommandId::kBlpop || command.row->id == CommandId::kBzpopmin;
     return is_pop ? command : WaitingCommand();
   }
-  const bool stays_in_slot = !is_take || (command.row->is_write() && command.row->keys.second_flags == 0);
+  const bool stays_in_slot =
+      !is_take_turn || (command.row->is_write() && command.row->keys.second_flags == 0);
   return keys->size() == 1 && stays_in_slot ? command : WaitingCommand();
 }
 

@@ -59,7 +59,7 @@ struct WaitingCommand {
   // Set if the command was wrapped in OFFER, which reports an element without popping it.
   std::optional<OfferMode> offer;
   // True if the command was wrapped in TAKE_TURN, which pops without blocking.
-  bool is_take = false;
+  bool is_take_turn = false;
 };
 // Returns the blocking command inside the internal command OFFER or TAKE_TURN, or any other command
 // unchanged. The row is null if the command is malformed.

@@ -70,7 +70,7 @@ std::optional<Type> Reader::type() const {
 Result<void> Reader::read(rdb::ValueVisitor& visitor) const {
   rdb::Input in(body(), options_);
   if (const auto form = read_form(in)) rdb::read_value(in, *form, visitor);
-  if (in.is_out_of_memory()) visitor.out_of_room();
+  if (in.is_out_of_memory()) visitor.out_of_memory();
   if (!in.ok()) return in.error();
   return {};
 }

@@ -30,7 +30,7 @@ struct ReadOptions {
   // that expands hugely.
   std::uint64_t unpacked_bytes_max = std::numeric_limits<std::uint64_t>::max();
   // The number of bytes of memory that may be used to read a value.
-  std::uint64_t room_bytes = std::numeric_limits<std::uint64_t>::max();
+  std::uint64_t memory_bytes_max = std::numeric_limits<std::uint64_t>::max();
   // If this is not 0, a string value is delivered in pieces of about this size, and may have any length. If
   // it is 0, the value is delivered whole.
   std::size_t piece_bytes = 0;
@@ -77,11 +77,11 @@ class Input {
     fail("there is too little memory to read it");
   }
   bool is_out_of_memory() const { return is_out_of_memory_; }
-  // Charges `bytes` against ReadOptions::room_bytes, and fails if too little is left. Call it before keeping
-  // the bytes. They are charged four times, to allow for growing buffers and copies.
+  // Charges `bytes` against ReadOptions::memory_bytes_max, and fails if too little is left. Call it before
+  // keeping the bytes. They are charged four times, to allow for growing buffers and copies.
   void reserve_memory(std::uint64_t bytes) {
-    if (bytes > options_.room_bytes / 4) return fail_out_of_memory();
-    options_.room_bytes -= 4 * bytes;
+    if (bytes > options_.memory_bytes_max / 4) return fail_out_of_memory();
+    options_.memory_bytes_max -= 4 * bytes;
   }
 
   std::uint64_t offset() const { return chunk_offset_ + chunk_.size() - unread_.size(); }

@@ -62,7 +62,7 @@ class StreamParser {
     if (!in_.ok()) return;
     in_.reserve_memory(sizeof node + node.listpack.bytes.size() / 4);
     constexpr std::uint64_t kBytesOfField = 256;
-    nodes_.fields_max = in_.options().room_bytes / kBytesOfField;
+    nodes_.fields_max = in_.options().memory_bytes_max / kBytesOfField;
     const bool is_right = nodes_.read(node, [this](const EntryId& entry, std::span<const std::string_view>) {
       if (length_++ == 0) first_ = entry;
       return std::exchange(top_, entry) < entry;
@@ -100,9 +100,10 @@ class StreamParser {
 
   void read_group() {
     Group group{.name = name(sizeof(Group)), .last = id()};
-    group.read =
+    group.entries_read =
         form_ == Form::kStream1 ? derive_entries_read(group.last) : static_cast<std::int64_t>(in_.length());
-    if (group.read < 0 || group.read == std::numeric_limits<std::int64_t>::max()) group.read = -1;
+    if (group.entries_read < 0 || group.entries_read == std::numeric_limits<std::int64_t>::max())
+      group.entries_read = -1;
     for (std::uint64_t left = in_.length(); left > 0 && in_.ok(); --left) {
       hold(sizeof(Pending));
       group.pending.push_back(

@@ -59,7 +59,7 @@ struct Group {
   std::string name;
   EntryId last;
   // The number of entries that the group has read, up to `last`, or -1 if the number is unknown.
-  std::int64_t read = -1;
+  std::int64_t entries_read = -1;
   std::vector<Consumer> consumers = {};
   std::vector<Pending> pending = {};  // Sorted by ID.
 

@@ -62,7 +62,7 @@ void put_raw_entry_id(Writer& out, const EntryId& id) {
 void put_group(Writer& out, const Group& group, Form form) {
   out.text(group.name);
   put_entry_id(out, group.last);
-  out.length(static_cast<std::uint64_t>(group.read));
+  out.length(static_cast<std::uint64_t>(group.entries_read));
   std::vector<std::vector<EntryId>> owned(group.consumers.size());
   std::vector<std::pair<std::int64_t, EntryId>> released;
   out.length(group.pending.size());

@@ -46,8 +46,8 @@ class ValueVisitor {
   virtual bool foreign(const ForeignType& type) {
     return unsupported_value(UnsupportedReason::kOtherType, type.unsupported_reason());
   }
-  // Called when reading a DUMP payload failed because it exceeded ReadOptions::room_bytes.
-  virtual void out_of_room() {}
+  // Called when reading a DUMP payload failed because it exceeded ReadOptions::memory_bytes_max.
+  virtual void out_of_memory() {}
 };
 
 // Reads one value. After an error, the visitor has already received everything before the error.

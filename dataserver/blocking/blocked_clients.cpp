@@ -82,10 +82,10 @@ void BlockedClients::add(const HeldRequest& held, HeldRequestHandler& handler, s
   const Id id = enqueue(command, held, handler, request);
   Client& client = clients_.at(id);
   const CommandRow& row = *command.row;
-  client.is_one_shot = command.is_take || command.offer == OfferMode::kLook;
+  client.is_one_shot = command.is_take_turn || command.offer == OfferMode::kLook;
   client.owes_first_answer = command.offer.has_value();
   client.is_unannounced = held.is_unannounced;
-  if (command.is_take) {
+  if (command.is_take_turn) {
     queues_.wake(id);
   } else if (command.offer && row.is_write()) {
     offers_->begin(id, command);
@@ -120,7 +120,7 @@ WaitQueues::Id BlockedClients::enqueue(const WaitingCommand& command, const Held
                                   : finish(old->second, ReplyStatus::kNotLeader, {});
   }
   ByteBuffer inner;
-  if (command.is_take || (command.offer && row.is_read_only())) encode_arguments(inner, args);
+  if (command.is_take_turn || (command.offer && row.is_read_only())) encode_arguments(inner, args);
   const Id id = next_id_++;
   Client& client = clients_[id] = {&handler,
                                    request,

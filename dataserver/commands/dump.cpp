@@ -128,7 +128,7 @@ struct PayloadSize final : rdb::ValueVisitor {
     refusal = fmt::format("ERR the value cannot be restored: {}", detail);
     return false;
   }
-  void out_of_room() override { lacks_room = true; }
+  void out_of_memory() override { lacks_room = true; }
 
   bool is_list;
   std::uint64_t field_bytes_max;
@@ -312,7 +312,7 @@ void restore(CommandContext& context) {
   const dumps::Reader payload(context.args[3],
                               {.text_bytes_max = context.store.options().value_bytes_max,
                                .unpacked_bytes_max = limits::kBulkBytesMax,
-                               .room_bytes = room.left(),
+                               .memory_bytes_max = room.left(),
                                .scope = has_all_dumps(context) ? dumps::Scope::kAll : dumps::Scope::kRedis70,
                                .keeps_redis88 = takes_newest_options(context),
                                .has_exact_documents = context.store.level() >= kLevelOfJsonFilters});

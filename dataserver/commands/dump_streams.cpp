@@ -18,7 +18,7 @@ StreamId restored_id(const rdb::EntryId& id) {
 }
 
 rdb::Group dumped_group(const std::string& name, const StreamGroup& group) {
-  rdb::Group dumped{.name = name, .last = dumped_id(group.last), .read = group.read};
+  rdb::Group dumped{.name = name, .last = dumped_id(group.last), .entries_read = group.read};
   std::map<std::uint32_t, std::size_t> indexes;
   for (const auto& [consumer_name, consumer] : group.consumers()) {
     indexes[consumer.number] = dumped.consumers.size();
@@ -37,7 +37,7 @@ rdb::Group dumped_group(const std::string& name, const StreamGroup& group) {
 void restore_group(const rdb::Group& dumped, CountedHeap& heap, StreamValue& stream) {
   StreamGroup& group = *stream.add_group(heap, dumped.name);
   group.last = restored_id(dumped.last);
-  group.read = dumped.read;
+  group.read = dumped.entries_read;
   std::vector<std::uint32_t> numbers;
   numbers.reserve(dumped.consumers.size());
   for (const rdb::Consumer& consumer : dumped.consumers)

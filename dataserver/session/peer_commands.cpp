@@ -297,7 +297,7 @@ void PeerSession::on_end(std::uint64_t handle, CommandEnd end, std::string_view 
 bool PeerSession::may_block_while_locked(const Call& call) {
   if (!call.row->has(kBlocking)) return false;
   const WaitingCommand command = unwrap_waiting(*call.row, call.args);
-  return !command.is_take && command.offer != OfferMode::kLook &&
+  return !command.is_take_turn && command.offer != OfferMode::kLook &&
          !shard_.state().records().has(*call.stamp) &&
          with_last_ids(shard_.store(), *call.row, call.args, call.database, shard_.log_time()).empty();
 }

@@ -69,8 +69,9 @@ enum class IncompatibilityKind : std::uint8_t {
 };
 struct Incompatibility {
   IncompatibilityKind reason = IncompatibilityKind::kModule;
-  std::string detail;             // Completes the sentence "it does not fit: ...".
-  std::string foreign_type = {};  // The type's name (ForeignType::many), if Ringhold lacks the value's type.
+  std::string detail;  // Completes the sentence "it does not fit: ...".
+  std::string foreign_type =
+      {};  // The type's name (ForeignType::plural_name), if Ringhold lacks the value's type.
   bool operator==(const Incompatibility&) const = default;
 };
 // The Incompatibility::detail of a hash with expiring fields whose shard runs a release without that feature.

@@ -83,8 +83,9 @@ bool ExportedStream::add(std::string_view bytes) {
     case StreamItem::Kind::kEntry:
       return add_entry(id, item->rest);
     case StreamItem::Kind::kGroup:
-      state_.groups.push_back(
-          {.name = std::string(item->rest), .last = id, .read = static_cast<std::int64_t>(item->count - 1)});
+      state_.groups.push_back({.name = std::string(item->rest),
+                               .last = id,
+                               .entries_read = static_cast<std::int64_t>(item->count - 1)});
       consumer_indexes_.clear();
       return true;
     case StreamItem::Kind::kConsumer:

@@ -130,7 +130,7 @@ class RdbRecordMaker final : public rdb::FileVisitor {
   }
   bool foreign(const ForeignType& type) override {
     const Incompatibility cause{IncompatibilityKind::kModule, type.unsupported_reason(),
-                                std::string(type.many)};
+                                std::string(type.plural_name)};
     return passed(sink_.take_incompatible(record_.database, record_.key, cause));
   }
 
@@ -215,7 +215,7 @@ class RdbRecordMaker final : public rdb::FileVisitor {
 
   bool add(const rdb::Group& group) {
     StreamItem about = item_of(StreamItem::Kind::kGroup, group.last);
-    about.count = static_cast<std::uint64_t>(group.read + 1);
+    about.count = static_cast<std::uint64_t>(group.entries_read + 1);
     about.rest = group.name;
     if (!add(about)) return false;
     StreamItem item = item_of(StreamItem::Kind::kConsumer, {});

@@ -308,7 +308,7 @@ std::optional<ModuleWrite> find_module_write(std::span<const std::string_view> w
       "it was written by " + printable(name) + ", whose type Ringhold does not have";
   if (type != nullptr)
     write.incompatibility = {IncompatibilityKind::kModule, type->unsupported_reason(),
-                             std::string(type->many)};
+                             std::string(type->plural_name)};
   const std::size_t step = name == "TS.MADD" ? 3 : words.size();
   for (std::size_t i = 1; i < words.size(); i += step) write.keys.push_back(words[i]);
   return write;

@@ -46,7 +46,7 @@ struct Contents {
   FunctionLibraries::Codes libraries;
   // The number of keys that cannot be loaded, by reason.
   std::map<IncompatibilityKind, std::uint64_t> incompatible_keys;
-  // The number of keys of each type that Ringhold lacks, by the type's name (ForeignType::many).
+  // The number of keys of each type that Ringhold lacks, by the type's name (ForeignType::plural_name).
   std::map<std::string, std::uint64_t> foreign_keys;
   // The incompatible keys that the report lists: the first limits::kIncompatibleKeysNamedMax, and the first
   // for each reason.

@@ -28,8 +28,8 @@ TEST_CASE("split_transfer_words: the client takes only what says how to connect"
   const TransferWords sorted =
       split_transfer_words(Line{"restore", "-h", "db", "dir", "--database", "3", "--pass=x", "--json",
                                 "--match=-a", "--key", "k", "--keep", "7d", "--", "--user", "--help"});
-  CHECK(sorted.own == Line{"-h", "db", "--pass=x", "--json", "--key", "k"});
-  CHECK(sorted.passed ==
+  CHECK(sorted.client_options == Line{"-h", "db", "--pass=x", "--json", "--key", "k"});
+  CHECK(sorted.forwarded_words ==
         Line{"restore", "dir", "--database", "3", "--match=-a", "--keep", "7d", "--", "--user", "--help"});
   CHECK_FALSE(sorted.asks_for_help);
   for (const Line& line :

@@ -44,7 +44,7 @@ struct Listing final : rdb::FileVisitor {
       return add(fmt::format(" {}:{}={}", id_text(id), fields[0], fields[1]));
     });
     for (const rdb::Group& group : stream.groups) {
-      add(fmt::format(" {}:{}/{}", group.name, id_text(group.last), group.read));
+      add(fmt::format(" {}:{}/{}", group.name, id_text(group.last), group.entries_read));
       for (const rdb::Pending& one : group.pending) {
         const rdb::Consumer owner =
             one.is_released() ? rdb::Consumer{"released"} : group.consumers[one.consumer];
