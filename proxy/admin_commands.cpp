@@ -26,15 +26,16 @@ std::vector<std::string_view> views(const std::vector<std::string>& strings) {
   return {strings.begin(), strings.end()};
 }
 
-// Merges the reports of all workers by going from each to the next, which wakes every thread once.
-struct Gathering {
+// The state of collecting the statistics of all worker threads. It is passed from each worker to the next, so
+// that every thread is woken only once.
+struct ReportCollection {
   ServerNeeds needs;
-  std::vector<Worker*> remaining;                 // the next one is at the end
-  std::function<void(const WorkerReport&)> done;  // called on the loop of the last one
+  std::vector<Worker*> remaining;  // The workers that have not reported yet. The next worker is at the end.
+  std::function<void(const WorkerReport&)> done;  // Called on the last worker's loop.
   std::optional<WorkerReport> merged;
 };
 
-void gather(const std::shared_ptr<Gathering>& gathering) {
+void gather(const std::shared_ptr<ReportCollection>& gathering) {
   Worker& worker = *gathering->remaining.back();
   gathering->remaining.pop_back();
   worker.post([&worker, gathering] {
@@ -51,18 +52,19 @@ void gather(const std::shared_ptr<Gathering>& gathering) {
   });
 }
 
-// METRICS has no row among the commands that both kinds of process answer alike.
+// METRICS is a special case, because it is not among the commands that proxies and data servers share.
 ServerNeeds needs_of(const CommandRow& row) {
   return row.id == CommandId::kMetrics ? ServerNeeds{.stats = true} : server_command_needs(row);
 }
 
-// Whether the reply has statistics of the cluster's keys, which must include every write acknowledged so far.
+// Returns true if the reply contains statistics of the cluster's keys. These must include every write
+// acknowledged so far.
 bool shows_keys(const CommandRow& row, std::span<const std::string_view> args) {
   if (row.id == CommandId::kInfo) return info_shows_keys(args.subspan(1));
   return row.id == CommandId::kClusterStatus || row.id == CommandId::kMemoryStats;
 }
 
-// The section of INFO that has the age of the newest backup, if it is asked for by name.
+// Returns true if INFO explicitly asks for the section that shows the age of the newest backup.
 bool shows_backup(const CommandRow& row, std::span<const std::string_view> args) {
   const auto is_ours = [](std::string_view section) { return equals_ignore_case(section, "ringhold"); };
   return row.id == CommandId::kInfo && std::any_of(args.begin(), args.end(), is_ours);
@@ -81,11 +83,11 @@ void ProxyAdminCommands::execute(const CommandRow& row, Args args) {
     case CommandId::kClusterStatus:
     case CommandId::kMemberList:
     case CommandId::kMetrics:
-      return ask_for_status(question(row, args));
+      return ask_for_status(defer_command(row, args));
     case CommandId::kBgsave:
     case CommandId::kLastsave:
     case CommandId::kSave:
-      // Programs recognise the part before the semicolon.
+      // Other programs match the error's text before the semicolon, so do not change that text.
       return replies_.error(fmt::format(
           "ERR '{}' is not available here; `ringhold backup DIR` backs up the cluster", row.name));
     case CommandId::kEvents:
@@ -96,8 +98,8 @@ void ProxyAdminCommands::execute(const CommandRow& row, Args args) {
       return ask_shard_leader(row, args);
     case CommandId::kMemberAdd:
     case CommandId::kMemberRemove:
-      if (const Shard* shard = shard_meant(args))
-        change(question(row, args), {row.id, shard->name, {std::string(args.back())}});
+      if (const Shard* shard = find_target_shard(args))
+        change(defer_command(row, args), {row.id, shard->name, {std::string(args.back())}});
       return;
     case CommandId::kClusterAdd:
     case CommandId::kClusterApply:
@@ -111,7 +113,8 @@ void ProxyAdminCommands::execute(const CommandRow& row, Args args) {
     case CommandId::kClusterShow:
     case CommandId::kClusterUndrain: {
       const Result<ClusterChange> wanted = cluster_change_of(row, args);
-      wanted.ok() ? change(question(row, args), *wanted) : replies_.error("ERR " + wanted.error().message);
+      wanted.ok() ? change(defer_command(row, args), *wanted)
+                  : replies_.error("ERR " + wanted.error().message);
       return;
     }
     default:
@@ -122,20 +125,20 @@ void ProxyAdminCommands::execute(const CommandRow& row, Args args) {
     ClusterCommandContext context = cluster_context(row, args, writer);
     execute_cluster_command(context);
   } else if (shows_keys(row, args) || shows_backup(row, args)) {
-    ask_for_status(question(row, args));
+    ask_for_status(defer_command(row, args));
   } else {
-    gather_and_answer(question(row, args));
+    gather_and_answer(defer_command(row, args));
   }
 }
 
 void ProxyAdminCommands::answer_events(const CommandRow& row, Args args) {
   const Result<events::EventQuery> query = events::parse_event_query(args, client_);
   if (!query) return replies_.error(query.error().message);
-  replies_.hold();  // one at a time: a reply may be long
-  const auto answer_with = [this, asked = question(row, args)](const std::string& json) {
+  replies_.hold();  // Allow one request at a time, because the reply may be long.
+  const auto answer_with = [this, deferred = defer_command(row, args)](const std::string& json) {
     ByteBuffer out;
     ReplyWriter(out, client_.version).bulk(json);
-    answer(asked, out.view());
+    answer(deferred, out.view());
     replies_.release();
   };
   worker_.host().post_events_request(worker_, *query, guard_.wrap(answer_with));
@@ -145,7 +148,7 @@ void ProxyAdminCommands::answer_ready(const CommandRow& row, Args args) {
   const std::optional<ReadyScope> scope = ready_scope_of(args);
   if (!scope) return replies_.error("ERR syntax error");
   if (worker_.host().is_stopping()) return replies_.error("NOTREADY this proxy is stopping");
-  if (scope == ReadyScope::kCluster) return ask_for_status(question(row, args));
+  if (scope == ReadyScope::kCluster) return ask_for_status(defer_command(row, args));
   worker_.topology() != nullptr ? replies_.write().simple("READY")
                                 : replies_.error("NOTREADY there is no topology yet");
 }
@@ -155,8 +158,9 @@ ClusterCommandContext ProxyAdminCommands::cluster_context(const CommandRow& row,
   return {row, args, writer, worker_.topology().get(), true, worker_.host().facts().advertise};
 }
 
-// The shard of MEMBER ... [SHARD] ADDRESS. Null if an error has been written as the reply.
-const Shard* ProxyAdminCommands::shard_meant(Args args) {
+// Returns the shard that MEMBER ... [SHARD] ADDRESS refers to. On an error, writes the error reply and
+// returns null.
+const Shard* ProxyAdminCommands::find_target_shard(Args args) {
   const TopologyPtr& topology = worker_.topology();
   const Shard* shard = nullptr;
   if (topology == nullptr) {
@@ -175,72 +179,72 @@ const Shard* ProxyAdminCommands::shard_meant(Args args) {
 }
 
 void ProxyAdminCommands::ask_shard_leader(const CommandRow& row, Args args) {
-  const Shard* shard = shard_meant(args);
+  const Shard* shard = find_target_shard(args);
   if (shard == nullptr) return;
   const std::optional<Slot> slot = worker_.topology()->first_slot(*shard);
   if (!slot) return replies_.error(fmt::format("ERR shard '{}' has no slots yet", shard->name));
   cluster_.submit_admin(row, args, slot, replies_.defer());
 }
 
-void ProxyAdminCommands::change(const Question& asked, const ClusterChange& change) {
+void ProxyAdminCommands::change(const DeferredCommand& deferred, const ClusterChange& change) {
   replies_.hold();
-  const auto answer_with = [this, asked](const Result<std::string>& outcome) {
+  const auto answer_with = [this, deferred](const Result<std::string>& outcome) {
     ByteBuffer out;
     ReplyWriter writer(out, client_.version);
     if (!outcome.ok()) {
       const std::string& why = outcome.error().message;
       writer.error(code_of_error(why) == kTryAgain ? why : "ERR " + why);
     } else {
-      asked.row.id == CommandId::kClusterPlan || asked.row.id == CommandId::kClusterShow ||
-              asked.row.id == CommandId::kClusterBalance
+      deferred.row.id == CommandId::kClusterPlan || deferred.row.id == CommandId::kClusterShow ||
+              deferred.row.id == CommandId::kClusterBalance
           ? writer.bulk(*outcome)
           : writer.simple(escape_controls(*outcome));
     }
-    answer(asked, out.view());
+    answer(deferred, out.view());
     replies_.release();
   };
   worker_.host().post_change(worker_, change, guard_.wrap(answer_with));
 }
 
-void ProxyAdminCommands::answer(const Question& asked, std::string_view reply) {
-  if (replies_.was_slow(asked.ticket)) replies_.record_slow(asked.ticket, views(asked.args));
-  replies_.complete(asked.ticket, reply);
+void ProxyAdminCommands::answer(const DeferredCommand& deferred, std::string_view reply) {
+  if (replies_.was_slow(deferred.ticket)) replies_.record_slow(deferred.ticket, views(deferred.args));
+  replies_.complete(deferred.ticket, reply);
 }
 
-void ProxyAdminCommands::ask_for_status(const Question& asked) {
-  replies_.hold();  // unauthenticated clients may ask READY: one such request of a client at a time
-  const auto answer_with = [this, asked](const ClusterStatus& status) {
+void ProxyAdminCommands::ask_for_status(const DeferredCommand& deferred) {
+  replies_.hold();  // Allow one request at a time, because unauthenticated clients may send READY.
+  const auto answer_with = [this, deferred](const ClusterStatus& status) {
     auto whole = std::make_shared<ClusterStatus>(status);
     whole->tenants = tenant_statuses(worker_.users(), worker_.topology().get(), status.shards,
                                      worker_.world().clock.turn_time());
     whole->missing_users = still_left_out(status.shards, worker_.users().users());
-    answer_status({asked.row, asked.args, asked.ticket, std::move(whole)});
+    answer_status({deferred.row, deferred.args, deferred.ticket, std::move(whole)});
     replies_.release();
   };
-  worker_.host().post_status_request(worker_, shows_keys(asked.row, views(asked.args)),
+  worker_.host().post_status_request(worker_, shows_keys(deferred.row, views(deferred.args)),
                                      guard_.wrap(answer_with));
 }
 
-void ProxyAdminCommands::answer_status(const Question& asked) {
-  if (asked.row.id == CommandId::kMetrics || asked.row.id == CommandId::kInfo ||
-      asked.row.id == CommandId::kMemoryStats)
-    return gather_and_answer(asked);
+void ProxyAdminCommands::answer_status(const DeferredCommand& deferred) {
+  if (deferred.row.id == CommandId::kMetrics || deferred.row.id == CommandId::kInfo ||
+      deferred.row.id == CommandId::kMemoryStats)
+    return gather_and_answer(deferred);
   ByteBuffer out;
   ReplyWriter writer(out, client_.version);
-  if (asked.row.id == CommandId::kReady) {
-    const Result<void> ready = check_ready(*asked.status);
+  if (deferred.row.id == CommandId::kReady) {
+    const Result<void> ready = check_ready(*deferred.status);
     ready ? writer.simple("READY") : writer.error("NOTREADY " + ready.error().message);
-  } else if (asked.row.id == CommandId::kMemberList) {
-    write_member_list(writer, *asked.status, views(asked.args));
-  } else if (asked.args.size() == 3 && equals_ignore_case(asked.args[2], "history")) {
+  } else if (deferred.row.id == CommandId::kMemberList) {
+    write_member_list(writer, *deferred.status, views(deferred.args));
+  } else if (deferred.args.size() == 3 && equals_ignore_case(deferred.args[2], "history")) {
     writer.bulk(worker_.host().history().json(worker_.world().clock.turn_time()));
   } else {
-    const auto arg_views = views(asked.args);
-    ClusterCommandContext context = cluster_context(asked.row, arg_views, writer);
-    context.status = [this, &asked] { return with_failovers(*asked.status); };
+    const auto arg_views = views(deferred.args);
+    ClusterCommandContext context = cluster_context(deferred.row, arg_views, writer);
+    context.status = [this, &deferred] { return with_failovers(*deferred.status); };
     execute_cluster_command(context);
   }
-  answer(asked, out.view());
+  answer(deferred, out.view());
 }
 
 // Adds the failovers that this worker has seen.
@@ -258,24 +262,25 @@ ClusterStatus ProxyAdminCommands::with_failovers(ClusterStatus status) const {
   return status;
 }
 
-void ProxyAdminCommands::gather_and_answer(const Question& asked) {
-  const ServerNeeds needs = needs_of(asked.row);
-  if (needs.none()) return answer_about_process(asked, worker_.report(needs));
-  replies_.hold();  // what the command changes is in force before this client's next command
+void ProxyAdminCommands::gather_and_answer(const DeferredCommand& deferred) {
+  const ServerNeeds needs = needs_of(deferred.row);
+  if (needs.none()) return answer_from_worker_reports(deferred, worker_.report(needs));
+  replies_.hold();  // The command's changes must take effect before this client's next command.
   std::vector<Worker*> workers = {&worker_};
   for (const auto& worker : worker_.host().workers()) {
     if (worker.get() != &worker_) workers.push_back(worker.get());
   }
-  const auto answer_with = guard_.wrap([this, asked](const WorkerReport& merged) {
-    answer_about_process(asked, merged);
+  const auto answer_with = guard_.wrap([this, deferred](const WorkerReport& merged) {
+    answer_from_worker_reports(deferred, merged);
     replies_.release();
   });
-  auto gathering =
-      std::make_shared<Gathering>(Gathering{needs, std::move(workers), answer_with, std::nullopt});
+  auto gathering = std::make_shared<ReportCollection>(
+      ReportCollection{needs, std::move(workers), answer_with, std::nullopt});
   worker_.host().gatherings().add([gathering = std::move(gathering)] { gather(gathering); });
 }
 
-void ProxyAdminCommands::answer_about_process(const Question& asked, const WorkerReport& workers) {
+void ProxyAdminCommands::answer_from_worker_reports(const DeferredCommand& deferred,
+                                                    const WorkerReport& workers) {
   ClusterFigures cluster;
   cluster.enabled = !sees_standalone(client_);
   cluster.is_whole = true;
@@ -295,13 +300,13 @@ void ProxyAdminCommands::answer_about_process(const Question& asked, const Worke
       {"proxy_memory_rss", std::to_string(worker_.options().probe->usage().resident_bytes)}};
   if (const auto& one_redis = worker_.options().one_redis)
     extra.emplace_back("one_redis_port", std::to_string(one_redis->port));
-  if (asked.status != nullptr) {
-    const std::vector<ShardStatus>& shards = asked.status->shards;
+  if (deferred.status != nullptr) {
+    const std::vector<ShardStatus>& shards = deferred.status->shards;
     const auto has_job = [](const ShardStatus& shard) { return !shard.jobs.empty(); };
     add_archive_info(extra, archive_of(shards), std::any_of(shards.begin(), shards.end(), has_job));
   }
   worker_.host().wait_watch().add_info(extra);
-  StoreFigures store = worker_.host().cluster_figures();  // the proxy has no keys of its own
+  StoreFigures store = worker_.host().cluster_figures();  // The proxy has no keys of its own.
   const ScriptTexts::Figures scripts = worker_.host().scripts().figures(client_.tenant_id);
   store.scripts = scripts.count;
   store.script_bytes = scripts.bytes;
@@ -320,21 +325,21 @@ void ProxyAdminCommands::answer_about_process(const Question& asked, const Worke
                                 client_.first_database};
   ByteBuffer out;
   ReplyWriter writer(out, client_.version);
-  if (asked.row.id == CommandId::kMetrics) {
+  if (deferred.row.id == CommandId::kMetrics) {
     MetricsWriter metrics;
     write_process_metrics(metrics, process);
     worker_.host().wait_watch().write_metrics(metrics);
     write_upstream_metrics(metrics, workers.upstream);
-    write_cluster_metrics(metrics, *asked.status);
+    write_cluster_metrics(metrics, *deferred.status);
     writer.verbatim(metrics.take());
-    return answer(asked, out.view());
+    return answer(deferred, out.view());
   }
-  const auto arg_views = views(asked.args);
-  ServerCommandContext context{asked.row, arg_views,        writer,         client_,
-                               process,   worker_.config(), worker_.users()};
+  const auto arg_views = views(deferred.args);
+  ServerCommandContext context{deferred.row, arg_views,        writer,         client_,
+                               process,      worker_.config(), worker_.users()};
   execute_server_command(context);
   if (context.effects.reset_stats) worker_.host().reset_cluster_figures();
-  const auto effects = std::make_shared<const ServerEffects>(context.effects);  // read by every worker
+  const auto effects = std::make_shared<const ServerEffects>(context.effects);  // Every worker reads this.
   for (const auto& worker : worker_.host().workers()) {
     if (worker.get() == &worker_) {
       worker->apply(*effects);
@@ -342,25 +347,25 @@ void ProxyAdminCommands::answer_about_process(const Question& asked, const Worke
       worker->post([&worker = *worker, effects] { worker.apply(*effects); });
     }
   }
-  if (configure_leader_zones(asked, context.effects.config_changes)) return;
-  if (!configure_shards(asked, context.effects.config_changes)) answer(asked, out.view());
+  if (configure_leader_zones(deferred, context.effects.config_changes)) return;
+  if (!configure_shards(deferred, context.effects.config_changes)) answer(deferred, out.view());
 }
 
-// Sends leader-zones to all replicas, and then the other changes to the leaders. False if it is not among
-// them.
-bool ProxyAdminCommands::configure_leader_zones(const Question& asked,
+// Sends a CONFIG SET of leader-zones to all replicas, and then sends the command's other settings to the
+// leaders. Returns false, and does nothing, if leader-zones is not among the changes.
+bool ProxyAdminCommands::configure_leader_zones(const DeferredCommand& deferred,
                                                 const std::vector<ConfigPair>& changes) {
   const auto zones = std::ranges::find_if(changes, [](const ConfigPair& change) {
     return equals_ignore_case(change.first, LeaderZones::kParameter);
   });
   if (zones == changes.end()) return false;
   replies_.hold();
-  const auto go_on = [this, asked, changes](const Result<std::string>& outcome) {
-    if (!outcome || !configure_shards(asked, changes)) {
+  const auto go_on = [this, deferred, changes](const Result<std::string>& outcome) {
+    if (!outcome || !configure_shards(deferred, changes)) {
       ByteBuffer out;
       ReplyWriter writer(out, client_.version);
       outcome ? writer.ok() : writer.error("ERR " + outcome.error().message);
-      answer(asked, out.view());
+      answer(deferred, out.view());
     }
     replies_.release();
   };
@@ -368,8 +373,10 @@ bool ProxyAdminCommands::configure_leader_zones(const Question& asked,
   return true;
 }
 
-// Sends the changes of CONFIG SET that concern data servers, which then answer. False if there are none.
-bool ProxyAdminCommands::configure_shards(const Question& asked, const std::vector<ConfigPair>& changes) {
+// Sends the changes of CONFIG SET that concern data servers, whose answer becomes the reply. Returns false if
+// there are no such changes.
+bool ProxyAdminCommands::configure_shards(const DeferredCommand& deferred,
+                                          const std::vector<ConfigPair>& changes) {
   const CommandRow& row = command_row(CommandId::kSetParameters);
   const std::size_t shards = worker_.topology() == nullptr ? 1 : worker_.topology()->shards.size();
   std::vector<std::string> words = {std::string(row.name)};
@@ -378,7 +385,7 @@ bool ProxyAdminCommands::configure_shards(const Question& asked, const std::vect
       words.insert(words.end(), {name, *part});
   }
   if (words.size() == 1) return false;
-  cluster_.submit_admin(row, views(words), std::nullopt, asked.ticket);
+  cluster_.submit_admin(row, views(words), std::nullopt, deferred.ticket);
   return true;
 }
 

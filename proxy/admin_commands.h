@@ -1,6 +1,6 @@
-// ProxyAdminCommands: one client's commands about the proxy and the cluster (INFO, CONFIG, CLUSTER, MEMBER,
-// …). Most need the control loop or the other workers, and are answered when those have replied. Owned by the
-// client's session.
+// ProxyAdminCommands: executes one client's commands about the proxy and the cluster, such as INFO, CONFIG,
+// CLUSTER and MEMBER. Most of them need data from the control loop or the other workers, and are answered
+// when those have replied. The client's session owns the object.
 #pragma once
 
 #include "cluster/admin/cluster_commands.h"
@@ -22,33 +22,33 @@ class ProxyAdminCommands {
   void execute(const CommandRow& row, Args args);
 
  private:
-  // A command that needs information from other loops.
-  struct Question {
+  // A command whose reply is deferred until other event loops have supplied information.
+  struct DeferredCommand {
     const CommandRow& row;
     std::vector<std::string> args;
     Ticket ticket;
-    std::shared_ptr<const ClusterStatus> status;  // the control loop's answer; shared by all workers
+    std::shared_ptr<const ClusterStatus> status;  // The control loop's answer, which all workers share.
   };
-  Question question(const CommandRow& row, Args args) {
+  DeferredCommand defer_command(const CommandRow& row, Args args) {
     return {row, {args.begin(), args.end()}, replies_.defer(), nullptr};
   }
-  void answer(const Question& asked, std::string_view reply);
+  void answer(const DeferredCommand& deferred, std::string_view reply);
 
   ClusterCommandContext cluster_context(const CommandRow& row, Args args, ReplyWriter& writer) const;
-  const Shard* shard_meant(Args args);
+  const Shard* find_target_shard(Args args);
   void ask_shard_leader(const CommandRow& row, Args args);
-  void change(const Question& asked, const ClusterChange& change);
+  void change(const DeferredCommand& deferred, const ClusterChange& change);
   void answer_events(const CommandRow& row, Args args);
-  // Gets the cluster's status from the control loop, then answers.
+  // Answers READY. For the scope of the whole cluster, it first gets the status from the control loop.
   void answer_ready(const CommandRow& row, Args args);
-  void ask_for_status(const Question& asked);
-  void answer_status(const Question& asked);
+  void ask_for_status(const DeferredCommand& deferred);
+  void answer_status(const DeferredCommand& deferred);
   ClusterStatus with_failovers(ClusterStatus status) const;
-  // Collects the workers' reports, then answers.
-  void gather_and_answer(const Question& asked);
-  void answer_about_process(const Question& asked, const WorkerReport& workers);
-  bool configure_leader_zones(const Question& asked, const std::vector<ConfigPair>& changes);
-  bool configure_shards(const Question& asked, const std::vector<ConfigPair>& changes);
+  // Collects the statistics of all worker threads, and then answers the command.
+  void gather_and_answer(const DeferredCommand& deferred);
+  void answer_from_worker_reports(const DeferredCommand& deferred, const WorkerReport& workers);
+  bool configure_leader_zones(const DeferredCommand& deferred, const std::vector<ConfigPair>& changes);
+  bool configure_shards(const DeferredCommand& deferred, const std::vector<ConfigPair>& changes);
 
   Worker& worker_;
   ClientState& client_;

@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "cluster/admin/plan_json.h"
-#include "common/base/database_name.h"
 #include "common/base/log.h"
-#include "common/base/tenants.h"
+#include "common/tenants/database_name.h"
+#include "common/tenants/tenants.h"
 #include "proxy/control.h"
 
 namespace ringhold {
@@ -131,7 +131,7 @@ void Control::note_left_shards(const Topology& before, const Topology& now) {
       given_up_.insert(given_up_.begin(), GivenUpShard{shard.name, std::move(replicas), last_keys(shard)});
       log::warn("shard '{}' was given up with its keys", shard.name);
     } else {
-      FlushFigures flushes;
+      FlushStats flushes;
       for (const Address& address : shard.replicas) {
         const auto server = servers_.find(address);
         if (server != servers_.end() && server->second.pong) flushes.add(server->second.pong->flushes);

@@ -1,5 +1,5 @@
-// What the proxy knows of the shards' members, which differ from the topology's replicas during a change. It
-// is only shown to operators: no decision of the reconciler depends on it.
+// The part of Control that tracks each shard's Raft members, which differ from the topology's replicas during
+// a change. This information is only shown to operators. No decision of the reconciler depends on it.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -14,8 +14,8 @@ namespace ringhold {
 void Control::record_members(const PeerLink& link, const PongMessage& pong) {
   if (pong.members.empty() || topology() == nullptr || topology()->find_shard(pong.shard) == nullptr) return;
   KnownMembers& known = members_[pong.shard];
-  // A new leader reports no applied entry until it has its whole log, and neither does a restarted follower
-  // until it has a leader.
+  // Ignore a report that is not newer than the known one. A new leader reports 0 as its applied log index
+  // until it has applied its whole log, and so does a restarted follower until it has a leader.
   const bool is_newer = pong.applied > known.applied || (link.leads() && pong.applied != 0);
   if (std::exchange(known.is_reported, true) && !is_newer) return;
   known.applied = pong.applied;
@@ -40,7 +40,8 @@ void Control::update_members() {
   if (!members_.empty()) sync_links();
 }
 
-// One line for each member: the shard's id, the address, and "voter" or "learner".
+// Saves the Raft members for the proxy's next start. Each member has one line with the shard's id, the
+// address, and "voter" or "learner".
 void Control::store_members() {
   std::string text;
   for (const Shard& shard : topology()->shards) {
@@ -57,7 +58,8 @@ std::vector<Address> Control::leaving_members(const Shard& shard) const {
   const auto known = members_.find(shard.id);
   if (known == members_.end()) return leaving;
   for (const MemberFigures& member : known->second.members) {
-    // A replica that has moved is listed under its new address before its shard knows that.
+    // A replica that has moved is listed under its new address before its shard knows of the move, so also
+    // compare the replica's id.
     const auto is_it = [&](const Address& address) {
       const control::ServerFacts* server = find(reconciler_.servers(), address);
       return address.text() == member.address || (known->second.is_reported && server != nullptr &&

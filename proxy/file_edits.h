@@ -1,12 +1,12 @@
-// FileEdits: carries out the commands that edit servers.json (CLUSTER ADD, REMOVE and APPLY, MEMBER ADD and
-// REMOVE), one after the other, and answers each when the cluster has decided.
+// FileEdits: executes the commands that edit servers.json (CLUSTER ADD, REMOVE and APPLY, and MEMBER ADD and
+// REMOVE) one at a time. Each command is answered when the cluster has applied or refused the edit.
 //
 //   queued ─▶ saved ─┬─ applied ─▶ the new epoch is saved ▶ OK
 //      ▲             ├─ undecided for some seconds ───────▶ PENDING; the edit stays in the file
 //      │             ├─ refused ─▶ the file is put back ──▶ an error
 //      └─────────────┴─ overtaken by another proxy's edit: an ADD or REMOVE begins again from that one
 //
-// Owned by Control, on its loop.
+// Control owns the object, and it runs on the control loop.
 #pragma once
 
 #include <cstdint>
@@ -28,13 +28,15 @@ namespace ringhold {
 class FileEdits {
  public:
   using Done = std::function<void(const Result<std::string>&)>;
-  // The references outlive it. `give` hands the reconciler a content that could not be saved.
+  // The referenced objects must outlive this object. `apply_unsaved` passes content directly to the
+  // reconciler if it could not be saved to the file.
   FileEdits(const World& world, ServersFileKeeper& file, const control::Reconciler& reconciler,
-            const TopologyHolder& topology, std::function<void(const ServersFile&)> give);
+            const TopologyHolder& topology, std::function<void(const ServersFile&)> apply_unsaved);
 
-  // Precondition: a topology is known. `done` is called once, perhaps at once.
+  // Queues an edit. `done` is called exactly once, possibly before this function returns. Precondition: a
+  // topology is known.
   void add(ClusterChange change, Done done);
-  // Call it when the reconciler's verdict on the file may have changed.
+  // Called when the reconciler may have applied or refused the content of the file.
   void on_file_status();
 
  private:
@@ -42,25 +44,30 @@ class FileEdits {
     ClusterChange change;
     Done done;
     MonoTime deadline{};
-    bool is_handed_over = false;  // the reconciler has it
-    bool has_written = false;     // the file has a content that only this command has asked for
-    std::uint64_t reports = 0;    // of the file, when it was handed over
+    // True once the edit has been passed to the reconciler, which applies it to the cluster.
+    bool is_submitted = false;
+    bool has_written = false;  // True if the file's content was written for this command alone.
+    // The value of ServersFileKeeper::reports() when the edit was passed to the reconciler. A different value
+    // means that the file has changed again.
+    std::uint64_t reports = 0;
+    // The shards that the cluster was running before the edit.
     std::vector<ShardSpec> running_before = {};
     ServersFile wanted = {};
 
-    // CLUSTER APPLY can also apply a content that it has not saved.
+    // Returns false for a CLUSTER APPLY that has not written its content to the file.
     bool has_saved() const { return has_written || change.command != CommandId::kClusterApply; }
   };
 
-  void proceed();
+  void advance_first_edit();
   void begin_command(Edit& edit);
   void begin_apply(Edit& edit);
-  void hand_over(Edit& edit);
-  void judge(Edit& edit);
-  void succeed();
-  // Saves the file with the epoch of its edit. `done` is also called if that is not needed, or fails.
+  void submit_to_reconciler(Edit& edit);
+  void check_outcome(Edit& edit);
+  void finish_with_ok();
+  // Rewrites servers.json with the epoch at which its edit was applied. `done` is also called if the rewrite
+  // is unnecessary or fails.
   void renew_epoch(const std::function<void()>& done);
-  void refuse(const Error& why);
+  void refuse_and_restore_file(const Error& why);
   void finish(const Result<std::string>& outcome);
   bool is_in_effect(const Edit& edit) const;
   const Topology& running() const { return *topology_.current(); }
@@ -69,11 +76,12 @@ class FileEdits {
   ServersFileKeeper& file_;
   const control::Reconciler& reconciler_;
   const TopologyHolder& topology_;
-  std::function<void(const ServersFile&)> give_;
-  std::deque<Edit> edits_;  // the first is being carried out
-  // The file's reports() when a command was answered with PENDING; that edit still needs renew_epoch().
-  std::optional<std::uint64_t> pending_reports_;
-  std::unique_ptr<Timer> timer_;
+  std::function<void(const ServersFile&)> apply_unsaved_;
+  std::deque<Edit> edits_;  // The first edit is the one in progress.
+  // The value of ServersFileKeeper::reports() when a command was answered with PENDING. That command's edit
+  // still needs renew_epoch() once it is applied.
+  std::optional<std::uint64_t> file_reports_at_pending_reply_;
+  std::unique_ptr<Timer> poll_timer_;
 };
 
 }  // namespace ringhold

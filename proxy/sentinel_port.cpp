@@ -13,7 +13,8 @@ namespace ringhold {
 
 namespace {
 
-// These are answered as at every other address.
+// Returns true for the connection commands, such as AUTH, that the Sentinel address answers like the proxy's
+// other addresses.
 bool is_sentinel_handshake(const CommandRow& row) {
   constexpr CommandId kIds[] = {CommandId::kAuth,          CommandId::kClientGetname, CommandId::kClientId,
                                 CommandId::kClientSetinfo, CommandId::kClientSetname, CommandId::kEcho,
@@ -23,7 +24,8 @@ bool is_sentinel_handshake(const CommandRow& row) {
 
 }  // namespace
 
-// Requests wait until the proxy knows which certificates are revoked, and while the client does not read.
+// One client of the Sentinel address. Its requests wait until the proxy knows which certificates are revoked,
+// and also while the client is not reading its replies.
 class SentinelPort::Session final : public StreamHandler {
  public:
   Session(SentinelPort& port, std::uint64_t id, std::unique_ptr<Stream> stream)
@@ -38,10 +40,10 @@ class SentinelPort::Session final : public StreamHandler {
     client_.connected_at = client_.last_active_at = port.world_.clock.turn_time();
     port.users_.log_in(client_);
     stream_->set_handler(this);
-    if (const auto& patience = port.users_.patience()) {
+    if (const auto& users_timeout = port.users_.users_timeout()) {
       users_timer_ =
           port.world_.scheduler.make_timer([this] { close_with("CLUSTERDOWN no topology is known yet"); });
-      users_timer_->start(*patience);
+      users_timer_->start(*users_timeout);
     }
   }
 
@@ -65,10 +67,10 @@ class SentinelPort::Session final : public StreamHandler {
   }
 
   bool must_pause() const {
-    return port_.users_.patience().has_value() || stream_->unsent() > limits::kOutputHighBytes;
+    return port_.users_.users_timeout().has_value() || stream_->unsent() > limits::kOutputHighBytes;
   }
 
-  // False if no further request can be executed now.
+  // Executes one request. Returns false if no further request can be executed now.
   bool execute_next() {
     if (stream_->input().empty()) return false;
     const RequestParser::Status status = parser_.next(stream_->input().view());
@@ -121,7 +123,7 @@ class SentinelPort::Session final : public StreamHandler {
   RequestParser parser_{RequestLimits{.bulk_bytes_max = limits::kUnauthenticatedBulkBytesMax,
                                       .arguments_max = limits::kSentinelSubscriptionsMax + 1,
                                       .request_bytes_max = limits::kInlineBytesMax}};
-  std::unique_ptr<Timer> users_timer_;  // null once the users are known
+  std::unique_ptr<Timer> users_timer_;  // Null once the users are known.
   bool is_closed_ = false;
 };
 

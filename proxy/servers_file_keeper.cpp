@@ -10,12 +10,12 @@ ServersFileKeeper::ServersFileKeeper(World world, std::string path, OnFile on_fi
       watch_(
           world_, path_,
           [this, on_file = std::move(on_file)](const Result<ServersFile>& file, const std::string& /*text*/) {
-            on_file(file, std::exchange(origin_, control::Origin::kSaved));
+            on_file(file, std::exchange(next_origin_, control::Origin::kSaved));
           }),
       basis_(world_, path_, "seen") {}
 
 void ServersFileKeeper::read(control::Origin origin) {
-  origin_ = origin;
+  next_origin_ = origin;
   watch_.read();
 }
 
@@ -26,7 +26,7 @@ void ServersFileKeeper::save(const std::string& text, control::Origin origin, Di
       [this, reports = watch_.reports()] { return watch_.is_as_reported(reports); },
       [this, origin, done = std::move(done)](const Result<void>& saved) {
         world_.scheduler.defer([saver = std::shared_ptr<FileSaver>(std::move(saver_))] {});
-        if (saved.ok()) read(origin);  // the next change starts from this one
+        if (saved.ok()) read(origin);  // The next edit starts from this content.
         done(saved);
       });
 }

@@ -15,14 +15,14 @@ namespace ringhold {
 
 namespace {
 
-// Null if the counter was reset.
+// Returns the rate as JSON, or "null" if the counter was reset.
 std::string rate_json(std::uint64_t before, std::uint64_t after, std::chrono::duration<double> time) {
   if (after < before || time.count() <= 0) return "null";
   return fmt::format("{:.5g}", static_cast<double>(after - before) / time.count());
 }
 
-// Linear within a bucket, as in dashboard/cluster/prometheus.js, so that the page's own samples continue the
-// line.
+// Interpolates linearly within a bucket, as dashboard/cluster/prometheus.js does, so that the page's own
+// samples continue the same line.
 std::string quantile_json(const LatencyBuckets& before, const LatencyBuckets& after, double quantile) {
   std::uint64_t total = 0;
   for (std::size_t i = 0; i < after.size(); ++i) {
@@ -76,14 +76,14 @@ void TrafficHistory::add(MonoTime now, const ServerStats& stats, Shards shards) 
     if (!is_monitoring(row.id)) counters.latency.add(stats.command(row.id).latency);
   }
   const std::scoped_lock lock(mutex_);
-  if (last_) {
-    samples_.push_back({now, fields_between(*last_, counters)});
-    bytes_ += samples_.back().fields.size();
+  if (last_counters_) {
+    samples_.push_back({now, fields_between(*last_counters_, counters)});
+    sample_bytes_ += samples_.back().fields.size();
   }
-  last_ = std::move(counters);
+  last_counters_ = std::move(counters);
   while (!samples_.empty() && (now - samples_.front().at > limits::kTrafficHistoryAge ||
-                               bytes_ > limits::kTrafficHistoryBytesMax)) {
-    bytes_ -= samples_.front().fields.size();
+                               sample_bytes_ > limits::kTrafficHistoryBytesMax)) {
+    sample_bytes_ -= samples_.front().fields.size();
     samples_.pop_front();
   }
 }

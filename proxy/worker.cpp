@@ -31,7 +31,7 @@ Worker::Worker(World world, Place place, const ProxyOptions& options, WorkerHost
       next_id_(options.first_client_id + place.index) {
   topology_.on_change = [this](const TopologyPtr& before) {
     // First, since shards take a command's topology as that of the users who have allowed it.
-    if (!users_.patience() && has_topology_with_users() &&
+    if (!users_.users_timeout() && has_topology_with_users() &&
         (before == nullptr || before->users != topology()->users))
       take_users_of_topology(/*are_first=*/false);
     router_.on_topology_changed();
@@ -194,7 +194,7 @@ void Worker::visit(std::optional<std::uint64_t> id, Visitor visitor, std::functi
   const auto visit = std::make_shared<Visit>(Visit{std::move(visitor), std::move(done), workers.size()});
   for (const auto& worker : workers) {
     worker->post([this, &worker = *worker, id, visit] {
-      post([visit, any = visit_here(worker.sessions_, id, visit->visitor)] {
+      post([visit, any = visit_local_sessions(worker.sessions_, id, visit->visitor)] {
         visit->any = visit->any || any;
         if (--visit->missing == 0) visit->done(visit->any);
       });

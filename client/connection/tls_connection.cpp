@@ -21,8 +21,8 @@ Deadline deadline_after(std::chrono::milliseconds timeout) {
 
 namespace {
 
-// Of what is left until the deadline, what the first of these may use up.
-Deadline first_share(Deadline deadline, const addrinfo* targets) {
+// Returns the deadline for the first of `targets`, which gets an equal share of the remaining time.
+Deadline deadline_for_first(Deadline deadline, const addrinfo* targets) {
   if (!deadline) return deadline;
   int count = 0;
   for (; targets != nullptr; targets = targets->ai_next) ++count;
@@ -47,9 +47,10 @@ Result<std::unique_ptr<TlsConnection>> TlsConnection::connect(const TlsContextPt
   bool reached = false;
   for (const addrinfo* target = targets; target != nullptr; target = target->ai_next) {
     std::unique_ptr<TlsConnection> connection(new TlsConnection(context, options));
-    const auto opened = connection->open(*target, first_share(deadline, target));
+    const auto opened = connection->open(*target, deadline_for_first(deadline, target));
     if (opened.ok()) return connection;
-    // What is wrong with a server tells more than that nobody listens at the next address.
+    // Prefer the error of a server that was reached, because it says more than a refused connection at the
+    // next address.
     if (!reached) why = opened.error();
     reached = reached || connection->socket_ >= 0;
   }
@@ -60,7 +61,8 @@ TlsConnection::~TlsConnection() {
   if (socket_ < 0) return;
   if (session_) {
     session_->goodbye(cipher_out_);
-    // A courtesy: if it does not fit into the socket's buffer, the server sees the end all the same.
+    // This is best effort. If the alert does not fit into the socket's buffer, the server still sees the
+    // close.
     (void)::send(socket_, cipher_out_.view().data(), cipher_out_.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
   }
   ::close(socket_);
@@ -68,26 +70,26 @@ TlsConnection::~TlsConnection() {
 
 Result<void> TlsConnection::open(const addrinfo& target, Deadline deadline) {
   const auto socket = tcp_connect(target, deadline, options_.interrupt);
-  if (!socket) return describe(socket.error().message);
+  if (!socket) return make_error(socket.error().message);
   socket_ = *socket;
-  return shake_hands(deadline);
+  return run_handshake(deadline);
 }
 
-Result<void> TlsConnection::shake_hands(Deadline deadline) {
+Result<void> TlsConnection::run_handshake(Deadline deadline) {
   const std::string& host = options_.server_name.empty() ? options_.address.host : options_.server_name;
   auto session = TlsSession::connect(*context_, {.host = host, .protocol = options_.protocol});
   while (true) {
     session->feed(cipher_in_.view());
     auto status = session->handshake(cipher_out_);
-    // The server's first records may stand right behind its last handshake message.
+    // The server's first records may directly follow its last handshake message.
     if (status == TlsSession::Status::kOk &&
         session->read(input_, cipher_out_) == TlsSession::Status::kFailed) {
       status = TlsSession::Status::kFailed;
     }
     cipher_in_.clear();
-    // After a failure too: there may be an alert in it that tells the server why.
+    // Flush even after a failure, because the output may contain an alert that tells the server the reason.
     const auto flushed = flush(deadline);
-    if (status == TlsSession::Status::kFailed) return describe(session->failure().message);
+    if (status == TlsSession::Status::kFailed) return make_error(session->failure().message);
     if (!flushed) return flushed.error();
     if (status == TlsSession::Status::kOk) break;
     const auto events = wait(POLLIN, deadline, "no answer to the TLS handshake; is this a TLS port?");
@@ -100,7 +102,7 @@ Result<void> TlsConnection::shake_hands(Deadline deadline) {
 
 Result<void> TlsConnection::queue(std::string_view bytes) {
   if (session_->write(bytes, cipher_out_) != TlsSession::Status::kOk) {
-    return describe(session_->failure().message);
+    return make_error(session_->failure().message);
   }
   return {};
 }
@@ -121,7 +123,7 @@ Result<void> TlsConnection::receive(Deadline deadline) {
   return {};
 }
 
-Result<void> TlsConnection::take_arrived() {
+Result<void> TlsConnection::read_available() {
   while (true) {
     const auto got = read_some();
     if (!got) return got.error();
@@ -138,12 +140,13 @@ Result<void> TlsConnection::send_some() {
     }
     if (errno == EINTR) continue;
     if (errno == EAGAIN) break;
-    // The server is gone; what it said before it went tells more than "broken pipe".
+    // The server has closed the connection. The last data that it sent, such as a TLS alert, explains more
+    // than "broken pipe".
     const int code = errno;
     if (session_) {
-      if (const auto arrived = take_arrived(); !arrived) return arrived.error();
+      if (const auto arrived = read_available(); !arrived) return arrived.error();
     }
-    return describe(fmt::format("the connection broke: {}", std::strerror(code)));
+    return make_error(fmt::format("the connection broke: {}", std::strerror(code)));
   }
   if (cipher_out_.capacity() > limits::kMiB) cipher_out_.release_if_empty();
   return {};
@@ -170,10 +173,10 @@ Result<bool> TlsConnection::read_socket() {
     cipher_in_.commit(static_cast<std::size_t>(got));
     return true;
   }
-  if (got == 0) return describe("the server closed the connection");
+  if (got == 0) return make_error("the server closed the connection");
   if (errno == EAGAIN || errno == EINTR) return false;
-  return describe(errno == ECONNRESET ? "the server reset the connection"
-                                      : fmt::format("the connection broke: {}", std::strerror(errno)));
+  return make_error(errno == ECONNRESET ? "the server reset the connection"
+                                        : fmt::format("the connection broke: {}", std::strerror(errno)));
 }
 
 Result<bool> TlsConnection::read_some() {
@@ -183,21 +186,21 @@ Result<bool> TlsConnection::read_some() {
   session_->feed(cipher_in_.view());
   const auto status = session_->read(input_, cipher_out_);
   cipher_in_.clear();
-  if (status == TlsSession::Status::kFailed) return describe(session_->failure().message);
-  said_goodbye_ = said_goodbye_ || status == TlsSession::Status::kGoodbye;
+  if (status == TlsSession::Status::kFailed) return make_error(session_->failure().message);
+  was_closed_cleanly_ = was_closed_cleanly_ || status == TlsSession::Status::kGoodbye;
   if (status == TlsSession::Status::kGoodbye && input_.empty())
-    return describe("the server closed the connection");
+    return make_error("the server closed the connection");
   return true;
 }
 
 Result<short> TlsConnection::wait(short events, Deadline deadline, std::string_view what) {
   const auto ready = poll_socket(socket_, events, deadline, options_.interrupt);
-  if (!ready) return describe(ready.error().message);
-  if (*ready == 0) return describe(what);
+  if (!ready) return make_error(ready.error().message);
+  if (*ready == 0) return make_error(what);
   return *ready;
 }
 
-Error TlsConnection::describe(std::string_view what) const {
+Error TlsConnection::make_error(std::string_view what) const {
   return Error{fmt::format("{}: {}", options_.address.text(), what)};
 }
 

@@ -1,4 +1,4 @@
-// The line that is being edited: text, a cursor between two characters, and what was cut out last.
+// EditBuffer: the text that is being edited, a cursor between two characters, and the text that was last cut.
 #pragma once
 
 #include <cstddef>
@@ -17,7 +17,7 @@ class EditBuffer {
   void set(std::string text);
   void clear() { set({}); }
   void insert(std::string_view text);
-  // Puts `text` in place of the `bytes` before the cursor.
+  // Replaces the `bytes` bytes before the cursor with `text`.
   void replace_before(std::size_t bytes, std::string_view text);
 
   void left();
@@ -27,26 +27,27 @@ class EditBuffer {
   void home() { cursor_ = 0; }
   void end() { cursor_ = text_.size(); }
 
-  // False if there is nothing to erase.
+  // These two functions return false if there is nothing to erase.
   bool erase_before();
   bool erase_at();
   void cut_to_end() { cut(cursor_, text_.size()); }
   void cut_to_begin() { cut(0, cursor_); }
-  void cut_word_before() { cut(blank_word_begin(), cursor_); }
-  void cut_word_behind() { cut(cursor_, word_end()); }
-  void paste_cut() { insert(cut_); }
+  void cut_word_before() { cut(space_delimited_word_begin(), cursor_); }
+  void cut_word_after() { cut(cursor_, word_end()); }
+  void paste_cut() { insert(last_cut_text_); }
   // Swaps the two characters around the cursor, as Ctrl-T does everywhere.
   void transpose();
 
  private:
-  std::size_t word_begin() const;  // of letters and digits
+  std::size_t word_begin() const;  // For word_begin() and word_end(), a word consists of letters and digits.
   std::size_t word_end() const;
-  std::size_t blank_word_begin() const;  // of anything but blanks
+  // Returns the start of the word before the cursor, where a word consists of anything but spaces.
+  std::size_t space_delimited_word_begin() const;
   void cut(std::size_t begin, std::size_t end);
 
   std::string text_;
   std::size_t cursor_ = 0;
-  std::string cut_;
+  std::string last_cut_text_;
 };
 
 }  // namespace ringhold::client

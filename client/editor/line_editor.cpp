@@ -15,10 +15,11 @@ namespace {
 
 constexpr std::string_view kPasteMarksOn = "\x1b[?2004h";
 constexpr std::string_view kPasteMarksOff = "\x1b[?2004l";
-// An Escape that nothing follows within this time was pressed by a finger; over a slow line, a sequence may
-// be torn apart by less.
+// An Escape that is followed by nothing within this time is the Escape key. A shorter timeout could split an
+// escape sequence on a slow connection.
 constexpr std::chrono::milliseconds kEscapeTimeout{100};
-// More of a paste stays in the terminal until it is needed.
+// The maximum number of pasted bytes that are read ahead. The rest of a paste stays in the terminal until it
+// is needed.
 constexpr std::size_t kPasteAheadBytesMax = limits::kTypedLineBytesMax;
 
 }  // namespace
@@ -30,49 +31,50 @@ LineEditor::LineEditor(Options options) : options_(std::move(options)), history_
 }
 
 LineEditor::Outcome LineEditor::read(std::string_view prompt, std::string& line) {
-  if (!Terminal::can_edit()) return read_plainly(prompt, line);
+  if (!Terminal::can_edit()) return read_without_editing(prompt, line);
   prompt_ = prompt;
   line_.begin();
   view_.forget();
   terminal_.set(Terminal::Mode::kKeys);
-  Terminal::write(kPasteMarksOn);  // each time: after Ctrl-Z in a command, the shell has switched them off
+  // Enable bracketed paste for each line, because after Ctrl-Z during a command, the shell has disabled it.
+  Terminal::write(kPasteMarksOn);
   std::optional<Outcome> outcome;
   bool no_more = false;
   bool drawn = false;
   while (!outcome) {
-    if (const auto key = keys_.next(no_more)) {
+    if (const auto key = key_reader_.next(no_more)) {
       was_pasted_ = key->pasted;
-      outcome = carry_out(line_.handle(*key));
+      outcome = perform_action(line_.handle(*key));
       drawn = false;
       continue;
     }
-    // Drawn once all that has come is taken in: a paste of a megabyte is drawn once.
-    auto event =
-        Terminal::wait(keys_.awaits_paste_end() ? Terminal::kBurstPause : std::chrono::milliseconds{0});
+    // Draw only after all available input is processed, so that a large paste is drawn once.
+    auto event = Terminal::wait(key_reader_.awaits_paste_end() ? Terminal::kPastePauseMax
+                                                               : std::chrono::milliseconds{0});
     if (event == Terminal::Event::kTimeout && !drawn) {
       draw(true);
       drawn = true;
     }
     if (event != Terminal::Event::kInput) {
-      event = Terminal::wait(keys_.waits() ? kEscapeTimeout : std::chrono::milliseconds{-1});
+      event = Terminal::wait(key_reader_.waits() ? kEscapeTimeout : std::chrono::milliseconds{-1});
     }
     no_more = event == Terminal::Event::kTimeout;
-    drawn &= event != Terminal::Event::kInterrupted;  // perhaps by a new size
+    drawn &= event != Terminal::Event::kInterrupted;  // The signal may have been a resize.
     std::string bytes;
     if (event == Terminal::Event::kInput) event = Terminal::read(bytes);
     if (event == Terminal::Event::kEnd) outcome = Outcome::kEnd;
-    keys_.feed(bytes);
+    key_reader_.feed(bytes);
   }
-  if (outcome == Outcome::kLine) take_rest_of_paste();
-  finish_picture(outcome == Outcome::kInterrupted ? "^C" : "");
+  if (outcome == Outcome::kLine) read_rest_of_paste();
+  finish_drawing(outcome == Outcome::kInterrupted ? "^C" : "");
   terminal_.set(Terminal::Mode::kQuiet);
   if (outcome != Outcome::kLine) return *outcome;
   line = line_.buffer().text();
-  take_early_interrupt();
+  handle_early_interrupt();
   return line_.is_cut() ? Outcome::kTooLong : Outcome::kLine;
 }
 
-std::optional<LineEditor::Outcome> LineEditor::carry_out(EditedLine::Action action) {
+std::optional<LineEditor::Outcome> LineEditor::perform_action(EditedLine::Action action) {
   switch (action) {
     case EditedLine::Action::kAccept:
       return Outcome::kLine;
@@ -81,7 +83,7 @@ std::optional<LineEditor::Outcome> LineEditor::carry_out(EditedLine::Action acti
     case EditedLine::Action::kEnd:
       return Outcome::kEnd;
     case EditedLine::Action::kBeep:
-      beep_ = true;
+      should_beep_ = true;
       break;
     case EditedLine::Action::kListCandidates:
       list(line_.candidates(), line_.candidates_note());
@@ -103,42 +105,43 @@ std::optional<LineEditor::Outcome> LineEditor::carry_out(EditedLine::Action acti
   return std::nullopt;
 }
 
-bool LineEditor::take_input(std::chrono::milliseconds timeout) {
+bool LineEditor::read_input(std::chrono::milliseconds timeout) {
   Terminal::Event event = Terminal::wait(timeout);
   while (event == Terminal::Event::kInterrupted) event = Terminal::wait(timeout);
   std::string bytes;
   if (event == Terminal::Event::kInput) (void)Terminal::read(bytes);
-  keys_.feed(bytes);
+  key_reader_.feed(bytes);
   return !bytes.empty();
 }
 
-// While a command runs, the terminal would make signals of pasted bytes, and a subcommand could read them.
-void LineEditor::take_rest_of_paste() {
-  while (keys_.awaits_paste_end() && keys_.pending_bytes() < kPasteAheadBytesMax &&
-         take_input(Terminal::kBurstPause))
+// Reads the rest of a paste now. While a command runs, the terminal would turn pasted bytes into signals, and
+// a subcommand could read them.
+void LineEditor::read_rest_of_paste() {
+  while (key_reader_.awaits_paste_end() && key_reader_.pending_bytes() < kPasteAheadBytesMax &&
+         read_input(Terminal::kPastePauseMax))
     continue;
 }
 
-// Ctrl-C that came with the line, before the terminal was told to make a signal of it.
-void LineEditor::take_early_interrupt() {
-  if (keys_.pending_bytes() < kPasteAheadBytesMax) take_input(std::chrono::milliseconds{0});
-  if (keys_.take_interrupt()) raise(SIGINT);
+// Handles a Ctrl-C that arrived together with the line, before the terminal was set to raise SIGINT.
+void LineEditor::handle_early_interrupt() {
+  if (key_reader_.pending_bytes() < kPasteAheadBytesMax) read_input(std::chrono::milliseconds{0});
+  if (key_reader_.take_interrupt()) raise(SIGINT);
 }
 
-// For terminals that only scroll: the kernel's own editing.
-LineEditor::Outcome LineEditor::read_plainly(std::string_view prompt, std::string& line) {
+// Reads a line with the kernel's line editing, for terminals that cannot move the cursor.
+LineEditor::Outcome LineEditor::read_without_editing(std::string_view prompt, std::string& line) {
   Terminal::write(prompt);
   line.clear();
   while (true) {
-    const auto key = keys_.next(true);
+    const auto key = key_reader_.next(true);
     if (!key) {
       std::string bytes;
       const auto event = Terminal::read(bytes);
       if (event == Terminal::Event::kInterrupted) return Outcome::kInterrupted;
       if (event == Terminal::Event::kEnd) return line.empty() ? Outcome::kEnd : Outcome::kLine;
-      keys_.feed(bytes);
+      key_reader_.feed(bytes);
     } else if (key->kind == KeyKind::kEnter) {
-      return line.size() >= Terminal::kCutLineBytes ? Outcome::kTooLong : Outcome::kLine;
+      return line.size() >= Terminal::kKernelLineBytesMax ? Outcome::kTooLong : Outcome::kLine;
     } else {
       line += key->kind == KeyKind::kTab ? "\t" : key->text;
     }
@@ -158,11 +161,11 @@ void LineEditor::draw(bool with_hint) {
                                 .hint = hint,
                                 .colours = options_.colours},
                                size);
-  if (std::exchange(beep_, false)) out += '\a';
+  if (std::exchange(should_beep_, false)) out += '\a';
   Terminal::write(out);
 }
 
-void LineEditor::finish_picture(std::string_view mark) {
+void LineEditor::finish_drawing(std::string_view mark) {
   line_.finish();
   draw(false);
   Terminal::write(std::string(mark) + "\r\n");
@@ -176,16 +179,17 @@ void LineEditor::clear_screen() {
 
 bool LineEditor::drop_input(bool expects_more) {
   bool has_dropped = false;
-  // Without brackets, only a pause shows where a paste ends.
+  // Without bracketed paste, only a pause shows where a paste ends.
   const auto pause = [&] {
-    return !was_pasted_ && (has_dropped || expects_more) ? Terminal::kBurstPause
+    return !was_pasted_ && (has_dropped || expects_more) ? Terminal::kPastePauseMax
                                                          : std::chrono::milliseconds{0};
   };
   do {
-    has_dropped = has_dropped || keys_.awaits_paste_end() || keys_.next(/*no_more=*/true);
-    keys_.drop();
-  } while (take_input(pause()));
-  if (!Terminal::can_edit() && has_dropped) Terminal::drop_burst();  // an unfinished line cannot be read
+    has_dropped = has_dropped || key_reader_.awaits_paste_end() || key_reader_.next(/*no_more=*/true);
+    key_reader_.drop();
+  } while (read_input(pause()));
+  // The kernel's line editing does not deliver an unfinished line, so discard that line in the terminal.
+  if (!Terminal::can_edit() && has_dropped) Terminal::drop_pasted_input();
   return has_dropped;
 }
 
@@ -198,7 +202,7 @@ void LineEditor::lend_terminal(const std::function<void()>& use) {
   Terminal::write(kPasteMarksOn);
 }
 
-// Below the line that is being edited, which is drawn anew afterwards.
+// Lists the words below the line that is being edited. The line is redrawn afterwards.
 void LineEditor::list(const std::vector<std::string>& words, const std::string& note) {
   const int columns = Terminal::size().columns;
   int width = 1;

@@ -13,12 +13,13 @@ namespace ringhold::client {
 
 namespace {
 
-// Referer has the secret, and cookies belong to other local services. The gate writes the others anew.
+// These headers are not forwarded. Referer contains the secret, and cookies belong to other local services.
+// The remaining headers are replaced with BrowserGate's own versions.
 constexpr std::string_view kWithheldFields[] = {"authorization", "connection", "cookie",
                                                 "host",          "origin",     "referer"};
 
-// Any other name may be a website's that now resolves to loopback (DNS rebinding). The port is not checked,
-// because `ssh -L` may change it.
+// Returns true if the Host header names the loopback interface. Any other host name may belong to a website
+// that now resolves to loopback (DNS rebinding). The port is not checked, because `ssh -L` may change it.
 bool names_loopback(std::string_view host) {
   const std::string_view name = host.ends_with(']') ? host : host.substr(0, host.rfind(':'));
   return name == "127.0.0.1" || name == "[::1]" || equals_ignore_case(name, "localhost");
@@ -45,13 +46,14 @@ Result<void> BrowserGate::filter(GateBuffers& buffers) {
     if (step.status == Status::kNeedMore) return {};
     is_in_body_ = step.status == Status::kHead;
     if (!is_in_body_) continue;
-    if (const Result<void> taken = take_head(parser_.request(), buffers); !taken) return taken.error();
+    if (const Result<void> taken = handle_request_head(parser_.request(), buffers); !taken)
+      return taken.error();
   }
   forward_all(buffers);
   return {};
 }
 
-Result<void> BrowserGate::take_head(const HttpRequest& request, GateBuffers& buffers) {
+Result<void> BrowserGate::handle_request_head(const HttpRequest& request, GateBuffers& buffers) {
   const std::string host = request.field("host");
   if (!names_loopback(host)) return refuse(403, "the host must be 127.0.0.1 or localhost", buffers);
   if (request.has("origin") && !equals_ignore_case(request.field("origin"), "http://" + host))
@@ -70,7 +72,8 @@ Result<void> BrowserGate::take_head(const HttpRequest& request, GateBuffers& buf
 }
 
 std::string BrowserGate::forwarded_head(const HttpRequest& request, std::string_view target) const {
-  // Nothing is checked after an upgrade, so the server must close the connection if it refuses one.
+  // Nothing is checked after a WebSocket upgrade, so the server must close the connection if it refuses the
+  // upgrade.
   const char* connection = is_websocket_ ? "Upgrade, close" : request.keep_alive ? "keep-alive" : "close";
   std::string head = fmt::format("{} {} HTTP/1.{}\r\nhost: {}\r\nconnection: {}\r\n", request.method, target,
                                  request.minor_version, server_.text(), connection);
@@ -85,7 +88,8 @@ std::string BrowserGate::forwarded_head(const HttpRequest& request, std::string_
   return head + "\r\n";
 }
 
-// A connection that was used before just ends. The browser then asks on a new one, and gets the response.
+// Only a new connection gets the error response. A reused connection is just closed; the browser then retries
+// on a new connection, and gets the response there.
 Error BrowserGate::refuse(int status, const std::string& why, GateBuffers& buffers,
                           std::string_view fields) const {
   if (!has_admitted()) buffers.to_program.append(closing_response(status, why, fields));

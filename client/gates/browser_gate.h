@@ -1,8 +1,8 @@
 // BrowserGate: forwards HTTP requests for /SECRET/PATH as requests for /PATH, with the client's credentials.
 //
-// The secret is in the path, since a browser would send a cookie to every port of the host. Each request is
-// checked, since a browser shares its connections among pages. The server's Referrer-Policy keeps the path
-// from other origins.
+// The secret is in the path, because a browser would send a cookie to every port of the host. Every request
+// is checked, because a browser shares its connections among pages. The server's Referrer-Policy keeps the
+// path from leaking to other origins.
 #pragma once
 
 #include <optional>
@@ -24,7 +24,7 @@ class BrowserGate final : public Gate {
   std::string unavailable(const Error& why) const override;
 
  private:
-  Result<void> take_head(const HttpRequest& request, GateBuffers& buffers);
+  Result<void> handle_request_head(const HttpRequest& request, GateBuffers& buffers);
   std::string forwarded_head(const HttpRequest& request, std::string_view target) const;
   Error refuse(int status, const std::string& why, GateBuffers& buffers, std::string_view fields = {}) const;
 

@@ -24,7 +24,7 @@ namespace ringhold::client {
 
 namespace {
 
-constexpr int kLookPauseMs = 200;
+constexpr int kPollPauseMs = 200;
 // The beginning of the reply to an edit that the cluster has not decided on yet.
 constexpr std::string_view kPendingReply = "PENDING ";
 
@@ -35,27 +35,27 @@ Result<std::string> read_file(const std::string& path) {
   return text;
 }
 
-// One line that is drawn over. Where nobody looks, only what has been waited for during some looks is told,
-// once.
-class StandLine {
+// A status line on stderr that is redrawn in place. If stderr is not a terminal, a reason for waiting is
+// printed once, after it has lasted for several polls.
+class StatusLine {
  public:
-  ~StandLine() {
+  ~StatusLine() {
     if (is_terminal_) std::fputs("\r\x1b[K", stderr);
   }
   void say(const std::string& progress, const std::string& reason) {
     const std::string text =
         is_terminal_ ? progress + (progress.empty() || reason.empty() ? "" : "; ") + reason : reason;
-    looks_ = std::exchange(shown_, text) == text ? looks_ + 1 : 0;
-    if (is_terminal_ && looks_ == 0) std::fputs(("\r\x1b[K" + text).c_str(), stderr);
-    if (!is_terminal_ && looks_ == kLooksToTell && !text.empty())
+    polls_ = std::exchange(shown_, text) == text ? polls_ + 1 : 0;
+    if (is_terminal_ && polls_ == 0) std::fputs(("\r\x1b[K" + text).c_str(), stderr);
+    if (!is_terminal_ && polls_ == kPollsBeforePrinting && !text.empty())
       std::fputs(("waiting: " + text + "\n").c_str(), stderr);
   }
 
  private:
-  static constexpr int kLooksToTell = 10;
+  static constexpr int kPollsBeforePrinting = 10;
   const bool is_terminal_ = isatty(STDERR_FILENO) == 1;
   std::string shown_;
-  int looks_ = 0;
+  int polls_ = 0;
 };
 
 std::string bar(double left, double all) {
@@ -74,8 +74,9 @@ std::string why_waiting(const Json& status) {
                                                 : printable(waits[0].get<std::string>(), kSentenceBytesMax);
 }
 
-// The first shard, or replicas of one, that the topology no longer lists and that are still needed; else
-// empty. `is_strict`: a shard that cannot say so may have such replicas.
+// Describes the first shard or replicas that were removed from servers.json but that the cluster still needs,
+// or returns an empty string. With `is_strict`, a shard that cannot report its replicas is assumed to have
+// such replicas.
 std::string removed_but_needed(const Json& status, bool is_strict) {
   for (const Json& shard : list_of(status, "shards")) {
     const std::optional<double> unlisted = number_of(shard, "unlisted_replicas");
@@ -88,8 +89,9 @@ std::string removed_but_needed(const Json& status, bool is_strict) {
   return {};
 }
 
-// An address that the topology has and the long form `file` lacks, because another edit has won; else empty.
-std::string kept_against(const Json& file, const Json& status) {
+// Returns an address that is in the topology but not in `file`, or an empty string. There is such an address
+// if a concurrent edit has won. `file` is in the long form of servers.json.
+std::string address_kept_by_other_edit(const Json& file, const Json& status) {
   std::set<std::string> listed;
   for (const Json& shard : list_of(file, "servers")) {
     for (const Json& replica : list_of(shard, "replicas")) {
@@ -105,8 +107,9 @@ std::string kept_against(const Json& file, const Json& status) {
   return {};
 }
 
-// Asks the proxy that took the change for as long as that one lives: behind the same address may be others.
-Result<Json> status_at(const Session& session, std::unique_ptr<Connection>& connection) {
+// Returns the cluster's status. It reuses the connection to the proxy that accepted the change for as long as
+// that connection works, because a new connection may reach another proxy at the same address.
+Result<Json> fetch_status(const Session& session, std::unique_ptr<Connection>& connection) {
   const std::vector<std::string> command = {"CLUSTER", "STATUS"};
   auto reply = connection->call(command);
   if (!reply) {
@@ -121,19 +124,19 @@ Result<Json> status_at(const Session& session, std::unique_ptr<Connection>& conn
   return status;
 }
 
-// Until the file is in force, what is waited for is over, and the proxy has had the time to hear how many
-// keys each shard has now. `file`: what was applied; null for other commands.
+// Waits until the file is in effect, the condition `wait` is met, and the proxy has had time to learn each
+// shard's new key count. `file` is the file that was applied, or null for other commands.
 int wait_for_change(const Session& session, std::unique_ptr<Connection> connection, ClusterWait wait,
                     const Json& file) {
   const double revision = number_of(file, "revision").value_or(0);
   catch_interrupts();
-  StandLine line;
+  StatusLine line;
   double all = 0;
-  int calm_looks = 0;
-  for (int looks = 0; !interrupted(); ++looks) {
-    // The proxy has just read the file.
-    if (looks > 0) (void)::poll(nullptr, 0, kLookPauseMs);
-    const Result<Json> asked = status_at(session, connection);
+  int settled_polls = 0;
+  for (int polls = 0; !interrupted(); ++polls) {
+    // The first poll needs no pause, because the proxy has just read the file.
+    if (polls > 0) (void)::poll(nullptr, 0, kPollPauseMs);
+    const Result<Json> asked = fetch_status(session, connection);
     if (!asked) return report(asked.error());
     const Json& status = *asked;
     const Json& pending = field(status, "pending");
@@ -146,10 +149,10 @@ int wait_for_change(const Session& session, std::unique_ptr<Connection> connecti
     all = std::max(all, left);
     const std::string needed = removed_but_needed(status, wait == ClusterWait::kRemoved);
     const bool is_over = needed.empty() && (left == 0 || wait == ClusterWait::kRemoved);
-    calm_looks = is_over && (has_revision || pending.is_null()) ? calm_looks + 1 : 0;
-    if (calm_looks > 1 && looks > 1) {
+    settled_polls = is_over && (has_revision || pending.is_null()) ? settled_polls + 1 : 0;
+    if (settled_polls > 1 && polls > 1) {
       for (const Json& shard : list_of(status, "left")) std::fputs(kept_flush_text(shard).c_str(), stderr);
-      const std::string kept = wait == ClusterWait::kRemoved ? kept_against(file, status) : "";
+      const std::string kept = wait == ClusterWait::kRemoved ? address_kept_by_other_edit(file, status) : "";
       return kept.empty() ? kExitOk
                           : report(Error{fmt::format("another edit has kept {}: do not stop it", kept)});
     }
@@ -162,21 +165,21 @@ int wait_for_change(const Session& session, std::unique_ptr<Connection> connecti
   return kExitFailed;
 }
 
-// Repeats the command while it is answered with TRYAGAIN.
+// Implements `cluster drain`. It repeats the command while the reply is TRYAGAIN.
 int drain(const Session& session, Connection& connection, const std::vector<std::string>& words) {
-  constexpr int kLooksMax = 5 * 60 * 1000 / kLookPauseMs;
+  constexpr int kPollsMax = 5 * 60 * 1000 / kPollPauseMs;
   catch_interrupts();
   std::string why;
   {
-    StandLine line;
-    for (int looks = 0; looks < kLooksMax && !interrupted(); ++looks) {
+    StatusLine line;
+    for (int polls = 0; polls < kPollsMax && !interrupted(); ++polls) {
       const auto reply = connection.call(words);
       if (!reply) return report(session, reply.error());
       if (reply->is_error() && !has_code(*reply, "TRYAGAIN")) return report(session, Error{reply->text});
       why = reply->is_error() ? printable(without_code(reply->text), kSentenceBytesMax) : "";
       if (why.empty()) break;
       line.say("", why);
-      (void)::poll(nullptr, 0, kLookPauseMs);
+      (void)::poll(nullptr, 0, kPollPauseMs);
     }
   }
   const std::string host = printable(words.back());
@@ -209,7 +212,8 @@ int change_cluster(const Session& session, std::unique_ptr<Connection> connectio
   return kExitOk;
 }
 
-// `reply` is that of CLUSTER BALANCE. The file goes to stdout, and the plan to stderr.
+// Finishes `cluster balance`, given the reply to CLUSTER BALANCE. The new file is printed to stdout, and the
+// plan to stderr.
 int finish_balance(const Session& session, std::unique_ptr<Connection> connection, const std::string& reply,
                    ClusterWait wait, bool applies) {
   const Json balance = parse_document(reply);
@@ -242,7 +246,7 @@ int run_cluster(const Session& session, std::vector<std::string> words, ClusterW
   if ((forecasts || verb == "apply") && words.size() >= 3) {
     Result<std::string> text = read_file(words[2]);
     if (!text) return report(text.error());
-    // The proxy would balance the running list instead.
+    // Reject an empty file, because the proxy would balance the running configuration instead.
     if (verb == "balance" && text->empty()) return report(Error{fmt::format("'{}' is empty", words[2])});
     words[2] = std::move(*text);
   }

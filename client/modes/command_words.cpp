@@ -45,7 +45,7 @@ constexpr std::string_view kFlags[] = {"-h",
 bool is_option(const std::string& word) {
   return word.size() > 1 && word[0] == '-' && word != "--";
 }
-// "--watch" may stand alone; what follows it belongs to it if it is a number.
+// The value of "--watch" is optional. The next word is its value only if that word begins with a digit.
 bool begins_with_digit(std::string_view word) {
   return !word.empty() && word.front() >= '0' && word.front() <= '9';
 }
@@ -59,7 +59,7 @@ std::vector<std::string> with_watch_values(std::vector<std::string> words) {
   return words;
 }
 
-// "-h" alone asks for help; before a word it is redis-cli's, and names a host.
+// "-h" alone asks for help. Followed by a word, it names a host, as in redis-cli.
 bool names_host(std::string_view option, std::string_view next) {
   return option == "-h" && !next.starts_with('-');
 }
@@ -75,18 +75,20 @@ bool takes_value(const std::string& option) {
   return !flag && option.find('=') == std::string::npos;
 }
 
-// `line` begins with the verb. An option such as --database must not be lost because it stands before that.
-void take_transfer(const std::vector<std::string>& line, CommandWords& words) {
-  const std::vector<std::string> others = sort_transfer_words(words.options).passed;
-  if (!others.empty()) words.misplaced = others.front().substr(0, others.front().find('='));
-  TransferWords sorted = sort_transfer_words(line);
+// Parses the words of a subcommand that ringhold-transfer implements. `line` begins with the subcommand. An
+// option such as --database before the subcommand is recorded as misplaced, so that it is not silently
+// ignored.
+void parse_transfer_words(const std::vector<std::string>& line, CommandWords& words) {
+  const std::vector<std::string> others = split_transfer_words(words.options).forwarded_words;
+  if (!others.empty()) words.misplaced_option = others.front().substr(0, others.front().find('='));
+  TransferWords sorted = split_transfer_words(line);
   words.transfer_help = sorted.asks_for_help;
-  words.options.insert(words.options.end(), sorted.own.begin(), sorted.own.end());
-  words.command = std::move(sorted.passed);
+  words.options.insert(words.options.end(), sorted.client_options.begin(), sorted.client_options.end());
+  words.command = std::move(sorted.forwarded_words);
 }
 
 // After `tunnel` and `dashboard`, --port is the port to listen on.
-void take_tunnel(const std::vector<std::string>& line, CommandWords& words) {
+void parse_tunnel_words(const std::vector<std::string>& line, CommandWords& words) {
   for (std::size_t i = 1; i < line.size(); ++i) {
     if (line[i] == "--") {
       words.program.emplace(line.begin() + static_cast<std::ptrdiff_t>(i) + 1, line.end());
@@ -131,7 +133,7 @@ CommandWords sort_given_words(int argc, const char* const* argv) {
       words.options.emplace_back(argv[i++]);
   }
   std::vector<std::string> line(argv + i, argv + argc);
-  // A script's first key may be called "status".
+  // With --eval there is no subcommand, because a script's first key may be called "status".
   if (!find_last_option(words.options, {"--eval"})) {
     line = with_help_option(std::move(line), words.options);
     words.subcommand = find_subcommand(line, find_last_option(words.options, {"-x", "--stdin"}).has_value());
@@ -139,11 +141,11 @@ CommandWords sort_given_words(int argc, const char* const* argv) {
   if (words.is(SubcommandKind::kStatus)) {
     words.options.insert(words.options.end(), line.begin() + 1, line.end());
   } else if (words.is(SubcommandKind::kEvents)) {
-    words.command = sort_events_words(line, words.options);
+    words.command = split_events_words(line, words.options);
   } else if (words.is(SubcommandKind::kTransfer)) {
-    take_transfer(line, words);
+    parse_transfer_words(line, words);
   } else if (words.listens()) {
-    take_tunnel(line, words);
+    parse_tunnel_words(line, words);
   } else if (words.is(SubcommandKind::kCluster)) {
     for (const std::string& word : line) (is_option(word) ? words.options : words.command).push_back(word);
   } else {
@@ -154,7 +156,7 @@ CommandWords sort_given_words(int argc, const char* const* argv) {
 
 }  // namespace
 
-CommandWords sort_words(int argc, const char* const* argv) {
+CommandWords split_command_line(int argc, const char* const* argv) {
   CommandWords words = sort_given_words(argc, argv);
   words.options = with_watch_values(with_hosts(std::move(words.options)));
   for (std::size_t i = 0; i < words.options.size(); ++i) {
@@ -162,15 +164,16 @@ CommandWords sort_words(int argc, const char* const* argv) {
     if (option == "-2" || option == "-3") option = "--resp=" + option.substr(1);
     const bool is_endless = option == "-r" && i + 1 < words.options.size() && words.options[i + 1] == "-1";
     const std::string name = is_endless ? "-r -1" : option.substr(0, option.find('='));
-    if (words.absent.empty() && !replacement_of(name).empty()) words.absent = name;
+    if (words.unsupported_option.empty() && !replacement_of(name).empty()) words.unsupported_option = name;
     if (takes_value(option)) ++i;
   }
   return words;
 }
 
-std::string asked_subcommand_help(const CommandWords& words) {
+std::string requested_subcommand_help(const CommandWords& words) {
   const std::vector<std::string>& command = words.command;
-  // Without one of the client's verbs, `cluster` begins a command for the server.
+  // `cluster` begins a command for the server, unless the next word is one that the client implements, such
+  // as `apply`.
   const bool is_about_cluster = words.subcommand == nullptr && command.size() == 2 &&
                                 equals_ignore_case(command[0], "cluster") &&
                                 !find_last_option(words.options, {"--eval"});

@@ -17,11 +17,11 @@ namespace ringhold::client {
 
 namespace {
 
-// MONITOR slows the servers, so it does not run until Ctrl-C.
+// MONITOR slows down the servers, so by default it runs only this long.
 constexpr std::chrono::milliseconds kMonitorTime{5000};
 
-// Each method returns an error if the connection fails. If the server refuses the method, its result has
-// the server's words.
+// Tries the methods of finding hot keys. Each method returns an error if the connection fails. If the server
+// refuses a method, the result contains the server's message.
 class HotKeySearch {
  public:
   HotKeySearch(const Session& session, const HotKeysOptions& options) : session_(session), options_(options) {
@@ -122,14 +122,14 @@ class HotKeySearch {
     HotKeys hot{HotKeysMethod::kMonitor, uses.top(options_.top), uses.uses(), *seconds, uses.is_exact(), {}};
     if (!uses.is_exact())
       hot.notes.emplace_back("There was too much to count it all: the counts may be too low.");
-    if (uses.commands_elsewhere() > 0) {
+    if (uses.commands_in_other_databases() > 0) {
       hot.notes.push_back(fmt::format("Commands in other databases, which -n selects: {}.",
-                                      count_text(static_cast<double>(uses.commands_elsewhere()))));
+                                      count_text(static_cast<double>(uses.commands_in_other_databases()))));
     }
     return Attempt{.hot = std::move(hot)};
   }
 
-  // Returns the seconds that it has watched.
+  // Counts the key uses that MONITOR shows. Returns the number of seconds for which it watched.
   Result<double> count_uses(Connection& connection, KeyUses& uses) const {
     const std::chrono::milliseconds duration = options_.duration.value_or(kMonitorTime);
     if (isatty(STDERR_FILENO) == 1)

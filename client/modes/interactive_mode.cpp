@@ -29,7 +29,8 @@ namespace ringhold::client {
 
 namespace {
 
-// $RINGHOLD_HISTORY (empty: none), else ~/.ringhold_history.
+// Returns $RINGHOLD_HISTORY if it is set, and otherwise ~/.ringhold_history. An empty value disables the
+// file.
 std::string history_file() {
   if (const char* named = std::getenv("RINGHOLD_HISTORY")) return named;
   const char* home = std::getenv("HOME");
@@ -55,14 +56,14 @@ class Interactive {
 
   int run() {
     greet();
-    while (take_next_line()) show_notice();
+    while (run_next_line()) show_notice();
     if (connection_.transaction().is_open())
       complain("The transaction has no EXEC: nothing of it was executed.");
     return kExitOk;
   }
 
  private:
-  static constexpr std::string_view kRenewed = "The server had closed the connection; this is a new one.";
+  static constexpr std::string_view kReconnected = "The server had closed the connection; this is a new one.";
 
   std::string prompt() const {
     if (!connection_.connected()) return "not connected> ";
@@ -71,7 +72,7 @@ class Interactive {
   }
 
   EditedLine::Candidates complete(std::string_view line) {
-    if (const auto key = find_begun_key(line)) return keys_.complete(connection_.session(), *key);
+    if (const auto key = find_partial_key(line)) return keys_.complete(connection_.session(), *key);
     Completion found = complete_command(line);
     return {found.typed, std::move(found.words)};
   }
@@ -82,8 +83,8 @@ class Interactive {
     say("Tab completes, \"help\" explains a command, \"status\" shows the cluster, Ctrl-D ends.");
   }
 
-  // False: it was the last.
-  bool take_next_line() {
+  // Reads and runs one line. Returns false when the user has ended the session.
+  bool run_next_line() {
     interrupted() = false;
     has_failed_ = false;
     keys_.forget();
@@ -105,7 +106,8 @@ class Interactive {
     return true;
   }
 
-  // With --stop-at-error, a failure ends the repetitions and the rest of a paste. The prompt stays.
+  // Returns true if --stop-at-error is set and the current line has failed. That ends the line's repetitions
+  // and the rest of a paste, but not the prompt.
   bool must_stop() const { return options_.stops_at_error && has_failed_; }
 
   void refuse(std::string_view line, std::string_view why) {
@@ -127,14 +129,14 @@ class Interactive {
   bool take(const std::string& line) {
     const auto command = parse_typed_command(line);
     if (!command) {
-      if (!may_bear_password(line)) editor_.remember(line);
+      if (!may_contain_password(line)) editor_.remember(line);
       refuse(line, command.error().message);
       if (may_continue(line)) drop_input(/*expects_more=*/true);
       return true;
     }
     const auto& args = command->args;
     if (args.empty()) return true;
-    if (!bears_password(args)) editor_.remember(line);
+    if (!contains_password(args)) editor_.remember(line);
     if (is_quit(args)) return false;
     if (!take_own_word(args) && is_confirmed(args)) {
       for (std::uint32_t i = 0; i < command->repeat; ++i) {
@@ -179,7 +181,7 @@ class Interactive {
       const std::string warning =
           fmt::format("SELECT does not limit {} to database {}; only its own options do.",
                       typed.subcommand->name, connection_.database());
-      if (!ask(warning, "Go on?")) return say("Nothing was done.");
+      if (!ask_for_confirmation(warning, "Go on?")) return say("Nothing was done.");
     }
     Result<bool> succeeded = false;
     editor_.lend_terminal([&] { succeeded = run_as_child(typed, connection_.session(), options_); });
@@ -194,14 +196,15 @@ class Interactive {
         fmt::format("{} deletes all keys of {} at {}.", to_upper(args[0]),
                     is_all ? "all databases" : fmt::format("database {}", connection_.next_database()),
                     connection_.address().text());
-    if (ask(warning, "Delete them?")) return true;
+    if (ask_for_confirmation(warning, "Delete them?")) return true;
     say("Nothing was deleted.");
     return false;
   }
 
-  // If the command was pasted, the lines after it count on it, and are dropped with it.
-  bool ask(std::string_view warning, const std::string& question) {
-    tell(warning, Colour::kYellow);
+  // Asks for confirmation. If the user declines a pasted command, the rest of the paste is dropped too,
+  // because it may depend on that command.
+  bool ask_for_confirmation(std::string_view warning, const std::string& question) {
+    print_message(warning, Colour::kYellow);
     std::string answer;
     const bool is_answered = editor_.read(question + " (yes/no) ", answer) == LineEditor::Outcome::kLine;
     if (is_answered && (is(answer, "yes") || is(answer, "y"))) return true;
@@ -238,7 +241,7 @@ class Interactive {
       say(fmt::format("Did you mean '{}'?", meant));
   }
 
-  // False if the rest of what was asked for is of no use.
+  // Returns false if the remaining repetitions of the command should be skipped.
   bool execute(const std::vector<std::string>& args) {
     const std::optional<ReplyValue> withheld = connection_.withhold(args);
     show_notice();
@@ -246,13 +249,13 @@ class Interactive {
       show_reply(*withheld, {});
       return false;
     }
-    if (is_about_channels(args)) return ask_about_channels(args);
+    if (is_channel_command(args)) return send_channel_command(args);
     const auto begun = std::chrono::steady_clock::now();
     ReplyValue reply;
     const auto failure = connection_.call(args, reply);
-    if (connection_.take_renewed()) say(kRenewed);
+    if (connection_.take_reconnected()) say(kReconnected);
     if (failure) {
-      tell(*failure, is_read(args) || connection_.transaction().is_open());
+      print_message(*failure, is_read(args) || connection_.transaction().is_open());
       return false;
     }
     const auto elapsed = std::chrono::steady_clock::now() - begun;
@@ -276,11 +279,11 @@ class Interactive {
                        [](std::string_view piece) { return Terminal::write(piece, &interrupted()); });
   }
 
-  // SUBSCRIBE and its kin. Ctrl-C ends the connection, and all subscriptions with it.
-  bool ask_about_channels(const std::vector<std::string>& args) {
+  // Runs SUBSCRIBE and similar commands. Ctrl-C closes the connection, which ends all subscriptions.
+  bool send_channel_command(const std::vector<std::string>& args) {
     bool listens = false;
-    const auto failure = connection_.ask_about_channels(args, [&](const ReplyValue& message) {
-      if (connection_.take_renewed()) say(kRenewed);
+    const auto failure = connection_.send_channel_command(args, [&](const ReplyValue& message) {
+      if (connection_.take_reconnected()) say(kReconnected);
       const bool shown = show_reply(message, {});
       const bool begins = !listens && confirms_subscription(args, message);
       listens = listens || begins;
@@ -289,13 +292,13 @@ class Interactive {
     });
     if (!failure) return !interrupted();
     if (!listens) {
-      tell(*failure, /*read=*/true);
+      print_message(*failure, /*read=*/true);
     } else if (!interrupted()) {
       complain(failure->message + "; messages may be missing, and no more will come");
     } else {
       Terminal::write(colours_ ? "\x1b[0m^C\n" : "^C\n");
       say("Unsubscribed.");
-      connect_anew();
+      reconnect();
     }
     return false;
   }
@@ -305,7 +308,7 @@ class Interactive {
     return row != nullptr && row->is_read_only();
   }
 
-  void tell(const LiveConnection::Failure& failure, bool read) {
+  void print_message(const LiveConnection::Failure& failure, bool read) {
     if (!interrupted()) {
       if (!failure.sent) return complain("not sent: " + failure.message);
       return complain(failure.message +
@@ -314,29 +317,29 @@ class Interactive {
     Terminal::write("^C\n");
     if (!failure.sent) return;
     say(read ? "Interrupted." : "Interrupted; the command may still take effect.");
-    connect_anew();
+    reconnect();
   }
 
-  // What nobody waits for any more would come on the old connection.
-  void connect_anew() {
+  // Reconnects after Ctrl-C, because the abandoned reply would still arrive on the old connection.
+  void reconnect() {
     interrupted() = false;
     (void)connection_.connect();
     interrupted() = true;
   }
 
   void show_elapsed(std::chrono::steady_clock::duration elapsed) const {
-    constexpr auto kWorthTelling = std::chrono::milliseconds(500);
-    if (output_.format != OutputFormat::kTerminal || elapsed < kWorthTelling) return;
+    constexpr auto kShownTimeMin = std::chrono::milliseconds(500);
+    if (output_.format != OutputFormat::kTerminal || elapsed < kShownTimeMin) return;
     show(fmt::format("({:.2f}s)\n", std::chrono::duration<double>(elapsed).count()));
   }
 
   static void show(std::string_view text) { Terminal::write(text, &interrupted()); }
-  void say(std::string_view text) const { tell(text, Colour::kDim); }
+  void say(std::string_view text) const { print_message(text, Colour::kDim); }
   void complain(std::string_view text) {
     has_failed_ = true;
-    tell(text, Colour::kRed);
+    print_message(text, Colour::kRed);
   }
-  void tell(std::string_view text, Colour colour) const {
+  void print_message(std::string_view text, Colour colour) const {
     const std::string lines = wrapped(text, {.columns = Terminal::size().columns, .columns_of = &columns_of});
     Terminal::write((colours_ ? coloured(lines, colour) : lines) + "\n");
   }
@@ -347,7 +350,7 @@ class Interactive {
   ReplyPairs pairs_;
   OutputStyle output_;
   bool colours_;
-  bool has_failed_ = false;  // the line that is being run
+  bool has_failed_ = false;  // True if the current line has failed.
   LineEditor editor_;
 };
 

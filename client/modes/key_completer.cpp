@@ -9,28 +9,28 @@ namespace ringhold::client {
 
 namespace {
 
-// No further SCAN is sent after this time, which a person still takes for an answer to the key.
+// No further SCAN is sent after this time, so that Tab still feels responsive.
 constexpr std::chrono::milliseconds kKeySearchTime{400};
-// For a silent server. Ctrl-C cannot end this wait, since it is a key of the editor.
+// The timeout for a silent server. Ctrl-C cannot end this wait, because the editor reads it as a key.
 constexpr std::chrono::milliseconds kKeySearchTimeout{2000};
-// One step keeps a shard busy for about a millisecond.
-constexpr std::uint32_t kKeySearchStep = 10'000;
-// With more matches than this, the search stops early: their names would only be thrown away.
+// The COUNT of each SCAN. One such SCAN keeps a shard busy for about a millisecond.
+constexpr std::uint32_t kKeysPerScan = 10'000;
+// The search stops early after this many matches, because further names would only be discarded.
 constexpr std::uint64_t kKeyMatchesMax = 20'000;
 
 }  // namespace
 
-EditedLine::Candidates KeyCompleter::complete(const Session& session, const BegunKey& begun) {
+EditedLine::Candidates KeyCompleter::complete(const Session& session, const PartialKey& begun) {
   if (!search_ || search_->prefix != begun.prefix || search_->scan.done()) {
-    const KeyScan scan({.pattern = prefix_pattern(begun.prefix), .count = kKeySearchStep});
+    const KeyScan scan({.pattern = prefix_pattern(begun.prefix), .count = kKeysPerScan});
     search_ = Search{begun.prefix, scan, {}};
   }
-  if (const auto searched = go_on(session, *search_); !searched)
+  if (const auto searched = continue_search(session, *search_); !searched)
     return {.note = "Keys cannot be completed: " + printable(searched.error().message, kSentenceBytesMax)};
   return search_->matches.candidates(begun, search_->scan.done(), session.output.style.unicode_values);
 }
 
-Result<void> KeyCompleter::go_on(const Session& session, Search& search) {
+Result<void> KeyCompleter::continue_search(const Session& session, Search& search) {
   ConnectionOptions options = session.connection;
   options.timeout = kKeySearchTimeout;
   const auto connection = Connection::open(session.tls, options);

@@ -20,7 +20,7 @@ namespace {
 using Clock = std::chrono::steady_clock;
 constexpr auto kRedrawLineAfter = std::chrono::milliseconds(100);
 constexpr auto kPingPause = std::chrono::milliseconds(10);
-constexpr std::uint32_t kCountElsewhere = 100;
+constexpr std::uint32_t kCountWithoutTerminal = 100;
 
 double ms(LatencyHistogram::Duration duration) {
   return std::chrono::duration<double, std::milli>(duration).count();
@@ -41,11 +41,12 @@ std::string as_json(const LatencyHistogram& seen, const std::string& address) {
                      ms(seen.percentile(0.99)), ms(seen.max()));
 }
 
-// One line that is drawn over itself.
-class Line {
+// A line that is redrawn in place.
+class LiveLine {
  public:
-  explicit Line(bool live) : live_(live) {
-    if (isatty(STDIN_FILENO) == 1 && live_) terminal_.set(Terminal::Mode::kQuiet);  // no "^C" within the line
+  explicit LiveLine(bool live) : live_(live) {
+    // Turn off echo, so that no "^C" appears within the line.
+    if (isatty(STDIN_FILENO) == 1 && live_) terminal_.set(Terminal::Mode::kQuiet);
   }
   void draw(const LatencyHistogram& seen, bool last) {
     if (!live_ || (!last && Clock::now() - drawn_ < kRedrawLineAfter)) return;
@@ -73,12 +74,12 @@ int run_latency(const Session& session, const Repetition& repetition) {
   const bool csv = session.output.format == OutputFormat::kCsv;
   const bool terminal = isatty(STDOUT_FILENO) == 1;
   const bool live = terminal && !json && !csv && Terminal::can_edit();
-  const std::uint32_t count = repetition.count == 0 && !terminal ? kCountElsewhere : repetition.count;
+  const std::uint32_t count = repetition.count == 0 && !terminal ? kCountWithoutTerminal : repetition.count;
 
   LatencyHistogram seen;
   std::optional<Error> lost;
   {
-    Line line(live);
+    LiveLine line(live);
     const std::vector<std::string> ping = {"PING"};
     while (!interrupted() && (count == 0 || seen.count() < count)) {
       const auto begun = Clock::now();
@@ -99,7 +100,7 @@ int run_latency(const Session& session, const Repetition& repetition) {
     line.draw(seen, true);
   }
   if (json) print(as_json(seen, to.address.text()) + "\n");
-  if (csv)  // the columns of redis-cli
+  if (csv)  // These are the same columns as in redis-cli.
     print(fmt::format("{:.3f},{:.3f},{:.3f},{}\n", ms(seen.min()), ms(seen.max()), ms(seen.average()),
                       seen.count()));
   if (!json && !csv && !live) print(describe(seen) + "\n");

@@ -12,15 +12,18 @@ namespace ringhold::client {
 Result<void> LiveConnection::connect() {
   auto opened = Connection::open(session_.tls, session_.connection);
   if (!opened) return opened.error();
-  if (const auto agreed = agree_again(**opened); !agreed) return agreed.error();
+  if (const auto agreed = restore_session_state(**opened); !agreed) return agreed.error();
   connection_ = std::move(*opened);
   queued_database_.reset();
-  connection_->set_timeout(std::chrono::milliseconds{0});  // a person can press Ctrl-C
+  // Replies have no timeout, because the user can press Ctrl-C instead.
+  connection_->set_timeout(std::chrono::milliseconds{0});
   return {};
 }
 
 Result<void> LiveConnection::connect_to(const ConnectionOptions& to) {
-  transaction_.abort();  // also if this fails: the next lines were meant for the other server
+  // Abort an open transaction even if connecting fails, because the next lines were meant for the other
+  // server.
+  transaction_.abort();
   auto before = std::exchange(connection_, nullptr);
   const ConnectionOptions old = std::exchange(session_.connection, to);
   auto connected = connect();
@@ -31,14 +34,15 @@ Result<void> LiveConnection::connect_to(const ConnectionOptions& to) {
   return connected;
 }
 
-Result<void> LiveConnection::agree_again(Connection& connection) const {
-  // The server's opinion of our certificate comes with its first answer only (TLS 1.3), whatever that is.
+Result<void> LiveConnection::restore_session_state(Connection& connection) const {
+  // In TLS 1.3, a refusal of the client's certificate arrives only with the first reply, so send a PING.
   if (const auto pong = connection.call(std::vector<std::string>{"PING"}); !pong) return pong.error();
-  if (name_.empty()) return {};
-  const auto reply = connection.call(std::vector<std::string>{"CLIENT", "SETNAME", name_});
+  if (client_name_.empty()) return {};
+  const auto reply = connection.call(std::vector<std::string>{"CLIENT", "SETNAME", client_name_});
   if (!reply) return reply.error();
   if (!reply->is_error()) return {};
-  return Error{fmt::format("{}: CLIENT SETNAME {} was refused: {}", address().text(), name_, reply->text)};
+  return Error{
+      fmt::format("{}: CLIENT SETNAME {} was refused: {}", address().text(), client_name_, reply->text)};
 }
 
 void LiveConnection::drop() {
@@ -47,7 +51,8 @@ void LiveConnection::drop() {
   transaction_.abort();
 }
 
-// This is the only check of the connection: after a second one, an admitted command could go to a new one.
+// This is the only place that checks whether the connection is still open. After a second check, a command
+// that belongs to a transaction could be sent on a new connection, outside the transaction.
 std::optional<ReplyValue> LiveConnection::withhold(std::span<const std::string> args) {
   was_closed_ = connection_ && !connection_->check();
   if (was_closed_) drop();
@@ -66,7 +71,7 @@ std::optional<LiveConnection::Failure> LiveConnection::connect_if_needed() {
     drop();
     return Failure{made.error().message, false};
   }
-  renewed_ = was_closed_;
+  has_reconnected_ = was_closed_;
   return std::nullopt;
 }
 
@@ -80,21 +85,21 @@ std::optional<LiveConnection::Failure> LiveConnection::call(std::span<const std:
   }
   reply = std::move(*got);
   if (reply.is_error() && transaction_.has_just_opened()) transaction_.abort();
-  note(args, reply);
+  record_session_state(args, reply);
   return std::nullopt;
 }
 
-std::optional<LiveConnection::Failure> LiveConnection::ask_about_channels(std::span<const std::string> args,
-                                                                          const MessageSink& show) {
+std::optional<LiveConnection::Failure> LiveConnection::send_channel_command(std::span<const std::string> args,
+                                                                            const MessageSink& show) {
   if (auto failure = connect_if_needed()) return failure;
-  const auto listens = client::ask_about_channels(*connection_, args, show);
+  const auto listens = client::send_channel_command(*connection_, args, show);
   if (listens && !*listens) return std::nullopt;
   const auto ended = listens ? listen(*connection_, show) : Result<void>(listens.error());
   drop();
   return Failure{ended ? "interrupted" : ended.error().message, true};
 }
 
-void LiveConnection::note(std::span<const std::string> args, const ReplyValue& reply) {
+void LiveConnection::record_session_state(std::span<const std::string> args, const ReplyValue& reply) {
   ConnectionOptions& options = session_.connection;
   if (equals_ignore_case(args[0], "exec") || equals_ignore_case(args[0], "discard")) {
     if (!reply.elements.empty()) options.database = next_database();
@@ -111,12 +116,12 @@ void LiveConnection::note(std::span<const std::string> args, const ReplyValue& r
         options.credentials = Credentials{.user = args[i + 1], .password = args[i + 2]};
         i += 2;
       } else if (equals_ignore_case(args[i], "setname") && i + 1 < args.size()) {
-        name_ = args[++i];
+        client_name_ = args[++i];
       }
     }
   } else if (equals_ignore_case(args[0], "client") && args.size() == 3 &&
              equals_ignore_case(args[1], "setname")) {
-    name_ = args[2];
+    client_name_ = args[2];
   } else if (equals_ignore_case(args[0], "select") && args.size() == 2) {
     const auto number = static_cast<std::uint32_t>(parse_uint64(args[1]).value_or(0));
     if (reply.text == "QUEUED") {
@@ -127,11 +132,11 @@ void LiveConnection::note(std::span<const std::string> args, const ReplyValue& r
   } else if (equals_ignore_case(args[0], "shutdown")) {
     drop();
   } else if (equals_ignore_case(args[0], "reset") && args.size() == 1) {
-    options.version = at_start_.version;
-    options.credentials = at_start_.credentials;
-    options.database = at_start_.database;
-    name_.clear();
-    drop();  // the next one begins as the first did
+    options.version = initial_options_.version;
+    options.credentials = initial_options_.credentials;
+    options.database = initial_options_.database;
+    client_name_.clear();
+    drop();  // The next connection starts with the original options.
   }
 }
 

@@ -92,14 +92,14 @@ Result<TunnelOptions> tunnel_options(const CommandWords& words) {
                        .program = words.program.value_or(std::vector<std::string>())};
 }
 
-// Options that are made into something else when all have been read.
-struct Texts {
-  std::string watch;  // durations that have no default to show
+// Options that are kept as text, and converted after all options have been read.
+struct UnparsedOptions {
+  std::string watch;  // The durations are kept as text, so that --help shows no default for them.
   std::string interval;
   std::string duration;
   std::string samples;
   std::string url;
-  std::string host;  // parts of the address
+  std::string host;  // `host` and the next field are the two parts of the address.
   std::string port;
   std::string password;
   bool tls = true;
@@ -128,7 +128,7 @@ void declare_script_options(CommandLine& line, ClientOptions& options) {
               "With --pipe: seconds to wait for a silent server; 0: for ever");
 }
 
-void declare(CommandLine& line, ClientOptions& options, Texts& texts) {
+void declare(CommandLine& line, ClientOptions& options, UnparsedOptions& texts) {
   line.address("addr", options.address, "HOST:PORT of a proxy or a data server");
   line.text("url,-u", texts.url, "rediss://USER:PASS@HOST:PORT/DB as in redis-cli; every part is optional");
   line.text("host", texts.host, "The host alone; also -h HOST, as in redis-cli");
@@ -197,12 +197,13 @@ bool has_default_certificate(const ClientOptions& options, const Settings& setti
   return options.cert_file == settings.cert_file() && options.key_file == settings.key_file();
 }
 
-// Who has a password may do without a certificate: then the default one need not exist, or be readable.
+// A client with a password does not need a certificate, so the default certificate is dropped if it is
+// missing or unusable.
 void drop_missing_certificate(ClientOptions& options, const Settings& settings) {
   if (!has_default_certificate(options, settings)) return;
   const bool missing =
       access(settings.cert_file().c_str(), F_OK) != 0 && access(settings.key_file().c_str(), F_OK) != 0;
-  // The local cluster's certificate would only be refused by a cluster with another CA.
+  // The local cluster's certificate is useless with another CA, because that CA's cluster would refuse it.
   std::error_code unreadable;
   const bool is_foreign = settings.local_certs && !options.names_certificate &&
                           !std::filesystem::equivalent(options.ca_file, settings.ca_file(), unreadable);
@@ -211,14 +212,14 @@ void drop_missing_certificate(ClientOptions& options, const Settings& settings) 
   options.key_file.clear();
 }
 
-// Decides which certificate is shown, if the command line names none. An error if that one cannot be used.
+// Chooses the certificate if the command line names none. Fails if the chosen certificate cannot be used.
 Result<void> choose_certificate(ClientOptions& options, const Settings& settings, const CommandWords& words) {
   const std::string& folder = settings.named_certs.empty() ? settings.certs : settings.named_certs;
   options.names_certificate = find_last_option(words.options, {"--cert", "--key"}) ||
                               options.cert_file != folder + "/client.crt" ||
                               options.key_file != folder + "/client.key";
   if (options.cert_file.empty() && !find_last_option(words.options, {"--key"})) options.key_file.clear();
-  // After the loss of all machines there may be an archive, and no certificates yet.
+  // After all machines were lost, there may be an archive but no certificates yet.
   if (words.is(SubcommandKind::kTransfer) && reads_only_archive(words.command)) return {};
   const bool needs_admin = words.subcommand != nullptr && words.subcommand->needs_admin;
   if (options.wants_password()) {
@@ -226,8 +227,8 @@ Result<void> choose_certificate(ClientOptions& options, const Settings& settings
   } else if ((needs_admin || options.hotkeys || words.is(SubcommandKind::kEvents) ||
               words.is(SubcommandKind::kCluster) || words.is(SubcommandKind::kStatus)) &&
              !options.names_certificate) {
-    // --hotkeys, `status`, `events` and `cluster show` also work without the role, unless the user
-    // `default` is off.
+    // --hotkeys, `status`, `events` and `cluster show` also work without the role admin, unless the user
+    // `default` is disabled.
     auto chosen = prefer_admin_certificate(settings, options.cert_file, options.key_file);
     if (!chosen && needs_admin) return chosen;
   }
@@ -236,9 +237,10 @@ Result<void> choose_certificate(ClientOptions& options, const Settings& settings
   return {};
 }
 
-// Each part of the URL counts like its option at the place of -u. `all` are the options in their order.
-Result<void> take_url(const std::vector<std::string>& all, const CommandWords& words, Texts& texts,
-                      ClientOptions& options) {
+// Each part of the URL acts like the corresponding option given at the position of -u. `all` holds all
+// options in order.
+Result<void> apply_url(const std::vector<std::string>& all, const CommandWords& words, UnparsedOptions& texts,
+                       ClientOptions& options) {
   if (texts.url.empty()) return {};
   const auto url = parse_server_url(texts.url);
   if (!url) return Error{"-u: " + url.error().message};
@@ -264,8 +266,8 @@ Result<void> take_url(const std::vector<std::string>& all, const CommandWords& w
   return {};
 }
 
-// -h and -p, each of which may be given alone.
-Result<void> take_address(const Texts& texts, Address& address) {
+// Applies -h and -p, either of which may be given alone.
+Result<void> apply_host_and_port(const UnparsedOptions& texts, Address& address) {
   if (texts.host.empty() && texts.port.empty()) return {};
   const std::string host = texts.host.empty() ? address.host : texts.host;
   const std::string port = texts.port.empty() ? std::to_string(address.port) : texts.port;
@@ -280,8 +282,8 @@ Result<std::chrono::milliseconds> take_pause(const std::string& name, const std:
   if (!pause) return Error{name + ": " + pause.error().message};
   return pause;
 }
-Result<void> take_texts(const Texts& texts, ClientOptions& options) {
-  if (const auto taken = take_address(texts, options.address); !taken) return taken.error();
+Result<void> parse_remaining_options(const UnparsedOptions& texts, ClientOptions& options) {
+  if (const auto taken = apply_host_and_port(texts, options.address); !taken) return taken.error();
   if (!texts.password.empty()) options.password = texts.password;
   if (!texts.watch.empty()) {
     const auto watch = take_pause("--watch", texts.watch);
@@ -306,7 +308,8 @@ Result<void> take_texts(const Texts& texts, ClientOptions& options) {
   return {};
 }
 
-// `given`, behind what the surroundings say: the last one counts.
+// Returns the options from the environment and the configuration file, followed by `given`. The last
+// occurrence of an option wins.
 std::vector<std::string> with_settings(const std::vector<std::string>& given, const Settings& settings) {
   std::vector<std::string> all = settings.arguments;
   if (!settings.config_file.empty() && !find_last_option(given, {"--config"}))
@@ -319,7 +322,8 @@ std::vector<std::string> with_settings(const std::vector<std::string>& given, co
   return all;
 }
 
-// `ringhold --complete LINE`, for the completion of shells: the words that may stand at the end of LINE.
+// Implements `ringhold --complete LINE` for shell completion. It prints the candidates for the last word of
+// LINE.
 int print_completion(std::string_view line) {
   const bool first = line.find(' ') == std::string_view::npos;
   for (const std::string& word : complete_command(line).words) {
@@ -327,13 +331,13 @@ int print_completion(std::string_view line) {
     const bool known = std::any_of(rows.begin(), rows.end(), [&word](const CommandRow& row) {
       return equals_ignore_case(row.name, word);
     });
-    // The prompt has words of its own.
+    // Leave out the words that only the prompt understands.
     if (!first || known || subcommand_named(word) != nullptr) fmt::print("{}\n", word);
   }
   return 0;
 }
 
-// The options that say what to do, in place of a command.
+// Returns the given options that select a mode instead of a command.
 std::vector<std::string> modes_of(const ClientOptions& options) {
   std::vector<std::string> modes;
   if (options.latency) modes.emplace_back("--latency");
@@ -347,12 +351,12 @@ std::vector<std::string> modes_of(const ClientOptions& options) {
   return modes;
 }
 
-// What is of no use together; empty if there is nothing.
+// Returns an error message for options that cannot be combined, or an empty string.
 std::string describe_misuse(const ClientOptions& options, const CommandWords& words) {
   if (words.is(SubcommandKind::kTransfer)) {
-    if (words.misplaced.empty()) return "";
-    return fmt::format("{0} cannot stand before '{1}'; the options of '{1}' go after it", words.misplaced,
-                       words.command.front());
+    if (words.misplaced_option.empty()) return "";
+    return fmt::format("{0} cannot stand before '{1}'; the options of '{1}' go after it",
+                       words.misplaced_option, words.command.front());
   }
   if (words.subcommand != nullptr && !words.listens() && !words.is(SubcommandKind::kEvents) &&
       std::ranges::count(words.command, "") > 0)
@@ -402,8 +406,9 @@ std::string describe_misuse(const ClientOptions& options, const CommandWords& wo
   return "";
 }
 
-// Warns of what the environment or the file of options asks for in vain. `given` is the command line.
-void warn_of_ignored_settings(const ClientOptions& options, const Texts& texts,
+// Warns about settings in the environment or the configuration file that have no effect. `given` is the
+// command line.
+void warn_of_ignored_settings(const ClientOptions& options, const UnparsedOptions& texts,
                               const std::vector<std::string>& given) {
   const auto warn_if_empty = [&given](const char* variable, std::initializer_list<std::string_view> rivals) {
     if (is_set_but_empty(variable) && !find_last_option(given, rivals))
@@ -429,9 +434,9 @@ Result<std::chrono::milliseconds> parse_pause(const std::string& text) {
 
 std::variant<ClientOptions, int> parse_options(int argc, const char* const* argv) {
   if (argc == 3 && argv[1] == std::string_view("--complete")) return print_completion(argv[2]);
-  CommandWords words = sort_words(argc, argv);
+  CommandWords words = split_command_line(argc, argv);
   if (words.transfer_help) return run_transfer_help(words.command);
-  if (const std::string help = asked_subcommand_help(words); !help.empty()) {
+  if (const std::string help = requested_subcommand_help(words); !help.empty()) {
     fmt::print("{}", help);
     return 0;
   }
@@ -442,29 +447,30 @@ std::variant<ClientOptions, int> parse_options(int argc, const char* const* argv
   ClientOptions options;
   CommandLine line("ringhold", summary());
   if (has_stray_url(words)) return line.usage_error("a URL goes after -u, as a word of its own");
-  if (!words.absent.empty())
-    return line.usage_error(
-        fmt::format("{} is an option of redis-cli only: {}", words.absent, replacement_of(words.absent)));
+  if (!words.unsupported_option.empty())
+    return line.usage_error(fmt::format("{} is an option of redis-cli only: {}", words.unsupported_option,
+                                        replacement_of(words.unsupported_option)));
   const Settings settings = find_settings();
   options.ca_file = settings.ca_file();
   options.cert_file = settings.cert_file();
   options.key_file = settings.key_file();
-  Texts texts;
+  UnparsedOptions texts;
   declare(line, options, texts);
   declare_script_options(line, options);
   const std::vector<std::string> all = with_settings(words.options, settings);
   std::vector<const char*> arguments = {argv[0]};
   for (const std::string& word : all) arguments.push_back(word.c_str());
   if (const auto code = line.parse(static_cast<int>(arguments.size()), arguments.data())) return *code;
-  if (!settings.wrong.empty()) return line.usage_error(settings.wrong);
-  if (const auto taken = take_url(all, words, texts, options); !taken)
+  if (!settings.error_message.empty()) return line.usage_error(settings.error_message);
+  if (const auto taken = apply_url(all, words, texts, options); !taken)
     return line.usage_error(taken.error().message);
-  if (const auto taken = take_texts(texts, options); !taken) return line.usage_error(taken.error().message);
+  if (const auto taken = parse_remaining_options(texts, options); !taken)
+    return line.usage_error(taken.error().message);
   if (int{options.json} + int{options.csv} + int{options.raw} + int{options.no_raw} > 1) {
     return line.usage_error("--json, --csv, --raw and --no-raw exclude each other");
   }
-  if (const std::string wrong = describe_misuse(options, words); !wrong.empty())
-    return line.usage_error(wrong);
+  if (const std::string error_message = describe_misuse(options, words); !error_message.empty())
+    return line.usage_error(error_message);
   if (words.listens()) {
     const auto tunnel = tunnel_options(words);
     if (!tunnel) return line.usage_error(tunnel.error().message);

@@ -18,7 +18,8 @@ namespace ringhold::client {
 
 namespace {
 
-// Goes on to the next line that is not blank, as far as there is any by now.
+// Consumes lines up to the next non-blank line, without waiting for input. Returns true if there is such a
+// line.
 bool skip_blank_lines(LineReader& lines) {
   for (bool more = true;;) {
     std::string_view line;
@@ -31,14 +32,15 @@ bool skip_blank_lines(LineReader& lines) {
   }
 }
 
-// The commands before a fault of the input are run, and their replies shown.
+// Finishes the commands that came before an error in the input and shows their replies, then returns the
+// error.
 Error stop_at(Error fault, PipedCommands& commands) {
   const auto drained = commands.drain();
   if (!drained) return drained.error();
   return fault;
 }
 
-// False: it was the last line to be run.
+// Returns false if no further line should be run.
 Result<bool> run_line(std::string_view line, const LineReader& lines, bool is_terminal,
                       PipedCommands& commands) {
   const std::uint64_t number = lines.lines();
@@ -48,8 +50,9 @@ Result<bool> run_line(std::string_view line, const LineReader& lines, bool is_te
                           number, why)},
         commands);
   };
-  if (is_terminal && line.size() >= Terminal::kCutLineBytes) return stop("it is too long for a terminal");
-  if (lines.has_doubtful_end()) return stop("a carriage return outside of quotes");
+  if (is_terminal && line.size() >= Terminal::kKernelLineBytesMax)
+    return stop("it is too long for a terminal");
+  if (lines.has_ambiguous_end()) return stop("a carriage return outside of quotes");
   const auto command = parse_typed_command(line);
   if (!command && may_continue(line)) return stop(command.error().message);
   if (!command) {
@@ -64,7 +67,8 @@ Result<bool> run_line(std::string_view line, const LineReader& lines, bool is_te
   return !commands.listens();
 }
 
-// `run_arrived` runs the whole commands that `reader` has, and returns false after the last one.
+// Reads the input and runs its commands. `run_arrived` runs the complete commands that `reader` has buffered,
+// and returns false to stop.
 template <typename Reader, typename Run>
 Result<void> run_input(int input, Reader& reader, PipedCommands& commands, const Run& run_arrived) {
   for (bool more = true; more;) {
@@ -91,8 +95,8 @@ Result<void> run_lines(int input, PipedCommands& commands) {
     }
     return true;
   });
-  // The shell would run the rest of a paste.
-  if ((!done || commands.has_stopped()) && is_terminal) Terminal::drop_burst();
+  // Discard the rest of a paste, because the shell would run it otherwise.
+  if ((!done || commands.has_stopped()) && is_terminal) Terminal::drop_pasted_input();
   if (!done || !commands.listens()) return done;
   if (const std::uint64_t last = lines.lines(); skip_blank_lines(lines))
     commands.count_error(fmt::format("not run, nor what follows: line {} listens until Ctrl-C", last),
@@ -106,10 +110,10 @@ Result<bool> run_requests(ProtocolReader& reader, PipedCommands& commands) {
     if (!found) return stop_at(found.error(), commands);
     if (!*found) return true;
     if (is_quit(args)) return false;
-    // No reply is printed anyway, and without replies errors would go unnoticed.
+    // Skip CLIENT REPLY. No reply is printed anyway, and without replies errors would go unnoticed.
     if (args.size() == 3 && equals_ignore_case(args[0], "client") && equals_ignore_case(args[1], "reply"))
       continue;
-    const auto taken = is_about_channels(args)
+    const auto taken = is_channel_command(args)
                            ? commands.refuse(args[0], "--pipe cannot listen to messages", reader.commands())
                            : commands.add(args, reader.commands());
     if (!taken) return taken.error();
@@ -121,26 +125,26 @@ std::string counted(std::uint64_t number, std::string_view what) {
   return fmt::format("{} {}{}", count_text(static_cast<double>(number)), what, number == 1 ? "" : "s");
 }
 
-// For people who watched, and for everybody whose commands have failed.
-void sum_up(const ProgressFigures& figures, const Progress& progress) {
+// Prints a summary if progress was shown, or if any command has failed.
+void print_summary(const ProgressStats& stats, const Progress& progress) {
   const double seconds = std::max(progress.elapsed().count(), 1e-3);
-  if (figures.errors > kErrorsReportedMax) {
-    fmt::print(stderr, "ringhold: ... and {} more\n", counted(figures.errors - kErrorsReportedMax, "error"));
+  if (stats.errors > kErrorsReportedMax) {
+    fmt::print(stderr, "ringhold: ... and {} more\n", counted(stats.errors - kErrorsReportedMax, "error"));
   }
-  if (figures.errors > 0) {
-    fmt::print(stderr, "ringhold: {} of {} failed\n", count_text(static_cast<double>(figures.errors)),
-               counted(figures.commands, "command"));
+  if (stats.errors > 0) {
+    fmt::print(stderr, "ringhold: {} of {} failed\n", count_text(static_cast<double>(stats.errors)),
+               counted(stats.commands, "command"));
   } else if (progress.was_shown()) {
-    fmt::print(stderr, "{} in {:.1f} s, {}/s, no errors\n", counted(figures.commands, "command"), seconds,
-               count_text(static_cast<double>(figures.commands) / seconds));
+    fmt::print(stderr, "{} in {:.1f} s, {}/s, no errors\n", counted(stats.commands, "command"), seconds,
+               count_text(static_cast<double>(stats.commands) / seconds));
   }
 }
 
 int conclude(const Result<void>& done, PipedCommands& commands, const Progress& progress) {
   commands.finish();
-  if (done || commands.figures().errors > kErrorsReportedMax) sum_up(commands.figures(), progress);
+  if (done || commands.stats().errors > kErrorsReportedMax) print_summary(commands.stats(), progress);
   if (!done) return report(done.error());
-  return commands.figures().errors > 0 ? kExitFailed : kExitOk;
+  return commands.stats().errors > 0 ? kExitFailed : kExitOk;
 }
 
 }  // namespace
@@ -163,9 +167,9 @@ int run_protocol(const Session& session, int input, std::chrono::seconds timeout
   ProtocolReader reader(input);
   auto done = run_input(input, reader, commands, [&] { return run_requests(reader, commands); });
   const int code = conclude(done, commands, progress);
-  // Scripts look for this line of redis-cli.
-  const ProgressFigures& figures = commands.figures();
-  return print(fmt::format("errors: {}, replies: {}\n", figures.errors + (done ? 0 : 1), figures.commands))
+  // Scripts look for this line, which redis-cli prints.
+  const ProgressStats& stats = commands.stats();
+  return print(fmt::format("errors: {}, replies: {}\n", stats.errors + (done ? 0 : 1), stats.commands))
              ? code
              : kExitFailed;
 }

@@ -16,10 +16,10 @@ namespace ringhold::client {
 
 namespace {
 
-// Commands are sent ahead of their replies up to these bounds; the servers' own are of this order.
-const std::size_t kAheadCommandsMax = limits::kInFlightCommandsMax;
-constexpr std::size_t kAheadBytesMax = limits::kInFlightBytesMax;
-// What is sent in one go.
+// Commands are pipelined up to these limits, which match the servers' own limits.
+const std::size_t kPipelinedCommandsMax = limits::in_flight_commands_max;
+constexpr std::size_t kPipelinedBytesMax = limits::kInFlightBytesMax;
+// Commands are flushed in batches of about this size.
 constexpr std::size_t kSendBytes = 32 * limits::kKiB;
 // Replies are printed in pieces of about this size.
 constexpr std::size_t kPrintBytes = 64 * limits::kKiB;
@@ -33,54 +33,58 @@ bool may_change_rights(std::string_view name) {
 
 Result<void> PipedCommands::add(const std::vector<std::string>& args, std::uint64_t number) {
   last_number_ = number;
-  // Otherwise the user could not be told that a transaction on a lost connection has done nothing.
-  if (transaction_.is_open() && sent_.empty() && !connection_.check())
-    return Error{
-        fmt::format("the connection was lost; {} {} was not sent, nor what follows", unit(), number)};
+  // Check the connection before sending. Only then can the user be told for certain that a transaction on a
+  // lost connection has done nothing.
+  if (transaction_.is_open() && awaiting_reply_.empty() && !connection_.check())
+    return Error{fmt::format("the connection was lost; {} {} was not sent, nor what follows", position_noun(),
+                             number)};
   if (const auto withheld = transaction_.admit(args)) {
     if (auto drained = drain(); !drained) return drained;
-    ++figures_.commands;
+    ++stats_.commands;
     show(withheld->reply, {number, 0, {}});
     return withheld->ends ? connection_.discard_transaction() : Result<void>();
   }
   if (transaction_.has_just_opened()) return open_transaction(args, number);
-  if (is_about_channels(args)) return ask_about_channels(args, number);
+  if (is_channel_command(args)) return send_channel_command(args, number);
   if (may_change_rights(args[0])) accepts_multi_ = false;
   if (input_ == Input::kLines && may_block(args)) connection_.set_timeout(std::chrono::milliseconds{0});
   return send(args, number);
 }
 
-// After a refused MULTI, the server would run the next commands one by one, so they wait for its reply. That
-// is done once for a run of transactions: otherwise each would cost a round trip, and a commit of its own.
+// Sends MULTI. After a refused MULTI, the server would run the next commands individually, so they wait for
+// the reply to MULTI. In a series of transactions only the first transaction waits. Otherwise each
+// transaction would cost a round trip and its own commit.
 Result<void> PipedCommands::open_transaction(const std::vector<std::string>& args, std::uint64_t number) {
   if (auto sent = send(args, number); !sent) return sent;
   if (accepts_multi_ && args.size() == 1 && equals_ignore_case(args[0], "multi")) return {};
   if (auto drained = drain(); !drained) return drained;
-  accepts_multi_ = !was_error_;
-  if (was_error_) transaction_.abort();
+  accepts_multi_ = !was_last_reply_error_;
+  if (was_last_reply_error_) transaction_.abort();
   return {};
 }
 
 Result<void> PipedCommands::send(const std::vector<std::string>& args, std::uint64_t number) {
-  constexpr std::size_t kArgumentOverhead = 16;  // "$12\r\n...\r\n"
+  constexpr std::size_t kArgumentOverhead = 16;  // For "$12\r\n" and the final "\r\n".
   connection_.queue(args);
   std::size_t bytes = 0;
   for (const std::string& arg : args) bytes += arg.size() + kArgumentOverhead;
   const bool text = output_.format != OutputFormat::kJson && replies_with_text(args);
   const bool is_judged = stops_at_error_ && equals_ignore_case(args[0], "exec");
-  sent_.push_back({number, bytes, text || is_judged ? args : std::vector<std::string>{}});
+  awaiting_reply_.push_back({number, bytes, text || is_judged ? args : std::vector<std::string>{}});
   unsent_bytes_ += bytes;
-  ahead_bytes_ += bytes;
+  in_flight_bytes_ += bytes;
   if (stops_at_error_) return receive_until(0, 0);
   if (unsent_bytes_ >= kSendBytes) {
     if (const auto flushed = flush(); !flushed) return flushed.error();
   }
-  if (sent_.size() < kAheadCommandsMax && ahead_bytes_ < kAheadBytesMax) return {};
-  return receive_until(sent_.size() / 2, kAheadBytesMax / 2);
+  if (awaiting_reply_.size() < kPipelinedCommandsMax && in_flight_bytes_ < kPipelinedBytesMax) return {};
+  return receive_until(awaiting_reply_.size() / 2, kPipelinedBytesMax / 2);
 }
 
 Result<void> PipedCommands::drain() {
-  accepts_multi_ = false;  // the input may pause now, for any time
+  // Forget that MULTI was accepted, because the input may now pause, and the user's rights may change
+  // meanwhile.
+  accepts_multi_ = false;
   if (auto received = receive_until(0, 0); !received) return received;
   return print_pending();
 }
@@ -94,12 +98,13 @@ Result<void> PipedCommands::refuse(std::string_view line, const std::string& why
   return {};
 }
 
-// These have one answer for each channel, so they cannot be counted like other replies.
-Result<void> PipedCommands::ask_about_channels(const std::vector<std::string>& args, std::uint64_t number) {
+// SUBSCRIBE and similar commands have one answer for each channel, so they cannot be counted like other
+// replies.
+Result<void> PipedCommands::send_channel_command(const std::vector<std::string>& args, std::uint64_t number) {
   if (auto drained = drain(); !drained) return drained;
   progress_.hide();
-  ++figures_.commands;
-  const auto listens = client::ask_about_channels(connection_, args, [&](const ReplyValue& message) {
+  ++stats_.commands;
+  const auto listens = client::send_channel_command(connection_, args, [&](const ReplyValue& message) {
     if (confirms_subscription(args, message)) catch_interrupts();
     show(message, {number, 0, {}});
     return print_pending().ok();
@@ -117,7 +122,7 @@ Result<void> PipedCommands::listen() {
 }
 
 void PipedCommands::count_error(const std::string& why, std::uint64_t number) {
-  ++figures_.commands;
+  ++stats_.commands;
   report_error(why, number);
 }
 
@@ -125,16 +130,16 @@ void PipedCommands::finish() {
   (void)print_pending();
   progress_.hide();
   if (has_stopped() && !listens_)
-    report(Error{fmt::format("stopped at {} {}: nothing after it was sent", unit(), last_number_)});
+    report(Error{fmt::format("stopped at {} {}: nothing after it was sent", position_noun(), last_number_)});
   if (!transaction_.is_open()) return;
-  figures_.errors = std::max<std::uint64_t>(figures_.errors, 1);
-  report(Error{fmt::format("the transaction ends at {} {} without EXEC: nothing of it was executed", unit(),
-                           last_number_)});
+  stats_.errors = std::max<std::uint64_t>(stats_.errors, 1);
+  report(Error{fmt::format("the transaction ends at {} {} without EXEC: nothing of it was executed",
+                           position_noun(), last_number_)});
 }
 
 void PipedCommands::record_bytes(std::uint64_t bytes) {
-  figures_.bytes = bytes;
-  progress_.update(figures_);
+  stats_.bytes = bytes;
+  progress_.update(stats_);
 }
 
 Result<void> PipedCommands::flush() {
@@ -146,28 +151,28 @@ Result<void> PipedCommands::receive_until(std::size_t commands, std::size_t byte
   if (unsent_bytes_ > 0) {
     if (auto flushed = flush(); !flushed) return flushed;
   }
-  while (!sent_.empty() && (sent_.size() > commands || ahead_bytes_ > bytes)) {
+  while (!awaiting_reply_.empty() && (awaiting_reply_.size() > commands || in_flight_bytes_ > bytes)) {
     auto reply = connection_.receive();
     if (!reply) {
-      return Error{fmt::format("{}; the replies from {} {} on are missing", reply.error().message, unit(),
-                               sent_.front().number)};
+      return Error{fmt::format("{}; the replies from {} {} on are missing", reply.error().message,
+                               position_noun(), awaiting_reply_.front().number)};
     }
     hide_echoed_url(*reply);
-    ++figures_.commands;
-    show(*reply, sent_.front());
-    ahead_bytes_ -= sent_.front().bytes;
-    sent_.pop_front();
+    ++stats_.commands;
+    show(*reply, awaiting_reply_.front());
+    in_flight_bytes_ -= awaiting_reply_.front().bytes;
+    awaiting_reply_.pop_front();
     if (unprinted_.size() < kPrintBytes) continue;
     if (auto printed = print_pending(); !printed) return printed;
   }
   return {};
 }
 
-void PipedCommands::show(const ReplyValue& reply, const Sent& command) {
-  was_error_ = reply.is_error();
-  if (input_ == Input::kLines && !(was_error_ && stops_at_error_))
+void PipedCommands::show(const ReplyValue& reply, const SentCommand& command) {
+  was_last_reply_error_ = reply.is_error();
+  if (input_ == Input::kLines && !(was_last_reply_error_ && stops_at_error_))
     unprinted_ += render_reply(reply, command.args, output_);
-  if (!was_error_) {
+  if (!was_last_reply_error_) {
     const auto failure = command.args.empty() ? std::nullopt : failure_of(command.args[0], reply);
     if (failure) report_error(*failure, command.number);
     return;
@@ -176,18 +181,18 @@ void PipedCommands::show(const ReplyValue& reply, const Sent& command) {
   report_error(reply.text, command.number);
 }
 
-// After what is printed already, for those who see both on one terminal.
+// Prints the pending replies first, so that replies and errors appear in order on a terminal.
 void PipedCommands::report_error(const std::string& why, std::uint64_t number) {
   constexpr std::size_t kErrorBytesMax = 300;
-  if (figures_.errors++ >= kErrorsReportedMax) return;
+  if (stats_.errors++ >= kErrorsReportedMax) return;
   (void)print_pending();
   progress_.hide();
-  report(Error{fmt::format("{} {}: {}", unit(), number, printable(why, kErrorBytesMax))});
+  report(Error{fmt::format("{} {}: {}", position_noun(), number, printable(why, kErrorBytesMax))});
 }
 
 Result<void> PipedCommands::print_pending() {
   if (unprinted_.empty()) return {};
-  progress_.hide_if_shared();
+  progress_.hide_if_stdout_is_terminal();
   const bool printed = print(unprinted_);
   unprinted_.clear();
   if (!printed) return Error{"cannot write to the standard output"};

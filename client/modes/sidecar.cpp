@@ -25,8 +25,8 @@ int report_system_error(const std::string& what, int error) {
   return report(Error{fmt::format("{}: {}", what, std::strerror(error))});
 }
 
-// Returns only in a grandchild of the program. A service manager signals all processes of a service, and the
-// program still needs the sidecar while it shuts down.
+// Forks again, and returns only in the grandchild. That process ignores stop signals, because a service
+// manager signals all processes of a service, and the program still needs the sidecar while it shuts down.
 void detach_sidecar() {
   ::setsid();
   for (const int number : {SIGHUP, SIGINT, SIGQUIT, SIGTERM, SIGUSR1, SIGUSR2}) std::signal(number, SIG_IGN);
@@ -37,14 +37,14 @@ void detach_sidecar() {
   if (sidecar != 0) std::_Exit(sidecar < 0 ? errno : 0);
 }
 
-// The errno of the child's fork, or 0.
+// Returns the errno of the child's fork(), or 0 on success.
 int wait_until_detached(pid_t child) {
   int status = 0;
   while (::waitpid(child, &status, 0) < 0 && errno == EINTR) continue;
   return WIFEXITED(status) ? WEXITSTATUS(status) : EINTR;
 }
 
-int become_program(std::vector<std::string>& program) {
+int exec_program(std::vector<std::string>& program) {
   std::vector<char*> arguments(program.size() + 1);
   for (std::size_t i = 0; i < program.size(); ++i) arguments[i] = program[i].data();
   ::execvp(program.front().c_str(), arguments.data());
@@ -67,7 +67,7 @@ int exec_with_sidecar(std::vector<std::string> program, const std::function<void
     return kExitOk;
   }
   const int error = child < 0 ? errno : wait_until_detached(child);
-  return error == 0 ? become_program(program) : report_system_error("cannot start the tunnel", error);
+  return error == 0 ? exec_program(program) : report_system_error("cannot start the tunnel", error);
 }
 
 }  // namespace ringhold::client

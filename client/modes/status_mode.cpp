@@ -43,10 +43,10 @@ Result<std::string> render(const Session& session, const std::string& document) 
   return table;
 }
 
-// Asks on one connection as long as it lasts.
-class Asker {
+// Requests the status, and reuses its connection for as long as that works.
+class StatusPoller {
  public:
-  explicit Asker(const Session& session) : session_(session) {
+  explicit StatusPoller(const Session& session) : session_(session) {
     session_.connection.interrupt = &interrupted();
   }
   Result<std::string> ask() {
@@ -65,16 +65,16 @@ class Asker {
   std::unique_ptr<Connection> connection_;
 };
 
-// A screen of its own, which leaves the terminal's content as it was.
-class Screen {
+// The terminal's alternate screen, which leaves the normal screen's content untouched.
+class AlternateScreen {
  public:
-  Screen() {
+  AlternateScreen() {
     terminal_.set_reset_sequence("\x1b[?25h\x1b[?1049l");
     Terminal::write("\x1b[?1049h\x1b[?25l");
     terminal_.set(Terminal::Mode::kQuiet);
   }
 
-  // Each line is drawn over the old one: nothing flickers.
+  // Each line overwrites the old line, which avoids flicker.
   static void draw(std::string_view text) {
     const ScreenSize size = Terminal::size();
     std::string out = "\x1b[H";
@@ -97,14 +97,14 @@ class Watch {
   Watch(const Session& session, std::chrono::milliseconds interval)
       : session_(session),
         interval_(interval),
-        asker_(session),
+        poller_(session),
         keys_(isatty(STDIN_FILENO) == 1),
         live_(isatty(STDOUT_FILENO) == 1 && keys_ && session.output.format != OutputFormat::kJson &&
               Terminal::can_edit()) {}
 
   int run() {
     {
-      std::optional<Screen> screen;
+      std::optional<AlternateScreen> screen;
       if (live_) screen.emplace();
       auto next = std::chrono::steady_clock::now();
       while (!interrupted() && !quit_) {
@@ -115,29 +115,29 @@ class Watch {
       }
     }
     if (live_) show_last();
-    return failure_.empty() ? kExitOk : kExitFailed;
+    return last_error_.empty() ? kExitOk : kExitFailed;
   }
 
  private:
   void ask() {
-    auto document = asker_.ask();
+    auto document = poller_.ask();
     if (interrupted()) return;
-    failure_ = document ? "" : document.error().message;
-    if (document) document_ = std::move(*document);
+    last_error_ = document ? "" : document.error().message;
+    if (document) last_status_ = std::move(*document);
     asked_ = std::time(nullptr);
   }
 
   bool show() {
     if (interrupted()) return true;
     if (live_) {
-      Screen::draw(picture());
+      AlternateScreen::draw(picture());
       return true;
     }
-    if (!failure_.empty()) {
-      report(Error{failure_});
+    if (!last_error_.empty()) {
+      report(Error{last_error_});
       return true;
     }
-    const auto text = render(session_, document_);
+    const auto text = render(session_, last_status_);
     if (!text) return report(text.error()) == kExitOk;
     return print(session_.output.format == OutputFormat::kJson ? *text : *text + "\n");
   }
@@ -156,22 +156,22 @@ class Watch {
                                          utc.tm_sec, std::chrono::duration<double>(interval_).count()),
                              Colour::kDim) +
                        "\n\n";
-    if (!failure_.empty())
-      text +=
-          paint(failure_, Colour::kRed) + "\ntrying again" + (document_.empty() ? "" : "; before:\n") + "\n";
-    if (document_.empty()) return text;
-    const auto table = render(session_, document_);
+    if (!last_error_.empty())
+      text += paint(last_error_, Colour::kRed) + "\ntrying again" +
+              (last_status_.empty() ? "" : "; before:\n") + "\n";
+    if (last_status_.empty()) return text;
+    const auto table = render(session_, last_status_);
     return text + (table ? *table : table.error().message + "\n");
   }
 
   void show_last() const {
-    if (!document_.empty()) {
-      if (const auto text = render(session_, document_)) print(*text);
+    if (!last_status_.empty()) {
+      if (const auto text = render(session_, last_status_)) print(*text);
     }
-    if (!failure_.empty()) report(Error{failure_});
+    if (!last_error_.empty()) report(Error{last_error_});
   }
 
-  // Looks at the keys meanwhile, and draws anew when the size has changed.
+  // Waits until `end`. Meanwhile it handles key presses, and redraws if the terminal is resized.
   void wait_until(std::chrono::steady_clock::time_point end) {
     while (!interrupted() && !quit_) {
       const auto left = std::chrono::ceil<std::chrono::milliseconds>(end - std::chrono::steady_clock::now());
@@ -192,12 +192,12 @@ class Watch {
 
   const Session& session_;
   std::chrono::milliseconds interval_;
-  Asker asker_;
+  StatusPoller poller_;
   bool keys_;
   bool live_;
   bool quit_ = false;
-  std::string document_;  // the last one
-  std::string failure_;   // why there is no newer one
+  std::string last_status_;  // The last status that was received.
+  std::string last_error_;   // The error of the last request, or empty.
   std::time_t asked_ = 0;
 };
 

@@ -25,7 +25,8 @@ namespace {
 
 constexpr const char* kTransferProgram = "ringhold-transfer";
 
-// cluster/up builds the program in the background, and holds a lock on that build's log until it ends.
+// Waits until ringhold-transfer has been built. The script cluster/up builds it in the background, and holds
+// a lock on the build's log until the build ends.
 void wait_for_build(const std::string& log_path) {
   const Descriptor file(open(log_path.c_str(), O_RDONLY | O_CLOEXEC));
   if (file.get() < 0 || flock(file.get(), LOCK_SH | LOCK_NB) == 0 || errno != EWOULDBLOCK) return;
@@ -33,8 +34,9 @@ void wait_for_build(const std::string& log_path) {
   flock(file.get(), LOCK_SH);
 }
 
-// The program beside the client is of the same release, so it goes before one on the PATH.
-int become_transfer(std::vector<std::string> words) {
+// Replaces this process with ringhold-transfer. The program next to the client is preferred to one on the
+// PATH, because it is from the same release.
+int exec_transfer(std::vector<std::string> words) {
   const std::filesystem::path folder = std::filesystem::path(this_program()).parent_path();
   const std::string beside = (folder / kTransferProgram).string();
   const std::string build_log = beside + ".building";
@@ -73,11 +75,11 @@ int run_transfer(const ClientOptions& options, const std::optional<Credentials>&
   } else {
     unsetenv(kPasswordVariable);
   }
-  return become_transfer(std::move(words));
+  return exec_transfer(std::move(words));
 }
 
 int run_transfer_help(const std::vector<std::string>& command) {
-  return become_transfer(
+  return exec_transfer(
       {command.front(), std::ranges::count(command, "--help-all") > 0 ? "--help-all" : "--help"});
 }
 

@@ -36,7 +36,7 @@ Result<void> Tunnel::check_role(const TlsContext& context) const {
                   options_.cert_file, role_name(context.role()))};
 }
 
-// In TLS 1.3, only a reply shows that the server has accepted the certificate.
+// This sends a command, because in TLS 1.3 only a reply shows that the server has accepted the certificate.
 Result<void> Tunnel::check_server() const {
   ConnectionOptions options = connection_options();
   options.database = options_.database;
@@ -49,8 +49,8 @@ Result<void> Tunnel::check_server() const {
 }
 
 Result<void> Tunnel::listen() {
-  stop_ = Descriptor(::eventfd(0, EFD_CLOEXEC));
-  if (stop_.get() < 0) return Error{fmt::format("cannot open a descriptor: {}", std::strerror(errno))};
+  stop_event_ = Descriptor(::eventfd(0, EFD_CLOEXEC));
+  if (stop_event_.get() < 0) return Error{fmt::format("cannot open a descriptor: {}", std::strerror(errno))};
   const TunnelOptions& local = *options_.tunnel;
   return local.port ? listener_.listen_on_loopback(*local.port) : listener_.listen_at_path(local.socket);
 }
@@ -60,10 +60,11 @@ void Tunnel::serve_until(int end) {
   while (::poll(polled.data(), polled.size(), -1) <= 0 || polled[1].revents == 0) accept();
   drain();
   is_stopping_ = true;
-  ::eventfd_write(stop_.get(), 1);
+  ::eventfd_write(stop_event_.get(), 1);
 }
 
-// A program may have connected, written and exited before its connection was accepted.
+// Lets the open connections finish. Waiting connections are accepted first, because a program may have
+// connected, written and exited before its connection was accepted.
 void Tunnel::drain() {
   const auto deadline = std::chrono::steady_clock::now() + policy_.drain_timeout;
   while (std::chrono::steady_clock::now() < deadline && accept()) continue;
@@ -73,8 +74,9 @@ void Tunnel::drain() {
 bool Tunnel::accept() {
   Result<Descriptor> program = listener_.accept();
   if (!program) {
-    complain(program.error());
-    std::this_thread::sleep_for(std::chrono::milliseconds(100));  // descriptors may become free
+    report_throttled(program.error());
+    // Pause before the next attempt, because file descriptors may become free in the meantime.
+    std::this_thread::sleep_for(std::chrono::milliseconds(100));
     return true;
   }
   if (program->get() < 0) return false;
@@ -85,16 +87,16 @@ bool Tunnel::accept() {
     const Error full{fmt::format("max number of clients reached ({}); start another tunnel", relays_.size())};
     const std::string reply = policy_.make_gate()->unavailable(full);
     (void)::send(program->get(), reply.data(), reply.size(), MSG_NOSIGNAL);
-    complain(full);
+    report_throttled(full);
     return true;
   }
   if (const Result<void> loaded = load_certificate(); !loaded)
-    complain(Error{loaded.error().message + "; the previous certificates stay in use"});
+    report_throttled(Error{loaded.error().message + "; the previous certificates stay in use"});
   try {
     relays_.push_back(
         std::async(std::launch::async, &Tunnel::serve, this, std::move(*program), tls_.context()));
   } catch (const std::system_error& error) {
-    complain(Error{fmt::format("cannot start a thread for a connection: {}", error.what())});
+    report_throttled(Error{fmt::format("cannot start a thread for a connection: {}", error.what())});
   }
   return true;
 }
@@ -115,7 +117,8 @@ Result<std::unique_ptr<TlsConnection>> Tunnel::connect(const TlsContextPtr& tls)
                                         .server_name = options_.server_name,
                                         .protocol = Protocol::kHttp});
   }
-  // This waits for the login. If that failed, pipelined commands would run as the certificate's user.
+  // This waits for the login to succeed. Otherwise, after a failed login, pipelined commands would run as the
+  // certificate's user.
   const auto connection = Connection::open(tls, connection_options());
   if (!connection) return connection.error();
   return (*connection)->release_transport();
@@ -123,20 +126,20 @@ Result<std::unique_ptr<TlsConnection>> Tunnel::connect(const TlsContextPtr& tls)
 
 void Tunnel::serve(Descriptor program, const TlsContextPtr& tls) {
   const RelayEnds ends{.program = program.get(),
-                       .stop = stop_.get(),
+                       .stop = stop_event_.get(),
                        .admit_by = deadline_after(policy_.admission_timeout),
                        .connect = [&] { return connect(tls); },
                        .make_gate = policy_.make_gate};
-  if (const Result<void> outcome = relay_connection(ends); !outcome) complain(outcome.error());
+  if (const Result<void> outcome = relay_connection(ends); !outcome) report_throttled(outcome.error());
 }
 
-// A program that reconnects all the time causes one line a minute.
-void Tunnel::complain(const Error& why) {
-  const std::scoped_lock lock(complaint_mutex_);
+// Reports the same error at most once a minute, because a program may reconnect constantly.
+void Tunnel::report_throttled(const Error& why) {
+  const std::scoped_lock lock(report_mutex_);
   const auto now = std::chrono::steady_clock::now();
-  if (why.message == complaint_ && now - complained_at_ < std::chrono::minutes(1)) return;
-  complaint_ = why.message;
-  complained_at_ = now;
+  if (why.message == last_error_ && now - last_error_reported_at_ < std::chrono::minutes(1)) return;
+  last_error_ = why.message;
+  last_error_reported_at_ = now;
   report(why);
 }
 

@@ -19,7 +19,8 @@ Descriptor open_local_socket(int family) {
   return Descriptor(::socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
 }
 
-// A tunnel that was killed leaves its file behind.
+// Returns true if the path is a socket on which nobody listens. A tunnel that was killed leaves such a file
+// behind.
 bool is_abandoned_socket(const sockaddr_un& address) {
   struct stat file {};
   if (::lstat(address.sun_path, &file) != 0 || !S_ISSOCK(file.st_mode)) return false;
@@ -60,7 +61,7 @@ Result<void> TunnelListener::listen_on_loopback(std::uint16_t port) {
   socket_ = open_local_socket(AF_INET);
   const int on = 1;
   ::setsockopt(socket(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-  ::setsockopt(socket(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);  // accepted sockets inherit it
+  ::setsockopt(socket(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);  // Accepted sockets inherit this option.
   auto* general = reinterpret_cast<sockaddr*>(&address);
   socklen_t size = sizeof address;
   if (::bind(socket(), general, size) != 0 || ::listen(socket(), SOMAXCONN) != 0 ||

@@ -1,6 +1,6 @@
-// The life of a relay: it reads until the gate admits the program, connects, and copies. When one side
-// ends, the other still gets all that was sent. It starts over only after a logout that the server has
-// answered, so no command is executed twice, and no reply is skipped.
+// A relay reads until the gate admits the program, then connects to the server and copies bytes. When one
+// side closes, the other side still receives everything that was sent. The relay reconnects only after a
+// logout that the server has answered, so no command is executed twice and no reply is skipped.
 #include "client/modes/tunnel_relay.h"
 
 #include <poll.h>
@@ -22,7 +22,8 @@ namespace ringhold::client {
 
 namespace {
 
-// A socket that nothing is wanted of is left out, or its hang-up would end every poll.
+// Returns the poll(2) entry for a socket. A socket with no events of interest is left out, because its
+// hang-up would end every poll().
 pollfd interest_in(int socket, bool reads, bool writes) {
   return {reads || writes ? socket : -1, static_cast<short>((reads ? POLLIN : 0) | (writes ? POLLOUT : 0)),
           0};
@@ -36,7 +37,9 @@ class TunnelRelay {
     Result<void> outcome = serve_login();
     while (std::exchange(is_logout_answered_, false)) {
       gate_ = ends_.make_gate();
-      ends_.admit_by.reset();  // the program has shown the secret, and may keep the connection in a pool
+      // Drop the time limit. The program has presented the tunnel's secret, and may now keep the connection
+      // idle in a pool.
+      ends_.admit_by.reset();
       has_said_goodbye_ = false;
       filter();
       outcome = serve_login();
@@ -50,22 +53,23 @@ class TunnelRelay {
 
   Result<void> serve_login() {
     while (!gate_->has_admitted()) {
-      if (!deliver_own_replies() || !program_sends_ || !wait_for_program(true, false)) return verdict_;
+      if (!deliver_own_replies() || !program_sends_ || !wait_for_program(true, false)) return filter_result_;
       read_program();
     }
     const auto server = ends_.connect();
     if (!server) {
       buffers_.to_program.append(gate_->unavailable(server.error()));
-      deliver_rest(buffers_.to_program);
+      deliver_remaining_replies(buffers_.to_program);
       return server.error();
     }
     buffers_.to_program.append(gate_->greeting());
-    if (!deliver_own_replies()) return verdict_;
+    if (!deliver_own_replies()) return filter_result_;
     const Result<void> outcome = copy(**server);
-    return verdict_ ? outcome : verdict_;
+    return filter_result_ ? outcome : filter_result_;
   }
 
-  // Nothing is read meanwhile, so the replies to one read are all that is ever held.
+  // Sends the replies that the Gate has produced itself. Nothing is read meanwhile, so at most the replies to
+  // one read are buffered.
   bool deliver_own_replies() {
     while (!buffers_.to_program.empty()) {
       if (!wait_for_program(false, true)) return false;
@@ -77,25 +81,25 @@ class TunnelRelay {
   Result<void> copy(TlsConnection& server) {
     ByteBuffer& replies = server.input();
     std::string tail;
-    Result<void> outcome = pass_on(server);
-    while (outcome && !server.said_goodbye()) {
+    Result<void> outcome = forward_to_server(server);
+    while (outcome && !server.was_closed_cleanly()) {
       const bool takes_commands = expects_input() && server.unsent() < limits::kTunnelBufferBytes;
       const bool takes_replies = replies.size() < limits::kTunnelBufferBytes;
       if (!wait(interest_in(ends_.program, takes_commands, !replies.empty()),
                 interest_in(server.socket(), takes_replies, server.unsent() > 0)))
         return {};
       if (takes_commands && polled_[0].revents != 0) read_program();
-      outcome = pass_on(server);
+      outcome = forward_to_server(server);
       if (outcome && takes_replies && polled_[1].revents != 0) outcome = read_server(server, tail);
       write_program(replies);
     }
-    deliver_rest(replies);
+    deliver_remaining_replies(replies);
     is_logout_answered_ =
-        is_logging_out() && server.said_goodbye() && replies.empty() && tail == gate_->logout_reply();
-    return server.said_goodbye() || has_said_goodbye_ ? Result<void>() : outcome;
+        is_logging_out() && server.was_closed_cleanly() && replies.empty() && tail == gate_->logout_reply();
+    return server.was_closed_cleanly() || has_said_goodbye_ ? Result<void>() : outcome;
   }
 
-  // Keeps in `tail` as many of the server's last bytes as the reply to a logout has.
+  // During a logout, keeps the server's last bytes in `tail`, to compare them with the expected reply.
   Result<void> read_server(TlsConnection& server, std::string& tail) const {
     const std::size_t before = server.input().size();
     if (const auto got = server.read_some(); !got) return got.error();
@@ -105,22 +109,24 @@ class TunnelRelay {
     return {};
   }
 
-  // The server must hear at once that the program has gone, so that it takes no element for it.
-  Result<void> pass_on(TlsConnection& server) {
+  // Forwards commands. If the program has gone, the server is told immediately, so that it pops no element
+  // for a blocked command.
+  Result<void> forward_to_server(TlsConnection& server) {
     if (ByteBuffer& commands = buffers_.to_server; !commands.empty()) {
       if (const auto queued = server.queue(commands.view()); !queued) return queued.error();
       commands.clear();
       if (commands.capacity() > limits::kMiB) commands.release_if_empty();
     }
     if (!expects_input() && !has_said_goodbye_) {
-      server.queue_goodbye();
+      server.queue_close_notify();
       has_said_goodbye_ = true;
     }
     return server.send_some();
   }
 
-  // The program may read only when it has written everything, so what it still writes is dropped.
-  void deliver_rest(ByteBuffer& replies) {
+  // Delivers the remaining replies. Further input is read and dropped, because the program may not read until
+  // it has written everything.
+  void deliver_remaining_replies(ByteBuffer& replies) {
     while (!replies.empty() && wait_for_program(expects_input(), true)) {
       read_program();
       buffers_.to_server.clear();
@@ -142,13 +148,14 @@ class TunnelRelay {
     if (input.capacity() > limits::kMiB) input.release_if_empty();
   }
 
-  // A refusal by the gate counts as the end of the program's input.
+  // Passes the program's input through the Gate. A refusal counts as the end of the program's input.
   void filter() {
-    verdict_ = gate_->filter(buffers_);
-    program_sends_ = verdict_.ok();
+    filter_result_ = gate_->filter(buffers_);
+    program_sends_ = filter_result_.ok();
   }
 
-  // Replies to a program that has gone are dropped, while its last commands are still passed on.
+  // Writes replies to the local program. Replies to a program that has gone are dropped, but its last
+  // commands are still forwarded.
   void write_program(ByteBuffer& replies) const {
     if (replies.empty()) return;
     const ssize_t sent = ::send(ends_.program, replies.view().data(), replies.size(), MSG_NOSIGNAL);
@@ -160,7 +167,8 @@ class TunnelRelay {
     return wait(interest_in(ends_.program, reads, writes), {-1, 0, 0});
   }
 
-  // False if the tunnel ends, the program is not admitted in time, or a goodbye or a logout stalls.
+  // Waits until a socket is ready. Returns false if the tunnel ends, if the program does not pass the Gate in
+  // time, or if a close or a logout times out.
   bool wait(const pollfd& program, const pollfd& server) {
     polled_ = {program, server, interest_in(ends_.stop, true, false)};
     std::chrono::milliseconds timeout{-1};
@@ -177,7 +185,7 @@ class TunnelRelay {
   RelayEnds ends_;
   std::unique_ptr<Gate> gate_ = ends_.make_gate();
   GateBuffers buffers_;
-  Result<void> verdict_;  // of the gate
+  Result<void> filter_result_;  // The last result of Gate::filter().
   std::array<pollfd, 3> polled_{};
   bool program_sends_ = true;
   bool has_said_goodbye_ = false;

@@ -17,48 +17,49 @@ namespace {
 
 constexpr std::string_view kMark = "\xEF\xBB\xBF";
 
-// Where the first command of a stretch ends: at a '\r' outside of quotes with something behind it, else at
-// the stretch's end. Quotes are those of split_arguments.
-std::size_t end_of_command(std::string_view stretch) {
-  std::size_t at = stretch.find('\r');
-  if (at == std::string_view::npos || at + 1 >= stretch.size()) return stretch.size();
+// Returns the end of the first command in `segment`: the first '\r' outside quotes that is not the last byte,
+// or else the end of `segment`. The quoting rules are those of split_arguments().
+std::size_t end_of_command(std::string_view segment) {
+  std::size_t at = segment.find('\r');
+  if (at == std::string_view::npos || at + 1 >= segment.size()) return segment.size();
   char quote = '\0';
-  for (at = 0; at + 1 < stretch.size(); ++at) {
-    const char c = stretch[at];
+  for (at = 0; at + 1 < segment.size(); ++at) {
+    const char c = segment[at];
     if (quote == '\0' && c == '\r') return at;
     if (quote == '\0' && (c == '"' || c == '\'')) {
       quote = c;
-    } else if (quote != '\0' && c == '\\' && (quote == '"' || stretch[at + 1] == quote)) {
+    } else if (quote != '\0' && c == '\\' && (quote == '"' || segment[at + 1] == quote)) {
       ++at;
     } else if (c == quote) {
       quote = '\0';
     }
   }
-  return stretch.size();
+  return segment.size();
 }
 
 }  // namespace
 
 Result<bool> LineReader::fill() {
-  pending_.consume(taken_);
-  taken_ = 0;
+  pending_.consume(returned_bytes_);
+  returned_bytes_ = 0;
   if (pending_.size() > limits::kRequestBytesMax) {
     return Error{fmt::format("line {} of the input is longer than {} MB, the most that a command may have",
-                             lines_ + 1, limits::kRequestBytesMax / limits::kMiB)};
+                             line_count_ + 1, limits::kRequestBytesMax / limits::kMiB)};
   }
   while (true) {
     const ssize_t got = ::read(input_, pending_.prepare(limits::kReadChunkBytes), limits::kReadChunkBytes);
     if (got < 0 && errno == EINTR) continue;
     if (got < 0) return Error{fmt::format("cannot read the commands: {}", std::strerror(errno))};
     at_end_ = got == 0;
-    if (auto taken = take(static_cast<std::size_t>(got)); !taken) return taken.error();
+    if (auto taken = commit_read(static_cast<std::size_t>(got)); !taken) return taken.error();
     return !at_end_;
   }
 }
 
-// The bytes stand behind pending_, where they belong if they need no decoding.
-Result<void> LineReader::take(std::size_t bytes) {
-  bytes_ += bytes;
+// Adds the bytes that were just read to the buffer. They were read into the free space of pending_, so they
+// need no copy unless they must be decoded.
+Result<void> LineReader::commit_read(std::size_t bytes) {
+  bytes_read_ += bytes;
   if (decoder_.passes_through()) {
     pending_.commit(bytes);
     return {};
@@ -68,8 +69,9 @@ Result<void> LineReader::take(std::size_t bytes) {
   const auto decoded = at_end_ ? decoder_.finish(text) : decoder_.decode(read, text);
   pending_.append(text);
   if (decoded) return {};
-  const std::string_view unread = pending_.view().substr(taken_);
-  const auto before = lines_ + static_cast<std::uint64_t>(std::count(unread.begin(), unread.end(), '\n'));
+  const std::string_view unread = pending_.view().substr(returned_bytes_);
+  const auto before =
+      line_count_ + static_cast<std::uint64_t>(std::count(unread.begin(), unread.end(), '\n'));
   return Error{fmt::format("line {} of the input: {}", before + 1, decoded.error().message)};
 }
 
@@ -78,32 +80,32 @@ bool would_wait(int input) {
   return ::poll(&descriptor, 1, 0) == 0;
 }
 
-bool LineReader::find_stretch() {
-  const std::string_view rest = pending_.view().substr(taken_);
-  const std::size_t newline = rest.find('\n', taken_ == 0 ? searched_ : 0);
+bool LineReader::find_segment() {
+  const std::string_view rest = pending_.view().substr(returned_bytes_);
+  const std::size_t newline = rest.find('\n', returned_bytes_ == 0 ? searched_bytes_ : 0);
   if (newline == std::string_view::npos && !(at_end_ && !rest.empty())) {
-    searched_ = rest.size();
+    searched_bytes_ = rest.size();
     return false;
   }
-  stretch_ = newline == std::string_view::npos ? rest.size() : newline + 1;
-  searched_ = 0;
+  segment_bytes_ = newline == std::string_view::npos ? rest.size() : newline + 1;
+  searched_bytes_ = 0;
   return true;
 }
 
 bool LineReader::next(std::string_view& line) {
-  if (stretch_ == 0 && !find_stretch()) return false;
-  std::string_view stretch = pending_.view().substr(taken_, stretch_);
-  has_newlines_ = has_newlines_ || stretch.ends_with('\n');
-  if (stretch.ends_with('\n')) stretch.remove_suffix(1);
-  line = stretch.substr(0, end_of_command(stretch));
+  if (segment_bytes_ == 0 && !find_segment()) return false;
+  std::string_view segment = pending_.view().substr(returned_bytes_, segment_bytes_);
+  has_newlines_ = has_newlines_ || segment.ends_with('\n');
+  if (segment.ends_with('\n')) segment.remove_suffix(1);
+  line = segment.substr(0, end_of_command(segment));
   constexpr std::string_view kBlanks(" \t\r\0", 4);
-  has_doubtful_end_ = has_newlines_ && !line.empty() &&
-                      stretch.find_first_not_of(kBlanks, line.size()) != std::string_view::npos;
-  const std::size_t taken = std::min(line.size() + 1, stretch_);
-  taken_ += taken;
-  stretch_ -= taken;
-  ++lines_;
-  // Where files were put together, there is one at the beginning of each.
+  has_ambiguous_end_ = has_newlines_ && !line.empty() &&
+                       segment.find_first_not_of(kBlanks, line.size()) != std::string_view::npos;
+  const std::size_t taken = std::min(line.size() + 1, segment_bytes_);
+  returned_bytes_ += taken;
+  segment_bytes_ -= taken;
+  ++line_count_;
+  // If files were concatenated, each may begin with a byte-order mark.
   if (line.starts_with(kMark)) line.remove_prefix(kMark.size());
   return true;
 }

@@ -16,7 +16,7 @@ Result<bool> ProtocolReader::fill() {
     if (got < 0 && errno == EINTR) continue;
     if (got < 0) return Error{fmt::format("cannot read the commands: {}", std::strerror(errno))};
     pending_.commit(static_cast<std::size_t>(got));
-    bytes_ += static_cast<std::uint64_t>(got);
+    bytes_read_ += static_cast<std::uint64_t>(got);
     at_end_ = got == 0;
     // The last inline command needs no newline.
     if (at_end_ && !pending_.view().starts_with('*')) pending_.append("\n");
@@ -37,16 +37,16 @@ Result<bool> ProtocolReader::next(std::vector<std::string>& args) {
       if (at_end_ && !input.empty()) return refuse("the input ends within it, or its lines lack \\r\\n");
       return false;
     }
-    if (const std::string_view damage = describe_damage(); !damage.empty()) return refuse(damage);
+    if (const std::string_view damage = describe_framing_error(); !damage.empty()) return refuse(damage);
     args.assign(parser_.args().begin(), parser_.args().end());
     pending_.consume(parser_.consumed());
     offset_ += parser_.consumed();
   }
-  ++commands_;
+  ++command_count_;
   return true;
 }
 
-std::string_view ProtocolReader::describe_damage() const {
+std::string_view ProtocolReader::describe_framing_error() const {
   const std::string_view input = pending_.view();
   if (input.starts_with('$') || input.substr(parser_.consumed()).starts_with('$'))
     return "there are more arguments than the count says";
@@ -59,7 +59,7 @@ std::string_view ProtocolReader::describe_damage() const {
 }
 
 Error ProtocolReader::refuse(std::string_view why) const {
-  return Error{fmt::format("command {}, at byte {}: {}; it was not run, nor what follows", commands_ + 1,
+  return Error{fmt::format("command {}, at byte {}: {}; it was not run, nor what follows", command_count_ + 1,
                            offset_, why)};
 }
 

@@ -5,7 +5,8 @@
 
 namespace ringhold::client {
 
-// What to use instead of `option`; empty if it is not one of them.
+// If `option` is a redis-cli option that the client lacks, returns advice on what to use instead. Otherwise
+// returns an empty string.
 std::string_view replacement_of(std::string_view option);
 
 }  // namespace ringhold::client

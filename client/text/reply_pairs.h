@@ -1,4 +1,4 @@
-// Shows the fields of a hash beside their values, at the prompt. RESP2 sends them as one flat list.
+// Shows each field of a hash next to its value at the prompt. RESP2 sends fields and values as one flat list.
 #pragma once
 
 #include <cstdint>
@@ -10,18 +10,20 @@
 
 namespace ringhold::client {
 
-// Sees every command of a connection, because the replies of a transaction come with its EXEC.
+// Converts flat lists of fields and values into maps. An object must see every command of its connection,
+// because the replies of a transaction arrive with its EXEC.
 class ReplyPairs {
  public:
-  // Turns such lists in the reply to `args` into maps.
+  // Converts the flat lists of pairs in the reply to `args` into maps.
   void apply(std::span<const std::string> args, ReplyValue& reply);
 
  private:
-  enum class Place : std::uint8_t { kNowhere, kWhole, kAfterCursor };
-  static Place place_of(std::span<const std::string> args);
-  static void make_map(Place place, ReplyValue& reply);
+  // Says where a command's reply has a flat list of pairs.
+  enum class PairsLocation : std::uint8_t { kNowhere, kWholeReply, kAfterCursor };
+  static PairsLocation pairs_location_of(std::span<const std::string> args);
+  static void make_map(PairsLocation location, ReplyValue& reply);
 
-  std::vector<Place> queued_;  // one for each command since MULTI
+  std::vector<PairsLocation> queued_locations_;  // One entry for each command since MULTI.
 };
 
 }  // namespace ringhold::client

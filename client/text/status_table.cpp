@@ -14,9 +14,9 @@ namespace {
 
 constexpr int kBarCells = 20;
 
-// What is shown, from all that there is to what fits on a phone.
+// The columns to show. make_narrower() drops them step by step.
 struct Layout {
-  int bar = kBarCells;  // cells; 0: none
+  int bar = kBarCells;  // The width of the bar, or 0 for no bar.
   bool hits = true;
   bool role = true;
   bool slots = true;
@@ -33,7 +33,7 @@ void make_narrower(Layout& layout, int step) {
       layout.bar = kBarCells / 2;
       break;
     case 1:
-      // The role of a replica that is alone says nothing.
+      // The role is of no interest if every shard has only one replica.
       if (layout.stop) layout.bar = 0;
       layout.role = layout.role && layout.stop;
       break;
@@ -91,7 +91,7 @@ std::string hits_text(std::optional<double> hits, std::optional<double> misses) 
   return all > 0 ? fmt::format("{:.1f}%", hits.value_or(0) * 100 / all) : "-";
 }
 
-// How much of its leader's log a replica has yet to get: "12.0 MB", and "0" as soon as it has all of it.
+// Returns how much of its leader's log a replica still lacks, such as "12.0 MB", or "0" if it has caught up.
 std::string lag_text(const Json& replica, bool is_led) {
   const auto bytes = number_of(replica, "lag_bytes");
   if (bytes.value_or(0) > 0) return bytes_text(bytes);
@@ -115,15 +115,15 @@ Cell stop_cell(const Json& replica) {
   return is_safe == true ? Cell{"yes"} : Cell{"no", Colour::kYellow};
 }
 
-// The figures of one shard, or of all.
-struct Figures {
+// The statistics of one shard, or the totals of all shards.
+struct ShardStats {
   std::optional<double> slots, share, keys, bytes, hits, misses, ops;
-  bool lacks_some = false;  // of a shard whose figures are not known
+  bool omits_some_shards = false;  // True if the totals omit a shard whose statistics are unknown.
 
   static void add(std::optional<double>& sum, std::optional<double> part) {
     if (part) sum = sum.value_or(0) + *part;
   }
-  void operator+=(const Figures& other) {
+  void operator+=(const ShardStats& other) {
     add(slots, other.slots);
     add(share, other.share);
     add(keys, other.keys);
@@ -131,10 +131,10 @@ struct Figures {
     add(hits, other.hits);
     add(misses, other.misses);
     add(ops, other.ops);
-    lacks_some = lacks_some || !other.keys;
+    omits_some_shards = omits_some_shards || !other.keys;
   }
 };
-Figures figures_of(const Json& shard) {
+ShardStats stats_of_shard(const Json& shard) {
   return {number_of(shard, "slots"), number_of(shard, "share"), number_of(shard, "keys"),
           number_of(shard, "bytes"), number_of(shard, "hits"),  number_of(shard, "misses"),
           number_of(shard, "ops")};
@@ -145,12 +145,13 @@ class Builder {
   Builder(const Layout& layout, bool unicode) : layout_(layout), unicode_(unicode), table_(titles(layout)) {}
 
   void add_shard(const Json& shard) {
-    const Figures figures = figures_of(shard);
-    all_ += figures;
+    const ShardStats stats = stats_of_shard(shard);
+    all_ += stats;
     ++shards_;
     std::vector<Json> replicas = servers_of(shard);
     if (replicas.empty()) replicas.emplace_back();
-    // The first row has the shard's name and figures, and must not suggest that a serving shard is down.
+    // The first row has the shard's name and statistics. Put a running replica there, so that a serving shard
+    // does not look down.
     const auto up =
         std::ranges::find_if(replicas, [](const Json& one) { return state_of(one).word == "up"; });
     if (up != replicas.end()) std::rotate(replicas.begin(), up, up + 1);
@@ -166,11 +167,11 @@ class Builder {
       row.push_back({dash_if_empty(state) + (is_leaving ? ", leaving" : ""), state_colour(state)});
       if (layout_.lag) row.push_back({lag_text(replicas[i], is_led)});
       if (layout_.stop) row.push_back(stop_cell(replicas[i]));
-      if (i == 0) add_figures(row, figures, true);
+      if (i == 0) add_stats(row, stats, true);
       table_.add(std::move(row));
     }
   }
-  // Of one shard it would say the same again.
+  // With only one shard, the totals would repeat its row.
   void add_total() {
     if (shards_ < 2) return;
     std::vector<Cell> row = {{"total", Colour::kDim}};
@@ -180,7 +181,7 @@ class Builder {
     row.emplace_back();
     if (layout_.lag) row.emplace_back();
     if (layout_.stop) row.emplace_back();
-    add_figures(row, all_, false);
+    add_stats(row, all_, false);
     table_.add(std::move(row));
   }
   const TextTable& table() const { return table_; }
@@ -204,26 +205,26 @@ class Builder {
     return columns;
   }
 
-  void add_figures(std::vector<Cell>& row, const Figures& figures, bool with_bar) const {
-    if (layout_.slots) row.push_back({count_text(figures.slots)});
-    row.push_back({with_bar ? share_text(figures.share) : ""});
+  void add_stats(std::vector<Cell>& row, const ShardStats& stats, bool with_bar) const {
+    if (layout_.slots) row.push_back({count_text(stats.slots)});
+    row.push_back({with_bar ? share_text(stats.share) : ""});
     if (layout_.bar > 0) {
-      row.push_back({with_bar ? bar_text(figures.share, layout_.bar, unicode_) : "", Colour::kCyan});
+      row.push_back({with_bar ? bar_text(stats.share, layout_.bar, unicode_) : "", Colour::kCyan});
     }
-    row.push_back({at_least(figures, count_text(figures.keys))});
-    if (layout_.memory) row.push_back({at_least(figures, bytes_text(figures.bytes))});
-    if (layout_.hits) row.push_back({hits_text(figures.hits, figures.misses)});
-    if (layout_.operations) row.push_back({at_least(figures, count_text(figures.ops))});
+    row.push_back({at_least(stats, count_text(stats.keys))});
+    if (layout_.memory) row.push_back({at_least(stats, bytes_text(stats.bytes))});
+    if (layout_.hits) row.push_back({hits_text(stats.hits, stats.misses)});
+    if (layout_.operations) row.push_back({at_least(stats, count_text(stats.ops))});
   }
-  std::string at_least(const Figures& figures, const std::string& text) const {
-    if (!figures.lacks_some || text == "-") return text;
+  std::string at_least(const ShardStats& stats, const std::string& text) const {
+    if (!stats.omits_some_shards || text == "-") return text;
     return (unicode_ ? "≥" : ">=") + text;
   }
 
   Layout layout_;
   bool unicode_;
   TextTable table_;
-  Figures all_;
+  ShardStats all_;
   std::size_t shards_ = 0;
 };
 
@@ -234,7 +235,7 @@ Layout full_layout(const std::vector<Json>& shards) {
   layout.hits = std::any_of(shards.begin(), shards.end(), [](const Json& shard) {
     return number_of(shard, "hits").value_or(0) + number_of(shard, "misses").value_or(0) > 0;
   });
-  // A zone that is not set is the host in the address.
+  // Show zones only if one is set explicitly. The default zone is the host in the address.
   for (const Json& shard : shards) {
     for (const Json& replica : servers_of(shard)) {
       layout.stop = layout.stop || (layout.lag && field(replica, "safe_to_stop").is_boolean());

@@ -14,6 +14,7 @@
 #include "client/text/status_table.h"
 #include "client/text/text_table.h"
 #include "common/base/wrapping.h"
+#include "common/status/job_status.h"
 
 namespace ringhold::client {
 
@@ -23,8 +24,8 @@ std::string fitted(std::string_view text, int columns) {
   return wrapped(text, {.columns = columns, .columns_of = &columns_of});
 }
 
-// How well the memory is used, over all shards that say so.
-std::string use_text(const std::vector<Json>& shards, int columns) {
+// Reports the hit rate, expirations and evictions of all shards that provide them.
+std::string hit_rate_text(const std::vector<Json>& shards, int columns) {
   double hits = 0;
   double misses = 0;
   double expired = 0;
@@ -42,7 +43,7 @@ std::string use_text(const std::vector<Json>& shards, int columns) {
   return "\n" + fitted(text, columns) + "\n";
 }
 
-// How full the fullest shard is: keys of one database, or of one tag, do not spread.
+// Reports the fullest shard, because the keys of one database or one hash tag are not spread over shards.
 std::string fullest_text(const std::vector<Json>& shards, int columns) {
   const Json* fullest = nullptr;
   double part = 0;
@@ -62,7 +63,7 @@ std::string fullest_text(const std::vector<Json>& shards, int columns) {
          "\n";
 }
 
-// Databases that lie on one shard each, in the order of their numbers.
+// Lists the unsharded databases in numerical order.
 std::string databases_text(const std::vector<Json>& shards) {
   std::map<std::pair<std::size_t, std::string>, std::vector<Cell>> rows;
   for (const Json& shard : shards) {
@@ -80,7 +81,7 @@ std::string databases_text(const std::vector<Json>& shards) {
   return "\n" + table.render(/*colours=*/false);
 }
 
-// A line for each database of each tenant.
+// Lists each database of each tenant.
 std::string tenants_text(const std::vector<Json>& tenants) {
   if (tenants.empty()) return "";
   TextTable table({{"tenant"},
@@ -91,9 +92,9 @@ std::string tenants_text(const std::vector<Json>& tenants) {
                    {"ops/s here", true},
                    {"clients here", true}});
   for (const Json& tenant : tenants) {
-    const auto of_limit = [&tenant](const Json& figures, const std::string& name, auto text) {
+    const auto of_limit = [&tenant](const Json& stats, const std::string& name, auto text) {
       const std::optional<double> limit = number_of(tenant, ("max_" + name).c_str());
-      return text(number_of(figures, name.c_str())) + (limit > 0.0 ? " of " + text(limit) : "");
+      return text(number_of(stats, name.c_str())) + (limit > 0.0 ? " of " + text(limit) : "");
     };
     const std::string name = text_of(tenant, "name") + (field(tenant, "removed") == true ? " (removed)" : "");
     for (const Json& one : list_of(tenant, "databases")) {
@@ -110,8 +111,8 @@ std::string tenants_text(const std::vector<Json>& tenants) {
   return "\n" + table.render(/*colours=*/false);
 }
 
-// Which shards the total lacks.
-std::string lacking_text(const std::vector<Json>& shards, int columns) {
+// Names the shards that are missing from the totals.
+std::string missing_totals_text(const std::vector<Json>& shards, int columns) {
   constexpr std::size_t kNamed = 5;
   std::vector<std::string> names;
   for (const Json& shard : shards) {
@@ -140,7 +141,7 @@ ReplicaCount count_replicas(const std::vector<Json>& shards) {
   return count;
 }
 
-// The parts of the first line; where there is no room for them, of the first lines.
+// Returns the summary line, wrapped between its parts if it is too wide.
 std::string headline(const Json& status, const std::vector<Json>& shards, const ReplicaCount& count,
                      const StatusStyle& style) {
   std::string id = text_of(status, "cluster");
@@ -165,7 +166,7 @@ std::string headline(const Json& status, const std::vector<Json>& shards, const 
   return text + "\n";
 }
 
-// The last time that another replica took over, of each shard where that has happened.
+// Reports the last failover of each shard that has had one.
 std::string failovers_text(const std::vector<Json>& shards, const StatusStyle& style) {
   std::string text;
   for (const Json& shard : shards) {
@@ -182,8 +183,8 @@ std::string failovers_text(const std::vector<Json>& shards, const StatusStyle& s
   return text.empty() ? "" : "\n" + text;
 }
 
-// Shards whose keys expire by a time that is ahead.
-std::string times_text(const std::vector<Json>& shards, const StatusStyle& style) {
+// Reports the shards whose clock for expiry is ahead of the real time.
+std::string clock_ahead_text(const std::vector<Json>& shards, const StatusStyle& style) {
   std::string text;
   for (const Json& shard : shards) {
     const auto ahead = number_of(shard, "time_ahead_ms");
@@ -197,7 +198,7 @@ std::string times_text(const std::vector<Json>& shards, const StatusStyle& style
   return text.empty() ? "" : "\n" + text;
 }
 
-// Replicas whose keys differ from the others', or did.
+// Reports the replicas whose keys differ, or once differed, from those of other replicas.
 std::string differences_text(const std::vector<Json>& shards, const StatusStyle& style) {
   std::string text;
   for (const Json& shard : shards) {
@@ -215,7 +216,7 @@ std::string differences_text(const std::vector<Json>& shards, const StatusStyle&
   return text.empty() ? "" : "\n" + text;
 }
 
-// Why servers are not up, as far as the document says, one line each.
+// Reports the known reasons why servers are not up, one on each line.
 std::string reasons_text(const std::vector<Json>& shards, const StatusStyle& style) {
   std::string text;
   for (const Json& shard : shards) {
@@ -231,9 +232,9 @@ std::string reasons_text(const std::vector<Json>& shards, const StatusStyle& sty
   return text.empty() ? "" : "\n" + text;
 }
 
-// The newest backup. Only if all shards answer is it known that there is none.
+// Reports the newest backup. It says that there is none only if all shards have answered.
 std::string backup_text(const Json& backup, const std::vector<Json>& shards, const StatusStyle& style) {
-  constexpr double kStaleMs = 60'000;  // an archive that follows is a few seconds behind
+  constexpr double kStaleMs = 60'000;  // A continuous backup is normally only a few seconds behind.
   const auto age_ms = number_of(backup, "age_ms");
   const bool follows = field(backup, "follows") == true;
   const auto is_known = [](const Json& shard) { return number_of(shard, "keys").has_value(); };
@@ -274,31 +275,33 @@ std::string flushes_text(const Json& flushes, const StatusStyle& style) {
   return text.empty() ? "" : "\n" + text;
 }
 
-// A restore or import that is open.
+// Describes an unfinished restore or import.
 std::string job_text(const Json& job, const StatusStyle& style) {
   if (!job.is_object()) return "";
   const std::string error = text_of(job, "error");
   const bool is_stalled = field(job, "stalled") == true;
   const std::string id = text_of(job, "id");
+  const std::string_view subcommand = subcommand_of_job(text_of(job, "title"));
   const std::string state =
-      !error.empty() ? "has failed: " + error + ". `--abort` gives it up"
-      : is_stalled   ? "has stopped sending. The same command resumes it, and `--abort` gives it up"
+      subcommand == "export" ? "has closed the cluster to clients. `ringhold export --abort` opens it again"
+      : !error.empty()       ? "has failed: " + error + ". `--abort` gives it up"
+      : is_stalled           ? "has stopped sending. The same command resumes it, and `--abort` gives it up"
       : text_of(job, "phase") == "readable"
           ? "follows its source until `ringhold import --finish`. If it was "
             "interrupted, the same command resumes it, and `--abort` gives it up"
           : "has not ended. If it was interrupted, the same command resumes it, "
             "and `--abort` gives it up";
-  const std::string text = fitted(
-      fmt::format("{}: `{}`{} {}", text_of(job, "title").starts_with("import") ? "import" : "restore",
-                  dash_if_empty(text_of(job, "title")), id.empty() ? "" : " (--job " + id + ")", state),
-      style.columns);
+  const std::string text =
+      fitted(fmt::format("{}: `{}`{} {}", subcommand, dash_if_empty(text_of(job, "title")),
+                         id.empty() ? "" : " (--job " + id + ")", state),
+             style.columns);
   return "\n" +
          (style.colours ? coloured(text, error.empty() && !is_stalled ? Colour::kYellow : Colour::kRed)
                         : text) +
          "\n";
 }
 
-// The warnings that no other part shows.
+// Lists the warnings that no other part of the output shows.
 std::string warnings_text(const Json& status, const StatusStyle& style) {
   constexpr std::string_view kKinds[] = {"directory",   "disk",       "draining", "zone",   "replicas",
                                          "behind",      "users",      "quota",    "copies", "wait",
@@ -314,13 +317,13 @@ std::string warnings_text(const Json& status, const StatusStyle& style) {
   return text.empty() ? "" : "\n" + text;
 }
 
-// What servers.json asks for and the cluster does not do (yet), in words.
+// Describes an edit of servers.json that the cluster has not applied.
 std::string pending_text(const Json& pending, const StatusStyle& style) {
   if (!pending.is_object()) return "";
   const std::string file = text_of(pending, "file");
   const std::string error = text_of(pending, "error");
   std::string text = dash_if_empty(error.empty() ? text_of(pending, "note") : error);
-  // Errors about a file usually say themselves which and where.
+  // Most errors about a file already name the file and the line.
   if (!text.starts_with(file)) {
     const auto line = number_of(pending, "line");
     text = (line && *line > 0 ? fmt::format("{}, line {:.0f}: ", file, *line) : file + ": ") + text;
@@ -338,9 +341,9 @@ Result<std::string> render_status(std::string_view document, const StatusStyle& 
   const std::vector<Json>& shards = list_of(status, "shards");
   std::string out = headline(status, shards, count_replicas(shards), style);
   if (!shards.empty()) out += "\n" + render_shards(shards, style);
-  out += lacking_text(shards, style.columns);
+  out += missing_totals_text(shards, style.columns);
   out += fullest_text(shards, style.columns);
-  out += use_text(shards, style.columns);
+  out += hit_rate_text(shards, style.columns);
   out += databases_text(shards);
   out += tenants_text(list_of(status, "tenants"));
   out += backup_text(field(status, "backup"), shards, style);
@@ -351,12 +354,12 @@ Result<std::string> render_status(std::string_view document, const StatusStyle& 
   if (const auto revision = number_of(status, "revision"))
     out += fmt::format("\nservers.json: revision {:.0f}\n", *revision);
   out += failovers_text(shards, style);
-  out += times_text(shards, style);
+  out += clock_ahead_text(shards, style);
   out += differences_text(shards, style);
   out += reasons_text(shards, style);
   out += warnings_text(status, style);
   for (const std::string& text : {moves_text(field(status, "migration")),
-                                  left_text(field(status, "left"), field(status, "given_up"))}) {
+                                  departed_shards_text(field(status, "left"), field(status, "given_up"))}) {
     if (!text.empty()) out += "\n" + text;
   }
   return out + pending_text(field(status, "pending"), style);

@@ -11,15 +11,15 @@
 #include "cluster/admin/tenant_status.h"
 #include "cluster/topology/topology.h"
 #include "common/base/database.h"
-#include "common/base/flush_figures.h"
 #include "common/base/ids.h"
-#include "common/base/job_status.h"
-#include "common/base/leader_zones.h"
 #include "common/base/limits.h"
-#include "common/base/long_wait.h"
 #include "common/base/release_level.h"
-#include "common/base/server_usage.h"
-#include "common/base/slot_size.h"
+#include "common/reactor/long_wait.h"
+#include "common/status/flush_figures.h"
+#include "common/status/job_status.h"
+#include "common/status/leader_zones.h"
+#include "common/status/server_usage.h"
+#include "common/status/slot_size.h"
 
 namespace ringhold {
 
@@ -60,6 +60,7 @@ struct ReplicaStatus {
   bool is_leaving = false;      // servers.json no longer lists it, but it is still a member
   bool has_other_data = false;  // the server at this address does not have the member's data directory
 
+  bool is_down() const { return state.starts_with("down"); }
   // Whether it votes, and has so much of the log that it could take over at once.
   bool is_fit_to_lead() const {
     return state == "up" && (role == "leader" || role == "follower") && !differs &&
@@ -202,7 +203,7 @@ struct ClusterStatus {
   LeftOutUsers missing_users = LeftOutUsers::kNone;  // see still_left_out()
   std::vector<TenantStatus> tenants;
   std::vector<WaitStatus> long_waits;  // the longest first
-  FlushFigures flushes;                // of all replicas
+  FlushStats flushes;                  // of all replicas
   std::uint64_t slots_of_move = 0;     // that had to move at its beginning; 0: not known
 };
 

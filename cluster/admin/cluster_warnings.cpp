@@ -18,10 +18,10 @@ namespace {
 
 using Warnings = std::vector<ClusterWarning>;
 
-// An archive that follows is a few seconds behind.
+// A continuous backup counts as stale after this time. It is normally only a few seconds behind.
 constexpr std::int64_t kArchiveStaleMs = 60'000;
 
-// "shard a", "shards a, b and 7 more"
+// Returns text such as "shard a" or "shards a, b and 7 more".
 std::string name_shards(std::vector<std::string> names) {
   constexpr std::size_t kNamed = 8;
   const std::size_t more = names.size() > kNamed + 1 ? names.size() - kNamed : 0;
@@ -30,21 +30,24 @@ std::string name_shards(std::vector<std::string> names) {
                      more > 0 ? fmt::format(" and {} more", more) : "");
 }
 
-// A data server knows nothing of other shards, nor whether the other followers are up.
+// Warns if the shard has no leader. There is no warning if the state of all replicas is unknown. That happens
+// when the status comes from a data server, which knows nothing about other shards, nor whether other
+// followers are up.
 void warn_of_leader(const ShardStatus& shard, Warnings& out) {
   const std::vector<const ReplicaStatus*> servers = shard.servers();
-  // A leaving leader counts only if it can hand over to a listed replica, because it gets no commands itself.
+  // A leader that was removed from servers.json gets no commands. So it counts as a leader only if it can
+  // transfer its leadership to a replica that is in servers.json.
   const auto leads = [&shard](const ReplicaStatus* one) {
-    return one->role == "leader" && !one->state.starts_with("down") &&
-           (!one->is_leaving || has_live_leader(shard));
+    return one->role == "leader" && !one->is_down() && (!one->is_leaving || has_live_leader(shard));
   };
   const auto is_known = [](const ReplicaStatus* one) { return one->state != "unknown"; };
   if (std::ranges::any_of(servers, leads) || std::ranges::none_of(servers, is_known)) return;
-  std::string cure = cure_for_shard(shard);
-  if (!shard.knows_members && cure.starts_with("start"))
-    cure += "; if you have just removed a replica from servers.json, the shard may still need that one, too";
-  out.push_back(
-      {"shard-down", fmt::format("shard {} has no leader{}{}", shard.name, cure.empty() ? "" : ": ", cure)});
+  std::string advice = recovery_advice(shard);
+  if (!shard.knows_members && advice.starts_with("start"))
+    advice +=
+        "; if you have just removed a replica from servers.json, the shard may still need that one, too";
+  out.push_back({"shard-down",
+                 fmt::format("shard {} has no leader{}{}", shard.name, advice.empty() ? "" : ": ", advice)});
 }
 
 void warn_of_members(const ShardStatus& shard, Warnings& out) {
@@ -53,13 +56,14 @@ void warn_of_members(const ShardStatus& shard, Warnings& out) {
   for (const ReplicaStatus* replica : shard.servers()) {
     if (!replica->is_leaving) continue;
     has_leaving = true;
-    const bool is_gone = replica->state.starts_with("down") || replica->has_other_data;
+    const bool is_gone = replica->is_down() || replica->has_other_data;
     out.push_back(
         {"leaving",
          fmt::format("{} is no longer in servers.json, but is still a member of shard {}: {}", replica->addr,
                      shard.name, is_gone ? "keep its data until it has left" : "do not stop it yet")});
   }
-  // Earlier releases report only the number.
+  // Earlier releases report only how many Raft members are missing from servers.json, and not their
+  // addresses.
   if (!has_leaving && shard.unlisted_replicas > 0U)
     out.push_back({"leaving", fmt::format("shard {} still has members that are no longer in servers.json: do "
                                           "not stop them yet. MEMBER LIST at its leader shows them",
@@ -141,10 +145,13 @@ void warn_of_placement(const std::vector<ShardStatus>& shards, Warnings& out) {
 }
 
 void warn_of_job(const JobStatus& job, Warnings& out) {
-  const std::string abort = fmt::format("give it up with `ringhold {} --abort{}`",
-                                        job.title.starts_with("import") ? "import" : "restore",
-                                        job.id.empty() ? "" : " --job " + job.id);
-  if (!job.error.empty()) {
+  const std::string abort =
+      fmt::format("give it up with `ringhold {} --abort{}`", subcommand_of_job(job.title),
+                  job.id.empty() ? "" : " --job " + job.id);
+  if (subcommand_of_job(job.title) == "export" && is_stalled(job)) {
+    out.push_back({"job", fmt::format("`{}` has closed the cluster to clients: to open it again, {}",
+                                      job.title, abort)});
+  } else if (!job.error.empty()) {
     out.push_back({"job", fmt::format("`{}` has failed: {}", job.title, abort)});
   } else if (is_stalled(job)) {
     out.push_back(
@@ -190,7 +197,8 @@ void warn_of_work(const ClusterStatus& status, Warnings& out) {
 }
 
 void warn_of_waits(const std::vector<WaitStatus>& waits, Warnings& out) {
-  // Each backup of a large shard waits for a snapshot, and no client with it.
+  // A snapshot causes a warning only if it takes longer than this. Every backup of a large shard waits for a
+  // snapshot, but that wait delays no client.
   constexpr std::chrono::minutes kUsualSnapshotTimeMax{15};
   for (const auto& [addr, shard, wait] : waits) {
     if (wait.name == "snapshot" && wait.waited < kUsualSnapshotTimeMax) continue;
@@ -209,7 +217,8 @@ std::string zone_of_majority(const ShardStatus& shard) {
     if (replicas.size() < 2 || one.zone.empty()) continue;
     const std::size_t there = replicas_in_zone(shard, one.zone);
     const bool is_named = one.zone != one.machine;
-    // A cluster on loopback is a trial, which nobody expects to survive its machine.
+    // A cluster on loopback addresses is a test setup, which nobody expects to survive the loss of its
+    // machine.
     if (!is_named && (one.zone.starts_with("127.") || one.zone == "::1" || one.zone == "localhost")) continue;
     if (2 * there > replicas.size() || (is_named && 2 * there == replicas.size())) return one.zone;
   }
@@ -218,7 +227,7 @@ std::string zone_of_majority(const ShardStatus& shard) {
 
 std::vector<ClusterWarning> warnings_of(const ClusterStatus& status) {
   Warnings warnings;
-  // A data server may stand alone.
+  // A standalone data server has no topology either, but needs no warning about it.
   if (status.shards.empty() && status.pending)
     warnings.push_back({"no-topology", "there is no topology yet"});
   for (const ShardStatus& shard : status.shards) warn_of_leader(shard, warnings);

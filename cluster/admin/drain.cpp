@@ -43,7 +43,7 @@ Result<std::vector<std::string>> servers_at(const ClusterStatus& status, std::st
                   printable(host))};
 }
 
-Result<void> check_dispensable(const ClusterStatus& status, std::string_view host) {
+Result<void> check_majorities_survive(const ClusterStatus& status, std::string_view host) {
   for (const ShardStatus& shard : status.shards) {
     const std::size_t others =
         count_replicas(shard, [host](const ReplicaStatus& one) { return !runs_at(one, host); });
@@ -63,7 +63,7 @@ std::string why_still_needed(const ClusterStatus& status, std::string_view host)
     const auto stays = [&](const ReplicaStatus& one) {
       return !is_there(one) && !one.is_draining && one.is_fit_to_lead();
     };
-    // One that is no longer listed still votes, and may be anywhere.
+    // A replica that was removed from servers.json may still vote, and its machine and zone are unknown.
     if (shard.unlisted_replicas > 0U)
       return fmt::format("the replicas of shard '{}' are being changed", shard.name);
     if (count_replicas(shard, is_there) == 0) continue;

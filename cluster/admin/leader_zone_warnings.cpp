@@ -26,8 +26,8 @@ std::set<std::string> zones_without_servers(const std::vector<ShardStatus>& shar
   return listed;
 }
 
-// Empty if the replica could take over.
-std::string_view why_unfit(const ReplicaStatus& replica) {
+// Returns why the replica cannot take over as leader, or an empty string if it can.
+std::string_view why_cannot_lead(const ReplicaStatus& replica) {
   if (replica.state != "up") return "is not up";
   if (replica.is_draining) return "is drained";
   if (replica.cannot_lead || replica.differs)
@@ -39,15 +39,16 @@ std::string why_not_led_from(const std::string& zone, const ShardStatus& shard) 
   std::string why = "no replica is known there";
   for (const ReplicaStatus& replica : shard.replicas) {
     if (replica.zone != zone) continue;
-    if (why_unfit(replica).empty())
+    if (why_cannot_lead(replica).empty())
       return shard.is_occupied ? "it is moving slots, changing its replicas, or running a long command"
                                : replica.addr + " was down lately, or has failed to take over";
-    why = fmt::format("{} {}", replica.addr, why_unfit(replica));
+    why = fmt::format("{} {}", replica.addr, why_cannot_lead(replica));
   }
   return why;
 }
 
-// Empty if there is none. A shard without a leader has a graver warning.
+// Returns an empty string if there is nothing to warn about. A shard without a leader gets a more serious
+// warning elsewhere.
 std::string leader_zone_warning(const ShardStatus& shard) {
   const auto leader = std::ranges::max_element(
       shard.replicas, {}, [](const ReplicaStatus& one) { return std::pair(one.role == "leader", one.term); });

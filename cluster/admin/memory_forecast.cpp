@@ -8,7 +8,7 @@
 
 #include "common/base/bug.h"
 #include "common/base/check.h"
-#include "common/base/database_name.h"
+#include "common/tenants/database_name.h"
 
 namespace ringhold {
 
@@ -20,24 +20,25 @@ struct UnitEstimate {
   bool is_exact = false;
 };
 
-// Sets the units that the shard has reported one by one, and returns the average of its other slots.
-UnitEstimate take_report(const Topology& running, std::size_t index, const ShardStatus& shard,
-                         std::vector<UnitEstimate>& units) {
+// Stores in `units` the sizes of the large slots and unsharded databases that the shard has reported
+// individually. Returns the average size of the shard's other slots.
+UnitEstimate record_reported_sizes(const Topology& running, std::size_t index, const ShardStatus& shard,
+                                   std::vector<UnitEstimate>& units) {
   UnitEstimate rest{static_cast<double>(shard.keys.value_or(0)), static_cast<double>(shard.live_bytes())};
   double slots = shard.slots;
   const auto take = [&](std::uint32_t unit, std::uint64_t keys, std::uint64_t bytes) {
     const UnitEstimate exact{static_cast<double>(keys), static_cast<double>(bytes), true};
     rest.keys -= exact.keys;
     rest.bytes -= exact.bytes;
-    // The report may be older than a hand-over.
+    // The slot or database may have migrated to another shard since the report was made.
     if (unit >= running.units() || running.owner_of_unit(unit) != index) return;
     units[unit] = exact;
     if (unit < kSlotCount) --slots;
   };
   for (const DatabaseFigures& one : shard.databases) {
-    if (!broken(Bug::kDatabaseCountsAsSlot)) take(unit_of(one.database), one.keys, one.bytes);
+    if (!broken("database-counts-as-slot")) take(unit_of(one.database), one.keys, one.bytes);
   }
-  if (shard.memory.large_slots && !broken(Bug::kLargeSlotAveraged)) {
+  if (shard.memory.large_slots && !broken("large-slot-averaged")) {
     for (const SlotSize& one : *shard.memory.large_slots) take(one.slot, one.keys, one.bytes);
   }
   slots = std::max(slots, 1.0);
@@ -47,7 +48,8 @@ UnitEstimate take_report(const Topology& running, std::size_t index, const Shard
 std::vector<UnitEstimate> estimate_units(const Topology& running, const std::vector<ShardStatus>& shards) {
   std::vector<UnitEstimate> units(kUnitCount);
   std::vector<UnitEstimate> averages(shards.size());
-  for (std::size_t i = 0; i < shards.size(); ++i) averages[i] = take_report(running, i, shards[i], units);
+  for (std::size_t i = 0; i < shards.size(); ++i)
+    averages[i] = record_reported_sizes(running, i, shards[i], units);
   for (std::uint32_t slot = 0; slot < kSlotCount; ++slot) {
     if (!units[slot].is_exact) units[slot] = averages[running.slots[slot]];
   }
@@ -57,18 +59,18 @@ std::vector<UnitEstimate> estimate_units(const Topology& running, const std::vec
 ShardForecast describe_shard_now(const Shard& shard, const Topology& running,
                                  const std::vector<ShardStatus>& shards) {
   const Shard* same = running.find_shard(shard.name);
-  const auto by_room = [](const ShardStatus& one) {
+  const auto by_memory_limit = [](const ShardStatus& one) {
     return std::pair(one.memory.room == 0, one.memory.room);
   };
   const ShardStatus& report = same != nullptr ? shards[static_cast<std::size_t>(same - running.shards.data())]
-                                              : *std::ranges::min_element(shards, {}, by_room);
+                                              : *std::ranges::min_element(shards, {}, by_memory_limit);
   ShardForecast forecast;
   forecast.name = shard.name;
   forecast.weight = shard.weight;
   forecast.leaves = shard.leaves;
   forecast.is_new = same == nullptr;
   forecast.evicts = report.memory.evicts;
-  forecast.room = report.memory.room;
+  forecast.memory_limit = report.memory.room;
   if (forecast.is_new) {
     forecast.bytes_now = 0;
   } else if (report.keys) {
@@ -101,7 +103,8 @@ std::vector<MoveStatus> estimate_moves(const Topology& next, const std::vector<U
   return moves;
 }
 
-// A queue that is empty now still needs its room, so tenants count by their quotas where those fit.
+// Subtracts the unused part of the tenants' quotas from each shard's spare memory, if the quotas fit. A
+// tenant whose database is empty now may need its whole quota later.
 void reserve_quotas(const Topology& next, const std::vector<UnitEstimate>& units, MemoryForecast& forecast) {
   struct Reservation {
     double bytes = 0;
@@ -119,8 +122,8 @@ void reserve_quotas(const Topology& next, const std::vector<UnitEstimate>& units
   }
   for (const auto& [index, reservation] : by_shard) {
     ShardForecast& shard = forecast.shards[index];
-    if (shard.quotas >= shard.room || reservation.bytes >= shard.spare) continue;
-    shard.spare -= reservation.bytes;
+    if (shard.quotas >= shard.memory_limit || reservation.bytes >= shard.spare_bytes) continue;
+    shard.spare_bytes -= reservation.bytes;
     if (reservation.largest.bytes > shard.largest.bytes) shard.largest = reservation.largest;
   }
 }
@@ -134,14 +137,14 @@ std::uint64_t round_estimate(double estimate) {
 double MemoryForecast::capacity() const {
   double per_slot = std::numeric_limits<double>::max() / kUnitCount;
   for (const ShardForecast& shard : shards) {
-    if (shard.slots > 0) per_slot = std::min(per_slot, shard.spare / shard.slots);
+    if (shard.slots > 0) per_slot = std::min(per_slot, shard.spare_bytes / shard.slots);
   }
   return per_slot <= 0 ? 0 : large_slot_bytes + per_slot * kSlotCount;
 }
 
 bool MemoryForecast::fits() const {
   return std::ranges::none_of(shards, [](const ShardForecast& shard) {
-    return shard.receives && round_estimate(shard.bytes) > shard.room;
+    return shard.receives && round_estimate(shard.bytes) > shard.memory_limit;
   });
 }
 
@@ -167,7 +170,8 @@ MemoryForecast forecast_memory(const Topology& running, const std::vector<ShardS
     (size.is_exact ? forecast.large_slot_bytes : ordinary_bytes) += size.bytes;
   }
   for (ShardForecast& shard : forecast.shards)
-    shard.spare = static_cast<double>(shard.room) - shard.bytes + ordinary_bytes * shard.slots / kSlotCount;
+    shard.spare_bytes =
+        static_cast<double>(shard.memory_limit) - shard.bytes + ordinary_bytes * shard.slots / kSlotCount;
   reserve_quotas(next, units, forecast);
   return forecast;
 }

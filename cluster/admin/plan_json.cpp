@@ -14,7 +14,8 @@ namespace {
 
 using PlanJson = nlohmann::ordered_json;
 
-// An estimate: without load, a shard hands over about 40 MB/s; shards do so in parallel.
+// Estimates how long the slot migrations take. Without client load, a shard sends about 40 MB/s, and all
+// shards send in parallel.
 double seconds_of_moves(const std::vector<MoveStatus>& moves) {
   constexpr double kBytesPerSecond = 40e6;
   constexpr double kSlotsPerSecond = 10'000;
@@ -31,7 +32,7 @@ PlanJson plan_document(const MemoryForecast& forecast) {
   for (const ShardForecast& shard : forecast.shards) {
     shards.push_back({{"name", shard.name},
                       {"weight", shard.leaves ? PlanJson() : PlanJson(shard.weight)},
-                      {"room_bytes", shard.room == 0 ? PlanJson() : PlanJson(shard.room)},
+                      {"room_bytes", shard.memory_limit == 0 ? PlanJson() : PlanJson(shard.memory_limit)},
                       {"bytes", shard.bytes_now ? PlanJson(*shard.bytes_now) : PlanJson()},
                       {"bytes_after", shard.bytes_now ? PlanJson(round_estimate(shard.bytes)) : PlanJson()}});
   }

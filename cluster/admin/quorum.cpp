@@ -11,7 +11,7 @@ namespace ringhold {
 
 namespace {
 
-// The addresses of a shard's voters, by their states.
+// The addresses of a shard's voters, grouped by state.
 struct VoterStates {
   explicit VoterStates(const ShardStatus& shard) {
     for (const ReplicaStatus* one : shard.servers()) {
@@ -22,7 +22,7 @@ struct VoterStates {
       } else if (one->state == "up" || (one->state == "joining" && shard.knows_members)) {
         // A voter that has restarted is "joining" until it has a leader again.
         running.push_back(one->addr);
-      } else if (one->state.starts_with("down")) {
+      } else if (one->is_down()) {
         stopped.push_back(one->addr);
       }
       has_unknown = has_unknown || one->state == "unknown";
@@ -34,11 +34,7 @@ struct VoterStates {
   bool has_unknown = false;
 };
 
-bool is_down(const ReplicaStatus& replica) {
-  return replica.state.starts_with("down");
-}
-
-// "a", "a or b", "a, b or c"
+// Returns text such as "a", "a or b" or "a, b or c".
 std::string address_list(const std::vector<std::string_view>& addresses, std::string_view last_word) {
   if (addresses.size() < 2) return fmt::format("{}", fmt::join(addresses, ""));
   return fmt::format("{} {} {}", fmt::join(addresses.begin(), addresses.end() - 1, ", "), last_word,
@@ -49,7 +45,8 @@ std::string address_list(const std::vector<std::string_view>& addresses, std::st
 
 bool has_live_leader(const ShardStatus& shard) {
   const auto leads = [](const ReplicaStatus* one) { return one->role == "leader" && one->state == "up"; };
-  return std::ranges::any_of(shard.servers(), leads) && !std::ranges::all_of(shard.replicas, is_down);
+  return std::ranges::any_of(shard.servers(), leads) &&
+         !std::ranges::all_of(shard.replicas, &ReplicaStatus::is_down);
 }
 
 std::optional<bool> is_safe_to_stop(const ShardStatus& shard, const ReplicaStatus& replica) {
@@ -63,17 +60,18 @@ std::optional<bool> is_safe_to_stop(const ShardStatus& shard, const ReplicaStatu
     return one != &replica && one->is_voter && one->is_fit_to_lead() && !one->has_other_data &&
            !one->has_lost_directory;
   };
-  // Proxies send commands only to the replicas in servers.json, so one of those must stay.
+  // Proxies send commands only to the replicas in servers.json, so at least one listed replica must stay up.
   const auto stays_listed = [&stays](const ReplicaStatus& one) { return stays(&one); };
   return has_live_leader(shard) && std::ranges::any_of(shard.replicas, stays_listed) &&
          static_cast<std::size_t>(std::ranges::count_if(shard.servers(), stays)) >= voters.quorum();
 }
 
-std::string cure_for_shard(const ShardStatus& shard) {
+std::string recovery_advice(const ShardStatus& shard) {
   const VoterStates voters(shard);
   if (voters.has_unknown)
     return fmt::format("{} of {} must run", voters.quorum(), address_list(voters.all, "and"));
-  if (voters.running.size() >= voters.quorum() && std::ranges::all_of(shard.replicas, is_down)) {
+  if (voters.running.size() >= voters.quorum() &&
+      std::ranges::all_of(shard.replicas, &ReplicaStatus::is_down)) {
     std::vector<std::string_view> listed;
     for (const ReplicaStatus& one : shard.replicas) listed.push_back(one.addr);
     return "only servers that are no longer in servers.json are up; start " + address_list(listed, "or");

@@ -10,14 +10,15 @@ namespace ringhold::control {
 
 namespace {
 
-// What the server, which may be null, has reported as a cache on its present connection; null if nothing.
-const CacheFigures* cache_figures_of(const ServerFacts* server) {
+// Returns the cache report from the server's current connection, or null if there is none. `server` may be
+// null.
+const CacheFigures* cache_report_of(const ServerFacts* server) {
   return server != nullptr && server->is_up && server->holds && server->holds->cache ? &*server->holds->cache
                                                                                      : nullptr;
 }
 
 bool holds_other_cache(const ServerFacts* server, const Shard& shard) {
-  const CacheFigures* cache = cache_figures_of(server);
+  const CacheFigures* cache = cache_report_of(server);
   return cache != nullptr && !cache->shard.is_none() && cache->shard != shard.id;
 }
 
@@ -25,12 +26,13 @@ bool is_cache_present(const ServerFacts* server, MonoTime now) {
   return server != nullptr && (server->is_up || now - server->down_since < limits::kTakeoverAfter);
 }
 
-// The cluster that the backups of the listed caches are from, preferably that of a cache with keys.
+// Returns the id of the cluster in which the backup files of the caches in `specs` were written. A cache that
+// has keys takes precedence.
 Id128 cluster_of_backups(const Servers& servers, const std::vector<ShardSpec>& specs) {
   Id128 cluster;
   for (const ShardSpec& spec : specs) {
     const ServerFacts* server = find(servers, spec.replicas.front());
-    const CacheFigures* cache = cache_figures_of(server);
+    const CacheFigures* cache = cache_report_of(server);
     if (cache == nullptr) continue;
     if (server->holds->keys > 0) return cache->shard.is_none() ? Id128{} : cache->cluster;
     if (cluster.is_none() && !cache->shard.is_none()) cluster = cache->cluster;
@@ -38,13 +40,13 @@ Id128 cluster_of_backups(const Servers& servers, const std::vector<ShardSpec>& s
   return cluster;
 }
 
-// The only listed cache that serves clients without a cluster, if there is one. It may get keys at any
-// moment.
+// If exactly one cache in `specs` is serving clients as a standalone server, returns that cache. It counts
+// even while it is empty, because it may receive keys at any moment.
 std::vector<ShardFounder> cache_that_serves_alone(const Servers& servers,
                                                   const std::vector<ShardSpec>& specs) {
   std::vector<ShardFounder> caches;
   for (const ShardSpec& spec : specs) {
-    const CacheFigures* cache = cache_figures_of(find(servers, spec.replicas.front()));
+    const CacheFigures* cache = cache_report_of(find(servers, spec.replicas.front()));
     if (cache != nullptr && cache->serves_alone) caches.push_back({spec.name, {}, {}});
   }
   if (caches.size() > 1 || specs.size() == 1) caches.clear();
@@ -59,7 +61,7 @@ bool has_backup_file(const Servers& servers, const Shard& shard) {
 }
 
 bool holds_cache(const ServerFacts* server, const Shard& shard) {
-  const CacheFigures* cache = cache_figures_of(server);
+  const CacheFigures* cache = cache_report_of(server);
   return cache != nullptr && cache->shard == shard.id;
 }
 
@@ -85,7 +87,7 @@ std::vector<std::string> absent_caches_in(const Servers& servers, const Topology
     if (shard.is_durable() || is_cache_present(find(servers, shard.replicas.front()), now)) continue;
     const bool stays = std::any_of(next.begin(), next.end(),
                                    [&shard](const ShardSpec& spec) { return spec.name == shard.name; });
-    if ((stays || has_backup_file(servers, shard)) && !broken(Bug::kAbsentCacheGivenUp))
+    if ((stays || has_backup_file(servers, shard)) && !broken("absent-cache-given-up"))
       caches.push_back(shard.name);
   }
   return caches;
@@ -103,7 +105,7 @@ std::vector<ShardFounder> moved_caches(const Servers& servers, const Topology& r
   return moved;
 }
 
-bool only_follows_caches(const Servers& servers, const Topology& running, std::vector<ShardSpec> next) {
+bool only_readdresses_caches(const Servers& servers, const Topology& running, std::vector<ShardSpec> next) {
   for (ShardSpec& spec : next) {
     const Shard* shard = running.find_shard(spec.name);
     if (shard == nullptr || shard->is_durable() || !has_backup_file(servers, *shard)) continue;
@@ -114,9 +116,10 @@ bool only_follows_caches(const Servers& servers, const Topology& running, std::v
 
 std::optional<FoundingOnCaches> founding_on_caches(const Servers& servers,
                                                    const std::vector<ShardSpec>& specs) {
-  if (!know_databases(servers) || broken(Bug::kFoundingIgnoresKeys)) return std::nullopt;
+  if (!know_databases(servers) || broken("founding-ignores-keys")) return std::nullopt;
   const Id128 cluster = cluster_of_backups(servers, specs);
-  // The founder must not depend on the number of keys, which changes: two proxies would create two clusters.
+  // The choice of the server that creates the cluster must not depend on the number of keys. That number
+  // changes, so two proxies could choose different servers and create two clusters.
   FoundingOnCaches founding{specs.front().replicas.front(), {}};
   TopologyVersion newest;
   std::set<Id128> shards;
@@ -124,7 +127,7 @@ std::optional<FoundingOnCaches> founding_on_caches(const Servers& servers,
   for (const ShardSpec& spec : specs) {
     const Address& address = spec.replicas.front();
     const ServerFacts* server = find(servers, address);
-    const CacheFigures* cache = cache_figures_of(server);
+    const CacheFigures* cache = cache_report_of(server);
     if (cache != nullptr && !cache->shard.is_none() && cache->cluster == cluster &&
         shards.insert(cache->shard).second) {
       founding.caches.push_back({spec.name, cache->shard, {}});
@@ -137,8 +140,9 @@ std::optional<FoundingOnCaches> founding_on_caches(const Servers& servers,
     }
   }
   if (founding.caches.empty()) founding.caches = cache_that_serves_alone(servers, specs);
-  // Only a cache of this release is known to understand the request.
-  if (founding.caches.empty() || cache_figures_of(find(servers, founding.founder)) == nullptr)
+  // Only a cache that runs this release is known to understand a request to create a cluster from existing
+  // keys.
+  if (founding.caches.empty() || cache_report_of(find(servers, founding.founder)) == nullptr)
     return std::nullopt;
   return founding;
 }

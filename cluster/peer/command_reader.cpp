@@ -7,27 +7,28 @@
 namespace ringhold {
 
 void CommandReader::forget() {
-  if (next_ > 0) popped_ = window_[next_ - 1];
-  next_ = count_ = 0;
+  if (next_index_ > 0) last_popped_ = window_[next_index_ - 1];
+  next_index_ = window_size_ = 0;
   constexpr std::size_t kArgumentsKept = 1024;
   if (args_.capacity() > kArgumentsKept) args_ = std::vector<std::string_view>();
 }
 
 void CommandReader::read(std::string_view input) {
-  // A window is decoded again after each pause, so it ends behind a long command.
+  // The commands that were decoded ahead are decoded again after each pause. So stop decoding ahead after
+  // this many arguments.
   constexpr std::size_t kWindowArguments = 256;
   forget();
   args_.clear();
   std::array<std::size_t, kWindowMax + 1> starts;
   starts[0] = 0;
-  while (count_ < kWindowMax && args_.size() < kWindowArguments && !input.empty()) {
-    const PeerCommand& before = count_ == 0 ? popped_ : window_[count_ - 1];
-    PeerCommand& command = window_[count_];
+  while (window_size_ < kWindowMax && args_.size() < kWindowArguments && !input.empty()) {
+    const PeerCommand& before = window_size_ == 0 ? last_popped_ : window_[window_size_ - 1];
+    PeerCommand& command = window_[window_size_];
     if (!(before.run_bytes_left > 0 ? read_next(input, before, command) : read_first(input, command))) break;
     input.remove_prefix(command.bytes);
-    starts[++count_] = args_.size();
+    starts[++window_size_] = args_.size();
   }
-  for (std::size_t i = 0; i < count_; ++i)
+  for (std::size_t i = 0; i < window_size_; ++i)
     window_[i].args = {args_.data() + starts[i], starts[i + 1] - starts[i]};
 }
 
@@ -57,7 +58,7 @@ bool CommandReader::read_next(std::string_view input, const PeerCommand& before,
   command.run_bytes_left -= command.bytes;
   command.message.arguments = {input.data(), command.bytes};
   ++command.message.request;
-  if (command.message.session != 0 && !broken(Bug::kRunSharesStamp)) ++command.message.sequence;
+  if (command.message.session != 0 && !broken("run-shares-stamp")) ++command.message.sequence;
   return command.bytes > 0;
 }
 

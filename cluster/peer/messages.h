@@ -25,16 +25,16 @@
 #include "cluster/topology/topology.h"
 #include "common/base/byte_buffer.h"
 #include "common/base/database.h"
-#include "common/base/flush_figures.h"
 #include "common/base/ids.h"
-#include "common/base/job_status.h"
-#include "common/base/leader_zones.h"
-#include "common/base/long_wait.h"
 #include "common/base/release_level.h"
-#include "common/base/server_usage.h"
-#include "common/base/slot_size.h"
 #include "common/base/stamp.h"
+#include "common/reactor/long_wait.h"
 #include "common/resp/reply_writer.h"
+#include "common/status/flush_figures.h"
+#include "common/status/job_status.h"
+#include "common/status/leader_zones.h"
+#include "common/status/server_usage.h"
+#include "common/status/slot_size.h"
 #include "common/wire/codec.h"
 
 namespace ringhold {
@@ -181,7 +181,7 @@ struct GoodbyeMessage {
 };
 
 // "Alive, and busy": from a server that computes, or waits for replicas that do. The receiver keeps the
-// connection and postpones deadlines. To callers and replicas of kLevelOfBusy.
+// connection and postpones deadlines.
 struct BusyMessage {};
 // The same as a frame, for Stream::set_busy_signal.
 std::string busy_frame();
@@ -303,7 +303,7 @@ struct PongMessage {
   TransferFigures transfers = {};
   SiteFigures site = {};
   std::vector<LongWait> long_waits = {};  // at most limits::kLongWaitsMax
-  FlushFigures flushes = {};
+  FlushStats flushes = {};
   // From kLevelOfEvents on. The keys of jobs and TransferFigures::copy are sent only with it.
   std::optional<ServerUsage> usage = {};
   // Sent only with `usage`, as are the timed hashes of `databases`. Only a leader counts its functions.

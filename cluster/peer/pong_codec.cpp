@@ -1,4 +1,5 @@
-// The Pong of messages.h. Each release has added fields at its end, and older ones get only what they know.
+// Encodes and decodes the PongMessage of messages.h. Each release has appended fields, and a peer of an older
+// release is sent only the fields that it knows.
 #include <algorithm>
 
 #include "cluster/peer/messages.h"
@@ -9,7 +10,8 @@ namespace ringhold {
 
 namespace {
 
-// In the bytes that a follower lags behind. Older proxies refuse a pong that is longer than theirs.
+// This flag is stored in the top bit of a follower's lag, because older proxies refuse a pong with additional
+// bytes.
 constexpr std::uint64_t kNoVote = std::uint64_t{1} << 63U;
 constexpr std::uint8_t kRefusesKeys = 1;
 constexpr std::uint8_t kRefusesData = 2;
@@ -32,7 +34,8 @@ JobStatus read_job_texts(WireReader& in) {
   return job;
 }
 
-// Earlier releases know of one job. All jobs follow at the end of the pong.
+// Earlier releases support only one restore or import, so this writes the first. The full list follows later
+// in the pong.
 void write_transfers(WireWriter& out, const TransferFigures& transfers) {
   out.varint(static_cast<std::uint64_t>(transfers.backup_at));
   out.u8(transfers.is_followed ? 1 : 0);
@@ -70,13 +73,13 @@ bool read_open_jobs(WireReader& in, TransferFigures& transfers) {
   return in.ok();
 }
 
-void write_flushes(WireWriter& out, const FlushFigures& flushes) {
+void write_flushes(WireWriter& out, const FlushStats& flushes) {
   for (const UnixMs time : {flushes.newest, flushes.kept_until, flushes.given_up})
     out.varint(static_cast<std::uint64_t>(time));
 }
 
-FlushFigures read_flushes(WireReader& in) {
-  FlushFigures flushes;
+FlushStats read_flushes(WireReader& in) {
+  FlushStats flushes;
   for (UnixMs* time : {&flushes.newest, &flushes.kept_until, &flushes.given_up})
     *time = std::max<UnixMs>(0, static_cast<UnixMs>(in.varint()));
   return flushes;
@@ -210,7 +213,7 @@ bool read_long_waits(WireReader& in, std::vector<LongWait>& waits) {
 }
 
 void write_cache(WireWriter& out, const CacheFigures& cache) {
-  out.u8(1);  // a server that is no cache writes only a 0
+  out.u8(1);  // A server that is not a cache writes only a 0.
   out.u8(cache.has_backup_file ? 1 : 0);
   out.id(cache.shard);
   out.id(cache.cluster);
@@ -235,7 +238,7 @@ void write_members(WireWriter& out, const std::vector<MemberFigures>& members) {
 
 bool read_members(WireReader& in, std::vector<MemberFigures>& members) {
   const std::uint64_t count = in.varint();
-  if (count > 2 * limits::kReplicasMax) return false;  // voters and learners
+  if (count > 2 * limits::kReplicasMax) return false;  // The members include both voters and learners.
   members.resize(count);
   for (MemberFigures& member : members) {
     member.replica = in.id();
@@ -267,7 +270,7 @@ void write_message(ByteBuffer& out, const PongMessage& message) {
     writer.id(follower.replica);
     writer.varint(follower.votes ? follower.bytes : follower.bytes | kNoVote);
   }
-  const bool has_flushes = message.flushes != FlushFigures{} || message.usage;
+  const bool has_flushes = message.flushes != FlushStats{} || message.usage;
   const bool has_jobs = !message.transfers.jobs.empty() ||
                         message.transfers.left_out_users != LeftOutUsers::kNone || has_flushes;
   const bool has_long_waits = !message.long_waits.empty() || has_jobs;
@@ -364,7 +367,7 @@ bool read_message(std::string_view body, PongMessage& message) {
   if (in.left() > 0 && !read_site(in, message.site)) return false;
   if (in.left() > 0 && !read_long_waits(in, message.long_waits)) return false;
   if (in.left() > 0 && !read_open_jobs(in, message.transfers)) return false;
-  message.flushes = in.left() > 0 ? read_flushes(in) : FlushFigures{};
+  message.flushes = in.left() > 0 ? read_flushes(in) : FlushStats{};
   message.usage.reset();
   if (in.left() > 0) message.usage = read_usage(in, message.transfers);
   if (in.left() > 0) read_contents(in, message);

@@ -1,4 +1,4 @@
-// What the driver keeps and reads for archivers.
+// The part of the Driver that retains and reads snapshots and log entries for archivers.
 #include <algorithm>
 #include <utility>
 
@@ -20,12 +20,12 @@ void Driver::read_applied(raft::Position after, std::size_t bytes_max, std::func
   const raft::Log& log = core_->log();
   if (!log.has(after)) return done(std::nullopt);
   const raft::LogIndex from = after.index.next();
-  // Behind these, the disk may still have entries that were replaced.
+  // Entries after `last` are dropped, because the disk may still hold entries there that have been replaced.
   const auto up_to = [](std::vector<raft::Entry> entries, raft::LogIndex last) {
     std::erase_if(entries, [last](const raft::Entry& entry) { return entry.position.index > last; });
     return entries;
   };
-  const raft::LogIndex last = broken(Bug::kUncommittedEntryArchived) ? log.last_index() : core_->applied();
+  const raft::LogIndex last = broken("uncommitted-entry-archived") ? log.last_index() : core_->applied();
   if (from > last) return done(std::vector<raft::Entry>());
   if (from >= log.memory_first()) return done(up_to(log.slice(from, bytes_max), last));
   log_->read(from, bytes_max,
@@ -35,17 +35,18 @@ void Driver::read_applied(raft::Position after, std::size_t bytes_max, std::func
              }));
 }
 
-// The service comes first: an archiver that misses entries takes a new snapshot.
+// Returns the index of the first entry that is kept for backups. Serving clients takes priority over backups,
+// and a backup that misses entries takes a new snapshot.
 std::optional<raft::LogIndex> Driver::kept_for_archives() const {
   const std::optional<raft::LogIndex> stored = machine_.archived_up_to();
-  if (!stored || log_stalled_ || is_disk_full() || (broken(Bug::kClaimLostInFailover) && !core_->is_leader()))
+  if (!stored || log_stalled_ || is_disk_full() || (broken("claim-lost-in-failover") && !core_->is_leader()))
     return std::nullopt;
   if (log_->bytes_from(stored->next()) <= options_.archive_log_bytes_max) return stored->next();
   log::warn("dropping log entries that a backup has not fetched: they are more than --archive-log-max");
   return std::nullopt;
 }
 
-// Also what was kept for followers.
+// This also drops the log that was kept for followers.
 void Driver::drop_archived_log() {
   if (core_ == nullptr || faulty_ || installing_) return;
   const raft::SnapshotMeta snapshot = core_->log().snapshot();

@@ -1,4 +1,5 @@
-// The driver's part in comparing replicas, and in refilling one that differs.
+// The part of the Driver that compares replicas, and replaces the state of a replica that differs from the
+// majority.
 #include <utility>
 
 #include "cluster/raft_io/driver.h"
@@ -38,14 +39,15 @@ void Driver::on_message(raft::Message message) {
   if (check == nullptr) return feed(std::move(message));
   const std::optional<CheckBody> body = check->data ? decode_check(*check->data) : std::nullopt;
   if (!body || faulty_) return;
-  if (const auto* question = std::get_if<DigestQuestion>(&*body)) check_->take(message.from, *question);
-  if (const auto* answer = std::get_if<DigestAnswer>(&*body)) check_->take(message.from, *answer);
+  if (const auto* question = std::get_if<DigestQuestion>(&*body)) check_->on_message(message.from, *question);
+  if (const auto* answer = std::get_if<DigestAnswer>(&*body)) check_->on_message(message.from, *answer);
   if (const auto* request = std::get_if<RefillRequest>(&*body)) serve_refill(message.from, *request);
   const auto* chunk = std::get_if<RefillChunk>(&*body);
-  if (chunk != nullptr && refill_ != nullptr) refill_->take(message.from, *chunk);
+  if (chunk != nullptr && refill_ != nullptr) refill_->on_chunk(message.from, *chunk);
 }
 
-// Nothing is kept for the other replica: it asks again, and begins anew if a newer snapshot has come.
+// No state is kept for the requesting replica. It asks for each chunk, and starts over if there is a newer
+// snapshot.
 void Driver::serve_refill(raft::ReplicaId to, const RefillRequest& request) {
   if (is_outvoted() || core_->applied() < request.least) return;
   const raft::SnapshotMeta* newest = snapshots_.newest();
@@ -65,7 +67,7 @@ void Driver::begin_refill(std::vector<raft::ReplicaId> majority, raft::LogIndex 
   options.on_saved = [this] {
     if (!want_snapshot_.empty()) take_snapshot();
   };
-  // A leader's state has to answer its clients.
+  // A leader's state cannot be replaced, because it has to answer clients.
   options.may_load = [this] {
     return may_take_snapshot() && !snapshots_.saving() && !core_->is_leader() && proposals_.empty() &&
            held_.empty() && machine_.may_change(core_->term(), /*is_urgent=*/false);
@@ -82,7 +84,7 @@ void Driver::begin_refill(std::vector<raft::ReplicaId> majority, raft::LogIndex 
 void Driver::end_refill(bool is_refilled) {
   check_->start_over();
   if (refill_ == nullptr) return;
-  // It may be on the stack.
+  // The Refill may be on the call stack, so it is destroyed later.
   refill_->stop();
   world_.scheduler.destroy_later(std::move(refill_));
   if (!is_refilled)

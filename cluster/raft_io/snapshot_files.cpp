@@ -58,7 +58,7 @@ SnapshotFiles::SnapshotFiles(const World& world, std::string directory, StateMac
       directory_(std::move(directory)),
       machine_(machine),
       chunk_bytes_(chunk_bytes),
-      disk_share_(std::make_unique<DiskShare>(world)) {}
+      disk_share_(std::make_unique<SnapshotThrottle>(world)) {}
 
 SnapshotFiles::~SnapshotFiles() = default;
 

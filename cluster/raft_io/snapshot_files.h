@@ -5,8 +5,8 @@
 //   incoming-<id>.rh             one that another replica sends, as far as it has come
 //   incoming-<id>.meta           what it will be; written, and durable, before the first byte of it
 //   taking.rh.refill             one that this replica fetches because it differs (refill.h)
-//   differed.rh                  the state that it had before the first refill; of later ones,
-//   differed-again.rh
+//   differed.rh                  the state that this replica had before its first refill
+//   differed-again.rh            the state that it had before its latest refill, if there were several
 //
 // The newest snapshot is kept, and those that are being sent to other replicas. A received snapshot is
 // verified as it arrives, and replaces the state only if all of it is valid. It is loaded in slices, between
@@ -50,7 +50,7 @@ class SnapshotFiles {
   // Is called between the steps of install(), with how far the file has been read.
   std::function<void(std::uint64_t offset)> on_install_progress = [](std::uint64_t /*offset*/) {};
 
-  DiskShare& disk_share() { return *disk_share_; }
+  SnapshotThrottle& disk_share() { return *disk_share_; }
 
   struct Found {
     std::optional<raft::SnapshotMeta> newest;
@@ -140,7 +140,7 @@ class SnapshotFiles {
   bool storing_ = false;                     // a chunk of it is being written, or read to check it
   std::unique_ptr<WritableFile> meta_file_;  // of the one that comes in, while it is being written
   StateMachine::Load load_;                  // of a received snapshot, while it runs
-  std::unique_ptr<DiskShare> disk_share_;
+  std::unique_ptr<SnapshotThrottle> disk_share_;
   Guard guard_;
 };
 

@@ -68,7 +68,7 @@ Result<VoteCopy> decode_vote_file(std::string_view bytes) {
   if (!first && !second) return Error{"the checksums of both copies of the vote are wrong"};
   if (!first || !second) return first ? *first : *second;
   const bool first_is_newer = first->sequence >= second->sequence;
-  return first_is_newer != broken(Bug::kOlderVotePreferred) ? *first : *second;
+  return first_is_newer != broken("older-vote-preferred") ? *first : *second;
 }
 
 VoteFile::VoteFile(Disk& disk, std::string directory)
@@ -95,7 +95,7 @@ void VoteFile::save(const raft::Vote& vote, std::uint32_t segment, DiskDone done
   write_copy(0, copy, [this, copy] {
     // With both copies written before a vote counts, the older of two would be as good as the newer: the bug
     // needs a save that leaves the second as it was.
-    if (broken(Bug::kOlderVotePreferred)) return end({});
+    if (broken("older-vote-preferred")) return end({});
     write_copy(kSecondCopyAt, copy, [this] { end({}); });
   });
 }
@@ -111,7 +111,7 @@ void VoteFile::write_anew(const std::string& copy) {
           replacement.commit(guard_.wrap([this](Result<void> renamed) { end(std::move(renamed)); }));
         }));
   };
-  disk_.create_file(replacement.aside(), guard_.wrap(opened));
+  disk_.create_file(replacement.temporary_path(), guard_.wrap(opened));
 }
 
 void VoteFile::write_copy(std::uint64_t offset, const std::string& copy, std::function<void()> next) {

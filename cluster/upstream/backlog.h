@@ -1,4 +1,5 @@
-// Backlog: one sender's unanswered requests, counted by kind and place. It decides nothing.
+// Backlog holds one Sender's unanswered requests, and counts them by kind and by state (RequestPlace). It
+// makes no decisions.
 #pragma once
 
 #include <algorithm>
@@ -11,9 +12,12 @@
 namespace ringhold {
 
 struct Backlog {
-  UpstreamRequest* first = nullptr;     // a list of all requests, unordered
-  std::vector<UpstreamRequest*> queue;  // those that are held, or wait for a retry; unordered
+  UpstreamRequest* first = nullptr;  // The head of an unordered linked list of all requests.
+  // The requests that wait for earlier commands or for a retry, in no particular order.
+  std::vector<UpstreamRequest*> queue;
+  // A counter that records the order in which requests enter `queue`.
   std::uint64_t next_ticket = 0;
+  // The number of all requests, followed by the numbers of requests of each kind.
   std::size_t requests = 0;
   std::size_t reads = 0;
   std::size_t barriers = 0;
@@ -23,9 +27,12 @@ struct Backlog {
   std::size_t parked = 0;
   std::size_t outcome_checks = 0;
   std::size_t argument_bytes = 0;
-  std::uint64_t route_changes = 0;  // RouteState::changes when the outstanding requests were sent
-  bool has_sent_chain = false;      // since nothing was outstanding
-  bool is_routing = false;          // requests are being routed further up the stack
+  // The value of RouteState::changes when the outstanding requests were sent.
+  std::uint64_t route_changes = 0;
+  // True if commands that depend on each other (rule 5 of order.h) were sent since the last time that nothing
+  // was outstanding.
+  bool has_sent_chain = false;
+  bool is_routing = false;  // True while requests are being routed further up the call stack.
 
   bool has_chain() const { return has_sent_chain && outstanding > 0; }
   template <typename Test>
@@ -35,7 +42,7 @@ struct Backlog {
     return request != nullptr;
   }
 
-  // Precondition: its place is kNew.
+  // Precondition: the request's state is RequestPlace::kNew.
   void add(UpstreamRequest& request) {
     request.previous = nullptr;
     request.next = std::exchange(first, &request);
@@ -74,10 +81,10 @@ struct Backlog {
     request.queue_ticket = next_ticket++;
     queue.push_back(&request);
   }
-  // Empties the queue. Returns its requests in the client's order, with the place kRouting.
+  // Empties the queue. Returns its requests in the client's order, and marks them as RequestPlace::kRouting.
   std::vector<UpstreamRequest*> take_queue() {
     std::vector<UpstreamRequest*> taken = std::exchange(queue, {});
-    // Among the parts of one command, retries go first.
+    // If a command was split into several requests, the requests that are retries go first.
     const auto order = [](const UpstreamRequest* request) {
       return std::tuple(request->origin.order, request->place == RequestPlace::kHeld, request->queue_ticket);
     };

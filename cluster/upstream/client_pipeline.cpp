@@ -13,23 +13,23 @@ namespace ringhold {
 
 ClientPipeline::ClientPipeline(Router& router, std::uint64_t client)
     : Sender(router, client), route_(router.route_state()) {
-  series_ = broken(Bug::kLateCommandPassed) ? 0 : 1;
+  series_ = broken("late-command-passed") ? 0 : 1;
 }
 
 // --- new commands ---
 
 template <typename Append>
-[[gnu::always_inline]] inline bool ClientPipeline::join_run(RunCommand command, ClientContext context,
-                                                            const ReplySink& sink, std::size_t bytes,
-                                                            const Append& append) {
+[[gnu::always_inline]] inline bool ClientPipeline::try_join_run(RunCommand command, ClientContext context,
+                                                                const ReplySink& sink, std::size_t bytes,
+                                                                const Append& append) {
   ShardUpstream* upstream = router_.upstream_of(command.slot);
   UpstreamRequest* run = upstream == nullptr ? nullptr : upstream->open_run(lane_, *command.row);
   if (run == nullptr || run->origin.sender != this || run->origin.sink != &sink) return false;
-  // Messages have runs of their own, since other commands pass them.
+  // PUBLISH commands do not share a request with other commands, because those may overtake them.
   if (run->row->has(kPubSub) != command.row->has(kPubSub)) return false;
-  if (broken(Bug::kRunIgnoresDatabase)) context.database = run->context.database;
+  if (broken("run-ignores-database")) context.database = run->context.database;
   const std::size_t start = run->arguments.size();
-  if (run->context != context || start + bytes > limits::kRunBytesMax) return false;
+  if (run->context != context || start + bytes > limits::run_bytes_max) return false;
   if (!run->is_run()) {
     run->run.add(
         {run->row, run->origin.tag, run->origin.order, static_cast<std::uint32_t>(start), run->target.slot});
@@ -45,21 +45,21 @@ template <typename Append>
   return true;
 }
 
-// Nearly all commands of a pipeline end here, in a run.
+// This is the hot path: nearly all commands of a pipeline are appended to an existing request here.
 [[gnu::flatten]] void ClientPipeline::submit_to_slot(const ClientCommand& command, Slot slot, ReplySink& sink,
                                                      std::uint64_t tag) {
   if (command.row.id == CommandId::kSendMessage) may_have_messages_ = true;
   const bool fits = command.may_join_run && command.stamp.session == 0 && fits_into_run(command.row);
   const auto may_leave = [&] {
-    return backlog_.barriers == 0 && gathered_waves_ == 0 &&
-           order().judge({command.row, next_order_, slot, nullptr, passes_at_once()}) ==
+    return backlog_.barriers == 0 && waves_left_to_gather_ == 0 &&
+           order().judge({command.row, next_order_, slot, nullptr, may_overtake_messages_now()}) ==
                Order::Verdict::kSend;
   };
-  if (fits && backlog_.outstanding > 0 && (may_leave() || broken(Bug::kRunOvertakesHeld))) {
+  if (fits && backlog_.outstanding > 0 && (may_leave() || broken("run-overtakes-held"))) {
     std::size_t bytes = command.args.size();
     for (const std::string_view argument : command.args) bytes += argument.size();
     const auto append = [&command](ByteBuffer& out) { encode_arguments(out, command.args); };
-    if (join_run({&command.row, tag, next_order_, 0, slot}, command.context(), sink, bytes, append)) {
+    if (try_join_run({&command.row, tag, next_order_, 0, slot}, command.context(), sink, bytes, append)) {
       ++next_order_;
       return;
     }
@@ -70,13 +70,13 @@ template <typename Append>
   start(request);
 }
 
-// A command's deadline runs while it waits for a route, but not while it waits for its turn. That wait
-// is limited by fail_if_overdue().
+// A command's deadline runs while it waits for a route, but not while it waits for earlier commands. The wait
+// for earlier commands is limited by fail_if_overdue().
 [[gnu::flatten]] bool ClientPipeline::holds(UpstreamRequest& request) {
   Order::Command command{*request.row, request.origin.order, request.target.slot, &request,
-                         request.may_begin_run && passes_at_once()};
+                         request.may_begin_run && may_overtake_messages_now()};
   command.may_overtake_message = may_have_messages_ && may_overtake_message(request);
-  if (gathered_waves_ == 0 && order().judge(command) == Order::Verdict::kSend) return false;
+  if (waves_left_to_gather_ == 0 && order().judge(command) == Order::Verdict::kSend) return false;
   request.delivery.is_paused = order().is_route_settled() || order().waits_for_barrier(command);
   return true;
 }
@@ -96,7 +96,7 @@ template <typename Append>
   return may_have_messages_ && backlog_.any_of(is_ahead) && may_publish(request, router_.scripts());
 }
 
-// --- waves ---
+// --- sending the held commands ---
 
 void ClientPipeline::send_wave(std::span<UpstreamRequest* const> requests) {
   Wave wave;
@@ -109,7 +109,8 @@ void ClientPipeline::send_wave(std::span<UpstreamRequest* const> requests) {
   }
   std::vector<bool> is_kept;
   if (route_.retries_writes && !backlog_.has_chain()) {
-    // A chain needs consecutive stamps.
+    // Chained commands need consecutive stamps, so drop the stamps of commands that certainly were not
+    // executed.
     for (UpstreamRequest* request : requests) {
       if (request->stamps != nullptr && !request->delivery.may_have_run) request->forget_stamp();
     }
@@ -121,17 +122,18 @@ void ClientPipeline::send_wave(std::span<UpstreamRequest* const> requests) {
   wave_ = nullptr;
   if (wave.has_chain()) {
     backlog_.has_sent_chain = true;
-    chain_commands_max_ = std::min(2 * chain_commands_max_, limits::kInFlightCommandsMax);
+    chain_commands_max_ = std::min(2 * chain_commands_max_, limits::in_flight_commands_max);
   }
-  if (wave.has_sent_keys && gathered_waves_ > 0) --gathered_waves_;
-  // Waiting for a single read costs no more than keeping it.
-  if (wave.kept_reads > 1) gathered_waves_ = limits::kGatheredWaves;
+  if (wave.has_sent_keys && waves_left_to_gather_ > 0) --waves_left_to_gather_;
+  // Holding new commands back does not pay for a single read: waiting for its reply costs no more than
+  // storing that reply.
+  if (wave.kept_read_count > 1) waves_left_to_gather_ = limits::kGatheredWaves;
 }
 
 void ClientPipeline::send_or_hold(UpstreamRequest& request, bool is_kept) {
   Order::Command command{*request.row, request.origin.order, request.target.slot, &request};
-  command.may_pass_messages =
-      wave_->has_message_aside && request.is_plain() && !may_publish(request, router_.scripts());
+  command.may_pass_held_messages =
+      wave_->has_held_message && request.is_plain() && !may_publish(request, router_.scripts());
   command.may_overtake_message = may_have_messages_ && may_overtake_message(request);
   command.is_kept_read = is_kept || request.is_in_doubt();
   command.fits_chain =
@@ -142,30 +144,31 @@ void ClientPipeline::send_or_hold(UpstreamRequest& request, bool is_kept) {
     if (backlog_.outcome_checks > 0) wave_->has_ended = true;
     return;
   }
-  // A message or a push that is set aside holds up no other shard, and leaves when the writes before it end.
+  // A PUBLISH or a list push that only waits for earlier writes does not fail as overdue. It holds up no
+  // other shard, and is sent when those writes have ended.
   const bool only_follows_writes =
       verdict == Order::Verdict::kSetAside && (request.is_message() || is_push(*request.row));
   if (!only_follows_writes && fail_if_overdue(request)) return;
   if (verdict == Order::Verdict::kHold) {
     wave_->has_ended = true;
   } else if (request.is_message()) {
-    wave_->has_message_aside = true;
+    wave_->has_held_message = true;
   } else {
     has_set_aside_ = true;
-    wave_->units_aside.add(request);
+    wave_->held_push_slots.add(request);
     wave_->add_write(request);
   }
   hold_again(request);
   request.delivery.is_paused = request.delivery.is_paused || order().waits_for_barrier(command);
 }
 
-// The request may be gone afterwards.
+// The request may have been freed when this function returns.
 void ClientPipeline::send(UpstreamRequest& request, bool is_chained) {
-  if (!broken(Bug::kMessagePassesHeldWrite)) wave_->add_write(request);
+  if (!broken("message-passes-held-write")) wave_->add_write(request);
   if (!request.is_message()) wave_->has_sent_keys = true;
   if (is_chained) {
     ++wave_->chained;
-    if (request.row->is_read_only()) ++wave_->kept_reads;
+    if (request.row->is_read_only()) ++wave_->kept_read_count;
     wave_->chained_slots.add(request.slots());
     wave_->last_chained = request.origin.order;
   } else {
@@ -176,7 +179,7 @@ void ClientPipeline::send(UpstreamRequest& request, bool is_chained) {
     const auto append = [&request](ByteBuffer& out) { out.append(request.arguments.view()); };
     if (request.delivery.is_paused && request.may_begin_run && !request.is_stamped() &&
         backlog_.barriers == 0 &&
-        join_run(command, request.context, *request.origin.sink, request.arguments.size(), append))
+        try_join_run(command, request.context, *request.origin.sink, request.arguments.size(), append))
       return router_.replace(request);
   }
   router_.route(request);
@@ -187,12 +190,12 @@ void ClientPipeline::hold_again(UpstreamRequest& request) {
   move(request, RequestPlace::kHeld);
 }
 
-// Each held command gets a whole deadline when it leaves, so a pipeline on a locked slot would take a
-// deadline for each of its commands. Therefore held commands are overdue while their client's commands keep
-// timing out. An overdue command still leaves if it can, but it does not wait for a further timeout. A
-// blocking command is the last one of its pipeline, and has a limit of its own.
+// Each held command gets a full deadline when it is sent, so a pipeline on a locked slot would take one
+// deadline for each of its commands. To prevent that, held commands become overdue while their client's
+// commands keep timing out. An overdue command is still sent if it can be, but it does not wait for another
+// timeout. A blocking command is exempt: it is the last command of its pipeline, and has its own time limit.
 bool ClientPipeline::fail_if_overdue(UpstreamRequest& request) {
-  if (!keeps_timing_out() || request.may_wait() || broken(Bug::kHeldWithoutDeadline)) return false;
+  if (!keeps_timing_out() || request.may_wait() || broken("held-without-deadline")) return false;
   MonoTime next_timeout = MonoTime::max();
   for (const UpstreamRequest* other = backlog_.first; other != nullptr; other = other->next) {
     const ShardUpstream* upstream = other->attempt.upstream;
@@ -212,10 +215,11 @@ bool ClientPipeline::fail_if_overdue(UpstreamRequest& request) {
   return true;
 }
 
-// --- chains ---
+// --- chains: commands that are executed only if the previous reply was stored ---
 
-// A read is kept if a write or a kept read of its slot follows it. But no new chain begins before a command
-// that is retried with its stamp: that command could not join it, and its deadline is running.
+// The shard stores a read's reply if a write or another stored read of the same slot follows it. But no reply
+// is stored ahead of a command that is being retried with its stamp. That command would have to wait for the
+// stored replies, and its deadline is running.
 std::vector<bool> ClientPipeline::choose_kept_reads(std::span<UpstreamRequest* const> requests,
                                                     bool keeps_wide_reads) const {
   std::vector<bool> is_kept(requests.size());
@@ -223,10 +227,11 @@ std::vector<bool> ClientPipeline::choose_kept_reads(std::span<UpstreamRequest* c
   for (std::size_t i = requests.size(); i-- > 0 && !requests[i]->is_in_doubt();) {
     const UpstreamRequest& request = *requests[i];
     if (request.row->is_read_only()) {
-      const bool is_wanted = later.meets(request) || (keeps_wide_reads && request.target.many_slots);
+      const bool is_wanted = later.intersects(request) || (keeps_wide_reads && request.target.many_slots);
       if (!is_wanted || !may_be_chained(request)) continue;
-      // There will be a chain. A read of several slots may have to join it for one of them, and would then
-      // wait for the unkept reads of the others.
+      // Some reply will be stored, so start again and also store the replies of all multi-slot reads. Such a
+      // read may have to be chained because of one slot, and would then wait for the ordinary reads of its
+      // other slots.
       if (!keeps_wide_reads) return choose_kept_reads(requests, /*keeps_wide_reads=*/true);
       is_kept[i] = true;
     }
@@ -237,22 +242,25 @@ std::vector<bool> ClientPipeline::choose_kept_reads(std::span<UpstreamRequest* c
 
 bool ClientPipeline::may_be_chained(const UpstreamRequest& request) const {
   if (!request.is_plain() || (request.is_stamped() && request.stamps == nullptr)) return false;
-  // An OutcomeCheck sends its command outside any wave.
+  // A write whose slots now have several owners needs an OutcomeCheck, which sends its own command later and
+  // so cannot be chained.
   if (request.is_in_doubt()) return !router_.has_several_owners(request);
   return !request.row->is_read_only() || router_.keeps_reads(request);
 }
 
-// Appends a chained command, or a part of one, to the chain at its shard.
+// Links a chained command to the previous chained command at its shard. For a command that was split by
+// shard, this is called for each piece.
 bool ClientPipeline::on_routed(UpstreamRequest& request, ShardUpstream& upstream) {
   if (wave_ == nullptr || wave_->last_chained != request.origin.order) return true;
   const auto end =
       std::ranges::find_if(wave_->chain_ends, [&](const auto& one) { return one.first == &upstream; });
   const bool is_first = end == wave_->chain_ends.end();
   if (is_first && !request.row->is_read_only()) {
-    request.attempt.chain = StampSharing::kNone;  // nothing before it can break at this shard
+    request.attempt.chain = StampSharing::kNone;  // No earlier command of the chain is at this shard.
     return true;
   }
-  // A kept reply proves that all earlier ones were kept only if its command has always been chained.
+  // A stored reply proves that all earlier replies were stored only if the command was chained each time that
+  // it was sent.
   const bool may_follow = !request.is_stamped() || request.attempt.chain == StampSharing::kChained;
   const Stamp stamp = request.is_stamped() ? request.stamp : upstream.upcoming_stamp();
   if (!is_first &&
@@ -273,19 +281,19 @@ void ClientPipeline::on_chain_broken() {
 }
 
 bool Order::has_barriers() {
-  return !broken(Bug::kScatterOvertaken);
+  return !broken("scatter-overtaken");
 }
 bool Order::orders_transactions() {
-  return !broken(Bug::kPipelineOvertakesTransaction);
+  return !broken("pipeline-overtakes-transaction");
 }
 bool Order::orders_messages() {
-  return !broken(Bug::kMessageOvertakesWrite);
+  return !broken("message-overtakes-write");
 }
 bool Order::orders_pushes() {
-  return !broken(Bug::kPushOvertakesWrite);
+  return !broken("push-overtakes-write");
 }
 bool Order::orders_reads() {
-  return !broken(Bug::kWriteOvertakesRead);
+  return !broken("write-overtakes-read");
 }
 
 }  // namespace ringhold

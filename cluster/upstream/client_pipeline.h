@@ -1,6 +1,9 @@
-// ClientPipeline: a Sender whose commands take effect in the order sent. It asks Order about each command,
-// and carries out the verdict: it sends the command alone, in a run or in a chain, or holds it for a later
-// wave.
+// ClientPipeline is a Sender whose commands take effect in the order in which they were submitted. It asks
+// the class Order whether each command may be sent now or must be held. README.md explains these terms:
+// - A run is several commands for one shard that travel as a single request.
+// - A wave is one pass that sends the held commands.
+// - A chain is a sequence of commands of which each is executed only if the shard has stored the reply to the
+//   previous command.
 #pragma once
 
 #include "cluster/upstream/order.h"
@@ -13,19 +16,21 @@ class ClientPipeline final : public Sender {
   ClientPipeline(Router& router, std::uint64_t client);
 
   void submit_to_slot(const ClientCommand& command, Slot slot, ReplySink& sink, std::uint64_t tag) override;
-  // Whether the client should submit no more for now: too much is unanswered, or some of it cannot be sent.
+  // Returns true if the client should stop submitting for now, because too much is unanswered or some
+  // commands cannot be sent.
   bool overloaded() const {
     return backlog_.argument_bytes > limits::kInFlightBytesMax || backlog_.parked > 0 ||
            (!backlog_.queue.empty() && !order().is_route_settled());
   }
-  // If true, a command that takes another way to its shard cannot overtake one of these.
+  // Returns true if all commands have been sent and none is expected to be retried. A command that takes
+  // another path to its shard then cannot overtake any command of this pipeline.
   bool settled() const { return order().is_settled(); }
 
  private:
   Order order() const { return {backlog_, route_}; }
-  // Whether a new command that fits into a run may pass held messages. Where there are chains, it is better
-  // left to the wave.
-  bool passes_at_once() const { return !route_.retries_writes; }
+  // Returns true if a new command on keys may overtake held PUBLISH commands immediately. If writes can be
+  // retried, it is better to send the command later, together with the held commands.
+  bool may_overtake_messages_now() const { return !route_.retries_writes; }
   bool holds(UpstreamRequest& request) override;
   bool awaits_replies() const override { return backlog_.outstanding > 0; }
   bool may_begin_wave() const override { return order().may_begin_wave(); }
@@ -33,31 +38,35 @@ class ClientPipeline final : public Sender {
   bool on_routed(UpstreamRequest& request, ShardUpstream& upstream) override;
   void on_chain_broken() override;
 
-  // Adds a command to the run that this client has just begun for its shard, or returns false. `append`
-  // writes its arguments, which take about `bytes`, to the buffer that it gets.
+  // Adds a command to the multi-command request (run.h) that this client has just begun for the command's
+  // shard. Returns false if there is no suitable request. `append` writes the command's arguments, of about
+  // `bytes` bytes, to the buffer that it is given.
   template <typename Append>
-  bool join_run(RunCommand command, ClientContext context, const ReplySink& sink, std::size_t bytes,
-                const Append& append);
-  // Returns a flag for each request.
+  bool try_join_run(RunCommand command, ClientContext context, const ReplySink& sink, std::size_t bytes,
+                    const Append& append);
+  // Returns, for each request, whether it is a read whose reply the shard should store, so that a retry gets
+  // the same reply.
   std::vector<bool> choose_kept_reads(std::span<UpstreamRequest* const> requests,
                                       bool keeps_wide_reads) const;
   bool may_be_chained(const UpstreamRequest& request) const;
-  // See Order::Command.
+  // Returns true if the request may publish a message while an earlier PUBLISH is in flight.
   bool may_overtake_message(const UpstreamRequest& request);
   void send_or_hold(UpstreamRequest& request, bool is_kept);
   void send(UpstreamRequest& request, bool is_chained);
   void hold_again(UpstreamRequest& request);
-  // For a request that has to wait. Returns false if it may go on waiting.
+  // Fails a held request and returns true if the request is overdue. Returns false if it may keep waiting.
   bool fail_if_overdue(UpstreamRequest& request);
 
   const RouteState& route_;
-  bool may_have_messages_ = false;  // false if no PUBLISH is unanswered
-  Wave* wave_ = nullptr;            // while one is being sent
-  std::size_t last_run_bytes_ = 0;  // the next run gets that much room at once
-  std::size_t chain_commands_max_ = limits::kInFlightCommandsMax;
-  // For so many more waves, new commands are held until their session has submitted all that it has. Then the
-  // first reads can be kept, too.
-  int gathered_waves_ = 0;
+  bool may_have_messages_ = false;  // False if no PUBLISH is unanswered.
+  Wave* wave_ = nullptr;            // Non-null while send_wave() is sending the held commands.
+  // The size of the last multi-command request. This much is preallocated for the next.
+  std::size_t last_run_bytes_ = 0;
+  std::size_t chain_commands_max_ = limits::in_flight_commands_max;
+  // While this is positive, new commands are held until the session has submitted everything that it has
+  // parsed. That lets the shard store the replies to the first reads of a pipeline too, so that later writes
+  // need not wait. It counts down each time that the held commands are sent.
+  int waves_left_to_gather_ = 0;
 };
 
 }  // namespace ringhold

@@ -1,11 +1,11 @@
-// CountedSubscriptions: tells the shard of an unsharded database which channels one of its clients listens
-// to.
+// CountedSubscriptions tells the shard of an unsharded database which channels one client of that database
+// has subscribed to.
 //
-// A script runs at the shard of its database, and its PUBLISH must report the subscribers at once, although
-// the channel may be another shard's. So each channel is registered a second time, under the database's
-// number. No message is ever sent to that registration: it is only counted.
+// A script runs at the shard of its database. Its PUBLISH must return the number of subscribers immediately,
+// although the channel may belong to another shard. So each channel is registered a second time, under the
+// database's number. That registration is only counted, and never receives a message.
 //
-// Part of a ClusterClient.
+// Owned by a ClusterClient.
 #pragma once
 
 #include <cstddef>
@@ -25,14 +25,14 @@ namespace ringhold {
 
 class CountedSubscriptions final : private ReplySink {
  public:
-  // Called once, perhaps at once: when the shard has answered, or has been silent for a moment. A
-  // subscription needs only its channel's shard.
+  // Called once, possibly immediately, when the shard has answered or a short timeout has passed. The timeout
+  // is short because the subscription itself needs only its channel's shard.
   using Done = std::function<void()>;
 
   // `router` outlives this object.
   CountedSubscriptions(Router& router, std::uint64_t client);
 
-  // `name.home` is the database that the client has selected.
+  // Registers a subscription. `name.home` is the database that the client has selected.
   void begin(std::uint64_t id, const ChannelName& name, TenantId tenant, Done done);
   void end(std::uint64_t id, Done done);
   std::size_t held_bytes() const;
@@ -45,9 +45,9 @@ class CountedSubscriptions final : private ReplySink {
   void on_reply(std::uint64_t id, const TypedReply& reply, std::string_view arguments) override;
 
   Sender sender_;
-  std::set<std::uint64_t> active_;
-  std::map<std::uint64_t, Done> awaited_;
-  std::unique_ptr<Timer> timer_;
+  std::set<std::uint64_t> active_ids_;
+  std::map<std::uint64_t, Done> pending_callbacks_;
+  std::unique_ptr<Timer> answer_timer_;
   Guard guard_;
 };
 

@@ -1,4 +1,4 @@
-// The limits of the way into the cluster, with the reasons for their values.
+// The limits for sending commands to the shards, with the reasons for their values.
 #pragma once
 
 #include <chrono>
@@ -9,67 +9,83 @@
 
 namespace ringhold::limits {
 
-// Clients with commands in flight that share one link to a data server before the next link is used. Measured
-// with 50 clients: all on one link cost the proxy and the servers a third less CPU than spread over ten,
-// because their commands share writes and reads.
-inline constinit Knob kBusyClientsPerLink = 64;
-// A slot is hot when the transactions of so many clients in a row have named it, each within kHotSlotGap of
-// the one before. Chance seldom does that. It stays hot while another client follows within kHotSlotTime.
+// How many clients with commands in flight share one link to a data server before the next link is used. In a
+// measurement with 50 clients, one link cost the proxy and the servers a third less CPU than ten links,
+// because the commands share writes and reads.
+inline constinit Knob busy_clients_per_link = 64;
+// A slot becomes hot when the transactions of this many clients in a row have used it, each within
+// kHotSlotGap of the previous client. That rarely happens by chance. The slot stays hot as long as another
+// client follows within kHotSlotTime.
 inline constexpr std::uint32_t kHotSlotClients = 6;
 inline constexpr std::chrono::milliseconds kHotSlotGap{100};
 inline constexpr std::chrono::milliseconds kHotSlotTime{1000};
-// Transactions with more keys would make all slots hot, and bring all work to one home.
+// Transactions with more keys than this are ignored when hot slots are detected. They would make all slots
+// hot, and send all transactions to one coordinating shard.
 inline constexpr std::size_t kHotSlotKeysMax = 64;
-// After a chain has broken, the next one has only a read and a write. Each that holds doubles the length.
+// The minimum limit on the length of a chain of pipelined commands (rule 5 of order.h). After a chain has had
+// to be retried, the next chain has only one read and one write. Each successful chain doubles the limit.
 inline constexpr std::size_t kChainCommandsMin = 2;
-// A chain's reads enter the log. After a shard has reported a full disk, it gets no chains for this time.
+// The reads in a chain of pipelined commands are written to the log. So after a shard has reported a full
+// disk, it gets no chains for this time.
 inline constexpr std::chrono::seconds kChainPauseForFullDisk{10};
-// A client whose pipeline has needed a chain is expected to need one again, for this many waves.
+// After a client's pipeline has had a read followed by a write of the same slot, this many further batches of
+// its commands are collected before they are sent.
 inline constexpr int kGatheredWaves = 4;
-// A held command that is overdue fails once an earlier command has used this share of its deadline. A shard
-// that works answers sooner, so the command fails only if it is still held behind one that does not.
+// While a client's commands keep timing out, a command that waits behind an earlier command fails once that
+// command has used its deadline divided by this number. A healthy shard answers sooner, so the command fails
+// only if it waits behind a shard that is not answering.
 inline constexpr int kOverdueDeadlineDivisor = 4;
-// The smallest SendWindow. With ten links, commands of 20 ms each still meet the default deadline.
+// The smallest SendWindow. With ten links, commands that take 20 ms each still meet the default deadline.
 inline constexpr std::size_t kSendWindowMin = 8;
-// Clients change to an unused link when theirs has a backlog, and bring all their commands at once.
+// The initial window is small, because clients switch to an unused link when theirs has a backlog, and bring
+// all their commands at once.
 inline constexpr std::size_t kSendWindowInitial = 32;
-// The replies of wake-ups are acknowledged after this time, or as soon as they add up to this size. A busy
-// worker acknowledges its reply with its next wake-up before that, at no cost.
+// The replies to blocking commands that had to wait are acknowledged after this time, or as soon as they add
+// up to this size. A busy client's next blocking command acknowledges the previous reply earlier, at no cost.
 inline constexpr auto kAcknowledgeAfter = std::chrono::seconds(1);
-inline constinit Knob kUnacknowledgedBytesMax = kMiB;
-// The keys of one BLPOP, XREAD or the like, if they are in several slots: each may be a request.
+inline constinit Knob unacknowledged_bytes_max = kMiB;
+// The most keys of one BLPOP, XREAD or similar command, if the keys are in several slots. Each key may need
+// its own request.
 inline constexpr std::size_t kSpreadKeysMax = 10'000;
-// Up to this size, such a command asks each shard for all its keys at once. The first of those requests holds
-// the keys twice, and must not be too large where the command is not.
+// Up to this size, a BLPOP or similar command with keys in several slots sends one request for all its keys
+// at each shard. The first of those requests contains the keys twice, and must not exceed a limit that the
+// command itself meets.
 inline constexpr std::size_t kShardOfferBytesMax = 256 * kKiB;
-// How often such a command looks whether a key that has not answered is to be passed over.
+// How often a BLPOP or similar command with keys in several slots checks whether to skip a key whose shard
+// has not answered.
 inline constexpr auto kSilentKeyPause = std::chrono::milliseconds(50);
 
-// A large request that cannot cross its link in time would fill that link with each of its retries. So it
-// fails once its late attempts have taken so many deadlines in all; by default, that is more than any one
-// attempt gets. Smaller requests cross even 2 Mbit/s in time, and are late only behind others.
+// A large request that cannot cross its link in time would fill the link with each retry. So it fails once
+// its late attempts have taken kLateDeadlinesMax deadlines in total. By default, that is more than any
+// single attempt gets. Smaller requests cross even a 2 Mbit/s link in time, and are late only if they queue
+// behind other requests.
 inline constexpr std::size_t kLargeRequestBytes = 256 * kKiB;
-inline constexpr int kWastedDeadlinesMax = 60;
-// Its retry gets twice the time of the late attempt, but at most this: 16 MB cross 1.5 Mbit/s in that time.
+inline constexpr int kLateDeadlinesMax = 60;
+// The retry of a large request gets twice the time of the late attempt, up to this limit. That is enough for
+// 16 MB at 1.5 Mbit/s.
 inline constexpr std::chrono::milliseconds kLargeRetryTimeMax{100'000};
 
-// A refused PutBack is retried with doubling pauses for an hour, so an operator can make room on a full
-// shard.
+// If a shard refuses to take back elements that were popped for a disconnected client, the push is retried
+// with doubling pauses for an hour. That gives an operator time to free memory on a full shard.
 inline constexpr std::chrono::milliseconds kPutBackPauseMin{100};
 inline constexpr std::chrono::milliseconds kPutBackPauseMax{30'000};
 inline constexpr int kPutBackRetriesMax = 128;
-// Each loop keeps this much for such retries, outside --buffer-memory: the small jobs of 15,000 workers.
+// Each event loop may hold this many bytes of popped elements that are waiting to be pushed back, outside
+// --buffer-memory. That is enough for the small jobs of 15,000 workers.
 inline constexpr std::size_t kPutBackBytesMax = 64 * kMiB;
 inline constexpr std::size_t kPutBackOverheadBytes = 4 * kKiB;
-// Larger put-backs are plain pushes, which no limit of scripts can refuse.
+// Popped elements beyond these limits are returned with plain pushes, which are not subject to the limits of
+// scripts.
 inline constexpr std::size_t kPutBackScriptItemsMax = 2000;
 inline constexpr std::size_t kPutBackScriptBytesMax = kMiB;
-// A shard keeps the reply to a put-back as long as that to the pop.
+// A shard keeps the reply to the command that returns popped elements for as long as it keeps the reply to
+// the pop.
 inline constexpr auto kPutBackKnownFor = kTurnKnownFor;
-// The clients that one outage hits get their errors within a few seconds. Each line has about 300 bytes.
+// Repeated log lines about lost elements are summarised after this time, since all clients that one outage
+// affects get their errors within a few seconds. Each remembered line has about 300 bytes.
 inline constexpr std::chrono::seconds kLossRepeatsAfter{10};
 inline constexpr std::size_t kLossLinesMax = 1024;
-// Between two attempts to learn what a pop or a put-back has done.
+// The pause between two attempts to learn whether a pop, or the push that undoes it, was executed.
 inline constexpr std::chrono::milliseconds kInquiryPause{250};
 
 }  // namespace ringhold::limits

@@ -13,14 +13,14 @@ namespace ringhold {
 
 namespace {
 
-// Refuses a command that has not become a request.
+// Answers a command with an error before a request has been made for it.
 void answer_error(const ClientCommand& command, ReplySink& sink, std::uint64_t tag, std::string_view error,
                   ErrorKind kind = ErrorKind::kOther) {
   sink.on_reply(tag, {encode_error(error), CommandOutcome::kNotExecuted, kind},
                 encoded_arguments(command.args).view());
 }
 
-// Whether the request names scripts, and this process has the text of none.
+// Returns true if the request calls scripts by hash, and this process knows the text of none of them.
 bool names_unknown_script(const UpstreamRequest& request, ScriptTexts* scripts) {
   if (scripts == nullptr || !runs_scripts(*request.row)) return false;
   std::size_t names = 0;
@@ -65,7 +65,7 @@ void Sender::submit_on_keys(const ClientCommand& command, ReplySink& sink, std::
   });
   if (key_positions_.capacity() > kPositionsKept) key_positions_ = std::vector<std::uint32_t>();
   const bool is_sharded = !router_.is_alone() && !command.database.is_whole();
-  // A router without any topology will get one.
+  // A router without a topology is going to get one, so assume that the database will be sharded.
   const bool will_be_sharded = is_sharded || (router_.topology() == nullptr && !command.database.is_whole());
   if (will_be_sharded && (is_atomic(command.row) || needs_atomic(command.row, command.args, one_slot)))
     return submit_atomic(command, key, sink, tag);
@@ -77,7 +77,8 @@ void Sender::submit_on_keys(const ClientCommand& command, ReplySink& sink, std::
   start(request);
 }
 
-// A command with its client's stamp may have been sent before, and must find that home again.
+// A command with a stamp from its client may have been sent before, so it must go to the same coordinating
+// shard again.
 void Sender::submit_atomic(const ClientCommand& command, std::string_view key, ReplySink& sink,
                            std::uint64_t tag) {
   std::vector<std::string_view> args =
@@ -114,13 +115,13 @@ void Sender::submit_to_shard(const ClientCommand& command, const std::string& sh
     if (idle() && stand_ins_.empty() && !keeps_lane_) lane_ = router_.lanes().choose();
     router_.lanes().add_busy(lane_);
   }
-  // An invalidation must come on the link of the write that has caused it, before that write's reply.
+  // An invalidation must arrive on the same link as the write that caused it, before that write's reply.
   if (command.tracking != 0) keep_lane();
   UpstreamRequest& request = router_.allocate();
   request.row = &command.row;
   request.context = command.context();
   request.origin = {this, &sink, tag, next_order_++, tenant_};
-  request.attempt.lane = broken(Bug::kLaneChangedInFlight) ? router_.lanes().choose() : lane_;
+  request.attempt.lane = broken("lane-changed-in-flight") ? router_.lanes().choose() : lane_;
   request.stamp = command.stamp;
   if (request.may_wait()) begin_wait(request, command);
   encode_arguments(request.arguments, command.args);
@@ -129,28 +130,29 @@ void Sender::submit_to_shard(const ClientCommand& command, const std::string& sh
   return request;
 }
 
-// Blocking commands have a session of their own. In the router's, the shard would have to keep all later
-// replies for as long as one blocks.
+// The stamps of blocking commands have their own session id. If they used the router's, the shard would have
+// to keep all later replies for as long as a command blocks.
 [[gnu::noinline]] void Sender::begin_wait(UpstreamRequest& request, const ClientCommand& command) {
   if (wait_stamp_.session == 0) wait_stamp_.session = router_.random_session();
   wait_stamp_.acknowledged_below = ++wait_stamp_.sequence;
   request.stamp = wait_stamp_;
-  waits_[request.origin.tag] = &request;
+  blocking_requests_[request.origin.tag] = &request;
   Delivery& delivery = request.delivery;
   const CommandRow* own = command.row.id == CommandId::kTakeTurn
                               ? find_command_row(only_command_in(command.row, command.args))
                               : &command.row;
-  delivery.takes_elements = own != nullptr && !command.is_impatient &&
+  delivery.takes_elements = own != nullptr && !command.fails_if_unreachable &&
                             (own->group == CommandGroup::kList || own->group == CommandGroup::kSortedSet);
   if (command.keeps_retrying) delivery.retry_until = MonoTime::max();
   if (command.row.has(kPubSub)) return;
   if (command.row.routing == Routing::kKeys)
-    delivery.looks_until = delivery.began_at + limits::kFirstLookTime;
-  if (!command.is_impatient) delivery.retry_until = delivery.began_at + limits::kWaitPatience;
+    delivery.first_check_until = delivery.began_at + limits::kFirstLookTime;
+  if (!command.fails_if_unreachable) delivery.retry_until = delivery.began_at + limits::kWaitPatience;
   delivery.began_at = command.waits_since.value_or(delivery.began_at);
 }
 
-// This acknowledges the previous flush, which has ended because a flush is a barrier.
+// The new stamp acknowledges the previous flush. That flush has ended, because later commands always wait for
+// a flush.
 Stamp Sender::next_flush_stamp() {
   if (flush_stamp_.session == 0) flush_stamp_.session = router_.random_session();
   return {flush_stamp_.session, 0, flush_stamp_.sequence + 1, 0, StampSharing::kNumbered};
@@ -159,17 +161,18 @@ Stamp Sender::next_flush_stamp() {
 [[gnu::flatten]] void Sender::remove(UpstreamRequest& request) {
   const bool is_last = request.is_alone() && stand_ins_.empty();
   if (is_last) {
-    effects_.forget_all(next_order_);
+    recent_effects_.forget_all(next_order_);
   } else if (request.place == RequestPlace::kInFlight && !request.is_run()) {
     record_effect(request);
   }
   backlog_.remove(request);
-  if (request.may_wait()) waits_.erase(request.origin.tag);
+  if (request.may_wait()) blocking_requests_.erase(request.origin.tag);
   if (idle()) become_idle();
 }
 
-// In a whole database, and without a topology, a script may use any key. A transaction across shards is a
-// barrier on its other slots, so nothing passes it there, and it passes nothing.
+// Returns the shard and slot that the request may have changed. In an unsharded database, and without a
+// topology, a script may use any key. A transaction across shards needs only the slot that routes it
+// recorded, because commands on its other slots wait for it and cannot be reordered.
 RecentEffects::Command Sender::scope_of(const UpstreamRequest& request) const {
   const bool is_sharded = !router_.is_alone() && !request.context.database.is_whole();
   const bool has_one_slot =
@@ -179,7 +182,7 @@ RecentEffects::Command Sender::scope_of(const UpstreamRequest& request) const {
 }
 
 bool Sender::was_overtaken(const UpstreamRequest& request) const {
-  return effects_.may_have_overtaken(scope_of(request)) && !broken(Bug::kOvertakenCommandRetried);
+  return recent_effects_.may_have_overtaken(scope_of(request)) && !broken("overtaken-command-retried");
 }
 
 void Sender::begin_series_if_due() {
@@ -199,7 +202,7 @@ void Sender::remove_stand_in(const ReplySink& stand_in) {
 }
 
 bool Sender::fail_if_forbidden(UpstreamRequest& request) {
-  if (request.origin.order >= checks_below_) return false;
+  if (request.origin.order >= rights_check_below_order_) return false;
   const std::string why = rights_check_(request);
   if (why.empty()) return false;
   const NextStep step = router_.handle(request, DeliveryEvent::kForbidden, "this connection has lost rights");
@@ -213,7 +216,7 @@ void Sender::record_timeout() {
   last_timeout_at_ = now;
 }
 
-// Commands that have left together time out together, which is no series.
+// Commands that were sent together time out together, which does not count as repeated timeouts.
 bool Sender::keeps_timing_out() const {
   return last_timeout_at_ - first_timeout_at_ >= router_.deadline() / 2 &&
          router_.world().clock.turn_time() < last_timeout_at_ + router_.deadline();
@@ -222,7 +225,7 @@ bool Sender::keeps_timing_out() const {
 // --- blocking commands ---
 
 void Sender::on_blocked(UpstreamRequest& request, std::string_view arguments) {
-  if (!arguments.empty() && !broken(Bug::kEndAskedAnew)) {
+  if (!arguments.empty() && !broken("end-asked-anew")) {
     backlog_.argument_bytes += arguments.size() - request.arguments.size();
     request.arguments.clear();
     request.arguments.append(arguments);
@@ -233,30 +236,31 @@ void Sender::on_blocked(UpstreamRequest& request, std::string_view arguments) {
 }
 
 void Sender::end_wait(std::uint64_t tag) {
-  if (const auto found = waits_.find(tag); found != waits_.end())
+  if (const auto found = blocking_requests_.find(tag); found != blocking_requests_.end())
     router_.handle(*found->second, DeliveryEvent::kClientTimeout);
 }
 
 void Sender::leave_wait(std::uint64_t tag) {
-  const auto found = waits_.find(tag);
-  if (found == waits_.end()) return;
-  found->second->delivery.has_left = found->second->delivery.takes_elements;
+  const auto found = blocking_requests_.find(tag);
+  if (found == blocking_requests_.end()) return;
+  found->second->delivery.is_client_gone = found->second->delivery.takes_elements;
   router_.handle(*found->second, DeliveryEvent::kClientTimeout, "the client has closed its connection");
 }
 
 void Sender::cancel_wait(std::uint64_t tag) {
-  if (const auto found = waits_.find(tag); found != waits_.end()) router_.cancel(*found->second);
+  if (const auto found = blocking_requests_.find(tag); found != blocking_requests_.end())
+    router_.cancel(*found->second);
 }
 
 std::vector<std::uint64_t> Sender::leave_waits_to(ReplySink& sink) {
   on_sent_ = nullptr;
-  reserve_ = nullptr;
+  reserve_memory_ = nullptr;
   std::vector<std::uint64_t> tags;
-  if (waits_.empty()) return tags;
-  if (backlog_.requests != waits_.size() || !stand_ins_.empty()) cancel_all_but_waits();
-  for (const auto& [tag, request] : waits_) {
+  if (blocking_requests_.empty()) return tags;
+  if (backlog_.requests != blocking_requests_.size() || !stand_ins_.empty()) cancel_all_but_waits();
+  for (const auto& [tag, request] : blocking_requests_) {
     request->origin.sink = &sink;
-    request->delivery.looks_until = {};
+    request->delivery.first_check_until = {};
     tags.push_back(tag);
   }
   return tags;
@@ -269,7 +273,7 @@ void Sender::cancel_all_but_waits() {
   }
   stand_ins_.clear();
   backlog_.outcome_checks = 0;
-  // The retry of a wait may have been held behind those commands.
+  // The retry of a blocking command may have been held behind the cancelled commands.
   release_soon();
 }
 
@@ -279,7 +283,7 @@ void Sender::cancel_all_but_waits() {
   if (holds(request)) {
     request.names_unknown_script = names_unknown_script(request, router_.scripts());
     move(request, RequestPlace::kHeld);
-    releases_again_ = true;
+    needs_another_release_ = true;
     if (!backlog_.is_routing) release_soon();
     return;
   }
@@ -298,39 +302,40 @@ void Sender::route_all(std::span<UpstreamRequest* const> requests) {
   release_if_clear();
 }
 
-// Further replies may be in the same input: one wave follows them all.
+// More replies may be in the same input, so sending the queued commands is deferred until all of those have
+// been handled.
 void Sender::release_now_or_soon() {
-  if (backlog_.queue.empty() && broken(Bug::kHeldCommandForgotten)) return;
-  releases_again_ = true;
+  if (backlog_.queue.empty() && broken("held-command-forgotten")) return;
+  needs_another_release_ = true;
   if (backlog_.is_routing) return;
   awaits_replies() ? release_soon() : release();
 }
 
 void Sender::release_soon() {
-  if (!std::exchange(releases_soon_, true)) router_.release_soon(*this);
+  if (!std::exchange(is_release_scheduled_, true)) router_.release_soon(*this);
 }
 
-// A retry by an unchanged route waits for limits::kRetryPause.
+// A retry over an unchanged route waits for limits::kRetryPause.
 bool Sender::may_release() const {
   const bool pauses =
       backlog_.retries > 0 && backlog_.route_changes == router_.route_state().changes && !may_retry_;
   return !backlog_.queue.empty() && !pauses && may_begin_wave();
 }
 
-// Routing may fail a request at once, and its reply may cause new commands. Those leave in a further wave,
-// and so do the commands that this wave has held behind the failed one.
+// Routing may fail a request immediately, and its reply may cause new commands. Those are sent in a further
+// pass, together with the commands that were held behind the failed request.
 void Sender::release() {
-  releases_soon_ = false;
+  is_release_scheduled_ = false;
   if (backlog_.is_routing || !may_release()) return;
   do {
-    releases_again_ = may_retry_ = false;
+    needs_another_release_ = may_retry_ = false;
     begin_series_if_due();
     backlog_.has_sent_chain = backlog_.has_chain();
     backlog_.route_changes = router_.route_state().changes;
     backlog_.is_routing = true;
     send_wave(backlog_.take_queue());
     backlog_.is_routing = false;
-  } while (releases_again_ && may_release());
+  } while (needs_another_release_ && may_release());
   if (on_sent_ && !has_unsent()) on_sent_();
 }
 

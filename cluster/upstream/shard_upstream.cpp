@@ -7,15 +7,14 @@
 
 #include "cluster/upstream/lagging_shards.h"
 #include "cluster/upstream/limits.h"
-#include "cluster/upstream/router.h"
 #include "cluster/upstream/script_texts.h"
 #include "common/base/bug.h"
 #include "common/base/check.h"
 #include "common/base/text.h"
-#include "common/base/tracking_flags.h"
 #include "common/command/script_names.h"
 #include "common/reactor/wait_report.h"
 #include "common/resp/memory_errors.h"
+#include "common/tracking/tracking_flags.h"
 
 namespace ringhold {
 
@@ -61,14 +60,14 @@ bool is_retried_if_late(const UpstreamRequest& request, bool is_durable) {
 }  // namespace
 
 ShardUpstream::ShardUpstream(World world, const Shard& shard, const RouterOptions& options, bool has_clients,
-                             TopologyHolder& topology, Stamps& stamps, Router& router)
+                             TopologyHolder& topology, Stamps& stamps, ShardUpstreamHandler& handler)
     : world_(world),
       shard_(shard),
       options_(options),
       has_clients_(has_clients),
       topology_(topology),
       stamps_(stamps),
-      router_(router),
+      handler_(handler),
       leader_(shard_.replicas.front()) {
   INVARIANT(options_.conns > 0);
   lanes_.resize(options_.conns);
@@ -173,7 +172,7 @@ bool ShardUpstream::congested(const Lane& lane) const {
   // What is in a link stays there when its client goes. A parked request counts for its client.
   const auto is_memory_short = [this] {
     const BufferMemory& memory = world_.network.memory();
-    return memory.in_common() > limits::link_share(memory.limit());
+    return memory.common_bytes() > limits::link_share(memory.limit());
   };
   const std::size_t unsent = lane.link->unsent();
   return (unsent > limits::kOutputHighBytes && is_memory_short()) ||
@@ -229,7 +228,7 @@ void ShardUpstream::renew_deadline(UpstreamRequest& request) const {
 void ShardUpstream::record_late_attempt(const Lane& lane, UpstreamRequest& request) const {
   const auto latency = world_.clock.turn_time() - request.attempt.sent_at;
   const auto ms = static_cast<std::uint32_t>(latency / std::chrono::milliseconds(1));
-  if (request.arguments.size() > limits::kLargeRequestBytes) request.delivery.wasted_ms += ms;
+  if (request.arguments.size() > limits::kLargeRequestBytes) request.delivery.total_late_ms += ms;
   if (!is_busy() && !lane.link->is_busy() && !is_queue_moving(lane, request) && !is_network_full()) return;
   // Its deadline may have passed too recently to be extended. Other kinds also come back from a stuck lock.
   if (!request.may_wait() && request.row->id != CommandId::kTransactStep) {
@@ -296,7 +295,7 @@ bool ShardUpstream::refuse_if_unfit(const Lane& lane, UpstreamRequest& request) 
   if (!runs_scripts(*request.row) || !is_open(lane)) return false;
   const char* why = request.delivery.script.why_held_back(lane.link->leadership().term);
   if (why == nullptr) return false;
-  router_.handle(
+  handler_.handle(
       request, DeliveryEvent::kSuspectScript,
       fmt::format("the script is not sent to shard '{}' again, since it may stop the next leader too: {}",
                   shard_.name, why));
@@ -304,8 +303,8 @@ bool ShardUpstream::refuse_if_unfit(const Lane& lane, UpstreamRequest& request) 
 }
 
 void ShardUpstream::refuse(UpstreamRequest& request, std::string_view why) {
-  router_.handle(request, DeliveryEvent::kUnreachable,
-                 fmt::format("{} is unreachable ({})", describe(), why));
+  handler_.handle(request, DeliveryEvent::kUnreachable,
+                  fmt::format("{} is unreachable ({})", describe(), why));
 }
 
 void ShardUpstream::attach(UpstreamRequest& request) {
@@ -335,7 +334,7 @@ void ShardUpstream::send(UpstreamRequest& request) {
   if (may_write(lane, request)) return write(lane, request);
   attach(request);
   lane.parked.push_back(&request);
-  router_.on_request_parked(request);
+  handler_.on_request_parked(request);
   refuse_if_long_closed(lane);
 }
 
@@ -363,7 +362,7 @@ UpstreamRequest& ShardUpstream::take_parked(Lane& lane, std::size_t index) {
   lane.parked.erase(place);
   lane.patient = std::min(lane.patient, index);
   detach(request);
-  router_.on_request_unparked(request);
+  handler_.on_request_unparked(request);
   return request;
 }
 
@@ -420,13 +419,13 @@ void ShardUpstream::write(Lane& lane, UpstreamRequest& request) {
   }
   if (message.term > 0 && (!request.row->is_read_only() || request.attempt.chain != StampSharing::kNone)) {
     message.is_first_attempt =
-        (!request.is_stamped() || broken(Bug::kIdleRetry)) && lane.link->peer_level() >= kLevelOfIdleWrites;
+        (!request.is_stamped() || broken("idle-retry")) && lane.link->peer_level() >= kLevelOfIdleWrites;
     if (!request.is_stamped()) give_stamp(request);
     const bool is_timed_here = request.stamps != nullptr || request.stamp.sharing == StampSharing::kNumbered;
     if (is_timed_here && request.stamp.deadline == 0) request.stamp.deadline = message.deadline;
     message.sharing = request.attempt.chain;
     if (request.stamps != nullptr) request.stamp.acknowledged_below = request.stamps->acknowledged_below();
-    message.session = broken(Bug::kForwardedWithoutStamp) ? 0 : request.stamp.session;
+    message.session = broken("forwarded-without-stamp") ? 0 : request.stamp.session;
     message.sequence = request.stamp.sequence;
     message.acknowledged_below = request.stamp.acknowledged_below;
     message.deadline = request.stamp.deadline;
@@ -441,12 +440,12 @@ void ShardUpstream::write(Lane& lane, UpstreamRequest& request) {
   if (request.stamp.sharing != StampSharing::kNone) [[unlikely]]
     share_stamp(request, lane.link->peer_level(), message);
   message.arguments = request.arguments.view();
-  message.database = broken(Bug::kDatabaseLostOnRetry) && request.delivery.retries > 0
+  message.database = broken("database-lost-on-retry") && request.delivery.retries > 0
                          ? Database()
                          : request.context.database;
   message.tenant = request.origin.tenant;
   message.waited = request.delivery.queued_ms;
-  if (request.may_wait() && lane.link->peer_level() >= kLevelOfWaiting && !broken(Bug::kWaitBeginsAnew)) {
+  if (request.may_wait() && lane.link->peer_level() >= kLevelOfWaiting && !broken("wait-begins-anew")) {
     const auto waited = world_.clock.turn_time() - request.delivery.began_at;
     message.waited =
         static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(waited).count());
@@ -488,8 +487,8 @@ void ShardUpstream::stamp_take(const Lane& lane, UpstreamRequest& request, Comma
                        world_.clock.turn_time() <= delivery.reply_kept_until;
   if (delivery.reply_kept_until == MonoTime() || is_kept) return;
   delivery.reply_kept_until = {};
-  router_.report_lost_elements(first_key_of(request),
-                               "a reply was lost with its connection, and the shard cannot repeat it");
+  handler_.report_lost_elements(first_key_of(request),
+                                "a reply was lost with its connection, and the shard cannot repeat it");
 }
 
 // The server may have been restarted since a client has sent them.
@@ -510,7 +509,7 @@ void ShardUpstream::tell_scripts(Lane& lane, const UpstreamRequest& request) con
     write_message(lane.link->output(),
                   ScriptMessage{*text, options_.scripts->is_loaded(request.origin.tenant, name),
                                 request.origin.tenant});
-    if (lane.scripts.size() >= limits::kScriptsMax) lane.scripts.clear();
+    if (lane.scripts.size() >= limits::scripts_max) lane.scripts.clear();
     lane.scripts.insert(told);
   });
 }
@@ -528,7 +527,7 @@ void ShardUpstream::return_parked() {
 }
 
 void ShardUpstream::return_parked(Lane& lane) {
-  while (!lane.parked.empty()) router_.requeue(take_parked(lane));
+  while (!lane.parked.empty()) handler_.requeue(take_parked(lane));
 }
 
 void ShardUpstream::forget(UpstreamRequest& request) {
@@ -586,8 +585,8 @@ void ShardUpstream::on_link_down(PeerLink& link) {
 
 void ShardUpstream::lose(Lane& lane, bool unexecuted, const std::string& reason) {
   lane.scripts.clear();
-  if ((std::exchange(lane.tracking, 0) & kTracksReads) != 0 && !broken(Bug::kLostLinkSilent))
-    router_.on_tracking_lost(*this);
+  if ((std::exchange(lane.tracking, 0) & kTracksReads) != 0 && !broken("lost-link-silent"))
+    handler_.on_tracking_lost(*this);
   std::vector<UpstreamRequest*> lost;
   for (const auto& [number, request] : lane.waiting) lost.push_back(request);
   lane.waiting.clear();
@@ -601,7 +600,7 @@ void ShardUpstream::lose(Lane& lane, bool unexecuted, const std::string& reason)
   lane.window.advance_to(lane.first_number);
   if (lost.empty()) return;
   return_parked(lane);
-  router_.on_requests_lost(*this, lost, unexecuted, reason);
+  handler_.on_requests_lost(*this, lost, unexecuted, reason);
 }
 
 UpstreamRequest* ShardUpstream::in_flight_at(const Lane& lane, std::uint64_t number) {
@@ -628,11 +627,11 @@ void ShardUpstream::take_late_reply(Lane& lane, const ReplyMessage& message) {
   if (message.status == ReplyStatus::kWaits) return;
   UpstreamRequest& request = *lane.waiting.extract(found).mapped();
   detach(request);
-  router_.on_request_replied(request, message.status, classify_reply(message.reply, request.row->name));
+  handler_.on_request_replied(request, message.status, classify_reply(message.reply, request.row->name));
 }
 
 void ShardUpstream::on_link_event(PeerLink& link, const EventMessage& event) {
-  if (event.requests.empty()) return router_.tracked_keys().on_invalidations(event.text);
+  if (event.requests.empty()) return handler_.on_invalidations(event.text);
   const Lane& lane = *lane_of(link);
   for (const std::uint64_t number : event.requests) {
     // Clients may go meanwhile.
@@ -642,7 +641,7 @@ void ShardUpstream::on_link_event(PeerLink& link, const EventMessage& event) {
 }
 
 void ShardUpstream::on_link_event_skipped(PeerLink& link, std::span<const std::uint64_t> requests) {
-  if (requests.empty()) return router_.tracked_keys().on_invalidations({});
+  if (requests.empty()) return handler_.on_invalidations({});
   const Lane& lane = *lane_of(link);
   for (const std::uint64_t number : requests) {
     if (const auto found = lane.waiting.find(number); found != lane.waiting.end())
@@ -677,7 +676,7 @@ void ShardUpstream::on_link_reply(PeerLink& link, const ReplyMessage& message) {
   drop_answered(lane);
   if (message.status == ReplyStatus::kWaits) {
     lane.waiting.emplace(request->attempt.number, request);
-    return router_.on_request_replied(*request, message.status, {message.reply});
+    return handler_.on_request_replied(*request, message.status, {message.reply});
   }
   detach(*request);
   const TypedReply reply = classify_reply(message.reply, request->row->name);
@@ -691,7 +690,7 @@ void ShardUpstream::on_link_reply(PeerLink& link, const ReplyMessage& message) {
   if (is_late) record_late_attempt(lane, *request);
   // It is sent again, and so is what its client has sent after it: in their order.
   if (message.status == ReplyStatus::kNotLeader || is_late) return_parked(lane);
-  router_.on_request_replied(*request, message.status, reply);
+  handler_.on_request_replied(*request, message.status, reply);
 }
 
 }  // namespace ringhold

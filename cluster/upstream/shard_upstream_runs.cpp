@@ -1,7 +1,6 @@
-// ShardUpstream: requests that consist of several commands (run.h).
+// The part of ShardUpstream that handles runs, which are requests with several commands (run.h).
 #include "cluster/upstream/shard_upstream.h"
 
-#include "cluster/upstream/router.h"
 #include "common/base/limits.h"
 
 namespace ringhold {
@@ -10,17 +9,19 @@ UpstreamRequest* ShardUpstream::open_run(std::uint32_t lane_number, const Comman
   const Lane& lane = lanes_[lane_number];
   if (lane.in_flight.empty() || !lane.parked.empty() || !lane.link->up() || !lane.was_open) return nullptr;
   UpstreamRequest* request = lane.in_flight.back();
-  // A frame stays in the output for longer than its turn if the server does not read.
+  // The time is checked because a frame stays in the output buffer beyond its event-loop turn if the server
+  // is not reading.
   if (request == nullptr || !lane.last_frame.can_grow(lane.link->output()) ||
-      request->attempt.sent_at != world_.clock.turn_time() || request->commands() >= limits::kRunCommandsMax)
+      request->attempt.sent_at != world_.clock.turn_time() || request->commands() >= limits::run_commands_max)
     return nullptr;
   if (!lane.window.admits(lane.next_number()) && lane.link->was_busy_lately()) return nullptr;
   if (request->stamps == nullptr) return row.is_read_only() || !lane.needs_stamps ? request : nullptr;
-  // Other lanes draw from the same numbers.
+  // Other connections to the shard take their stamps from the same sequence, so the next stamp may not be
+  // consecutive.
   return request->stamps->upcoming() == request->stamp.sequence + request->commands() ? request : nullptr;
 }
 
-// In a large batch, GCC reaches its limit of growth before it inlines the deque here.
+// In a large translation unit, GCC would reach its inlining limit before it inlines the deque here.
 [[gnu::flatten]] void ShardUpstream::extend_run(UpstreamRequest& request, std::string_view arguments) {
   Lane& lane = lanes_[request.attempt.lane];
   ++pending_;
@@ -34,7 +35,7 @@ UpstreamRequest* ShardUpstream::open_run(std::uint32_t lane_number, const Comman
 void ShardUpstream::take_apart(UpstreamRequest& request) {
   Lane& lane = lanes_[request.attempt.lane];
   lane.last_frame = {};
-  for (UpstreamRequest* part : router_.split_run(request))
+  for (UpstreamRequest* part : handler_.split_run(request))
     lane.in_flight[part->attempt.number - lane.first_number] = part;
 }
 
@@ -53,7 +54,7 @@ std::size_t ShardUpstream::take_run_replies(UpstreamRequest& request, std::uint6
   pending_ -= count;
   latency_.record(static_cast<std::uint64_t>((world_.clock.turn_time() - request.attempt.sent_at).count()),
                   count);
-  router_.on_run_replied(request, first, replies.first(count));
+  handler_.on_run_replied(request, first, replies.first(count));
   return count;
 }
 

@@ -28,9 +28,9 @@ SpreadWait::SpreadWait(Router& router, Sender& sender, const ClientCommand& comm
       is_ending_(!blocks()) {
   encode_arguments(arguments_, command.args);
   args_ = sink_arguments(arguments_.view());
-  commands_ = *KeyByKey::parse(row_, args_);
+  commands_ = *PerKeyCommands::parse(row_, args_);
   keys_.resize(commands_.size());
-  // At once, so that commands which other clients send later do not overtake it.
+  // Begin immediately, so that commands which other clients send later do not overtake this command.
   if (hooks_.may_begin()) begin();
 }
 
@@ -41,22 +41,22 @@ void SpreadWait::begin() {
 }
 
 void SpreadWait::proceed() {
-  if (std::exchange(advances_soon_, true)) return;
+  if (std::exchange(is_advance_scheduled_, true)) return;
   router_.world().scheduler.defer(guard_.wrap([this] {
-    advances_soon_ = false;
+    is_advance_scheduled_ = false;
     advance();
   }));
 }
 
 void SpreadWait::end() {
   is_ending_ = true;
-  if (taking_) sender_.end_wait(take_tag(*taking_));
+  if (taking_index_) sender_.end_wait(take_tag(*taking_index_));
   proceed();
 }
 
 void SpreadWait::leave() {
-  if (row_.is_write()) refusal_ = timeout_reply(resp_);
-  if (taking_) sender_.leave_wait(take_tag(*taking_));
+  if (row_.is_write()) refusal_error_ = timeout_reply(resp_);
+  if (taking_index_) sender_.leave_wait(take_tag(*taking_index_));
   end();
 }
 
@@ -64,24 +64,24 @@ void SpreadWait::leave_to(std::function<void(std::string_view reply)> done) {
   hooks_ = {.may_begin = [] { return true; },
             .reserve = [](std::size_t /*bytes*/) { return true; },
             .waits = [] {},
-            .has_left = [] { return true; },
+            .is_client_gone = [] { return true; },
             .done = std::move(done)};
   leave();
 }
 
 void SpreadWait::refuse(std::string_view error) {
-  refusal_ = fmt::format("-{}\r\n", error);
+  refusal_error_ = fmt::format("-{}\r\n", error);
   proceed();
 }
 
 void SpreadWait::withdraw() {
   guard_.end();
-  if (timer_ != nullptr) timer_->stop();
+  if (silent_key_timer_ != nullptr) silent_key_timer_->stop();
   for (std::size_t index = 0; index < keys_.size(); ++index) sender_.cancel_wait(index);
   for (const auto& [tag, offer] : shard_offers_) sender_.cancel_wait(tag);
 }
 
-// --- what the shards say ---
+// --- events and replies from the shards ---
 
 void SpreadWait::on_event(std::uint64_t tag, std::string_view channel, std::string_view text) {
   if (tag >= first_shard_tag()) {
@@ -100,10 +100,10 @@ void SpreadWait::on_reply(std::uint64_t tag, const TypedReply& reply, std::strin
     return proceed();
   }
   const bool is_of_take = tag >= keys_.size();
-  Key& key = keys_[tag % keys_.size()];
+  KeyWait& key = keys_[tag % keys_.size()];
   if (!is_of_take && key.state > State::kEmpty) return;
   if (is_nothing(reply.bytes)) {
-    key.state = State::kSpent;
+    key.state = State::kFoundNothing;
   } else {
     has_taken_ = has_taken_ || (is_of_take && !reply.is_error());
     const bool was_empty = key.state == State::kEmpty;
@@ -113,67 +113,71 @@ void SpreadWait::on_reply(std::uint64_t tag, const TypedReply& reply, std::strin
   proceed();
 }
 
-// What has been taken exists nowhere else, so it is kept at any size.
-void SpreadWait::keep_reply(Key& key, const TypedReply& answer) {
+// Popped elements exist nowhere else, so the reply is kept regardless of its size.
+void SpreadWait::keep_reply(KeyWait& key, const TypedReply& answer) {
   std::string_view reply = answer.bytes;
   const bool is_counted = reply.size() > limits::kSmallReplyBytes && row_.group == CommandGroup::kStream;
   const std::size_t bytes_max =
       std::min(limits::kGatherBytesMax, router_.world().network.memory().message_bytes_max());
   if (is_counted && (reply_bytes_ + reply.size() > bytes_max || !hooks_.reserve(reply.size())))
-    row_.is_write() ? void(refusal_ = kNoBufferMemory) : void(reply = reply_too_large(true));
+    row_.is_write() ? void(refusal_error_ = kNoBufferMemory) : void(reply = reply_too_large(true));
   const bool is_unknown = answer.error == ErrorKind::kUnknownCommand;
   key = {State::kAnswered, is_unknown ? fmt::format("-{}\r\n", kCrossSlotUntilUpgrade) : std::string(reply),
          answer.outcome};
   reply_bytes_ += key.reply.size();
 }
 
-// --- what it does ---
+// --- actions ---
 
 void SpreadWait::advance() {
   if (!has_begun_) {
-    if (hooks_.may_begin()) refusal_.empty() ? begin() : finish(refusal_);
+    if (hooks_.may_begin()) refusal_error_.empty() ? begin() : finish(refusal_error_);
     return;
   }
-  if (taking_ && keys_[*taking_].state == State::kTaking && !broken(Bug::kTwoOffersAccepted)) return;
+  if (taking_index_ && keys_[*taking_index_].state == State::kTaking && !broken("two-offers-accepted"))
+    return;
   row_.group == CommandGroup::kStream ? serve_all_streams() : serve_first_key();
 }
 
 void SpreadWait::serve_first_key() {
-  const std::optional<std::size_t> taken = std::exchange(taking_, std::nullopt);
+  const std::optional<std::size_t> taken = std::exchange(taking_index_, std::nullopt);
   if (taken && keys_[*taken].state == State::kAnswered) return finish(keys_[*taken].reply);
-  if (!refusal_.empty()) return finish(refusal_);
+  if (!refusal_error_.empty()) return finish(refusal_error_);
   if (std::exchange(has_late_offer_, false)) ask_earlier_keys();
   end_released_offers();
   ask_unasked_keys();
   for (std::size_t index = 0; index < keys_.size(); ++index) {
-    const Key& key = keys_[index];
+    const KeyWait& key = keys_[index];
     if (key.state == State::kAnswered) return finish(key.reply);
     if (key.state == State::kOffered)
-      return blocks() && hooks_.has_left() ? finish(timeout_reply(resp_)) : take(index);
-    if (key.state == State::kSilent && awaits(index)) return;
+      return blocks() && hooks_.is_client_gone() ? finish(timeout_reply(resp_)) : take_from_key(index);
+    if (key.state == State::kUnanswered && is_worth_awaiting(index)) return;
   }
-  wait_on();
+  continue_waiting();
 }
 
-// A transaction may have pushed to several keys, whose shards need not execute it at the same moment. A new
-// OFFER waits for its lock.
+// Asks again about the empty keys that come before the first key with an element. A transaction may have
+// pushed to several keys, and its shards need not execute it at the same moment. The new request waits for
+// the transaction's lock.
 void SpreadWait::ask_earlier_keys() {
-  const auto offered = std::ranges::find(keys_, State::kOffered, &Key::state);
+  const auto offered = std::ranges::find(keys_, State::kOffered, &KeyWait::state);
   for (auto key = keys_.begin(); key != offered && offered != keys_.end(); ++key) {
     if (key->state != State::kEmpty) continue;
     if (key->shard_offer == 0) {
       ask_again(static_cast<std::size_t>(key - keys_.begin()));
     } else if (shard_offers_.at(key->shard_offer).is_over) {
-      release_key(*key, key->shard_offer, /*is_left_out=*/false);  // that OFFER keeps its claim
+      // The shared request stays open, so that its element remains reserved for this client.
+      release_key(*key, key->shard_offer, /*needs_own_offer=*/false);
     } else {
-      release_keys(key->shard_offer, /*are_left_out=*/false);
+      release_keys(key->shard_offer, /*need_own_offers=*/false);
     }
   }
 }
 
-// An XREAD may name a stream twice, and the replies to its OFFERs need not come together. One from "$" has
-// been woken, too. One from an ID may wait for a later entry, so it is asked.
-void SpreadWait::await_namesakes() {
+// An XREAD may name the same stream twice. Each mention has its own request, and the two replies need not
+// arrive together. A request that reads from "$" has also been woken, so its reply is awaited. A request that
+// reads from an ID may be waiting for a later entry, so it is sent again.
+void SpreadWait::await_duplicate_streams() {
   std::set<std::string_view> woken;
   for (std::size_t index = 0; index < keys_.size(); ++index) {
     if (std::exchange(keys_[index].was_woken, false)) woken.insert(commands_.key(index));
@@ -185,55 +189,58 @@ void SpreadWait::await_namesakes() {
   }
 }
 
-// The takes follow each other, because each one's stamp acknowledges the reply of the one before.
+// The streams are read one after the other, because the stamp of each read acknowledges the reply to the
+// previous read.
 void SpreadWait::serve_all_streams() {
-  if (!row_.is_write() && blocks()) await_namesakes();
-  const std::optional<std::size_t> taken = std::exchange(taking_, std::nullopt);
+  if (!row_.is_write() && blocks()) await_duplicate_streams();
+  const std::optional<std::size_t> taken = std::exchange(taking_index_, std::nullopt);
   if (taken && keys_[*taken].outcome == CommandOutcome::kUnknown) {
-    // Without NOACK the entries that it has are pending, and the client learns that there may be more.
+    // With NOACK, the entries already taken would be lost, so they are returned. Without NOACK they stay
+    // pending, and the error tells the client that there may be more.
     const bool would_lose = has_taken_ && parse_stream_read(args_, ReadingAs::kAny)->acknowledges;
     return finish(would_lose ? merged_streams() : keys_[*taken].reply);
   }
   for (std::size_t index = 0; index < keys_.size() && !has_taken_; ++index) {
     if (keys_[index].reply.starts_with('-')) return finish(keys_[index].reply);
-    if (keys_[index].state == State::kSilent && awaits(index)) return;
+    if (keys_[index].state == State::kUnanswered && is_worth_awaiting(index)) return;
   }
-  if (!refusal_.empty()) return finish(has_taken_ ? merged_streams() : refusal_);
-  const auto offered = std::ranges::find(keys_, State::kOffered, &Key::state);
-  if (offered != keys_.end()) return take(static_cast<std::size_t>(offered - keys_.begin()));
-  reply_bytes_ > 0 ? finish(merged_streams()) : wait_on();
+  if (!refusal_error_.empty()) return finish(has_taken_ ? merged_streams() : refusal_error_);
+  const auto offered = std::ranges::find(keys_, State::kOffered, &KeyWait::state);
+  if (offered != keys_.end()) return take_from_key(static_cast<std::size_t>(offered - keys_.begin()));
+  reply_bytes_ > 0 ? finish(merged_streams()) : continue_waiting();
 }
 
-void SpreadWait::wait_on() {
+void SpreadWait::continue_waiting() {
   if (is_ending_) return finish(timeout_reply(resp_));
   for (std::size_t index = 0; index < keys_.size(); ++index) {
-    if (keys_[index].state == State::kSpent) ask_again(index);
+    if (keys_[index].state == State::kFoundNothing) ask_again(index);
   }
   hooks_.waits();
 }
 
-// The other keys are served while one shard is down. A failover is waited for, to keep the keys' priorities.
-// The OFFER of a command that does not block has a deadline instead.
-bool SpreadWait::awaits(std::size_t index) {
+// While one shard is down, the other keys are still served. But the command waits for a failover, to preserve
+// the priority of the keys. For a non-blocking command, the request's deadline limits the wait instead.
+bool SpreadWait::is_worth_awaiting(std::size_t index) {
   if (!blocks()) return true;
   const auto waited = router_.world().clock.turn_time() - keys_[index].asked_at;
   const ShardUpstream* upstream = router_.upstream_of(slot_of(commands_.key(index)));
   if (waited >= limits::kFirstLookTime || (upstream != nullptr && upstream->is_down())) return false;
-  if (timer_ == nullptr) timer_ = router_.world().scheduler.make_timer([this] { proceed(); });
-  if (!timer_->active()) timer_->start(limits::kSilentKeyPause);
+  if (silent_key_timer_ == nullptr)
+    silent_key_timer_ = router_.world().scheduler.make_timer([this] { proceed(); });
+  if (!silent_key_timer_->active()) silent_key_timer_->start(limits::kSilentKeyPause);
   return true;
 }
 
-void SpreadWait::ask(std::size_t index) {
-  const OfferMode mode = keys_[index].was_seen ? OfferMode::kAgain : OfferMode::kFirst;
+void SpreadWait::ask_about_key(std::size_t index) {
+  const OfferMode mode = keys_[index].was_checked ? OfferMode::kAgain : OfferMode::kFirst;
   std::vector<std::string_view> args;
   commands_.append_command(index, args);
   mark_asked(keys_[index], 0);
   send_offer(index, blocks() ? mode : OfferMode::kLook, std::move(args), index);
 }
 
-void SpreadWait::mark_asked(Key& key, std::uint64_t shard_offer) {
-  key.state = State::kSilent;
+void SpreadWait::mark_asked(KeyWait& key, std::uint64_t shard_offer) {
+  key.state = State::kUnanswered;
   key.shard_offer = shard_offer;
   key.asked_at = router_.world().clock.turn_time();
 }
@@ -242,45 +249,49 @@ void SpreadWait::send_offer(std::size_t index, OfferMode mode, std::vector<std::
                             std::uint64_t tag) {
   const CommandRow& row = command_row(CommandId::kOffer);
   const char letter = static_cast<char>(mode);
-  const std::string_view shown = index == 0 && !std::exchange(is_shown_, true) ? arguments_.view() : "";
+  const std::string_view shown =
+      index == 0 && !std::exchange(is_reported_to_monitor_, true) ? arguments_.view() : "";
   args.insert(args.begin(), {row.name, commands_.key(index), {&letter, 1}, shown});
   ClientCommand command{row, args, resp_, role_};
   command.waits_since = began_at_;
-  command.is_impatient = !blocks();
+  command.fails_if_unreachable = !blocks();
   sender_.submit(command, *this, tag);
 }
 
 void SpreadWait::ask_again(std::size_t index) {
   sender_.cancel_wait(index);
-  keys_[index].was_seen = true;
-  ask(index);
+  keys_[index].was_checked = true;
+  ask_about_key(index);
   proceed();
 }
 
-void SpreadWait::take(std::size_t index) {
+void SpreadWait::take_from_key(std::size_t index) {
   const bool moves = row_.keys.second_flags != 0;
   const CommandRow& row = command_row(moves ? CommandId::kAtomic : CommandId::kTakeTurn);
   std::vector<std::string_view> args = {row.name, commands_.key(index)};
   commands_.append_command(index, args);
   keys_[index].state = State::kTaking;
   keys_[index].shard_offer = 0;
-  taking_ = index;
+  taking_index_ = index;
   ClientCommand command{row, args, resp_, role_};
-  command.is_impatient = !blocks();
+  command.fails_if_unreachable = !blocks();
   sender_.submit(command, *this, take_tag(index));
   if (is_ending_ && blocks()) sender_.end_wait(take_tag(index));
-  // A TAKE_TURN claims its element itself. The OFFER's claim has to stand for an ATOMIC.
+  // A pop reserves its element itself. A move runs as a transaction, which does not. So for a move, the
+  // request that has reserved the element stays open.
   if (!moves) sender_.cancel_wait(index);
   decline_shard_offers();
 }
 
-// Each reply is an array, or in RESP3 a map, of one stream.
+// Each reply is an array, or in RESP3 a map, with exactly one stream.
 std::string SpreadWait::merged_streams() const {
   constexpr std::size_t kHeadBytes = 4;
-  const auto has_entries = [](const Key& key) { return !key.reply.empty() && !key.reply.starts_with('-'); };
+  const auto has_entries = [](const KeyWait& key) {
+    return !key.reply.empty() && !key.reply.starts_with('-');
+  };
   std::string reply = fmt::format("{}{}\r\n", resp_ == RespVersion::k3 ? '%' : '*',
                                   std::ranges::count_if(keys_, has_entries));
-  for (const Key& key : keys_) {
+  for (const KeyWait& key : keys_) {
     if (has_entries(key)) reply.append(key.reply, std::min(kHeadBytes, key.reply.size()));
   }
   return reply;

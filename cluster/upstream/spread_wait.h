@@ -1,14 +1,12 @@
-// SpreadWait: carries out one BLPOP, BLMOVE, LMPOP, XREAD or the like whose keys are in several slots. It
-// needs no lock: README.md#waiting-on-several-keys.
+// SpreadWait carries out one BLPOP, BLMOVE, LMPOP, XREAD or similar command whose keys are in several slots.
+// It needs no locks. See README.md#waiting-on-several-keys.
 //
-//   OFFER for each key ─▶ each says "empty" or "offered" ─▶ take from the first that offers ─▶ reply
-//          ▲                                                      │ found nothing
-//          └──────────────────────────────────────────────────────┘
+// For each key it sends an OFFER, an internal command that asks the key's shard to report when an element is
+// available, without popping it. It then pops from the first key that has an element. If another client was
+// faster, it asks again. Where possible, the keys of one shard share one OFFER. See spread_wait_shards.cpp.
 //
-// The keys of one shard share an OFFER where they can: spread_wait_shards.cpp.
-//
-// Its sink only records what comes. It acts in a callback of its own, because the router may be going through
-// the requests that it ends.
+// The ReplySink callbacks only record what arrives. All actions happen in a separate, deferred callback,
+// because they end requests that the router may be iterating over.
 //
 // Owned by a ClusterClient, on the router's loop.
 #pragma once
@@ -29,84 +27,91 @@ namespace ringhold {
 class SpreadWait final : private ReplySink {
  public:
   struct Hooks {
-    // Whether the client's earlier commands are answered. If not, call proceed() when they may be.
+    // Returns true if the client's earlier commands have been answered. If it returns false, the owner must
+    // call proceed() when that may have changed.
     std::function<bool()> may_begin;
     std::function<bool(std::size_t bytes)> reserve;
-    // No key has anything yet.
+    // Called when all keys are empty, so that the client blocks.
     std::function<void()> waits;
-    // Whether the client has closed its connection. Asked just before an element is taken.
-    std::function<bool()> has_left;
-    // Called once, in a later callback; destroy the wait later.
+    // Returns true if the client has closed its connection. Called just before an element is taken.
+    std::function<bool()> is_client_gone;
+    // Called once, in a later callback. It must not destroy the SpreadWait directly.
     std::function<void(std::string_view reply)> done;
   };
 
-  // `sender` has no other requests, and outlives it. Preconditions: chooses_among_keys(),
-  // and the arguments are valid.
+  // `sender` must have no other requests, and must outlive this object. Preconditions: chooses_among_keys()
+  // is true, and the arguments are valid.
   SpreadWait(Router& router, Sender& sender, const ClientCommand& command, Hooks hooks);
 
   const CommandRow& row() const { return row_; }
   std::span<const std::string_view> args() const { return args_; }
-  std::size_t held_bytes() const { return arguments_.size() + reply_bytes_ + keys_.size() * sizeof(Key); }
+  std::size_t held_bytes() const { return arguments_.size() + reply_bytes_ + keys_.size() * sizeof(KeyWait); }
 
   void proceed();
-  // Has it answered as soon as each key has been looked at once.
+  // Ends the wait as soon as every key has been checked once.
   void end();
-  // Like end(), but it takes nothing more.
+  // Like end(), but no further element is popped.
   void leave();
-  // Like leave(), for a client that is gone: `done` replaces all hooks.
+  // Like leave(), for a client whose session is being destroyed. `done` replaces all hooks.
   void leave_to(std::function<void(std::string_view reply)> done);
-  // Takes nothing more. Its reply is this error, unless something has been taken.
+  // Stops popping elements. The reply is `error`, unless something has already been popped.
   void refuse(std::string_view error);
-  // Ends its OFFERs. A take stays in the sender, which must get another sink or be destroyed.
+  // Stops watching all keys. A pop in progress stays in the sender, which must then get another ReplySink or
+  // be destroyed.
   void withdraw();
 
  private:
   enum class State : std::uint8_t {
-    kSilent,    // its OFFER has no answer yet
-    kEmpty,     // its OFFER waits
-    kOffered,   // this stands even if the OFFER has ended
-    kTaking,    // a take is under way
-    kSpent,     // the take has found nothing, and there is no OFFER
-    kAnswered,  // with an error, or with elements
-    kUnasked,   // it needs an OFFER
+    kUnanswered,    // The shard has not said yet whether the key has an element.
+    kEmpty,         // The key is empty, and the shard will report the next element.
+    kOffered,       // The shard has reported an element. This stays valid even if the request has ended.
+    kTaking,        // A pop is in progress.
+    kFoundNothing,  // The pop found nothing, and the key is not being watched.
+    kAnswered,      // The key was answered with an error or with elements.
+    kUnasked,       // The shard still has to be asked about the key.
   };
-  struct Key {
+  struct KeyWait {
     State state = State::kUnasked;
     std::string reply;
     CommandOutcome outcome = CommandOutcome::kExecuted;
-    bool was_woken = false;         // it was empty before its reply, and await_namesakes() has not seen that
-    bool was_seen = false;          // a shard has looked at it, so another type is no error any more
-    bool is_left_out = false;       // it needs an OFFER of its own
-    std::uint64_t shard_offer = 0;  // the tag of the OFFER that it shares; 0: none
+    // True if the key was empty before its reply, and await_duplicate_streams() has not handled that yet.
+    bool was_woken = false;
+    // True if a shard has checked the key, after which a wrong type is no longer an error.
+    bool was_checked = false;
+    bool needs_own_offer = false;   // True if the key cannot share a request with other keys.
+    std::uint64_t shard_offer = 0;  // The tag of the multi-key request that watches this key, or 0.
     MonoTime asked_at{};
   };
+  // One request that watches several keys of the same shard for elements.
   struct ShardOffer {
-    std::vector<std::size_t> indexes;  // of its keys; empty once they are released
+    // Indexes into `keys_`. Empty once the request no longer covers any key.
+    std::vector<std::size_t> indexes;
     bool has_answered = false;
-    bool is_over = false;  // further events and its reply mean nothing
+    bool is_over = false;  // If true, further events and the reply are ignored.
   };
 
   void on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view arguments) override;
   void on_event(std::uint64_t tag, std::string_view channel, std::string_view text) override;
   void on_event_skipped(std::uint64_t tag) override { on_event(tag, kKeyIsOffered, {}); }
-  void keep_reply(Key& key, const TypedReply& answer);
+  void keep_reply(KeyWait& key, const TypedReply& answer);
 
   void begin();
   void advance();
   void serve_first_key();
   void serve_all_streams();
-  // No key has anything.
-  void wait_on();
-  // Whether the answer of this silent key is still waited for.
-  bool awaits(std::size_t index);
-  void ask(std::size_t index);
-  void mark_asked(Key& key, std::uint64_t shard_offer);
-  // `args` is the command in the OFFER, and `index` its first key.
+  // Continues or ends the wait when no key has anything.
+  void continue_waiting();
+  // Returns true if the answer for this unanswered key is still worth waiting for.
+  bool is_worth_awaiting(std::size_t index);
+  void ask_about_key(std::size_t index);
+  void mark_asked(KeyWait& key, std::uint64_t shard_offer);
+  // Asks a shard to report when the command `args` would find an element. `index` is the index of the
+  // command's first key.
   void send_offer(std::size_t index, OfferMode mode, std::vector<std::string_view> args, std::uint64_t tag);
   void ask_again(std::size_t index);
   void ask_earlier_keys();
-  void await_namesakes();
-  void take(std::size_t index);
+  void await_duplicate_streams();
+  void take_from_key(std::size_t index);
   std::string merged_streams() const;
   void finish(std::string_view reply);
   std::uint64_t take_tag(std::size_t index) const { return keys_.size() + index; }
@@ -118,9 +123,9 @@ class SpreadWait final : private ReplySink {
   void ask_shard(std::vector<std::size_t> indexes);
   void on_shard_event(std::uint64_t tag, std::string_view event, std::string_view text);
   void on_shard_reply(std::uint64_t tag, const TypedReply& reply);
-  // These make keys that share the OFFER unasked.
-  static void release_key(Key& key, std::uint64_t tag, bool is_left_out);
-  void release_keys(std::uint64_t tag, bool are_left_out);
+  // These two functions reset keys that are watched by the request `tag` to kUnasked.
+  static void release_key(KeyWait& key, std::uint64_t tag, bool needs_own_offer);
+  void release_keys(std::uint64_t tag, bool need_own_offers);
   void end_released_offers();
   void decline_shard_offers();
 
@@ -132,21 +137,23 @@ class SpreadWait final : private ReplySink {
   Role role_;
   ByteBuffer arguments_;
   std::vector<std::string_view> args_;
-  KeyByKey commands_;
-  std::vector<Key> keys_;
-  std::map<std::uint64_t, ShardOffer> shard_offers_;  // by tag
+  PerKeyCommands commands_;
+  std::vector<KeyWait> keys_;
+  std::map<std::uint64_t, ShardOffer> shard_offers_;  // Keyed by tag.
   std::uint64_t shard_offers_sent_ = 0;
   std::size_t reply_bytes_ = 0;
-  MonoTime began_at_{};                // its place in the queues
-  std::optional<std::size_t> taking_;  // the key of the last take, until advance() has seen its reply
-  std::string refusal_;
-  std::unique_ptr<Timer> timer_;  // runs while it waits for a silent key
+  // When the client began to wait, which determines its position in the shards' queues.
+  MonoTime began_at_{};
+  // The index of the key that was last popped from, until advance() has seen the reply.
+  std::optional<std::size_t> taking_index_;
+  std::string refusal_error_;
+  std::unique_ptr<Timer> silent_key_timer_;  // Runs while an unanswered key is being waited for.
   bool has_begun_ = false;
-  bool is_shown_ = false;   // to MONITOR
-  bool has_taken_ = false;  // elements
+  bool is_reported_to_monitor_ = false;  // True once the command has been reported to MONITOR.
+  bool has_taken_ = false;               // True once elements have been popped or read for the client.
   bool is_ending_ = false;
-  bool advances_soon_ = false;
-  bool has_late_offer_ = false;  // of a key that was empty
+  bool is_advance_scheduled_ = false;
+  bool has_late_offer_ = false;  // True if a key that was empty at first has got an element since.
   Guard guard_;
 };
 

@@ -9,23 +9,26 @@
 namespace ringhold {
 
 WakeupReceipts::WakeupReceipts(Router& router)
-    : sender_(router, /*client=*/0), timer_(router.world().scheduler.make_timer([this] { send(); })) {}
+    : sender_(router, /*client=*/0),
+      send_timer_(router.world().scheduler.make_timer([this] { send_receipts(); })) {}
 
 void WakeupReceipts::add(const UpstreamRequest& request, std::size_t reply_bytes) {
-  if (broken(Bug::kWakeupNotAcknowledged)) return;
+  if (broken("wakeup-not-acknowledged")) return;
   const std::vector<std::string_view> args = sink_arguments(request.arguments.view());
   std::vector<std::uint32_t> keys;
   if (!key_positions(*request.row, args, keys) || keys.empty()) return;
-  // This wake-up has acknowledged the client's earlier one at that shard.
+  // This command has acknowledged the client's previous blocking command at the same shard, so its receipt
+  // replaces the previous receipt.
   Receipt& receipt = receipts_[{request.stamp.session, request.attempt.shard_index}];
   reply_bytes_ += reply_bytes - receipt.reply_bytes;
   receipt = {request.stamp.sequence, std::string(args[keys.front()]), request.context.database,
              request.origin.tenant, reply_bytes};
-  if (reply_bytes_ >= limits::kUnacknowledgedBytesMax) return timer_->start(std::chrono::microseconds(0));
-  if (!timer_->active()) timer_->start(limits::kAcknowledgeAfter);
+  if (reply_bytes_ >= limits::unacknowledged_bytes_max)
+    return send_timer_->start(std::chrono::microseconds(0));
+  if (!send_timer_->active()) send_timer_->start(limits::kAcknowledgeAfter);
 }
 
-void WakeupReceipts::send() {
+void WakeupReceipts::send_receipts() {
   const CommandRow& row = command_row(CommandId::kScriptWrites);
   reply_bytes_ = 0;
   for (const auto& [origin, receipt] : std::exchange(receipts_, {})) {

@@ -1,5 +1,6 @@
-// Wave: a summary of what a client has in flight while its held commands are being sent. It spares Order a
-// search for each of them. Lives on the stack of its ClientPipeline.
+// A wave is one pass in which a client's held commands are sent. Wave summarises what the client has in
+// flight during that pass, so that Order need not search all requests for each command. It lives on the stack
+// of its ClientPipeline.
 #pragma once
 
 #include <algorithm>
@@ -11,7 +12,8 @@
 
 namespace ringhold {
 
-// Slots of different databases may share a bit, which at worst keeps a read or holds a write needlessly.
+// A set of slots. Slots of different databases may share a bit. At worst, that makes a shard store a read's
+// reply, or delays a write, unnecessarily.
 class SlotMask {
  public:
   void add(SlotSpan slots) {
@@ -19,7 +21,7 @@ class SlotMask {
     if (slots.empty()) bits_.set();
     for (const Slot slot : slots) bits_[slot.value % kSlotCount] = true;
   }
-  bool meets(const UpstreamRequest& request) const {
+  bool intersects(const UpstreamRequest& request) const {
     if (!has_any_) return false;
     const SlotSpan slots = request.slots();
     return slots.empty() ||
@@ -31,7 +33,8 @@ class SlotMask {
   bool has_any_ = false;
 };
 
-// The unit (common/base/slot.h) of all keys of a request, or none if it may have several. Not for runs.
+// Returns the index (see unit_of()) of the slot or unsharded database that contains all keys of the request,
+// or nullopt if there may be several. Must not be called for a request with several commands.
 inline std::optional<std::uint32_t> only_unit_of(const UpstreamRequest& request) {
   if (request.row->routing == Routing::kScatter) return std::nullopt;
   if (request.context.database.is_whole()) return unit_of(request.context.database);
@@ -39,7 +42,7 @@ inline std::optional<std::uint32_t> only_unit_of(const UpstreamRequest& request)
   return unit_of(request.target.slot);
 }
 
-// The units of some requests.
+// The set of slots and unsharded databases that some requests use.
 class UnitSet {
  public:
   bool empty() const { return has_unit_.empty(); }
@@ -49,7 +52,7 @@ class UnitSet {
     if (request.slots().empty()) has_unit_.assign(kUnitCount, true);
     for (const Slot slot : request.slots()) has_unit_[unit_of(slot)] = true;
   }
-  bool meets(const UpstreamRequest& request) const {
+  bool intersects(const UpstreamRequest& request) const {
     if (empty()) return false;
     if (const auto unit = only_unit_of(request)) return has_unit_[*unit];
     return request.slots().empty() ||
@@ -60,8 +63,9 @@ class UnitSet {
   std::vector<bool> has_unit_;
 };
 
-// The unanswered writes that a push waits for. A push keeps its order with the writes of its own unit anyway,
-// so it is enough to know the oldest write, and the oldest one outside that write's unit.
+// The unanswered writes that a push has to wait for. A push stays in order with the writes to its own slot or
+// unsharded database anyway. So it is enough to know the oldest write, and the oldest write that goes
+// elsewhere.
 class AwaitedWrites {
  public:
   void add(const UpstreamRequest& request) {
@@ -72,37 +76,40 @@ class AwaitedWrites {
         add(command.order, unit_of(command.slot));
     }
   }
-  bool has_one_before(std::uint64_t order, Slot slot) const {
-    return (unit_ == unit_of(slot) ? oldest_elsewhere_ : oldest_) < order;
+  bool has_write_elsewhere_before(std::uint64_t order, Slot slot) const {
+    return (unit_of_oldest_ == unit_of(slot) ? oldest_order_elsewhere_ : oldest_order_) < order;
   }
 
  private:
   void add(std::uint64_t order, std::optional<std::uint32_t> unit) {
-    if (unit != unit_) oldest_elsewhere_ = std::min(oldest_elsewhere_, std::max(order, oldest_));
-    if (order >= oldest_) return;
-    oldest_ = order;
-    unit_ = unit;
+    if (unit != unit_of_oldest_)
+      oldest_order_elsewhere_ = std::min(oldest_order_elsewhere_, std::max(order, oldest_order_));
+    if (order >= oldest_order_) return;
+    oldest_order_ = order;
+    unit_of_oldest_ = unit;
   }
 
-  std::uint64_t oldest_ = UINT64_MAX;
-  std::optional<std::uint32_t> unit_;  // of the oldest write
-  std::uint64_t oldest_elsewhere_ = UINT64_MAX;
+  std::uint64_t oldest_order_ = UINT64_MAX;
+  std::optional<std::uint32_t> unit_of_oldest_;  // The slot or unsharded database of the oldest write.
+  std::uint64_t oldest_order_elsewhere_ = UINT64_MAX;
 };
 
 struct Wave {
-  std::uint64_t oldest_write = UINT64_MAX;  // the order of the oldest unanswered write
-  AwaitedWrites awaited_writes;             // empty unless the wave has a push
-  UnitSet units_aside;                      // of the pushes that were set aside, and the commands behind them
+  std::uint64_t oldest_write = UINT64_MAX;  // The sequence number of the oldest unanswered write.
+  AwaitedWrites awaited_writes;             // Empty unless a push is among the commands being sent.
+  // The slots and unsharded databases of the pushes that stay held, and of the commands behind those pushes.
+  UnitSet held_push_slots;
+  // The slots of the unanswered reads whose replies the shards do not store.
   SlotMask unkept_reads;
   SlotMask chained_slots;
-  std::vector<std::pair<const ShardUpstream*, Stamp>>
-      chain_ends;                             // the last stamp of the chain at each shard
-  std::optional<std::uint64_t> last_chained;  // the order of the chain's last command
+  // For each shard, the stamp of the last chained command (rule 5 of order.h).
+  std::vector<std::pair<const ShardUpstream*, Stamp>> chain_ends;
+  std::optional<std::uint64_t> last_chained;  // The sequence number of the last chained command.
   std::size_t chained = 0;
-  std::size_t kept_reads = 0;
-  bool has_sent_keys = false;  // and not only messages
+  std::size_t kept_read_count = 0;
+  bool has_sent_keys = false;  // True if any command other than PUBLISH has been sent in this pass.
   bool has_push = false;
-  bool has_message_aside = false;
+  bool has_held_message = false;
   bool has_ended = false;
 
   bool has_chain() const { return !chain_ends.empty(); }

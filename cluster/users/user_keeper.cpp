@@ -16,15 +16,15 @@ namespace ringhold {
 
 namespace {
 
-// Longer than an election at the authority.
-constexpr std::chrono::seconds kChangePatience{5};
+// This is longer than an election at the authority.
+constexpr std::chrono::seconds kUsersChangeTimeout{5};
 constexpr const char* kOkReply = "+OK\r\n";
 
 std::string error_reply(std::string_view text) {
   return fmt::format("-{}\r\n", escape_controls(text));
 }
 
-// `words` follow the subcommand.
+// `words` are the arguments after the subcommand.
 Result<std::string> apply_command(CommandId id, acl::Words words, acl::UserSet& users) {
   if (id == CommandId::kAclSetuser) {
     if (const Result<void> set = users.set_user(words.front(), words.subspan(1)); !set) return set.error();
@@ -58,21 +58,22 @@ UserKeeper::UserKeeper(const World& world, TopologyHolder& topology, Options opt
     : world_(world),
       topology_(topology),
       options_(std::move(options)),
-      timer_(world.scheduler.make_timer([this] { proceed(); })) {}
+      proceed_timer_(world.scheduler.make_timer([this] { proceed(); })) {}
 
 Result<void> UserKeeper::start() {
   if (Result<void> read = last_users_.read(); !read) return read;
   acl::UserSet own = acl::UserSet::decode(last_users_.own());
   if (!options_.file.empty()) {
-    file_ = std::make_unique<UsersFileKeeper>(world_, options_.file, [this] { want_file(); });
+    file_ = std::make_unique<UsersFileKeeper>(world_, options_.file, [this] { schedule_file_change(); });
     if (Result<void> started = file_->start(); !started) return started;
-    // A cluster's users are not replaced at a start: the file is judged when the topology is known.
+    // A restart does not replace a cluster's users. The file is checked against them once the topology is
+    // known.
     if (last_users_.topology() == nullptr) file_->warn_at_start(own);
     auto revoked = std::move(own.revoked);
     own = file_->content();
     own.revoked.merge(revoked);
   }
-  if (own.change != 0) adopt(std::move(own));
+  if (own.change != 0) adopt_users(std::move(own));
   on_topology_changed();
   return {};
 }
@@ -81,12 +82,12 @@ void UserKeeper::on_topology_changed() {
   const bool is_first = topology_.current() != nullptr && !std::exchange(has_topology_, true);
   if (const std::string& newest = last_users_.newest(topology_.newest()); newest != cluster_users_) {
     cluster_users_ = newest;
-    adopt(acl::UserSet::decode(newest), is_first);
+    adopt_users(acl::UserSet::decode(newest), is_first);
   } else if (is_first) {
     options_.on_users(users_, /*are_first=*/true);
   }
-  if (is_first && (file_ != nullptr || has_unpublished())) want_file();
-  if (!changes_.empty()) timer_->start({});
+  if (is_first && (file_ != nullptr || has_unpublished_users())) schedule_file_change();
+  if (!queued_changes_.empty()) proceed_timer_->start({});
 }
 
 std::string UserKeeper::first_users() const {
@@ -95,13 +96,13 @@ std::string UserKeeper::first_users() const {
   return first.empty() ? "" : first.encode();
 }
 
-// The file may be left over from another use of the directory.
+// The shard is checked because the file may be left over from another use of the directory.
 void UserKeeper::offer_last_topology(const Id128& shard) {
   const TopologyPtr& last = last_users_.topology();
   if (last != nullptr && last->find_shard(shard) != nullptr) topology_.offer(last);
 }
 
-void UserKeeper::adopt(acl::UserSet users, bool are_first) {
+void UserKeeper::adopt_users(acl::UserSet users, bool are_first) {
   users_ = std::make_shared<const acl::UserSet>(std::move(users));
   log::info("users: {} defined, {} certificates revoked", users_->users.size(), users_->revoked.size());
   if (users_->is_partial)
@@ -114,32 +115,33 @@ void UserKeeper::adopt(acl::UserSet users, bool are_first) {
 
 void UserKeeper::change(std::shared_ptr<const UsersCommand> command, Done done) {
   const CommandId id = command->id;
-  if (changes_.size() < limits::kUserChangesMax) return enqueue({id, std::move(command), std::move(done)});
+  if (queued_changes_.size() < limits::kUserChangesMax)
+    return enqueue({id, std::move(command), std::move(done)});
   world_.scheduler.defer(
       [done = std::move(done)] { done(error_reply("TRYAGAIN too many changes of users wait")); });
 }
 
-void UserKeeper::want_file() {
-  const bool is_queued = changes_.size() > 1 && !changes_.back().id;
+void UserKeeper::schedule_file_change() {
+  const bool is_queued = queued_changes_.size() > 1 && !queued_changes_.back().id;
   if (!is_queued) enqueue({});
 }
 
 void UserKeeper::enqueue(Change change) {
-  change.deadline = world_.clock.turn_time() + kChangePatience;
+  change.deadline = world_.clock.turn_time() + kUsersChangeTimeout;
   change.request = world_.rng.next();
-  changes_.push_back(std::move(change));
-  timer_->start({});
+  queued_changes_.push_back(std::move(change));
+  proceed_timer_->start({});
 }
 
-// Only the timer calls it, so no callback of a link is on the stack.
+// Only the timer calls this function, so no link callback is on the stack.
 void UserKeeper::proceed() {
   if (is_saving_) return;
-  if (changes_.empty()) return publisher_.reset();
-  Change& change = changes_.front();
+  if (queued_changes_.empty()) return publisher_.reset();
+  Change& change = queued_changes_.front();
   const MonoTime now = world_.clock.turn_time();
-  if (is_asking_ && publisher_->has_asked()) change.may_be_made = true;
+  if (is_asking_ && publisher_->has_asked()) change.may_have_succeeded = true;
   if (now >= change.deadline) return give_up();
-  timer_->start(change.deadline - now);
+  proceed_timer_->start(change.deadline - now);
   if (publisher_ != nullptr && publisher_->is_outdated()) {
     publisher_.reset();
     is_asking_ = false;
@@ -148,10 +150,12 @@ void UserKeeper::proceed() {
 }
 
 void UserKeeper::begin(Change& change) {
-  // The answer to an earlier attempt was lost.
+  // An earlier attempt succeeded, but its answer was lost.
   if (std::count(users_->requests.begin(), users_->requests.end(), change.request) > 0)
-    return succeed(change);
-  if (change.sent != 0 && users_->change >= change.sent + limits::kUserRequestsMax) return give_up();
+    return finish_successfully(change);
+  if (change.sent_change_number != 0 &&
+      users_->change >= change.sent_change_number + limits::kUserRequestsMax)
+    return give_up();
   if (file_ == nullptr && (change.id == CommandId::kAclLoad || change.id == CommandId::kAclSave))
     return finish(error_reply(
         "ERR This Redis instance is not configured to use an ACL file: start it with --acl-file"));
@@ -175,27 +179,29 @@ void UserKeeper::begin(Change& change) {
     return finish(error_reply("ERR " + good.error().message));
   }
   change.reply = *reply;
-  if (!change.id) change.by_file = acl::describe_difference(next, *users_);
+  if (!change.id) change.file_difference = acl::describe_difference(next, *users_);
   if (is_local) {
     last_users_.keep_own(next.encode());
-    adopt(std::move(next));
-    return succeed(change);
+    adopt_users(std::move(next));
+    return finish_successfully(change);
   }
   next.tenants.assign(next.change);
-  change.sent = next.change;
+  change.sent_change_number = next.change;
   is_asking_ = true;
   if (publisher_ == nullptr) publisher_ = std::make_unique<UsersPublisher>(world_, topology_);
   publisher_->publish(cluster_users_, next.encode(), [this](bool is_made) {
     is_asking_ = false;
-    changes_.front().may_be_made = true;
-    is_made ? succeed(changes_.front()) : timer_->start(std::chrono::milliseconds(1));
+    queued_changes_.front().may_have_succeeded = true;
+    is_made ? finish_successfully(queued_changes_.front())
+            : proceed_timer_->start(std::chrono::milliseconds(1));
   });
 }
 
-// A worker may have newer users than this loop. Then the authority refuses the change, and it begins again.
+// A worker may have newer users than this loop. In that case the authority refuses the change, and it is
+// retried.
 std::string UserKeeper::why_refused(const UsersCommand& command) const {
   if (users_->change < command.directory.users().change) return {};
-  const ClientState client = command.directory.as_with(users_, command.client, world_.clock);
+  const ClientState client = command.directory.client_with_users(users_, command.client, world_.clock);
   const std::vector<std::string_view> args(command.args.begin(), command.args.end());
   return why_no_longer_allowed(client, command_row(command.id), args, client.database);
 }
@@ -205,43 +211,43 @@ Result<std::string> UserKeeper::edit(const Change& change, acl::UserSet& next) {
     const std::vector<std::string_view> words(change.command->args.begin() + 2, change.command->args.end());
     return apply_command(*change.id, words, next);
   }
-  // The file, which may have changed meanwhile, follows in a change of its own.
-  if (!change.id && has_unpublished()) {
-    want_file();
+  // The file may have changed in the meantime, so it is applied afterwards, as a separate change.
+  if (!change.id && has_unpublished_users()) {
+    schedule_file_change();
     return std::string(kOkReply);
   }
   if (file_ == nullptr) return std::string();
-  const bool is_chosen = change.id.has_value();
-  Result<void> good = is_chosen ? file_->read() : Result<void>();
-  if (good) good = file_->judge(*users_, is_chosen);
+  const bool is_explicit = change.id.has_value();
+  Result<void> good = is_explicit ? file_->read() : Result<void>();
+  if (good) good = file_->judge(*users_, is_explicit);
   if (!good) return Error{"ERR " + good.error().message};
   acl::replace_by_file(next, file_->content());
-  const bool is_news = next.revision != users_->revision || users_->has_edits() ||
-                       !acl::describe_difference(next, *users_).empty();
-  return std::string(is_news || is_chosen ? kOkReply : "");
+  const bool has_changed = next.revision != users_->revision || users_->has_edits() ||
+                           !acl::describe_difference(next, *users_).empty();
+  return std::string(has_changed || is_explicit ? kOkReply : "");
 }
 
-// Then the file counts as saved by a person: it has the changes of commands now, and later edits may undo
-// them.
+// The written file is then applied as if a person had saved it. It now contains the changes made by commands,
+// so later edits of the file may undo them.
 void UserKeeper::save() {
   is_saving_ = true;
   file_->save(*users_, [this](const Result<void>& saved) {
     is_saving_ = false;
     if (!saved) return finish(error_reply("ERR " + saved.error().message));
-    changes_.front().id.reset();
-    timer_->start({});
+    queued_changes_.front().id.reset();
+    proceed_timer_->start({});
   });
 }
 
 void UserKeeper::report_waits(WaitReport& waits) const {
   if (file_ != nullptr && !options_.shows_warning) report_refused_file(waits, file_->refusal());
-  if (changes_.empty()) return;
-  waits.add(WaitName("users"), changes_.front().deadline - kChangePatience,
+  if (queued_changes_.empty()) return;
+  waits.add(WaitName("users"), queued_changes_.front().deadline - kUsersChangeTimeout,
             "a change of the users waits for {}", is_saving_ ? "the disk" : "the shards");
 }
 
 void UserKeeper::give_up() {
-  const Change& change = changes_.front();
+  const Change& change = queued_changes_.front();
   const std::string why = is_asking_      ? publisher_->why_unanswered()
                           : has_topology_ ? "other changes of users came first"
                                           : "no topology is known yet";
@@ -249,26 +255,26 @@ void UserKeeper::give_up() {
   is_asking_ = false;
   if (!change.id) {
     if (file_ != nullptr) file_->report(why + "; trying again");
-    want_file();
+    schedule_file_change();
   }
-  finish(error_reply(change.may_be_made
+  finish(error_reply(change.may_have_succeeded
                          ? fmt::format("UNCERTAIN {}; whether the command took effect is unknown", why)
                          : fmt::format("CLUSTERDOWN {}; the command was not executed", why)));
 }
 
-void UserKeeper::succeed(const Change& change) {
-  if (options_.events != nullptr && !change.by_file.empty())
+void UserKeeper::finish_successfully(const Change& change) {
+  if (options_.events != nullptr && !change.file_difference.empty())
     options_.events->report(
-        {.kind = EventKind::kUsers, .text = "an edit of --acl-file is in effect: " + change.by_file});
+        {.kind = EventKind::kUsers, .text = "an edit of --acl-file is in effect: " + change.file_difference});
   finish(change.reply);
 }
 
 void UserKeeper::finish(const std::string& reply) {
-  if (Done done = std::move(changes_.front().done))
+  if (Done done = std::move(queued_changes_.front().done))
     world_.scheduler.defer(guard_.wrap([done = std::move(done), reply] { done(reply); }));
-  changes_.pop_front();
-  // The links stay for a while, since scripts make many changes in a row.
-  timer_->start(changes_.empty() ? kChangePatience : std::chrono::seconds(0));
+  queued_changes_.pop_front();
+  // Keep the links open for a while, because scripts often make many changes in a row.
+  proceed_timer_->start(queued_changes_.empty() ? kUsersChangeTimeout : std::chrono::seconds(0));
 }
 
 }  // namespace ringhold

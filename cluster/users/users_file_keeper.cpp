@@ -15,7 +15,7 @@ UsersFileKeeper::UsersFileKeeper(const World& world, std::string path, std::func
     : world_(world),
       path_(std::move(path)),
       on_saved_(std::move(on_saved)),
-      file_(world, [this] { on_quiet(); }) {}
+      file_(world, [this] { on_file_settled(); }) {}
 
 Result<void> UsersFileKeeper::start() {
   const Result<void> watch = file_.watch(path_);
@@ -26,16 +26,16 @@ Result<void> UsersFileKeeper::start() {
 }
 
 Result<void> UsersFileKeeper::read() {
-  stamp_ = world_.disk.file_stamp(path_);
+  file_stamp_ = world_.disk.file_stamp(path_);
   const Result<std::string> bytes = world_.disk.read_file(path_, limits::kUsersFileBytesMax);
   if (!bytes) {
-    stamp_.reset();
+    file_stamp_.reset();
     file_.retry();
   }
   Result<acl::UserSet> parsed = bytes ? acl::parse_users_file(*bytes) : bytes.error();
   if (!parsed) {
-    mistake_ = bytes ? fmt::format("{}: {}", path_, parsed.error().message) : bytes.error().message;
-    return Error{mistake_};
+    read_error_ = bytes ? fmt::format("{}: {}", path_, parsed.error().message) : bytes.error().message;
+    return Error{read_error_};
   }
   const TextFile file = *read_text(*bytes);
   form_ = file.form;
@@ -43,19 +43,19 @@ Result<void> UsersFileKeeper::read() {
   for (std::string_view rest = file.text; !rest.empty() && !is_always_newest_;)
     is_always_newest_ = take_line(rest) == acl::kAlwaysNewestLine;
   content_ = std::move(*parsed);
-  mistake_.clear();
+  read_error_.clear();
   refusal_.clear();
   return {};
 }
 
-void UsersFileKeeper::on_quiet() {
-  if (world_.disk.file_stamp(path_) == stamp_) return;
-  const std::string earlier_mistake = stamp_ ? "" : mistake_;
+void UsersFileKeeper::on_file_settled() {
+  if (world_.disk.file_stamp(path_) == file_stamp_) return;
+  const std::string earlier_error = file_stamp_ ? "" : read_error_;
   if (read()) return on_saved_();
-  if (mistake_ != earlier_mistake) log::error("{}", warning());
+  if (read_error_ != earlier_error) log::error("{}", warning());
 }
 
-// A restart is how an operator who is locked out gets the file applied, so nothing is refused here.
+// Nothing is refused at start-up, because a restart is how a locked-out operator gets the file applied.
 void UsersFileKeeper::warn_at_start(const acl::UserSet& before) const {
   if (!content_.users.contains(acl::kDefaultUser)) {
     log::warn(
@@ -76,10 +76,10 @@ void UsersFileKeeper::warn_at_start(const acl::UserSet& before) const {
     log::warn("{} would be refused by a running server: {}", path_, fits.error().message);
 }
 
-Result<void> UsersFileKeeper::judge(const acl::UserSet& running, bool is_chosen) {
+Result<void> UsersFileKeeper::judge(const acl::UserSet& running, bool is_explicit) {
   compare_with(running);
   const acl::UserSet& basis = is_always_newest_ ? running : basis_;
-  const std::string why = acl::why_file_refused(running, content_, is_chosen ? nullptr : &basis);
+  const std::string why = acl::why_file_refused(running, content_, is_explicit ? nullptr : &basis);
   if (why.empty()) return {};
   report(why);
   return Error{refusal_};
@@ -98,7 +98,7 @@ void UsersFileKeeper::report(const std::string& why) {
 }
 
 std::string UsersFileKeeper::refusal() const {
-  return mistake_.empty() ? refusal_ : mistake_ + "; the running users are unchanged";
+  return read_error_.empty() ? refusal_ : read_error_ + "; the running users are unchanged";
 }
 
 std::string UsersFileKeeper::warning() const {
@@ -106,13 +106,13 @@ std::string UsersFileKeeper::warning() const {
   return fmt::format("{} differs from the running users in {}; ACL SAVE writes it", path_, difference_);
 }
 
-// A revision names one content.
+// The revision is raised if the users have changed, because each revision must identify exactly one content.
 void UsersFileKeeper::save(const acl::UserSet& running, const DiskDone& done) {
   const std::uint64_t revision =
       content_.revision == 0 ? 0 : running.revision + (running.has_edits() ? 1 : 0);
   const std::string head = is_always_newest_ ? fmt::format("{}\n", acl::kAlwaysNewestLine) : "";
   std::string bytes = write_text(head + acl::format_users_file(running, revision), form_);
-  // The process would not start again with a file that it cannot read.
+  // The process would fail to restart with a file that it cannot parse.
   if (const Result<acl::UserSet> again = acl::parse_users_file(bytes); !again) {
     return done(Error{
         fmt::format("{} is unchanged, since it could not be read again: {}", path_, again.error().message)});

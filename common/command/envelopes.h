@@ -2,7 +2,7 @@
 //
 //   TRANSACT numkeys key ... watched [key state ...] [count argument ...] ...     rows_transactions.h
 //   CALL_SCRIPT key [as_user caller] EVAL ...                                     rows_scripting.h
-//   SCRIPT_WRITES key reply writes                                                likewise
+//   SCRIPT_WRITES key reply writes                                                rows_scripting.h
 //   TAKE_TURN key BLPOP ...                                                       rows_waiting.h
 //   ATOMIC key command ...                                                        rows_transactions.h
 //
@@ -19,8 +19,9 @@
 
 namespace ringhold {
 
-// Stands, with acl::User::caller_text, before the script of CALL_SCRIPT and as the first command of a
-// transaction with scripts, if the caller has restrictions. No command has this name.
+// The marker that precedes a script's caller, as acl::User::caller_text(), if the caller's rights are
+// restricted. The marker and the text precede the script in CALL_SCRIPT, and form the first command of a
+// transaction that contains scripts. No real command has this name.
 inline constexpr std::string_view kAsUser = "as_user";
 
 inline bool is_envelope(const CommandRow& row) {
@@ -29,62 +30,67 @@ inline bool is_envelope(const CommandRow& row) {
           row.id == CommandId::kTakeTurn || is_atomic(row));
 }
 
-// Reads an envelope. All results are views into its arguments.
+// Reads the commands inside an internal command that carries other commands. All results are views into its
+// arguments.
 class Envelope {
  public:
   using Args = std::span<const std::string_view>;
 
   // `args` begins with the name. Precondition: is_envelope(row), and the arity was checked.
   Envelope(const CommandRow& row, Args args);
-  // The keys that a transaction watches, each followed by its state.
+  // Returns the keys that a transaction watches. Each key is followed by the state that it had at WATCH.
   Args watched() const { return watched_; }
-  // Empty if there is no kAsUser.
+  // Returns the text after kAsUser, or an empty string if the envelope names no caller.
   std::string_view caller() const { return caller_; }
-  // The next command; of SCRIPT_WRITES, it is valid until the next call. False at the end, and where the
-  // envelope is malformed: then ok() is false, too.
+  // Reads the next command. For SCRIPT_WRITES, `command` is valid only until the next call. Returns false at
+  // the end, or if the envelope is malformed. In the second case, ok() returns false too.
   bool next(Args& command);
   bool ok() const { return ok_; }
 
  private:
   enum class Layout : std::uint8_t { kOne, kCounted, kEncoded };
 
-  // So many arguments as the next one says, times `factor`.
-  Args take_counted(std::size_t factor);
-  Args take_encoded();
+  // Consumes a count, and then returns the next count * `factor` arguments.
+  Args take_counted_args(std::size_t factor);
+  Args take_encoded_command();
   std::size_t take_varint();
 
   Layout layout_ = Layout::kOne;
-  Args rest_;
-  std::string_view encoded_;  // the rest of SCRIPT_WRITES
-  std::vector<std::string_view> decoded_;
+  Args unread_args_;
+  std::string_view unread_writes_;  // The unread part of the writes in SCRIPT_WRITES.
+  std::vector<std::string_view> decoded_command_;
   Args watched_;
   std::string_view caller_;
   bool ok_ = true;
 };
 
-// The command in CALL_SCRIPT, TAKE_TURN or ATOMIC.
+// Returns the command inside CALL_SCRIPT, TAKE_TURN or ATOMIC. Each of these internal commands wraps exactly
+// one command.
 inline Envelope::Args only_command_in(const CommandRow& row, Envelope::Args args) {
   Envelope::Args command;
   Envelope(row, args).next(command);
   return command;
 }
 
-// A command with its row.
+// A command's arguments, together with its row in the command table.
 struct KnownCommand {
   const CommandRow* row = nullptr;
   Envelope::Args args;
 };
-// The command in an ATOMIC; any other command as it is. The row is null if the command in it is unknown.
+// Unwraps the internal command ATOMIC, which wraps a command whose keys are on several shards. Any other
+// command is returned unchanged. The row is null if the inner command is unknown.
 inline KnownCommand without_atomic(const CommandRow& row, Envelope::Args args) {
   if (!is_atomic(row)) return {&row, args};
   const Envelope::Args inner = only_command_in(row, args);
   return {find_command_row(inner), inner};
 }
-// The first two arguments of an ATOMIC around the command, and then its own.
+// Wraps the command in the internal command ATOMIC, and returns the arguments: the name "ATOMIC", `key`, and
+// then `args`.
 std::vector<std::string_view> wrap_in_atomic(const CommandRow& row, Envelope::Args args,
                                              std::string_view key);
 
-// Calls visit(row, args) for each known command in an envelope, or else for the command itself.
+// Calls visit(row, args) for each known command that `args` carries. If `args` is an ordinary command,
+// `visit` is called for that command itself.
 template <typename Visit>
 void for_each_command(const CommandRow& row, Envelope::Args args, const Visit& visit) {
   const KnownCommand outer = without_atomic(row, args);
@@ -96,8 +102,8 @@ void for_each_command(const CommandRow& row, Envelope::Args args, const Visit& v
   }
 }
 
-// The slots in database 0 of all keys that the command names, also of those that it watches and that its
-// scripts declare. They ascend, and are distinct.
+// Returns the slots in database 0 of all keys that the command names, in ascending order and without
+// duplicates. This includes watched keys and the keys that scripts declare.
 std::vector<Slot> named_slots(const CommandRow& row, Envelope::Args args);
 
 }  // namespace ringhold

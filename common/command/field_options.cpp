@@ -21,7 +21,7 @@ class FieldOptionReader : public OptionReader {
       : OptionReader(args.subspan(2), level, options), command_(args[0]), now_(now), options_(options) {}
 
   void read_expire_option() {
-    if (take("fields")) {
+    if (take_keyword("fields")) {
       if (options_.fields.empty() && left() < 2)
         return fail("ERR FIELDS requires at least numfields and one field argument");
       return read_fields(1, kNoFieldsToExpire);
@@ -36,13 +36,14 @@ class FieldOptionReader : public OptionReader {
   void read_access_option(FieldAccess access) {
     const bool sets = access != FieldAccess::kGet;
     is_replicated_ = access == FieldAccess::kReplicatedSet;
-    if (take("fields")) return read_fields(sets ? 2 : 1, "ERR invalid number of fields");
+    if (take_keyword("fields")) return read_fields(sets ? 2 : 1, "ERR invalid number of fields");
     if (!sets) return read_expiry("PERSIST", options_.persists);
-    if (const bool fxx = take("fxx"); fxx || take("fnx")) {
+    if (const bool fxx = take_keyword("fxx"); fxx || take_keyword("fnx")) {
       if (options_.must_exist && !is_replicated_)
         fail("ERR Only one of FXX or FNX arguments can be specified");
       options_.must_exist = fxx;
-    } else if (const bool xx = take("xx", 0, kLevelOfRedis88); xx || take("nx", 0, kLevelOfRedis88)) {
+    } else if (const bool xx = take_keyword("xx", 0, kLevelOfRedis88);
+               xx || take_keyword("nx", 0, kLevelOfRedis88)) {
       if (options_.key_must_exist == !xx) fail(errors::kSyntax);
       options_.key_must_exist = xx;
     } else {
@@ -68,7 +69,7 @@ class FieldOptionReader : public OptionReader {
   }
 
  private:
-  // Reads a time option, or the flag that the command takes instead of one.
+  // Reads an expiry option, or the flag `flag_name` (PERSIST or KEEPTTL) that the command accepts instead.
   void read_expiry(std::string_view flag_name, bool& flag) {
     const std::string_view word = next();
     const auto is = [word](std::string_view name) { return is_keyword(word, name); };
@@ -104,11 +105,14 @@ class FieldOptionReader : public OptionReader {
   UnixMs now_;
   FieldOptions& options_;
   bool has_several_rules_ = false;
-  bool is_replicated_ = false;  // options may be repeated, too
+  // True if the command was replicated from another server. It may then repeat options, and its expiry is
+  // capped.
+  bool is_replicated_ = false;
 };
 
-// The error of Redis 7.4 for invalid words after the time of HEXPIRE. It expects them in one order.
-const char* hexpire_mistake(std::span<const std::string_view> words) {
+// Returns the error that Redis 7.4 gives for invalid arguments after the time of HEXPIRE. That version
+// expects the arguments in a fixed order.
+const char* hexpire_syntax_error(std::span<const std::string_view> words) {
   if (ExpireRule().flag_of(words.front()) != nullptr) words = words.subspan(1);
   if (!equals_ignore_case(words[0], "fields")) return kFieldsMisplaced;
   return parse_int64(words[1]).value_or(0) < 1 ? kNoFieldsToExpire : kFieldsMiscounted;
@@ -132,7 +136,7 @@ FieldOptions parse_hexpire(std::span<const std::string_view> args, TimeUnit unit
   while (in.has_more()) in.read_expire_option();
   in.finish();
   if (!options.error.empty() && options.deadline && level >= kLevelOfRedis74Results)
-    options.error = hexpire_mistake(args.subspan(3));
+    options.error = hexpire_syntax_error(args.subspan(3));
   return options;
 }
 
@@ -145,7 +149,7 @@ FieldOptions parse_field_access(std::span<const std::string_view> args, FieldAcc
   return options;
 }
 
-// At time 0, the parser accepts every deadline that it can accept later.
+// Parses with a current time of 0, at which the parser accepts every expiry that it could accept later.
 void hsetex_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects) {
   if (has_keyword(args, "nx") || has_keyword(args, "xx"))
     effects.level = std::max(row.level, parse_field_access(args, FieldAccess::kSet, 0, kOwnLevel).level);

@@ -8,7 +8,7 @@ namespace ringhold {
 
 namespace {
 
-// The first that has a command counts.
+// If several entries match a command, the first entry wins.
 constexpr ForeignType kForeignTypes[] = {
     {"an array", "arrays", "",
      "arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset "
@@ -34,8 +34,8 @@ const ForeignType* first_foreign_type(Fits&& fits) {
 
 }  // namespace
 
-std::string ForeignType::misfit() const {
-  return "it is " + std::string(one) + ", a type that Ringhold does not have";
+std::string ForeignType::unsupported_reason() const {
+  return "it is " + std::string(singular_name) + ", a type that Ringhold does not have";
 }
 
 const ForeignType* foreign_type_of_command(std::string_view name) {

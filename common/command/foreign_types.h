@@ -1,5 +1,5 @@
-// The types of Redis 8 and its modules that Ringhold does not have. Errors of their commands and the reports
-// of an import name them by this one table.
+// The data types of Redis 8 and its modules that Ringhold does not have. Command errors and import reports
+// take the names of these types from this table.
 #pragma once
 
 #include <string>
@@ -8,17 +8,19 @@
 namespace ringhold {
 
 struct ForeignType {
-  std::string_view one;
-  std::string_view many;
-  // These have blanks between their words.
-  std::string_view module_types;  // as RDB files name them
-  std::string_view commands;      // a word that ends in a dot stands for all commands that begin so
+  // The type's name in the singular, such as "an array".
+  std::string_view singular_name;
+  // The type's name in the plural, such as "arrays".
+  std::string_view plural_name;
+  std::string_view module_types;  // The type's names in RDB files, separated by spaces.
+  // The type's commands, separated by spaces. A word that ends in a dot is a prefix of command names.
+  std::string_view commands;
 
-  // Completes the sentence "the key does not fit: ...".
-  std::string misfit() const;
+  // Returns the end of the message "the key does not fit: ...".
+  std::string unsupported_reason() const;
 };
 
-// These return null if there is none.
+// These two functions return null if no foreign type matches.
 const ForeignType* foreign_type_of_command(std::string_view name);
 const ForeignType* foreign_type_of_module(std::string_view module_type);
 

@@ -27,26 +27,27 @@ bool is_shard_offer(const CommandRow& row, std::span<const std::string_view> arg
 }
 
 WaitingCommand unwrap_waiting(const CommandRow& row, std::span<const std::string_view> args) {
-  const bool is_take = row.id == CommandId::kTakeTurn;
-  if (!is_take && row.id != CommandId::kOffer) return {&row, args, std::nullopt};
-  const auto inner = is_take ? only_command_in(row, args) : args.subspan(kOfferShownArgument + 1);
+  const bool is_take_turn = row.id == CommandId::kTakeTurn;
+  if (!is_take_turn && row.id != CommandId::kOffer) return {&row, args, std::nullopt};
+  const auto inner = is_take_turn ? only_command_in(row, args) : args.subspan(kOfferShownArgument + 1);
   const WaitingCommand command{find_command_row(inner), inner,
-                               is_take ? std::nullopt : offer_mode_named(args[2]), is_take};
+                               is_take_turn ? std::nullopt : offer_mode_named(args[2]), is_take_turn};
   if (command.row == nullptr || !command.row->has(kBlocking) || !chooses_among_keys(*command.row) ||
-      (!is_take && !command.offer))
+      (!is_take_turn && !command.offer))
     return {};
-  const Result<KeyByKey> keys = KeyByKey::parse(*command.row, inner);
+  const Result<PerKeyCommands> keys = PerKeyCommands::parse(*command.row, inner);
   if (!keys || keys->size() == 0 || keys->key(0) != args[1]) return {};
   if (command.offer == OfferMode::kShard) {
     const bool is_pop = command.row->id == CommandId::kBlpop || command.row->id == CommandId::kBzpopmin;
     return is_pop ? command : WaitingCommand();
   }
-  const bool stays_in_slot = !is_take || (command.row->is_write() && command.row->keys.second_flags == 0);
+  const bool stays_in_slot =
+      !is_take_turn || (command.row->is_write() && command.row->keys.second_flags == 0);
   return keys->size() == 1 && stays_in_slot ? command : WaitingCommand();
 }
 
-Result<KeyByKey> KeyByKey::parse(const CommandRow& row, std::span<const std::string_view> args) {
-  KeyByKey parsed;
+Result<PerKeyCommands> PerKeyCommands::parse(const CommandRow& row, std::span<const std::string_view> args) {
+  PerKeyCommands parsed;
   parsed.row_ = &row;
   parsed.args_ = args;
   if (row.group == CommandGroup::kStream) {
@@ -61,7 +62,7 @@ Result<KeyByKey> KeyByKey::parse(const CommandRow& row, std::span<const std::str
   return parsed;
 }
 
-std::size_t KeyByKey::bytes() const {
+std::size_t PerKeyCommands::bytes() const {
   const auto sum = [](std::span<const std::string_view> words) {
     std::size_t bytes = 0;
     for (const std::string_view word : words) bytes += word.size();
@@ -71,7 +72,7 @@ std::size_t KeyByKey::bytes() const {
          keys_.size() * sum(args_.first(static_cast<std::size_t>(keys_.data() - args_.data())));
 }
 
-void KeyByKey::append_command(std::size_t index, std::vector<std::string_view>& to) const {
+void PerKeyCommands::append_command(std::size_t index, std::vector<std::string_view>& to) const {
   const auto first_key = args_.begin() + (keys_.data() - args_.data());
   const auto rest = first_key + static_cast<std::ptrdiff_t>(keys_.size());
   to.push_back(blocking_form_of(*row_).name);

@@ -15,7 +15,7 @@ bool take_end(const CommandRow& row, std::string_view word, bool& is_front) {
   return is_front || equals_ignore_case(word, is_list ? "right" : "max");
 }
 
-// numkeys key [key ...] end [COUNT count]. Returns the error, or null.
+// Parses `numkeys key [key ...] end [COUNT count]`. Returns an error message, or null on success.
 const char* take_counted_keys(const CommandRow& row, std::span<const std::string_view> words,
                               PopOptions& pop) {
   const std::int64_t keys = parse_int64(words[0]).value_or(0);
@@ -31,8 +31,10 @@ const char* take_counted_keys(const CommandRow& row, std::span<const std::string
   return options.size() > 2 ? errors::kSyntax : nullptr;
 }
 
-// The reply may be several times as large as the elements were, and a batch may have thousands of these.
-bool takes_many(std::int64_t count) {
+// Returns true if the count is so large that the command's memory use must be checked (Growth::is_costly).
+// The reply may be several times larger than the stored elements, and one batch may contain thousands of such
+// commands.
+bool pops_many_elements(std::int64_t count) {
   return count > static_cast<std::int64_t>(limits::kFewElements);
 }
 
@@ -59,12 +61,12 @@ Result<PopOptions> parse_pop(const CommandRow& row, std::span<const std::string_
 void pop_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects) {
   const Result<PopOptions> pop = parse_pop(row, args);
   effects.is_valid = pop.ok();
-  effects.growth.is_costly = pop && takes_many(pop->count);
+  effects.growth.is_costly = pop && pops_many_elements(pop->count);
 }
 
 void counted_pop_effects(const CommandRow& /*row*/, std::span<const std::string_view> args,
                          Effects& effects) {
-  effects.growth.is_costly = args.size() == 3 && takes_many(parse_int64(args[2]).value_or(0));
+  effects.growth.is_costly = args.size() == 3 && pops_many_elements(parse_int64(args[2]).value_or(0));
 }
 
 }  // namespace ringhold

@@ -17,7 +17,7 @@ Result<ScanOptions> parse_scan_options(std::span<const std::string_view> words, 
     if (has_value && equals_ignore_case(word, "count")) {
       const auto count = parse_int64(words[++i]);
       if (!count || *count < 1) return Error{count ? errors::kSyntax : errors::kNotInteger};
-      options.count = std::min(static_cast<std::size_t>(*count), limits::kScanKeysMax);
+      options.count = std::min(static_cast<std::size_t>(*count), limits::scan_keys_max);
     } else if (has_value && equals_ignore_case(word, "match")) {
       Result<Glob> pattern = Glob::parse(words[++i]);
       if (!pattern) return pattern.error();
@@ -36,7 +36,7 @@ Result<ScanOptions> parse_scan_options(std::span<const std::string_view> words, 
   return options;
 }
 
-// It stays valid: the options do not matter where the key is missing.
+// Invalid options do not clear `is_valid`, because the command ignores its options if the key is missing.
 void scan_effects(const CommandRow& row, std::span<const std::string_view> args, Effects& effects) {
   const bool is_hash = row.id == CommandId::kHscan;
   const auto options =

@@ -3,12 +3,12 @@
 namespace ringhold::rdb {
 
 std::string_view CompactForm::take(std::uint64_t bytes) {
-  if (bytes > left_.size()) {
+  if (bytes > unread_.size()) {
     fail();
     return {};
   }
-  const std::string_view taken(left_.data(), bytes);
-  left_.remove_prefix(bytes);
+  const std::string_view taken(unread_.data(), bytes);
+  unread_.remove_prefix(bytes);
   return taken;
 }
 
@@ -115,7 +115,7 @@ void Ziplist::read(std::uint8_t first, Text& text) {
 }
 
 Zipmap::Zipmap(std::string_view bytes) : CompactForm(bytes) {
-  take(1);  // the count
+  take(1);  // Skip the count.
 }
 
 bool Zipmap::next(Text& text) {

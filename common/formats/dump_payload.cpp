@@ -36,7 +36,7 @@ bool Reader::is_intact() const {
   return rdb::little_endian(payload_.substr(checked)) == rdb::crc64(payload_.substr(0, checked));
 }
 
-bool Reader::has_odd_version() const {
+bool Reader::has_implausible_version() const {
   constexpr std::uint64_t kOneByteMax = 255;
   return payload_version(payload_) > kOneByteMax;
 }
@@ -70,7 +70,7 @@ std::optional<Type> Reader::type() const {
 Result<void> Reader::read(rdb::ValueVisitor& visitor) const {
   rdb::Input in(body(), options_);
   if (const auto form = read_form(in)) rdb::read_value(in, *form, visitor);
-  if (in.lacks_room()) visitor.out_of_room();
+  if (in.is_out_of_memory()) visitor.out_of_memory();
   if (!in.ok()) return in.error();
   return {};
 }

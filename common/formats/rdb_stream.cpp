@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::size_t kNoConsumer = std::numeric_limits<std::size_t>::max();
 
-// Sorts by a member; false if two have the same.
+// Sorts the elements by a member. Returns false if two elements have the same value of that member.
 template <typename Element, typename Member>
 bool sort_uniquely(std::vector<Element>& elements, Member Element::*member) {
   std::sort(elements.begin(), elements.end(),
@@ -29,7 +29,7 @@ class StreamParser {
 
   Stream read() && {
     for (std::uint64_t left = in_.length(); left > 0 && in_.ok(); --left) read_node();
-    read_marks();
+    read_counters();
     for (std::uint64_t left = in_.length(); left > 0 && in_.ok(); --left) read_group();
     if (!sort_uniquely(stream_.groups, &Group::name)) in_.fail("a stream has the same group twice");
     if (form_ >= Form::kStream4) in_.options().keeps_redis88 ? read_producers() : skip_producers();
@@ -43,8 +43,8 @@ class StreamParser {
 
   void hold(std::size_t bytes) {
     held_ += bytes;
-    in_.take_room(bytes);
-    if (held_ > kStreamBytesMax) in_.fail("the groups of a stream are too large to be read");
+    in_.reserve_memory(bytes);
+    if (held_ > stream_bytes_max) in_.fail("the groups of a stream are too large to be read");
   }
 
   std::string name(std::size_t owner_bytes) {
@@ -60,37 +60,39 @@ class StreamParser {
     StreamNode node{.base = {big_endian(base.substr(0, 8)), big_endian(base.substr(8))},
                     .listpack = in_.stored_text(limits::kBulkBytesMax)};
     if (!in_.ok()) return;
-    in_.take_room(sizeof node + node.listpack.bytes.size() / 4);
+    in_.reserve_memory(sizeof node + node.listpack.bytes.size() / 4);
     constexpr std::uint64_t kBytesOfField = 256;
-    nodes_.fields_with_room = in_.options().room_bytes / kBytesOfField;
+    nodes_.fields_max = in_.options().memory_bytes_max / kBytesOfField;
     const bool is_right = nodes_.read(node, [this](const EntryId& entry, std::span<const std::string_view>) {
       if (length_++ == 0) first_ = entry;
       return std::exchange(top_, entry) < entry;
     });
-    if (!is_right) return nodes_.lacks_room ? in_.fail_for_room() : in_.fail("a node of a stream is damaged");
+    if (!is_right)
+      return nodes_.is_out_of_memory ? in_.fail_out_of_memory() : in_.fail("a node of a stream is damaged");
     if (stream_.is_too_large) return;
     held_ += sizeof node + node.listpack.bytes.size();
     stream_.nodes.push_back(std::move(node));
-    if (held_ <= kStreamBytesMax) return;
+    if (held_ <= stream_bytes_max) return;
     stream_.is_too_large = true;
     stream_.nodes = {};
     held_ = 0;
   }
 
-  void read_marks() {
+  void read_counters() {
     const std::uint64_t stated_length = in_.length();
     stream_.losses.wrong_length = stated_length != length_;
     stream_.last = id();
     if (stream_.last < top_) in_.fail("a stream has an entry behind its last ID");
     stream_.added = std::max(stated_length, length_);
     if (form_ == Form::kStream1) return;
-    id();  // of the first entry
+    id();  // Skip the ID of the first entry.
     stream_.max_deleted = id();
     stream_.added = std::max(in_.length(), length_);
   }
 
-  // The first form has no counts. Redis derives them where it can, as if no entry had been deleted.
-  std::int64_t derived_read(const EntryId& last) const {
+  // Returns the number of entries that a group has read. Form::kStream1 does not store this number. Like
+  // Redis, this function derives it where possible, assuming that no entry was deleted.
+  std::int64_t derive_entries_read(const EntryId& last) const {
     if (length_ == 0 || last == stream_.last) return static_cast<std::int64_t>(stream_.added);
     if (last > first_) return -1;
     return static_cast<std::int64_t>(stream_.added - length_ + (last == first_ ? 1 : 0));
@@ -98,8 +100,10 @@ class StreamParser {
 
   void read_group() {
     Group group{.name = name(sizeof(Group)), .last = id()};
-    group.read = form_ == Form::kStream1 ? derived_read(group.last) : static_cast<std::int64_t>(in_.length());
-    if (group.read < 0 || group.read == std::numeric_limits<std::int64_t>::max()) group.read = -1;
+    group.entries_read =
+        form_ == Form::kStream1 ? derive_entries_read(group.last) : static_cast<std::int64_t>(in_.length());
+    if (group.entries_read < 0 || group.entries_read == std::numeric_limits<std::int64_t>::max())
+      group.entries_read = -1;
     for (std::uint64_t left = in_.length(); left > 0 && in_.ok(); --left) {
       hold(sizeof(Pending));
       group.pending.push_back(
@@ -121,10 +125,10 @@ class StreamParser {
     assign_pending(group, group.consumers.size() - 1, in_.length());
   }
 
-  // XNACK leaves entries pending without a consumer.
+  // Reads the pending entries that have no consumer, because XNACK has released them.
   void read_released(Group& group) {
     assign_pending(group, Pending::kReleased, in_.length());
-    if (!in_.options().keeps_redis88) group.give_released_to_nameless();
+    if (!in_.options().keeps_redis88) group.assign_released_to_unnamed_consumer();
   }
 
   void assign_pending(Group& group, std::size_t consumer, std::uint64_t count) {
@@ -148,9 +152,10 @@ class StreamParser {
     if (!sort_uniquely(by_name, &Consumer::name)) in_.fail("a group has the same consumer twice");
   }
 
-  // Redis saves the settings of every stream. Only one that has used them has producers here.
+  // Redis saves the idempotency settings of every stream. `producers` is set only if the stream has used or
+  // changed them.
   void read_producers() {
-    Producers read{.seconds = in_.length(), .each_max = in_.length()};
+    Producers read{.seconds = in_.length(), .entries_per_producer_max = in_.length()};
     std::set<std::pair<std::string, std::string>> seen;
     for (std::uint64_t producers = in_.length(); producers > 0 && in_.ok(); --producers) {
       const std::string producer = name(0);
@@ -163,13 +168,13 @@ class StreamParser {
     read.duplicates = in_.length();
     const Producers usual;
     if (!read.entries.empty() || read.added > 0 || read.seconds != usual.seconds ||
-        read.each_max != usual.each_max)
+        read.entries_per_producer_max != usual.entries_per_producer_max)
       stream_.producers = std::move(read);
   }
 
   void skip_producers() {
-    in_.length();  // for how long the IDs of a producer are kept
-    in_.length();  // and how many
+    in_.length();  // The time for which a producer's IDs are kept.
+    in_.length();  // The number of IDs that are kept for each producer.
     for (std::uint64_t producers = in_.length(); producers > 0 && in_.ok(); --producers) {
       in_.skip_text();
       for (std::uint64_t left = in_.length(); left > 0 && in_.ok(); --left) {
@@ -177,8 +182,8 @@ class StreamParser {
         id();
       }
     }
-    in_.length();  // IDs ever added
-    in_.length();  // duplicates
+    in_.length();  // The number of IDs ever added.
+    in_.length();  // The number of duplicates.
   }
 
   Input& in_;
@@ -194,7 +199,7 @@ class StreamParser {
 
 }  // namespace
 
-bool Group::give_released_to_nameless() {
+bool Group::assign_released_to_unnamed_consumer() {
   if (std::ranges::none_of(pending, &Pending::is_released)) return false;
   const auto index = static_cast<std::size_t>(std::ranges::find(consumers, std::string(), &Consumer::name) -
                                               consumers.begin());

@@ -1,8 +1,8 @@
-// The entries in a node of a stream, which is a listpack:
+// Reads the entries in a node of a stream. A node is a listpack with a header, followed by its entries:
 //
-//   live entries | deleted entries | N | N names | 0
-//   flags | ms - base | number - base | N values, or: M | M names and values | items of this entry     each
-//   entry
+//   header   live entries | deleted entries | N | N names | 0
+//   entry    flags | ms - base | number - base | fields | the entry's number of listpack items
+//   fields   N values if the entry has the header's names, and otherwise M | M names and values
 #pragma once
 
 #include <cstdint>
@@ -14,25 +14,26 @@
 
 namespace ringhold::rdb {
 
-// Reuses its memory from node to node.
+// Reads the entries of nodes. One reader can be used for many nodes, and reuses its memory.
 class NodeReader {
  public:
-  // Visits the entries that are not deleted. False if the node is malformed, or if `visit` stopped.
+  // Visits the entries that are not deleted. Returns false if the node is malformed, or if `visit` returned
+  // false.
   bool read(const StreamNode& node, const VisitEntry& visit);
 
-  // An entry with more fields fails, and sets `lacks_room`.
-  std::uint64_t fields_with_room = kEntryFieldsMax;
-  bool lacks_room = false;
+  // If an entry has more fields than this, read() fails and sets `is_out_of_memory`.
+  std::uint64_t fields_max = kEntryFieldsMax;
+  bool is_out_of_memory = false;
 
  private:
-  bool number(Listpack& items, std::int64_t& value);
-  bool texts(Listpack& items, std::int64_t count, std::vector<Text>& out);
+  bool read_number(Listpack& items, std::int64_t& value);
+  bool read_texts(Listpack& items, std::int64_t count, std::vector<Text>& out);
   bool read_fields(Listpack& items, bool has_node_names);
 
   Text bytes_;
   Text number_;
   std::vector<Text> names_;
-  std::vector<Text> own_;
+  std::vector<Text> entry_texts_;
   std::vector<std::string_view> fields_;
 };
 

@@ -1,4 +1,4 @@
-// StreamWriter. rdb_stream_nodes.h has the layout of a node.
+// The implementation of StreamWriter. The layout of a node is described in rdb_stream_nodes.h.
 #include <algorithm>
 #include <map>
 
@@ -22,7 +22,7 @@ void end_listpack_item(Writer& out, std::size_t start) {
     out.little((size >> 7 * (left - 1) & 0x7FU) | (left == bytes ? 0U : 0x80U), 1);
 }
 
-// `number` counts as signed.
+// `number` is interpreted as a signed integer.
 void put_listpack_number(Writer& out, std::uint64_t number) {
   const std::size_t start = out.bytes().size();
   if (number < 0x80) {
@@ -62,7 +62,7 @@ void put_raw_entry_id(Writer& out, const EntryId& id) {
 void put_group(Writer& out, const Group& group, Form form) {
   out.text(group.name);
   put_entry_id(out, group.last);
-  out.length(static_cast<std::uint64_t>(group.read));
+  out.length(static_cast<std::uint64_t>(group.entries_read));
   std::vector<std::vector<EntryId>> owned(group.consumers.size());
   std::vector<std::pair<std::int64_t, EntryId>> released;
   out.length(group.pending.size());
@@ -78,7 +78,8 @@ void put_group(Writer& out, const Group& group, Form form) {
     out.text(group.consumers[i].name);
     out.little(static_cast<std::uint64_t>(group.consumers[i].seen_at), 8);
     if (form == Form::kStream5)
-      out.little(static_cast<std::uint64_t>(group.consumers[i].seen_at), 8);  // when it was active
+      // The time of the consumer's last activity, which Ringhold does not track separately.
+      out.little(static_cast<std::uint64_t>(group.consumers[i].seen_at), 8);
     out.length(owned[i].size());
     for (const EntryId& id : owned[i]) put_raw_entry_id(out, id);
   }
@@ -90,7 +91,7 @@ void put_group(Writer& out, const Group& group, Form form) {
 
 void put_producers(Writer& out, const Producers& producers) {
   out.length(producers.seconds);
-  out.length(producers.each_max);
+  out.length(producers.entries_per_producer_max);
   std::map<std::string_view, std::vector<const Produced*>> by_producer;
   for (const Produced& entry : producers.entries) by_producer[entry.producer].push_back(&entry);
   out.length(by_producer.size());
@@ -110,17 +111,18 @@ void put_producers(Writer& out, const Producers& producers) {
 
 void StreamWriter::add(const EntryId& id, std::span<const std::string_view> fields) {
   const std::size_t pairs = fields.size() / 2;
-  if (length_++ == 0) first_ = id;
+  if (stream_length_++ == 0) first_id_ = id;
   if (entry_count_++ == 0) {
-    base_ = id;
-    for (std::size_t i = 0; i < pairs; ++i) names_.emplace_back(fields[2 * i]);
+    node_base_id_ = id;
+    for (std::size_t i = 0; i < pairs; ++i) node_field_names_.emplace_back(fields[2 * i]);
   }
-  bool has_node_names = pairs == names_.size();
-  for (std::size_t i = 0; i < pairs && has_node_names; ++i) has_node_names = fields[2 * i] == names_[i];
+  bool has_node_names = pairs == node_field_names_.size();
+  for (std::size_t i = 0; i < pairs && has_node_names; ++i)
+    has_node_names = fields[2 * i] == node_field_names_[i];
 
   put_listpack_number(entries_, static_cast<std::uint64_t>(has_node_names ? kEntryHasNodeNames : 0));
-  put_listpack_number(entries_, id.ms - base_.ms);
-  put_listpack_number(entries_, id.number - base_.number);
+  put_listpack_number(entries_, id.ms - node_base_id_.ms);
+  put_listpack_number(entries_, id.number - node_base_id_.number);
   if (!has_node_names) put_listpack_number(entries_, pairs);
   for (std::size_t i = 0; i < fields.size(); ++i) {
     if (!has_node_names || i % 2 == 1) put_listpack_text(entries_, fields[i]);
@@ -133,26 +135,26 @@ void StreamWriter::add(const EntryId& id, std::span<const std::string_view> fiel
 }
 
 void StreamWriter::close_node() {
-  constexpr std::size_t kFrameBytes = 7;  // size, count and end of a listpack
+  constexpr std::size_t kFrameBytes = 7;  // A listpack's size, count and end marker.
   constexpr std::size_t kCountUnknown = 65535;
   Writer head;
   put_listpack_number(head, entry_count_);
   put_listpack_number(head, 0);
-  put_listpack_number(head, names_.size());
-  for (const std::string& name : names_) put_listpack_text(head, name);
+  put_listpack_number(head, node_field_names_.size());
+  for (const std::string& name : node_field_names_) put_listpack_text(head, name);
   put_listpack_number(head, 0);
 
   const std::size_t size = kFrameBytes + head.bytes().size() + entries_.bytes().size();
   nodes_.length(sizeof(EntryId));
-  put_raw_entry_id(nodes_, base_);
+  put_raw_entry_id(nodes_, node_base_id_);
   nodes_.length(size);
   nodes_.little(size, 4);
-  nodes_.little(std::min(4 + names_.size() + item_count_, kCountUnknown), 2);
+  nodes_.little(std::min(4 + node_field_names_.size() + item_count_, kCountUnknown), 2);
   nodes_.raw(head.bytes());
   nodes_.raw(entries_.take());
   nodes_.little(0xFF, 1);
   ++node_count_;
-  names_.clear();
+  node_field_names_.clear();
   entry_count_ = item_count_ = 0;
 }
 
@@ -160,9 +162,9 @@ void StreamWriter::finish(const StreamState& state, Writer& out) {
   if (entry_count_ > 0) close_node();
   out.length(node_count_);
   out.raw(nodes_.take());
-  out.length(length_);
+  out.length(stream_length_);
   put_entry_id(out, state.last);
-  put_entry_id(out, first_);
+  put_entry_id(out, first_id_);
   put_entry_id(out, state.max_deleted);
   out.length(state.added);
   out.length(state.groups.size());

@@ -1,4 +1,4 @@
-// Text: a string of an RDB, which may be stored as it is, as an integer, or compressed.
+// Text: a string from RDB data, where it may be stored literally, as an integer, or compressed.
 #pragma once
 
 #include <array>
@@ -9,41 +9,43 @@
 
 namespace ringhold::rdb {
 
-// A view of the input if possible, or else bytes of its own, whose memory the next string reuses.
+// A Text is a view into the input where possible. Otherwise it owns its bytes, and reuses that memory for the
+// next string.
 class Text {
  public:
   std::string_view view() const {
-    if (place_ == Place::kInput) return view_;
-    return place_ == Place::kOwn ? std::string_view(own_) : std::string_view(digits_.data(), digit_count_);
+    if (storage_ == Storage::kInput) return view_;
+    return storage_ == Storage::kOwn ? std::string_view(owned_)
+                                     : std::string_view(digits_.data(), digit_count_);
   }
   void set(std::string_view view) {
     view_ = view;
-    place_ = Place::kInput;
+    storage_ = Storage::kInput;
   }
   void set(std::int64_t number) {
     const char* const end = std::to_chars(digits_.data(), digits_.data() + digits_.size(), number).ptr;
     digit_count_ = static_cast<std::uint8_t>(end - digits_.data());
-    place_ = Place::kDigits;
+    storage_ = Storage::kDigits;
   }
-  // Empties it, to be filled by the caller.
+  // Returns the owned buffer, emptied, for the caller to fill.
   std::string& own() {
-    place_ = Place::kOwn;
-    own_.clear();
-    return own_;
+    storage_ = Storage::kOwn;
+    owned_.clear();
+    return owned_;
   }
-  // Makes it independent of the input.
+  // Copies the bytes if they are a view, so that they stay valid after the next read.
   void keep() {
-    if (place_ == Place::kInput) own().append(view_);
+    if (storage_ == Storage::kInput) own().append(view_);
   }
 
  private:
-  enum class Place : std::uint8_t { kInput, kOwn, kDigits };
+  enum class Storage : std::uint8_t { kInput, kOwn, kDigits };
 
-  std::string own_;
+  std::string owned_;
   std::string_view view_;
   std::array<char, 20> digits_{};
   std::uint8_t digit_count_ = 0;
-  Place place_ = Place::kInput;
+  Storage storage_ = Storage::kInput;
 };
 
 inline std::uint64_t little_endian(std::string_view bytes) {
@@ -59,7 +61,7 @@ inline std::uint64_t big_endian(std::string_view bytes) {
   return value;
 }
 
-// Precondition: `bytes` is 1 to 8.
+// Sign-extends a value of `bytes` bytes. Precondition: `bytes` is 1 to 8.
 inline std::int64_t with_sign(std::uint64_t value, unsigned bytes) {
   const unsigned unused = 64 - 8 * bytes;
   return static_cast<std::int64_t>(value << unused) >> unused;

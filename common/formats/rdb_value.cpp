@@ -72,8 +72,8 @@ class ValueParser {
   void give_foreign(const ForeignType& type) {
     if (in_.ok()) stop_unless(visitor_.foreign(type), in_);
   }
-  void give_unfit(Unfit reason, std::string_view detail) {
-    if (in_.ok()) stop_unless(visitor_.unfit(reason, detail), in_);
+  void report_unsupported(UnsupportedReason reason, std::string_view detail) {
+    if (in_.ok()) stop_unless(visitor_.unsupported_value(reason, detail), in_);
   }
 
   double parse_score(std::string_view text) {
@@ -119,15 +119,15 @@ class ValueParser {
     while (in_.ok() && items.next(name_)) {
       Item item{name_.view()};
       if ((type == Type::kHash || type == Type::kZset) && !items.next(value_))
-        return in_.fail(Items::kMistake);
+        return in_.fail(Items::kDamagedMessage);
       if (type == Type::kHash) item.value = value_.view();
       if (type == Type::kZset) item.score = parse_score(value_.view());
       give(item);
     }
-    if (!items.ok()) in_.fail(Items::kMistake);
+    if (!items.ok()) in_.fail(Items::kDamagedMessage);
   }
 
-  // A list in nodes, each of which is one item or many.
+  // Reads a list that is stored in nodes, each of which holds one item or a compact collection of items.
   void read_quicklist() {
     constexpr std::uint64_t kOneItem = 1;
     constexpr std::uint64_t kManyItems = 2;
@@ -151,7 +151,8 @@ class ValueParser {
           .deadline = has_deadline ? std::clamp<std::int64_t>(deadline, 1, limits::kFieldDeadlineMax) : -1});
   }
 
-  // In Redis's forms, 0 stands for no deadline, and 1 for the earliest.
+  // In Redis's forms, a field's time is 0 for no expiry, and otherwise 1 plus its distance from the earliest
+  // expiry.
   void read_timed_hash() {
     const std::uint64_t earliest = form_ == Form::kTimedHash ? in_.little(sizeof(std::int64_t)) : 1;
     for (std::uint64_t left = in_.length(); left > 0 && in_.ok(); --left) {
@@ -171,22 +172,23 @@ class ValueParser {
   }
 
   void read_timed_listpack() {
-    // The earliest deadline decides nothing: it stays after HPERSIST.
+    // The earliest expiry is skipped, because it is unreliable: it remains after HPERSIST.
     if (form_ == Form::kTimedHashInListpack) in_.skip(sizeof(std::int64_t));
     Listpack items(whole());
     Text time;
     while (in_.ok() && items.next(name_)) {
       const auto deadline = items.next(value_) && items.next(time) ? parse_int64(time.view()) : std::nullopt;
-      if (!deadline) return in_.fail(Listpack::kMistake);
+      if (!deadline) return in_.fail(Listpack::kDamagedMessage);
       give_timed_field(*deadline != 0, *deadline);
     }
-    if (!items.ok()) in_.fail(Listpack::kMistake);
+    if (!items.ok()) in_.fail(Listpack::kDamagedMessage);
   }
 
   void give_stream() {
     const Stream stream = read_stream(in_, form_);
     if (stream.is_too_large)
-      return give_unfit(Unfit::kTooLarge, fmt::format("the stream has more than {} bytes", kStreamBytesMax));
+      return report_unsupported(UnsupportedReason::kTooLarge,
+                                fmt::format("the stream has more than {} bytes", stream_bytes_max));
     if (in_.ok()) stop_unless(visitor_.stream(stream), in_);
   }
 
@@ -207,7 +209,8 @@ class ValueParser {
       return read_document(in_, encoding, visitor_);
     skip_module_parts(in_);
     if (const ForeignType* known = foreign_type_of_module(name)) return give_foreign(*known);
-    give_unfit(Unfit::kOtherType, fmt::format("it is a value of the module type {}", name));
+    report_unsupported(UnsupportedReason::kOtherType,
+                       fmt::format("it is a value of the module type {}", name));
   }
 
   Input& in_;

@@ -31,7 +31,8 @@ std::size_t digits_end(std::string_view text, std::size_t at) {
   return at;
 }
 
-// True for most numbers, which need not be converted then. A double keeps any 15 digits.
+// Returns true if the number is certainly in canonical form. This quick test succeeds for most numbers, and
+// saves converting them. It relies on a double preserving any 15 decimal digits.
 bool is_surely_canonical(std::string_view number) {
   const bool is_negative = number.starts_with('-');
   if (is_negative) number.remove_prefix(1);
@@ -42,7 +43,7 @@ bool is_surely_canonical(std::string_view number) {
   return (number.back() != '0' || number.size() == whole + 2) && !number.starts_with("0.00000");
 }
 
-// The four digits behind "\u" at `at`.
+// Parses the escape "\uXXXX" at `at`.
 std::optional<std::uint32_t> code_unit_at(std::string_view text, std::size_t at) {
   if (at + 6 > text.size() || text.substr(at, 2) != "\\u") return std::nullopt;
   std::uint32_t unit = 0;
@@ -58,7 +59,8 @@ void append_code_point(std::string& out, std::uint32_t code) {
     out += static_cast<char>(0x80U | (code >> (6 * (left - 1)) & 0x3FU));
 }
 
-// Tells whether an object may have a name twice, by hashes of the names of all open objects.
+// Detects objects that may contain a name twice. It keeps the hashes of the names in all objects that are
+// still open.
 class NameHashes {
  public:
   std::size_t size() const { return count_; }
@@ -76,7 +78,7 @@ class NameHashes {
     hashes_[count_++] = hash * kOdd;
   }
 
-  // Drops those from `first` on, and returns whether two of them are the same.
+  // Removes the hashes from index `first` on, and returns true if two of them are equal.
   bool drop_from(std::size_t first) {
     constexpr std::size_t kFewMax = 64;
     std::uint64_t* const begin = hashes_ + first;
@@ -109,7 +111,8 @@ class NameHashes {
   std::size_t count_ = 0;
 };
 
-// Input that is canonical already is not copied: the output is `out_`, and then the input from `kept_` on.
+// Validates a JSON text and converts it to canonical form. Input that is already canonical is not copied. The
+// output so far is `out_`, followed by the input from `uncopied_from_` on.
 class Canonicalizer {
  public:
   explicit Canonicalizer(std::string_view text) : in_(text) {}
@@ -118,8 +121,8 @@ class Canonicalizer {
     if (!read_value(0)) return false;
     skip_blanks();
     if (at_ < in_.size()) return fail("trailing characters");
-    if (kept_ > 0) flush(at_);
-    return (kept_ > 0 ? out_.size() : at_) <= limits::kDocumentBytesMax ||
+    if (uncopied_from_ > 0) flush(at_);
+    return (uncopied_from_ > 0 ? out_.size() : at_) <= limits::kDocumentBytesMax ||
            fail(limits::kBeyondDocumentLimits);
   }
 
@@ -141,11 +144,11 @@ class Canonicalizer {
   bool expected(std::string_view cause) { return fail(at_ < in_.size() ? cause : "unexpected end of text"); }
 
   void flush(std::size_t end) {
-    if (kept_ == 0) out_.reserve(std::min(in_.size(), limits::kDocumentBytesMax));
-    out_.append(in_.data() + kept_, end - kept_);
-    kept_ = end;
+    if (uncopied_from_ == 0) out_.reserve(std::min(in_.size(), limits::kDocumentBytesMax));
+    out_.append(in_.data() + uncopied_from_, end - uncopied_from_);
+    uncopied_from_ = end;
   }
-  std::size_t output_size() const { return out_.size() + (at_ - kept_); }
+  std::size_t output_size() const { return out_.size() + (at_ - uncopied_from_); }
 
   void skip_blanks() {
     const auto is_blank = [](char byte) {
@@ -155,7 +158,7 @@ class Canonicalizer {
       return;
     flush(at_);
     while (is_blank(peek())) ++at_;
-    kept_ = at_;
+    uncopied_from_ = at_;
   }
 
   bool read_value(std::uint32_t depth) {
@@ -193,7 +196,7 @@ class Canonicalizer {
       if (!number) return fail(kNumberOutOfRange);
       flush(at_);
       number->append_to(out_);
-      kept_ = *end;
+      uncopied_from_ = *end;
     }
     at_ = *end;
     return true;
@@ -225,7 +228,7 @@ class Canonicalizer {
     }
     flush(at_);
     if (!read_escape(in_, at_, out_)) return fail(kInvalidEscape);
-    kept_ = at_;
+    uncopied_from_ = at_;
     return out_.size() <= limits::kDocumentBytesMax || fail(limits::kBeyondDocumentLimits);
   }
 
@@ -235,7 +238,7 @@ class Canonicalizer {
     const std::size_t start = at_;
     const std::size_t output_start = output_size();
     if (!read_string()) return false;
-    const bool was_rewritten = kept_ > start;
+    const bool was_rewritten = uncopied_from_ > start;
     if (was_rewritten) flush(at_);
     names_.add(was_rewritten ? std::string_view(out_).substr(output_start) : in_.substr(start, at_ - start));
     skip_blanks();
@@ -265,7 +268,7 @@ class Canonicalizer {
 
   std::string_view in_;
   std::size_t at_ = 0;
-  std::size_t kept_ = 0;
+  std::size_t uncopied_from_ = 0;
   std::string out_;
   std::string_view cause_;
   std::uint32_t deepest_ = 0;
@@ -273,7 +276,8 @@ class Canonicalizer {
   bool may_repeat_names_ = false;
 };
 
-// Appends the value at `at`, and returns its end. A repeated name keeps its first place and its last value.
+// Appends the value at `at` without duplicate names, and returns the offset past it. A duplicate name keeps
+// its first position and its last value.
 std::size_t append_without_repeats(std::string& out, std::string_view text, std::size_t at) {
   const Kind kind = kind_of(text.substr(at));
   if (!is_container(kind)) {
@@ -283,7 +287,8 @@ std::size_t append_without_repeats(std::string& out, std::string_view text, std:
   }
   const std::size_t start = out.size();
   std::map<std::string_view, std::size_t> places;
-  std::vector<std::pair<std::size_t, std::size_t>> members;  // in `out`: offset and size
+  // The offset in `out` and the size of each member.
+  std::vector<std::pair<std::size_t, std::size_t>> members;
   bool has_repeats = false;
   Children children(text, at);
   for (char before = text[at]; children.enter(); before = ',') {

@@ -16,8 +16,8 @@ namespace {
 
 using Steps = std::span<const Selector>;
 
-// The ends of a document's larger containers. Without it, `..` would pass each byte once for each container
-// that it is in.
+// An index of where a document's larger containers end. Without it, `..` would scan each byte once for every
+// enclosing container.
 class ContainerEnds {
  public:
   bool is_made() const { return is_made_; }
@@ -33,7 +33,8 @@ class ContainerEnds {
         ends_.emplace_back(at, 0);
       } else if ((text[at] == '}' || text[at] == ']') && !open.empty()) {
         ends_[open.back()].second = static_cast<std::uint32_t>(at + 1);
-        // All that were within a small one have been dropped, so it is the last.
+        // A small container is not indexed. Its entry is the last, because the containers inside it are
+        // smaller still, and have already been dropped.
         if (at - ends_[open.back()].first < kBytesMin) {
           ends_.pop_back();
         } else if (!budget.hold_item<End>()) {
@@ -44,7 +45,7 @@ class ContainerEnds {
     }
   }
 
-  // 0 if it is not known.
+  // Returns the end of the container that begins at `at`, or 0 if the container is not indexed.
   std::size_t of(std::size_t at) const {
     const auto found = std::ranges::lower_bound(ends_, at, {}, &End::first);
     return found != ends_.end() && found->first == at ? found->second : 0;
@@ -58,22 +59,24 @@ class ContainerEnds {
 
 using ValueTest = std::function<bool(std::string_view)>;
 
-// Takes the values that a walk arrives at: all of them, or else it ends the walk at the first that passes.
-struct Found {
+// Receives the values that the evaluation of a path finds. If `all` is set, it collects them all. Otherwise
+// the evaluation ends at the first value that passes `test`.
+struct MatchSink {
   Matches* all = nullptr;
-  const ValueTest* test = nullptr;  // null: any passes
+  const ValueTest* test = nullptr;  // If null, every value passes.
   bool has_passed = false;
 };
 
-// Walks depth first. A value's end is 0 until somebody needs it, so `$.a.b` reads nothing behind `b`. Its
-// functions return false to end the walk.
-class Walk {
+// Evaluates a path depth first. A value's `end` stays 0 until it is needed, so `$.a.b` reads nothing after
+// `b`. The private functions return false to end the walk.
+class PathEvaluator {
  public:
-  Walk(std::string_view text, const Path& path, Budget& budget) : text_(text), path_(path), budget_(budget) {}
+  PathEvaluator(std::string_view text, const Path& path, Budget& budget)
+      : text_(text), path_(path), budget_(budget) {}
 
   Matches matches_of(Steps steps) {
     Matches matches;
-    Found found{.all = &matches};
+    MatchSink found{.all = &matches};
     if (!text_.empty()) follow(root(), steps, found);
     return matches;
   }
@@ -90,7 +93,7 @@ class Walk {
     return static_cast<std::uint32_t>(end);
   }
 
-  bool arrive(Match value, Found& found) {
+  bool arrive(Match value, MatchSink& found) {
     if (value.end == 0 && (found.all != nullptr || found.test != nullptr)) value.end = end_of(value.at);
     if (found.all == nullptr) {
       found.has_passed = found.test == nullptr || (*found.test)(value.in(text_));
@@ -101,7 +104,7 @@ class Walk {
     return true;
   }
 
-  bool follow(const Match& value, Steps steps, Found& found) {
+  bool follow(const Match& value, Steps steps, MatchSink& found) {
     if (!budget_.step(limits::kValueSteps)) return false;
     if (steps.empty()) return arrive(value, found);
     if (!is_container(kind_of(text_.substr(value.at)))) return follow_scalar(value, steps, found);
@@ -115,9 +118,10 @@ class Walk {
     return for_children(value, [&](const Match& child) { return follow(child, steps, found); });
   }
 
-  // Behind `..`, its parent's filter has tested it already. A path may have thousands of filters in a row,
-  // which the depth of the document does not bound, so this is a loop.
-  bool follow_scalar(const Match& value, Steps steps, Found& found) {
+  // Applies the remaining selectors to a scalar, which only filters can select. A filter after `..` is
+  // excluded, because it has already tested the scalar as a child of its parent. This is a loop and not a
+  // recursion, because a path may have thousands of consecutive filters.
+  bool follow_scalar(const Match& value, Steps steps, MatchSink& found) {
     const auto passes = [&](const Selector& step) {
       return step.kind == Selector::Kind::kFilter && step.ends_segment && !step.descends &&
              holds(static_cast<std::size_t>(step.first.value_or(0)), value);
@@ -145,16 +149,16 @@ class Walk {
     return !budget_.is_spent();
   }
 
-  // Follows the first child of which `is_wanted(children)` is true.
+  // Continues the evaluation at the first child for which `is_wanted(children)` is true.
   template <typename IsWanted>
-  bool follow_one(const Match& parent, Steps rest, Found& found, IsWanted&& is_wanted) {
+  bool follow_one(const Match& parent, Steps rest, MatchSink& found, IsWanted&& is_wanted) {
     for (Children children(text_, parent.at); enter(children); children.leave_at(end_of(children.at()))) {
       if (is_wanted(children)) return follow(child_of(parent, children), rest, found);
     }
     return !budget_.is_spent();
   }
 
-  bool choose(const Match& parent, const Selector& selector, Steps rest, Found& found) {
+  bool choose(const Match& parent, const Selector& selector, Steps rest, MatchSink& found) {
     const bool is_array = text_[parent.at] == '[';
     if (selector.kind == Selector::Kind::kName) {
       return is_array || follow_one(parent, rest, found, [&selector](const Children& children) {
@@ -177,8 +181,9 @@ class Walk {
     });
   }
 
-  // Indexes and slices of a union share one list of the elements.
-  bool choose_among_all(const Match& parent, Steps selectors, Steps rest, Found& found) {
+  // Applies the selectors of a union to `parent`. Its indexes and slices share one list of the array's
+  // elements.
+  bool choose_among_all(const Match& parent, Steps selectors, Steps rest, MatchSink& found) {
     std::optional<Matches> elements;
     for (const Selector& selector : selectors) {
       if (!budget_.step(limits::kValueSteps)) return false;
@@ -202,8 +207,8 @@ class Walk {
                         [&elements](const Match& element) { return (elements.push_back(element), true); });
   }
 
-  // RFC 9535, 2.3.4.2.2.
-  bool choose_elements(const Matches& elements, const Selector& selector, Steps rest, Found& found) {
+  // Applies an index or a slice. See RFC 9535, section 2.3.4.2.2.
+  bool choose_elements(const Matches& elements, const Selector& selector, Steps rest, MatchSink& found) {
     const auto size = static_cast<std::int64_t>(elements.size());
     const auto from_front = [size](std::int64_t index) { return index < 0 ? size + index : index; };
     const auto take = [&](std::int64_t index) {
@@ -228,17 +233,18 @@ class Walk {
 
   // --- filters ---
 
-  // Whether one of the operand's values passes the test; without a test, whether it has a value.
+  // Returns true if any of the operand's values passes the test. Without a test, returns true if the operand
+  // has a value.
   bool has_value(std::size_t index, const Match& current, const ValueTest* test = nullptr) {
     const Operand& operand = path_.operands[index];
     const auto passes = [&](std::string_view value) { return test == nullptr || (*test)(value); };
     if (operand.kind == Operand::Kind::kLiteral) return passes(operand.literal);
     if (operand.kind == Operand::Kind::kFromCurrent) {
-      Found found{.test = test};
+      MatchSink found{.test = test};
       follow(current, operand.selectors, found);
       return found.has_passed;
     }
-    const auto [known, is_new] = from_root_.try_emplace(index);
+    const auto [known, is_new] = root_operand_matches_.try_emplace(index);
     if (is_new) known->second = matches_of(operand.selectors);
     for (const Match& value : known->second) {
       if (!budget_.step(limits::kValueSteps)) return false;
@@ -264,7 +270,7 @@ class Walk {
     if (kind == Kind::kAll) return std::ranges::all_of(parts, part_holds);
     if (kind == Kind::kNot) return !part_holds(parts[0]);
     if (kind == Kind::kExists) return has_value(parts[0], current);
-    // As in Redis, a comparison holds if it does for any two values of its sides.
+    // As in Redis, a comparison is true if it is true for any pair of values from its two sides.
     std::string_view left;
     const auto fits_left = [&](std::string_view right) { return compares(kind, left, right); };
     const ValueTest of_right = std::cref(fits_left);
@@ -280,12 +286,14 @@ class Walk {
   const Path& path_;
   Budget& budget_;
   ContainerEnds ends_;
-  std::map<std::size_t, Matches> from_root_;  // by operand: each is evaluated once
+  // The matches of operands that begin with `$`, by operand index. Each is evaluated only once.
+  std::map<std::size_t, Matches> root_operand_matches_;
 };
 
 std::size_t repeating_segments(const Path& path, Steps steps);
 
-// The work of a comparison's sides multiplies; that of the terms of `&&` and `||` only adds up.
+// Counts the `..` segments and unions in a filter. The work of a comparison's two sides multiplies, so their
+// counts are added. The work of the terms of `&&` and `||` only adds up, so the maximum is taken.
 std::size_t repeating_in_filter(const Path& path, std::size_t index) {
   const Expression& expression = path.expressions[index];
   const bool has_operands = expression.kind >= Expression::Kind::kExists;
@@ -297,7 +305,7 @@ std::size_t repeating_in_filter(const Path& path, std::size_t index) {
   return count;
 }
 
-// Counts the segments after which a path may come to one value several times: `..` and unions.
+// Counts the segments after which a path can reach the same value several times: `..` and unions.
 std::size_t repeating_segments(const Path& path, Steps steps) {
   std::size_t count = 0;
   std::size_t most = 0;
@@ -326,8 +334,9 @@ std::uint64_t path_steps_max(std::string_view document, const Path& path) {
   return passes * bytes + limits::kValueSteps * parts + for_pairs;
 }
 
-// The command goes on to read or change each match. Without repetitions, a byte is in at most one match for
-// each depth.
+// Returns the number of bytes by which the matches are larger than they could be without duplicates. Without
+// duplicates, each byte of the document is in at most one match for each depth. These bytes are charged to
+// the budget, because the command goes on to read or change each match.
 std::uint64_t repeated_bytes(std::string_view document, const Matches& matches) {
   std::uint64_t bytes = 0;
   for (const Match& match : matches) bytes += match.end - match.at;
@@ -335,10 +344,10 @@ std::uint64_t repeated_bytes(std::string_view document, const Matches& matches) 
 }
 
 Matches walk_within_bound(std::string_view document, const Path& path, Steps steps, Budget& budget) {
-  if (!path.is_bounded) return Walk(document, path, budget).matches_of(steps);
+  if (!path.is_bounded) return PathEvaluator(document, path, budget).matches_of(steps);
   const std::uint64_t aside = budget.set_aside_steps_above(path_steps_max(document, path));
-  Matches matches = Walk(document, path, budget).matches_of(steps);
-  // Some callers sort the matches before they look at the budget.
+  Matches matches = PathEvaluator(document, path, budget).matches_of(steps);
+  // Clear the matches, because some callers sort them before they check the budget.
   if (!budget.step(repeated_bytes(document, matches))) matches.clear();
   budget.give_back_steps(aside);
   return matches;
@@ -354,14 +363,14 @@ Matches select_parent(std::string_view document, const Path& path, Budget& budge
   return walk_within_bound(document, path, Steps(path.selectors).first(path.selectors.size() - 1), budget);
 }
 
-void sort_by_place(Matches& matches) {
+void sort_by_offset(Matches& matches) {
   std::ranges::sort(matches, {}, &Match::at);
   const auto is_same = [](const Match& one, const Match& other) { return one.at == other.at; };
   matches.erase(std::unique(matches.begin(), matches.end(), is_same), matches.end());
 }
 
 void keep_outermost(Matches& matches) {
-  sort_by_place(matches);
+  sort_by_offset(matches);
   std::size_t kept = 0;
   for (const Match& match : matches) {
     if (kept == 0 || match.at >= matches[kept - 1].end) matches[kept++] = match;

@@ -1,12 +1,12 @@
 // LocalStream: one end of a link whose other end is on the same loop. LocalNetwork creates them.
 //
-// At the end of a turn, the output of one end is copied into the input of the other, whose handler is called
-// at once. So a command and its reply need no further turn. In all else it behaves like a socket: input comes
-// in pieces of limits::kReadChunkBytes, a paused reader holds the writer back, and both buffers count towards
-// --buffer-memory.
+// At the end of a loop turn, the output of one end is copied into the input of the other end, whose handler
+// is called immediately. So a command and its reply need no extra turn. Otherwise the stream behaves like a
+// socket: input arrives in pieces of limits::kReadChunkBytes, a paused reader blocks the writer, and both
+// buffers count towards --buffer-memory.
 //
-// It fails only when one end is closed, aborted or destroyed, or if the listener has gone before the link was
-// accepted.
+// The stream fails only if one end is closed, aborted or destroyed, or if the listener is destroyed before it
+// has accepted the link.
 #pragma once
 
 #include <cstddef>
@@ -27,8 +27,8 @@ class LocalStream;
 // Decides when the local streams of one loop deliver their output.
 class LocalStreamHub : public std::enable_shared_from_this<LocalStreamHub> {
  public:
-  // A delivery causes replies, which cause further commands. After so many rounds of that, or after
-  // limits::kTurnBytesMax, the rest waits until the loop has looked at its sockets and timers.
+  // A delivery causes replies, which cause further commands. After this many rounds, or after
+  // limits::kTurnBytesMax bytes, further deliveries wait until the loop has polled its sockets and timers.
   static constexpr std::size_t kRoundsPerTurnMax = 16;
 
   explicit LocalStreamHub(const World& world);
@@ -36,10 +36,10 @@ class LocalStreamHub : public std::enable_shared_from_this<LocalStreamHub> {
  private:
   friend class LocalStream;
 
-  void add_flushed(LocalStream& stream);
-  void add_signalling(LocalStream& stream);
+  void schedule_delivery(LocalStream& stream);
+  void add_busy_signal_stream(LocalStream& stream);
   void remove(LocalStream& stream);
-  void plan_round();
+  void schedule_round();
   void run_round();
   void send_busy_signals();
 
@@ -47,29 +47,31 @@ class LocalStreamHub : public std::enable_shared_from_this<LocalStreamHub> {
   Scheduler& scheduler_;
   std::shared_ptr<BufferMemory> memory_;
 
-  std::vector<LocalStream*> flushed_;     // for the next round
-  std::vector<LocalStream*> delivering_;  // in this round; null where one has been destroyed
-  bool is_round_planned_ = false;
-  MonoTime turn_{};  // which the next two belong to
-  std::size_t rounds_ = 0;
-  std::size_t bytes_ = 0;
+  std::vector<LocalStream*>
+      streams_to_deliver_;  // The streams whose output will be delivered in the next round.
+  // The streams whose output is being delivered now. A destroyed stream's entry is null.
+  std::vector<LocalStream*> streams_in_round_;
+  bool is_round_scheduled_ = false;
+  MonoTime turn_began_{};  // The start time of the event-loop turn to which the next two counters refer.
+  std::size_t rounds_in_turn_ = 0;
+  std::size_t bytes_in_turn_ = 0;
 
-  std::vector<LocalStream*> signalling_;
+  std::vector<LocalStream*> busy_signal_streams_;
   std::unique_ptr<Timer> busy_timer_;
-  std::chrono::microseconds busy_time_{0};  // of the loop, when that timer last fired
+  std::chrono::microseconds busy_time_{0};  // The loop's Clock::busy_time() when busy_timer_ last fired.
 };
 
 class LocalStream final : public Stream {
  public:
   struct Target {
     AcceptHandler* handler;
-    Guard::Watch listener;  // expires when it no longer accepts
+    Guard::Watch listener;  // Expires when the listener stops accepting.
   };
 
   LocalStream(std::shared_ptr<LocalStreamHub> hub, Address peer, StreamHandler* handler);
   ~LocalStream() override;
 
-  // Creates the other end later, and hands it to the target.
+  // Creates the other end asynchronously, and passes it to the target's handler.
   void connect(const Target& target);
 
   void set_handler(StreamHandler* handler) override { handler_ = handler; }
@@ -82,7 +84,7 @@ class LocalStream final : public Stream {
   std::size_t unsent() const override { return output_.size(); }
   void pause_reading() override;
   void resume_reading() override;
-  bool has_peer_left() const override { return other_ == nullptr || other_->state_ != State::kOpen; }
+  bool has_peer_left() const override { return other_end_ == nullptr || other_end_->state_ != State::kOpen; }
   void close() override;
   void abort() override;
 
@@ -91,11 +93,11 @@ class LocalStream final : public Stream {
   enum class State { kConnecting, kOpen, kClosing, kClosed };
 
   void deliver();
-  bool has_room() const;
+  bool accepts_input() const;
   void on_received(std::size_t bytes);
   void wake_other();
   void trim_buffers(std::size_t sent_bytes);
-  void note_if_high();
+  void record_high_output();
   void on_other_gone();
   void finish_at_timeout(const char* why);
   void finish(const char* why);
@@ -104,15 +106,15 @@ class LocalStream final : public Stream {
   std::shared_ptr<LocalStreamHub> hub_;
   PeerInfo peer_;
   StreamHandler* handler_;
-  LocalStream* other_ = nullptr;  // null before the link is accepted, and after either end has finished
+  LocalStream* other_end_ = nullptr;  // Null before the link is accepted, and after either end has finished.
   State state_ = State::kConnecting;
   BufferMemory::Account account_;
   std::unique_ptr<Timer> close_timer_;
   std::string busy_signal_;
-  std::size_t received_bytes_ = 0;  // since the buffers were last trimmed
-  bool is_flushed_ = false;
+  std::size_t received_bytes_ = 0;  // The number of bytes received since the buffers were last trimmed.
+  bool is_delivery_scheduled_ = false;
   bool is_paused_ = false;
-  bool was_high_ = false;
+  bool was_output_high_ = false;
   Guard guard_;
 };
 

@@ -17,16 +17,19 @@ std::string why_no_longer_allowed(const ClientState& client, const CommandRow& r
       (client.role < row.role && !has_tenant))
     return "NOPERM this connection has lost its rights; the command was not executed";
   if (client.rules == nullptr) return {};
-  // Scripts, transactions and REST carry what the earlier rules allowed.
+  // Scripts, transactions and REST commands embed decisions that were made under the old rules, so the client
+  // must send them again.
   if (row.has(kInternal) || row.group == CommandGroup::kHttp)
     return "TRYAGAIN the rules of this user have changed; the command was not executed";
   const acl::Denial denial = client.rules->check({row, args, client.number_of(database)});
   return denial ? denial.error(printable(client.user)) : std::string();
 }
 
-// Commands about the process do not wait: they tell why there is no topology.
+// Returns true if the command needs the cluster's users, and this process has not received them yet. Commands
+// about the process itself do not need them, because operators use these commands to find out why there is no
+// topology.
 bool ClientAccess::lacks_users_for(const CommandRow& row, Args args) const {
-  if (!awaits_users_ || broken(Bug::kAdmittedBeforeTopology)) return false;
+  if (!awaits_users_ || broken("admitted-before-topology")) return false;
   if (client_.tenant != nullptr) return true;
   if (row.id == CommandId::kAuth || row.id == CommandId::kHello) {
     const auto is_auth = [](std::string_view word) { return equals_ignore_case(word, "auth"); };
@@ -43,27 +46,27 @@ bool ClientAccess::lacks_users_for(const CommandRow& row, Args args) const {
 }
 
 bool ClientAccess::must_wait(const CommandRow& row, Args args) {
-  if (is_overdue_ || !lacks_users_for(row, args)) return false;
-  if (timer_ == nullptr) {
-    timer_ = environment_.world.scheduler.make_timer([this] {
-      is_overdue_ = true;
+  if (has_wait_timed_out_ || !lacks_users_for(row, args)) return false;
+  if (users_timer_ == nullptr) {
+    users_timer_ = environment_.world.scheduler.make_timer([this] {
+      has_wait_timed_out_ = true;
       replies_.resume();
-      is_overdue_ = !replies_.stream().input().empty();
+      has_wait_timed_out_ = !replies_.stream().input().empty();
     });
   }
-  if (!timer_->active()) timer_->start(*environment_.users.patience());
+  if (!users_timer_->active()) users_timer_->start(*environment_.users.users_timeout());
   return true;
 }
 
 void ClientAccess::on_users_changed() {
-  awaits_users_ = environment_.users.patience().has_value();
-  if (!awaits_users_) timer_.reset();
+  awaits_users_ = environment_.users.users_timeout().has_value();
+  if (!awaits_users_) users_timer_.reset();
 }
 
 bool ClientAccess::do_rules_allow(const CommandRow& row, Args args) const {
   const acl::Request request{row, args, client_.database_number()};
   return row.group != CommandGroup::kHttp &&
-         (client_.rules->selectors().front().plainly_allows(request) || !client_.rules->check(request));
+         (client_.rules->selectors().front().allows_by_fast_path(request) || !client_.rules->check(request));
 }
 
 acl::Denial ClientAccess::check(const CommandRow& row, Args args, Database database) const {
@@ -83,7 +86,8 @@ std::string ClientAccess::why_refused(const CommandRow& row, Args args, Database
     client_.close_after_reply = true;
     return "NOPERM this certificate has been revoked";
   }
-  // The shard executes its part of a transaction first, in the database of the present tenant.
+  // Refuse AUTH in a transaction if there are tenants. AUTH could change the tenant, but the shard executes
+  // the transaction's commands on keys first, in the current tenant's database.
   if (row.id == CommandId::kAuth && is_in_transaction && !environment_.users.users().tenants.all().empty())
     return "ERR Command not allowed inside a transaction";
   if (row.has(kNoAuth)) return {};

@@ -13,15 +13,15 @@ namespace ringhold {
 
 namespace {
 
-// How long WAIT may take after the end of its client's input: time for a few commits.
-constexpr std::chrono::milliseconds kLastAnswerTime{1000};
+// How long WAIT may continue after its client's input has ended. This is enough for a few commits.
+constexpr std::chrono::milliseconds kWaitGraceTime{1000};
 constexpr std::chrono::milliseconds kWatchInterval{100};
 
 }  // namespace
 
 void BlockedCommand::execute(const CommandRow& row, Args args, bool is_finishing) {
   is_finishing_ = is_finishing;
-  with_error_ = has_left_ = false;
+  unblocks_with_error_ = has_client_left_ = false;
   row_ = client_.last_command;
   replies_.set_filter(this);
   backend_.execute(row, args);
@@ -29,14 +29,14 @@ void BlockedCommand::execute(const CommandRow& row, Args args, bool is_finishing
   if (!is_active_) return;
   args_.assign(args.begin(), args.end());
   const auto timeout = wait_time(row, args);
-  timeout_ = timeout ? *timeout : std::chrono::milliseconds(0);  // the shard reports an invalid one
+  timeout_ = timeout ? *timeout : std::chrono::milliseconds(0);  // The shard reports an invalid timeout.
   client_.has_timeout = timeout_.count() != 0;
   if (client_.has_timeout) end_after(timeout_);
 }
 
 void BlockedCommand::end_after(std::chrono::milliseconds delay) {
-  if (timer_ == nullptr) timer_ = scheduler_.make_timer([this] { end(); });
-  timer_->start(delay);
+  if (timeout_timer_ == nullptr) timeout_timer_ = scheduler_.make_timer([this] { end(); });
+  timeout_timer_->start(delay);
 }
 
 bool BlockedCommand::is_allowed_by(const acl::User& user) const {
@@ -48,8 +48,8 @@ std::vector<std::uint32_t> BlockedCommand::awaited_keys() const {
   const std::vector<std::string_view> args(args_.begin(), args_.end());
   std::vector<std::uint32_t> positions;
   if (args.empty() || !key_positions(*row_, args, positions)) return {};
-  // The destination of BLMOVE is not waited for.
-  if (row_->id == CommandId::kBlmove || row_->id == CommandId::kBrpoplpush) positions.resize(1);
+  // BLMOVE and BRPOPLPUSH wait only for their source key, not for their destination.
+  if (moves_element()) positions.resize(1);
   return positions;
 }
 
@@ -64,7 +64,8 @@ void BlockedCommand::add_names(ClientNames& names) const {
 }
 
 std::string BlockedCommand::keys_text() const {
-  constexpr std::size_t kTextBytesMax = 512;  // about twice the rest of the client's line
+  // The limit is about twice the length of the rest of the client's line in CLIENT LIST.
+  constexpr std::size_t kTextBytesMax = 512;
   const std::vector<std::uint32_t> positions = awaited_keys();
   std::string text;
   for (const std::uint32_t at : positions) {
@@ -82,13 +83,14 @@ std::string BlockedCommand::keys_text() const {
 void BlockedCommand::on_deferred(Ticket ticket) {
   ticket_ = ticket;
   is_active_ = true;
-  // Other clients may act on this flag, so it is set only once the shard knows of the wait. WAIT is local.
+  // Other clients may act on this flag, so it is set only once the shard has registered the wait. WAIT needs
+  // no shard, so for WAIT it is set now.
   client_.is_waiting = waits_for_copies(*client_.last_command);
   replies_.hold();
 }
 
 void BlockedCommand::unblock(bool with_error) {
-  with_error_ = with_error;
+  unblocks_with_error_ = with_error;
   backend_.upstream().end_wait(ticket_);
 }
 
@@ -98,11 +100,12 @@ void BlockedCommand::finish() {
 }
 
 void BlockedCommand::leave(bool may_call_upstream) {
-  if (has_left_) return;
-  has_left_ = is_finishing_ = true;
+  if (has_client_left_) return;
+  has_client_left_ = is_finishing_ = true;
   if (waits_for_copies(*row_)) {
-    // WAIT takes nothing, and would count too few replicas if it ended now.
-    if (timeout_.count() == 0 || timeout_ > kLastAnswerTime) end_after(kLastAnswerTime);
+    // Give the WAIT command a little more time instead of ending it. It pops nothing, and would report too
+    // few replicas if it ended now.
+    if (timeout_.count() == 0 || timeout_ > kWaitGraceTime) end_after(kWaitGraceTime);
     return;
   }
   if (may_call_upstream) return end();
@@ -112,7 +115,8 @@ void BlockedCommand::leave(bool may_call_upstream) {
 }
 
 void BlockedCommand::watch_connection() {
-  if (has_left_ || (watch_timer_ != nullptr && watch_timer_->active()) || broken(Bug::kCloseUnseen)) return;
+  if (has_client_left_ || (watch_timer_ != nullptr && watch_timer_->active()) || broken("close-unseen"))
+    return;
   if (watch_timer_ == nullptr) {
     watch_timer_ = scheduler_.make_timer([this] {
       if (is_active_)
@@ -122,14 +126,26 @@ void BlockedCommand::watch_connection() {
   watch_timer_->start(kWatchInterval);
 }
 
-bool BlockedCommand::takes_elements() const {
+bool BlockedCommand::pops_elements() const {
   return row_->group == CommandGroup::kList || row_->group == CommandGroup::kSortedSet;
 }
 
+bool BlockedCommand::moves_element() const {
+  return row_->id == CommandId::kBlmove || row_->id == CommandId::kBrpoplpush;
+}
+
+void BlockedCommand::record_unsent_pop(std::string_view reply) {
+  if (!pops_elements() || moves_element() || is_nothing(reply) || reply.starts_with('-')) return;
+  const std::vector<std::uint32_t> positions = awaited_keys();
+  if (positions.empty()) return;
+  ++unsent_pops_;
+  unsent_key_ = std::move(args_[positions.front()]);
+}
+
 bool BlockedCommand::holds_back(std::string_view reply) {
-  if (!takes_elements() || is_nothing(reply) || reply.starts_with('-') || broken(Bug::kElementQueued))
+  if (!pops_elements() || is_nothing(reply) || reply.starts_with('-') || broken("element-queued"))
     return false;
-  if (!replies_.is_closed() && (has_left_ || replies_.queue().has_passed(ticket_))) return false;
+  if (!replies_.is_closed() && (has_client_left_ || replies_.queue().has_passed(ticket_))) return false;
   held_reply_ = reply;
   return true;
 }
@@ -142,7 +158,11 @@ void BlockedCommand::on_replies() {
   if (!held_reply_.empty() && replies_.queue().has_passed(ticket_)) release_held_reply();
 }
 
-void BlockedCommand::on_closed() {
+void BlockedCommand::on_closed(const Error& why) {
+  for (; unsent_pops_ > 0 && replies_.stream().has_dropped_output(); --unsent_pops_) {
+    backend_.upstream().report_lost_elements(
+        unsent_key_, fmt::format("the connection was closed before the reply was sent: {}", why.message));
+  }
   if (held_reply_.empty()) return;
   const std::vector<std::string_view> args(args_.begin(), args_.end());
   backend_.upstream().put_back(args, std::exchange(held_reply_, {}), [] {});
@@ -150,12 +170,13 @@ void BlockedCommand::on_closed() {
 
 void BlockedCommand::end() {
   if (!held_reply_.empty()) return release_held_reply();
-  has_left_ ? backend_.upstream().leave_wait(ticket_) : backend_.upstream().end_wait(ticket_);
+  has_client_left_ ? backend_.upstream().leave_wait(ticket_) : backend_.upstream().end_wait(ticket_);
 }
 
-// The connection closes when the element is back, so a client that waits for the end then finds it.
+// Pushes a popped element back for a client that has left. The connection is closed only after the element is
+// back, so a client that waits for the close then finds the element.
 bool BlockedCommand::put_back(std::string_view reply) {
-  if (args_.empty()) return false;  // it was refused at once
+  if (args_.empty()) return false;  // The command was refused immediately.
   const auto close = guard_.wrap([this] {
     client_.close_after_reply = true;
     replies_.release();
@@ -166,22 +187,24 @@ bool BlockedCommand::put_back(std::string_view reply) {
 }
 
 std::string_view BlockedCommand::on_reply(Ticket /*ticket*/, std::string_view reply) {
-  scheduler_.destroy_later(std::move(timer_));
+  scheduler_.destroy_later(std::move(timeout_timer_));
   scheduler_.destroy_later(std::move(watch_timer_));
-  // The loop may not have come to the client's socket yet, or may have stopped reading it.
-  if (takes_elements() && !has_left_ && !broken(Bug::kCloseUnseen) && replies_.stream().has_peer_left())
-    has_left_ = is_finishing_ = true;
-  const bool is_put_back = has_left_ && put_back(reply);
+  // The client may have left unnoticed: the loop may not have polled its socket yet, or may have stopped
+  // reading it.
+  if (pops_elements() && !has_client_left_ && !broken("close-unseen") && replies_.stream().has_peer_left())
+    has_client_left_ = is_finishing_ = true;
+  const bool is_put_back = has_client_left_ && put_back(reply);
+  if (!is_put_back) record_unsent_pop(reply);
   args_ = std::vector<std::string>();
   is_active_ = client_.is_waiting = false;
   if (is_put_back) return {};
   replies_.release(/*resume=*/false);
   if (!is_nothing(reply)) return reply;
   if (is_finishing_) {
-    client_.close_after_reply = true;  // earlier commands are still answered
+    client_.close_after_reply = true;  // Earlier commands are still answered.
     return {};
   }
-  return with_error_ ? "-UNBLOCKED client unblocked via CLIENT UNBLOCK\r\n" : reply;
+  return unblocks_with_error_ ? "-UNBLOCKED client unblocked via CLIENT UNBLOCK\r\n" : reply;
 }
 
 }  // namespace ringhold

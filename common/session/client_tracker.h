@@ -1,5 +1,6 @@
-// ClientTracker: carries out a client's CLIENT TRACKING, CACHING, GETREDIR and TRACKINGINFO, and records its
-// reads. Created for the client's first such command. The rules are in common/tracking/README.md.
+// ClientTracker: executes a client's CLIENT TRACKING, CACHING, GETREDIR and TRACKINGINFO, and records the
+// keys that the client reads. It is created for the first of these commands. The rules are in
+// common/tracking/README.md.
 #pragma once
 
 #include "common/process/config_table.h"
@@ -14,7 +15,7 @@ inline bool is_about_tracking(const CommandRow& row) {
          row.id == CommandId::kClientGetredir || row.id == CommandId::kClientTrackinginfo;
 }
 
-// tracking-table-max-keys. The table must outlive it.
+// Returns the CONFIG parameter tracking-table-max-keys. `keys` must outlive the parameter.
 ConfigParameter tracked_keys_parameter(TrackedKeys& keys);
 
 class ClientTracker final : private TrackedKeys::Cache, private SubscriptionHandler {
@@ -24,27 +25,28 @@ class ClientTracker final : private TrackedKeys::Cache, private SubscriptionHand
       : environment_(environment), client_(client), replies_(replies), upstream_(upstream) {}
   ~ClientTracker() override { keys_.leave(client_.id); }
 
-  // Precondition: is_about_tracking(row).
+  // Executes CLIENT TRACKING or a related subcommand. Precondition: is_about_tracking(row).
   void execute(const CommandRow& row, Args args);
-  void turn_off() { adopt({}); }
-  // CLIENT CACHING was queued. YES counts for the whole transaction, whose reads are executed first.
+  void turn_off() { apply_options({}); }
+  // Called when CLIENT CACHING is queued in a transaction. YES applies to the whole transaction, because its
+  // reads are executed before its connection commands.
   void on_caching_queued(Args args);
-  // Call it when the backend has taken a command that does not block.
+  // Call this when the backend has accepted a command that does not block.
   void on_executed(const CommandRow& row, Args args);
   // Ends the effect of CLIENT CACHING.
   void end_command() {
-    if (is_exception_) set_exception(false);
+    if (is_caching_overridden_) set_caching_override(false);
   }
   void on_replies() { queue_.on_replies(); }
   std::size_t held_bytes() const { return queue_.held_bytes(); }
 
  private:
-  void change(Args args);
-  void adopt(TrackingOptions options);
+  void change_tracking(Args args);
+  void apply_options(TrackingOptions options);
   void confirm(std::string_view reply);
   void choose_caching(std::string_view word);
-  void set_exception(bool is_exception);
-  void describe() const;
+  void set_caching_override(bool is_overridden);
+  void write_tracking_info() const;
 
   void invalidate(std::string_view key, std::uint64_t mark) override { queue_.add({&key, 1}, mark); }
   void invalidate_all() override;
@@ -60,16 +62,21 @@ class ClientTracker final : private TrackedKeys::Cache, private SubscriptionHand
   TrackedKeys& keys_ = upstream_.tracked_keys();
   InvalidationQueue queue_{environment_, client_, replies_};
   TrackingOptions options_;
-  bool is_exception_ = false;       // by CLIENT CACHING
-  bool has_read_ = false;           // since everything was last invalidated
-  std::uint64_t last_read_ = 0;     // its mark
-  std::uint64_t last_command_ = 0;  // the mark of the last command that does not block
-  Ticket ticket_ = 0;               // of CLIENT TRACKING, which is answered when the shards know its prefixes
-  // The subscriptions of the prefixes have these ids; `missing_` of them are not confirmed.
-  std::uint64_t first_id_ = 0;
-  std::uint64_t end_id_ = 0;
-  std::size_t missing_ = 0;
-  std::string error_;
+  // True if CLIENT CACHING has overridden the default for the next command.
+  bool is_caching_overridden_ = false;
+  bool has_read_ = false;  // True if the client has read a key since all keys were last invalidated.
+  // The position in the reply queue (ReplyQueue::mark) after the client's last read.
+  std::uint64_t last_read_mark_ = 0;
+  // The position in the reply queue after the last command that does not block.
+  std::uint64_t last_command_mark_ = 0;
+  Ticket ticket_ = 0;  // The ticket of CLIENT TRACKING, which is answered once the shards know its prefixes.
+  // The subscriptions for the BCAST prefixes have the ids from first_subscription_id_ up to
+  // end_subscription_id_. unconfirmed_count_ is the number of these subscriptions that the shards have not
+  // confirmed yet.
+  std::uint64_t first_subscription_id_ = 0;
+  std::uint64_t end_subscription_id_ = 0;
+  std::size_t unconfirmed_count_ = 0;
+  std::string subscription_error_;
   Guard guard_;
 };
 

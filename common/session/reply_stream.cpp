@@ -12,7 +12,8 @@ namespace ringhold {
 
 namespace {
 
-// By the row that the client has sent. A script or transaction may have written.
+// Returns true if the command certainly changes no data. `row` is the command as the client sent it. A script
+// or a transaction is assumed to have written.
 bool changes_nothing(const CommandRow& row) {
   return row.has(kReadOnly) || (!row.is_for_shards() && row.id != CommandId::kExec && !is_script(row));
 }
@@ -51,7 +52,8 @@ void ReplyStream::complete(Ticket ticket, std::string_view reply) {
 
 bool ReplyStream::send_large(Ticket ticket, std::string_view& reply) {
   const ReplyQueue::Waiting& waiting = queue_.waiting(ticket);
-  // What a write has removed exists only in its reply. The clients that hold most then make room.
+  // The reply to a write is never replaced, because data that the write removed exists only in that reply.
+  // Instead, the clients that hold the most memory are closed.
   if (!waiting.muted && !stream_->reserve(reply.size()) && changes_nothing(*waiting.row))
     reply = reply_too_large(true);
   if (!queue_.is_next(ticket)) return false;
@@ -75,13 +77,13 @@ void ReplyStream::record_slow(Ticket ticket, Args args) {
 }
 
 void ReplyStream::release(bool resume) {
-  INVARIANT(holds_ > 0);
-  --holds_;
+  INVARIANT(hold_count_ > 0);
+  --hold_count_;
   if (resume) owner_.resume();
 }
 
 ByteBuffer& ReplyStream::erase_written() {
-  buffer_->truncate(start_);
+  buffer_->truncate(reply_start_);
   return *buffer_;
 }
 
@@ -92,19 +94,19 @@ void ReplyStream::write_fatal(std::string_view text) {
 }
 
 void ReplyStream::write_slowly(std::unique_ptr<ReplySource> source) {
-  INVARIANT(buffer_ == &stream_->output() && slow_ == nullptr);
-  slow_ = std::move(source);
+  INVARIANT(buffer_ == &stream_->output() && slow_reply_ == nullptr);
+  slow_reply_ = std::move(source);
 }
 
 void ReplyStream::write_slow_piece() {
   ByteBuffer& out = stream_->output();
   const std::size_t before = out.size();
   ReplyWriter writer(out, client_.version);
-  if (!slow_->write_some(writer, limits::kSlowReplyPieceBytes)) slow_.reset();
+  if (!slow_reply_->write_some(writer, limits::slow_reply_piece_bytes)) slow_reply_.reset();
   stats_.record_output(out.size() - before);
-  if (slow_ != nullptr || after_slow_.empty()) return;
-  out.append(after_slow_.view());
-  after_slow_ = ByteBuffer();
+  if (slow_reply_ != nullptr || messages_after_slow_reply_.empty()) return;
+  out.append(messages_after_slow_reply_.view());
+  messages_after_slow_reply_ = ByteBuffer();
 }
 
 ByteBuffer& ReplyStream::begin_compound() {
@@ -130,10 +132,10 @@ void ReplyStream::end_compound() {
   send_messages(messages);
 }
 
-// Where messages wait for the end of a reply; null if they can leave.
+// Returns the buffer in which messages wait for the end of a reply, or null if they can be sent now.
 ByteBuffer* ReplyStream::message_buffer() {
   if (compound_ != nullptr) return &compound_->messages;
-  return slow_ != nullptr && !broken(Bug::kPushInsideReply) ? &after_slow_ : nullptr;
+  return slow_reply_ != nullptr && !broken("push-inside-reply") ? &messages_after_slow_reply_ : nullptr;
 }
 
 void ReplyStream::send_messages(std::span<const std::string_view> pieces) {
@@ -147,7 +149,8 @@ void ReplyStream::send_messages(std::span<const std::string_view> pieces) {
 
 void ReplyStream::push(std::span<const std::string_view> pieces) {
   if (closed_) return;
-  // A large reply that is on its way says nothing about how the client reads.
+  // Count only the bytes of Pub/Sub messages, because a large reply in transit does not show that the client
+  // reads slowly.
   pushed_bytes_ = std::min(pushed_bytes_, unsent_with_messages()) + size_of_pieces(pieces);
   stats_.record_output(size_of_pieces(pieces));
   if (pushed_bytes_ <= limits::kMessagesWaitingMax) return send_messages(pieces);
@@ -174,17 +177,19 @@ void ReplyStream::close_for_memory() {
 }
 
 std::size_t ReplyStream::unsent_with_messages() const {
-  return stream_->unsent() + after_slow_.size() + (compound_ != nullptr ? compound_->messages.size() : 0);
+  return stream_->unsent() + messages_after_slow_reply_.size() +
+         (compound_ != nullptr ? compound_->messages.size() : 0);
 }
 
 std::size_t ReplyStream::held_bytes() const {
-  return queue_.bytes() + (slow_ != nullptr ? slow_->held() + after_slow_.capacity() : 0) +
+  return queue_.bytes() +
+         (slow_reply_ != nullptr ? slow_reply_->held() + messages_after_slow_reply_.capacity() : 0) +
          (compound_ != nullptr ? compound_->reply.capacity() + compound_->messages.capacity() : 0);
 }
 
 void ReplyStream::clear() {
   queue_.clear();
-  slow_.reset();
+  slow_reply_.reset();
 }
 
 }  // namespace ringhold

@@ -14,7 +14,7 @@ namespace {
 
 // The end of a connection arrives behind all that its client has sent, so that has to be read.
 std::size_t blocked_input_max(const BufferMemory& memory, std::size_t usual) {
-  return memory.is_tight() || broken(Bug::kCloseUnseen) ? limits::kInputWhileWaitingMax : usual;
+  return memory.is_tight() || broken("close-unseen") ? limits::kInputWhileWaitingMax : usual;
 }
 
 }  // namespace
@@ -39,7 +39,7 @@ RespSession::RespSession(std::uint64_t id, const Address& local, std::unique_ptr
   client_.certificate_key = peer.key_hash;
   client_.database = client_.first_database = environment_.first_database;
   if (!environment_.pages.is_health_only) environment_.users.log_in(client_);
-  runner_.follow_tenant();
+  runner_.update_tenant();
   client_.connected_at = client_.last_active_at = world().clock.turn_time();
   environment_.stats.record_connection();
   set_bulk_bytes_max(limits::kBulkBytesMax);
@@ -76,7 +76,7 @@ void RespSession::set_bulk_bytes_max(std::size_t bytes_max) {
 
 void RespSession::on_users_changed(bool are_first) {
   if (replies_.is_closed()) return;
-  if (broken(Bug::kDeletedUserStays) && !environment_.users.has_user(client_.user)) return;
+  if (broken("deleted-user-stays") && !environment_.users.has_user(client_.user)) return;
   const Role role = client_.role;
   const TenantId tenant = client_.tenant_id;
   const acl::UserPtr rules = client_.rules;
@@ -149,7 +149,7 @@ void RespSession::on_closed(const Error& why) {
   log::debug("client {} id={} closed: {}", client_.address.text(), client_.id, why.message);
   gone_ = true;
   replies_.close();
-  if (BlockedCommand* blocked = runner_.blocked()) blocked->on_closed();
+  runner_.on_closed(why);
   on_gone();
   replies_.clear();
   environment_.owner.on_session_closed(*this);
@@ -172,7 +172,10 @@ void RespSession::resume() {
   if (processing_ || gone_) return;
   processing_ = true;
   waiting_ = false;
-  if (stream_->unsent() == 0) answered_ = consumed_;
+  if (stream_->unsent() == 0) {
+    answered_ = consumed_;
+    runner_.on_output_sent();
+  }
   if (replies_.is_writing_slowly()) write_slow_reply();
   // One allocation instead of several, each twice as large as the last.
   stream_->output().prepare(output_expected_);

@@ -15,7 +15,7 @@ void TrackedKeys::clear() {
   table_.remove_if([](Slot /*slot*/) { return true; }, [](const TrackingTable::Entry& /*entry*/) {});
 }
 
-void TrackedKeys::tell(std::string_view key, TrackingTable::Reader client) const {
+void TrackedKeys::notify_reader(std::string_view key, TrackingTable::Reader client) const {
   if (const auto cache = caches_.find(client.id); cache != caches_.end())
     cache->second->invalidate(key, client.mark);
 }
@@ -29,17 +29,18 @@ void TrackedKeys::on_invalidations(std::string_view encoded) {
   for (const Invalidation& one : all) {
     const TrackingTable::Entry* entry = table_.find(one.database, one.key);
     if (entry == nullptr) continue;
-    // The writer keeps its entry, which may be that of a read behind the write.
+    // The client that wrote the key with NOLOOP stays registered as a reader, because it may have read the
+    // key again after its write.
     std::optional<TrackingTable::Reader> writer;
     for (const TrackingTable::Reader& client : entry->readers) {
       if (client.id == one.writer) {
         writer = client;
       } else {
-        tell(one.key, client);
+        notify_reader(one.key, client);
       }
     }
     table_.remove(*entry);
-    if (writer && !broken(Bug::kNoloopDropsEntry)) table_.add(one.database, one.key, *writer);
+    if (writer && !broken("noloop-drops-entry")) table_.add(one.database, one.key, *writer);
   }
 }
 

@@ -122,7 +122,7 @@ void ArchiveCommands::read_log(const Call& call, const Done& done) {
       return reply_error(done, fmt::format("{} the log does not go on behind that entry", kArchiveGap));
     reply_bytes(done, encode_log_range({applied, std::move(*entries)}));
   };
-  replica()->archive_access().read_applied({{*index}, {*term}}, limits::kArchiveReadBytes, answer);
+  replica()->archive_access().read_applied({{*index}, {*term}}, limits::archive_read_bytes, answer);
 }
 
 void ArchiveCommands::begin_snapshot(const Call& call, const Done& done) {
@@ -191,7 +191,7 @@ void ArchiveCommands::list_flushes(const Done& done) {
   reply_bytes(done, raft_io::encode_kept_list(list));
 }
 
-// Each replica cuts its log into other segments, so a reader must not go on at the next leader.
+// Each replica divides its log into different segments, so a reader must not continue at a new leader.
 void ArchiveCommands::read_flushed(const Call& call, const Done& done) {
   const std::optional<std::uint64_t> offset = parse_uint64(call.args[5]);
   if (!offset) return reply_error(done, kMalformedArchive);
@@ -203,7 +203,7 @@ void ArchiveCommands::read_flushed(const Call& call, const Done& done) {
                                          kArchiveNoSnapshot));
   replica()->on_kept_file_read();
   world_.disk.read_range(
-      replica()->kept().path_of(name), std::min(*offset, *total), limits::kArchiveReadBytes,
+      replica()->kept().path_of(name), std::min(*offset, *total), limits::archive_read_bytes,
       guard_.wrap([done, total = *total](const Result<std::string>& bytes) {
         bytes ? reply_range(done, *bytes, total)
               : reply_error(done, fmt::format("{} {}", kArchiveNoSnapshot, bytes.error().message));
@@ -212,7 +212,7 @@ void ArchiveCommands::read_flushed(const Call& call, const Done& done) {
 
 void ArchiveCommands::tick() {
   std::erase_if(readers_, [now = world_.clock.turn_time()](const auto& reader) {
-    return !reader.second.served->may_stay(now - reader.second.used_at);
+    return !reader.second.served->should_keep(now - reader.second.used_at);
   });
 }
 

@@ -1,5 +1,6 @@
-// The backup of a cache, which goes to an archiver instead of a disk. The walk goes on as the archiver reads.
-// If it reads so slowly that too many old values pile up, the walk is given up: writes never wait for it.
+// The backup of a cache, streamed to an archiver instead of a disk. The scan of the keys advances as the
+// archiver reads. Writes never wait for it: if the archiver is so slow that too many old values pile up, the
+// backup is abandoned.
 #include <algorithm>
 #include <utility>
 
@@ -22,7 +23,7 @@ class CacheStream final : public ServedSnapshot {
     options.log_time = [&shard] { return shard.log_time(); };
     options.walk_after_flush = true;
     options.is_settled = [&shard] { return !shard.work().is_busy(); };
-    options.open_stream = [this] { return std::make_unique<Inlet>(*this); };
+    options.open_stream = [this] { return std::make_unique<StreamFile>(*this); };
     job_ = std::make_unique<BackupJob>(world, shard.store(), std::move(options));
     job_->start(BackupJob::Pace::kHurry, [this](const Result<void>& /*outcome*/) { is_written_ = true; });
   }
@@ -32,18 +33,18 @@ class CacheStream final : public ServedSnapshot {
     bytes_.consume(offset - offset_);
     offset_ = offset;
     make_room();
-    done(
-        Range{bytes_.view().substr(0, limits::kArchiveReadBytes), is_written_ ? offset_ + bytes_.size() : 0});
+    done(Range{bytes_.view().substr(0, limits::archive_read_bytes),
+               is_written_ ? offset_ + bytes_.size() : 0});
   }
-  bool may_stay(std::chrono::microseconds idle) override {
+  bool should_keep(std::chrono::microseconds idle) override {
     return idle < limits::kArchiveStreamIdleMax && !job_->writes_must_wait();
   }
 
  private:
-  // The job only appends.
-  class Inlet final : public WritableFile {
+  // An in-memory buffer that takes the place of the backup file. The backup only ever appends to it.
+  class StreamFile final : public WritableFile {
    public:
-    explicit Inlet(CacheStream& stream) : stream_(stream) {}
+    explicit StreamFile(CacheStream& stream) : stream_(stream) {}
     void append(std::string bytes, DiskDone done) override {
       stream_.bytes_.append(bytes);
       stream_.appended_ = std::move(done);
@@ -60,7 +61,8 @@ class CacheStream final : public ServedSnapshot {
     CacheStream& stream_;
   };
 
-  // The job makes the next bytes while the last ones are being read.
+  // Completes the pending append if the buffer has room. So the next bytes of the backup are produced while
+  // the previous bytes are being read.
   void make_room() {
     if (appended_ && bytes_.size() <= limits::kBackupAppendBytes)
       scheduler_.post([done = std::exchange(appended_, nullptr)] { done({}); });
@@ -68,7 +70,7 @@ class CacheStream final : public ServedSnapshot {
 
   Scheduler& scheduler_;
   ByteBuffer bytes_;
-  std::uint64_t offset_ = 0;  // of bytes_
+  std::uint64_t offset_ = 0;  // The offset of `bytes_` in the backup file.
   DiskDone appended_;
   bool is_written_ = false;
   std::unique_ptr<BackupJob> job_;

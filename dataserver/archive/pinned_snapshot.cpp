@@ -1,4 +1,4 @@
-// A replica's snapshot, which stays on its disk while an archiver reads it.
+// A replica's snapshot file, which is kept on disk for as long as an archiver is reading it.
 #include <optional>
 
 #include "common/base/guard.h"
@@ -27,14 +27,14 @@ class PinnedSnapshot final : public ServedSnapshot {
     if (!snapshot_) return done(Range{});
     const std::uint64_t total = snapshot_->bytes;
     if (offset >= total) return done(Range{{}, total});
-    access_.read_snapshot(*snapshot_, offset, limits::kArchiveReadBytes,
+    access_.read_snapshot(*snapshot_, offset, limits::archive_read_bytes,
                           [total, done](const raft::Payload& bytes) {
                             if (bytes == nullptr || bytes->empty())
                               return done(Error{"its file cannot be read"});
                             done(Range{*bytes, total});
                           });
   }
-  bool may_stay(std::chrono::microseconds idle) override { return idle < limits::kArchiveIdleMax; }
+  bool should_keep(std::chrono::microseconds idle) override { return idle < limits::kArchiveIdleMax; }
 
  private:
   raft_io::ArchiveAccess& access_;

@@ -11,18 +11,18 @@
 #include "dataserver/backup/backup_records.h"
 #include "dataserver/backup/field_items.h"
 #include "dataserver/backup/stream_items.h"
-#include "dataserver/store/documents.h"
-#include "dataserver/store/hash_editor.h"
-#include "dataserver/store/lists.h"
-#include "dataserver/store/sets.h"
-#include "dataserver/store/streams.h"
-#include "dataserver/store/zsets.h"
+#include "dataserver/store/types/documents.h"
+#include "dataserver/store/types/hash/hash_editor.h"
+#include "dataserver/store/types/list/lists.h"
+#include "dataserver/store/types/set/sets.h"
+#include "dataserver/store/types/stream/streams.h"
+#include "dataserver/store/types/zset/zsets.h"
 
 namespace ringhold {
 
 namespace {
 
-// Before every deadline.
+// A time that precedes every expiry time, so that no key counts as expired.
 constexpr UnixMs kNoTime = 0;
 
 bool edit_string(Store& store, const HashedKey& key, Place& place, const ValueEdit& edit) {
@@ -143,7 +143,8 @@ bool edit_stream_value(CountedHeap& heap, StreamValue& stream, const ValueEdit& 
     case ValueEdit::kAddEntry:
       if (id <= stream.top_id() || !StreamFields::check(edit.value)) return false;
       stream.add(heap, {id, edit.value});
-      // Its kMarks may come with the next piece, and a snapshot in between must be consistent.
+      // Update the stream's last ID here. The kMarks edit that sets this ID may arrive only with the next
+      // message of the migration, and a snapshot taken before then must be consistent.
       stream.marks.last = std::max(stream.marks.last, id);
       return true;
     case ValueEdit::kRemoveEntry:
@@ -242,8 +243,9 @@ std::optional<EditedKey> read_edited_key(WireReader& in) {
 UnixMs shifted_deadline(UnixMs deadline, UnixMs later, ReleaseLevel level) {
   UnixMs shifted = 0;
   if (!__builtin_add_overflow(deadline, later, &shifted)) return std::max(shifted, kLongAgo);
-  // Replicas of earlier releases let the sum wrap around, and so the key expires.
-  const bool wraps = level < kLevelOfMovedTimes || broken(Bug::kMovedDeadlineOverflows);
+  // Replicas of earlier releases let the sum overflow, so that the key expires. An old log must replay in the
+  // same way.
+  const bool wraps = level < kLevelOfMovedTimes || broken("moved-deadline-overflows");
   return wraps ? kLongAgo : std::numeric_limits<UnixMs>::max();
 }
 

@@ -12,7 +12,8 @@
 #include "common/reactor/disk_share.h"
 #include "dataserver/backup/read_back.h"
 #include "dataserver/backup/restore.h"
-#include "dataserver/store/stream_value.h"
+#include "dataserver/store/keyspace/backup_walk.h"
+#include "dataserver/store/types/stream/stream_value.h"
 
 namespace ringhold {
 
@@ -30,7 +31,7 @@ BackupJob::~BackupJob() {
 }
 
 void BackupJob::end_walk() {
-  if (std::exchange(is_walking_, false)) store_.end_backup();
+  if (std::exchange(is_walking_, false)) store_.backup_walk().end();
 }
 
 template <typename Callback>
@@ -111,7 +112,7 @@ void BackupJob::go_on() {
 // Another job may be walking.
 void BackupJob::clear_some() {
   if (!is_store_ready()) {
-    if (!store_.backup_running()) store_.clear_backup_slice(limits::kBackupClearEntries);
+    if (!store_.backup_walk().is_running()) store_.backup_walk().clear_slice(limits::kBackupClearEntries);
     timer_->start(limits::kBackupPause);
     return;
   }
@@ -122,7 +123,7 @@ void BackupJob::create() {
   state_ = State::kCreating;
   if (options_.open_stream) return on_created(options_.open_stream());
   replacement_ = FileReplacement(world_.disk, options_.path);  // a link may lead elsewhere by now
-  world_.disk.create_file(replacement_.aside(), guarded(&BackupJob::on_created));
+  world_.disk.create_file(replacement_.temporary_path(), guarded(&BackupJob::on_created));
 }
 
 void BackupJob::on_created(Result<std::unique_ptr<WritableFile>> file) {
@@ -155,7 +156,7 @@ void BackupJob::begin_walk() {
   if (options_.disk_share != nullptr) options_.disk_share->begin_save();
   if (!flushed_) {
     take_point();
-    store_.begin_backup(*this);
+    store_.backup_walk().begin(*this);
     is_walking_ = true;
   }
   writer_->append(pending_, ChunkKind::kHeader, encode_backup_header(header_));
@@ -180,7 +181,7 @@ void BackupJob::take_point() {
 }
 
 BackupKey BackupJob::about_key(const Entry& entry, Database database) const {
-  const UnixMs deadline = broken(Bug::kDeadlineLost) ? kNoDeadline : entry.deadline();
+  const UnixMs deadline = broken("deadline-lost") ? kNoDeadline : entry.deadline();
   return {entry.type(), deadline, entry.idle_s(point_), database, entry.has_field_deadlines()};
 }
 
@@ -195,25 +196,25 @@ bool BackupJob::is_left_out(const Entry& entry, Database database) const {
   return entry.is_due(point_) && !held_databases_.has(database) && entry.is_due(due_at(entry, database));
 }
 
-Walked BackupJob::write_entry(const Entry& entry, Database database) {
-  if (is_left_out(entry, database)) return Walked::kGoOn;
+VisitResult BackupJob::write_entry(const Entry& entry, Database database) {
+  if (is_left_out(entry, database)) return VisitResult::kContinue;
   ++keys_;
   const BackupKey about = about_key(entry, database);
-  const bool is_large = expanded_bytes(entry) > limits::kBackupPartBytes;
+  const bool is_large = expanded_bytes(entry) > limits::backup_part_bytes;
   if (is_large && entry.payload() == Payload::kTable) {
     large_.emplace_back(next_value_++, about, entry, held_, due_at(entry, database));
-    return Walked::kEnough;
+    return VisitResult::kEnough;
   }
   if (is_large) {
     write_in_parts(entry, about);
-    return Walked::kEnough;
+    return VisitResult::kEnough;
   }
   encoder_.begin_record(about, entry.key());
   visit_items(
       entry, [this](std::string_view item) { encoder_.item(item); }, due_at(entry, database));
   encoder_.end_record();
-  if (encoder_.bytes() >= limits::kBackupChunkBytes) seal_entries();
-  return encoder_.empty() ? Walked::kEnough : Walked::kGoOn;
+  if (encoder_.bytes() >= limits::backup_chunk_bytes) seal_entries();
+  return encoder_.empty() ? VisitResult::kEnough : VisitResult::kContinue;
 }
 
 void BackupJob::seal_entries() {
@@ -229,7 +230,7 @@ void BackupJob::pile_up() {
   piled_bytes_ += pending_.size();
   piled_.push_back(std::move(pending_));
   pending_ = std::string();
-  pending_.reserve(limits::kBackupAppendBytes + 2 * limits::kBackupChunkBytes);
+  pending_.reserve(limits::kBackupAppendBytes + 2 * limits::backup_chunk_bytes);
 }
 
 void BackupJob::drop_pending() {
@@ -263,7 +264,7 @@ void BackupJob::write_large() {
     large.parts.write(*writer_, pending_, /*is_last=*/false);
     return pile_up();
   }
-  const bool more = large.items.read(limits::kBackupChunkBytes,
+  const bool more = large.items.read(limits::backup_chunk_bytes,
                                      [&large](std::string_view item) { large.parts.item(item); });
   large.parts.write(*writer_, pending_, !more);
   if (!more) large_.pop_front();
@@ -301,8 +302,8 @@ void BackupJob::walk_some() {
     }
     if (!large_.empty()) {
       write_large();
-    } else if (!store_.backup_slice(
-                   limits::kBackupSliceEntries,
+    } else if (!store_.backup_walk().slice(
+                   limits::backup_slice_entries,
                    [this](const Entry& entry, Database database) { return write_entry(entry, database); }) &&
                large_.empty()) {
       end_walk();  // not before the last large value is written: FLUSHALL is of interest until then
@@ -401,7 +402,7 @@ bool BackupJob::may_skip_pause() {
 void BackupJob::sync() {
   if (options_.open_stream) return end({});
   state_ = State::kSyncing;
-  if (broken(Bug::kBackupNotSynced)) {
+  if (broken("backup-not-synced")) {
     file_.reset();
     return name();
   }
@@ -425,11 +426,11 @@ void BackupJob::read_back_some() {
   for (int steps = 0; steps < steps_max || has_time(began); ++steps) {
     if (read_back_->wants_bytes()) {
       is_reading_ = true;
-      std::size_t bytes = limits::kBackupReadBytes;
+      std::size_t bytes = limits::backup_read_bytes;
       if (options_.disk_share != nullptr) bytes = std::min(bytes, options_.disk_share->begin_slice());
       if (granted_.count() > 0) bytes = granted_bytes_max();
       spend_time(began);
-      return world_.disk.read_range(replacement_.aside(), read_back_->offset(), bytes,
+      return world_.disk.read_range(replacement_.temporary_path(), read_back_->offset(), bytes,
                                     guarded(&BackupJob::on_read));
     }
     if (const Result<void> good = read_back_->step(); !good) {
@@ -493,7 +494,7 @@ void BackupJob::fail(const Error& why) {
   figures_.failure = why.message;
   // The next attempt makes this file again: it must not lose it to our removal.
   const Error failure{fmt::format("the backup failed, and the previous one was kept: {}", why.message)};
-  world_.disk.remove_file(replacement_.aside(),
+  world_.disk.remove_file(replacement_.temporary_path(),
                           guard_.wrap([this, failure](const Result<void>& /*outcome*/) { end(failure); }));
 }
 
@@ -548,7 +549,7 @@ void BackupJob::end(const Result<void>& outcome) {
 
 // What is set aside may grow to a tenth of the data, or to the least bound if that is more.
 std::size_t BackupJob::set_aside_bytes_max() const {
-  return std::max<std::size_t>(limits::kBackupSetAsideBytesMin, store_.used_bytes() / 10);
+  return std::max<std::size_t>(store_.memory_limits().backup_set_aside_bytes_min, store_.used_bytes() / 10);
 }
 
 std::size_t BackupJob::granted_bytes_max() const {

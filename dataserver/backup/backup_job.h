@@ -6,7 +6,7 @@
 // `clear` removes the marks that an abandoned job left. The walk goes in slices: some keys, an append to the
 // disk, a pause. So does the check of what was written (ReadBack).
 //
-// A key that changes before it was written is written at once with its old value (Store::begin_backup), which
+// A key that changes before it was written is written at once with its old value (BackupWalk::begin), which
 // is kept in memory until it is on disk. Large values are read by an ItemReader, and written in parts. The
 // memory for old values is bounded: see writes_must_wait(). If anything fails, FILE.new is removed, FILE is
 // unchanged, and the server continues.
@@ -36,11 +36,12 @@
 #include "dataserver/backup/backup_records.h"
 #include "dataserver/backup/item_reader.h"
 #include "dataserver/backup/part_writer.h"
+#include "dataserver/store/keyspace/backup_walk.h"
 #include "dataserver/store/store.h"
 
 namespace ringhold {
 
-class DiskShare;
+class SnapshotThrottle;
 class ReadBack;
 
 class BackupJob final : private BackupObserver {
@@ -70,7 +71,7 @@ class BackupJob final : private BackupObserver {
     // is then only a name for the log.
     std::function<std::unique_ptr<WritableFile>()> open_stream;
     // If set, the file is written and read back in the slices that it allows.
-    DiskShare* disk_share = nullptr;
+    SnapshotThrottle* disk_share = nullptr;
   };
   BackupJob(World world, Store& store, Options options);
   ~BackupJob() override;
@@ -131,7 +132,9 @@ class BackupJob final : private BackupObserver {
   void on_flush() override;
 
   void begin();
-  bool is_store_ready() const { return !store_.backup_running() && store_.backup_cleared(); }
+  bool is_store_ready() const {
+    return !store_.backup_walk().is_running() && store_.backup_walk().is_cleared();
+  }
   void clear_some();
   void create();
   void begin_walk();
@@ -164,7 +167,7 @@ class BackupJob final : private BackupObserver {
   bool is_left_out(const Entry& entry, Database database) const;
   // The key, or fields of it, are left out if they are due at this time.
   UnixMs due_at(const Entry& entry, Database database) const;
-  Walked write_entry(const Entry& entry, Database database);
+  VisitResult write_entry(const Entry& entry, Database database);
   void write_in_parts(const Entry& entry, const BackupKey& about);
   // Writes the next part of the first pending large value.
   void write_large();

@@ -1,5 +1,5 @@
-// BackupReading: goes through the chunks of one backup file, verifies their order and totals, and hands on
-// their records.
+// BackupReading reads the chunks of one backup file, verifies their order and totals, and passes their
+// records to a callback.
 #pragma once
 
 #include <cstdint>
@@ -14,33 +14,34 @@ namespace ringhold {
 
 class BackupReading {
  public:
-  BackupReading(ChunkReader reader, TakeRecord take) : reader_(std::move(reader)), take_(std::move(take)) {}
+  BackupReading(ChunkReader reader, TakeRecord take)
+      : reader_(std::move(reader)), on_record_(std::move(take)) {}
 
-  // Reads one chunk. Errors say what is wrong, and at which byte. Precondition: !is_finished().
+  // Reads one chunk. An error says what is wrong, and at which byte. Precondition: !is_finished().
   Result<void> next();
   bool is_finished() const { return finished_; }
   const ChunkReader& chunks() const { return reader_; }
-  // Of what has been read so far.
+  // Returns the summary of the chunks that have been read so far.
   BackupSummary& summary() { return summary_; }
 
  private:
-  // A value whose parts are still coming.
-  struct Open {
+  // A large value that is split over several chunks, and whose last chunk has not been read yet.
+  struct PartialValue {
     BackupKey about;
     std::string key;
   };
 
   Result<void> handle(const Chunk& chunk);
-  Result<void> header(std::string_view body);
-  Result<void> entries(std::string_view body);
-  Result<void> part(std::string_view body);
-  Result<void> footer(std::string_view body, std::uint64_t bytes_before);
+  Result<void> read_header(std::string_view body);
+  Result<void> read_entries(std::string_view body);
+  Result<void> read_part(std::string_view body);
+  Result<void> read_footer(std::string_view body, std::uint64_t bytes_before);
   void count(const BackupRecord& record, bool new_key);
 
   ChunkReader reader_;
-  TakeRecord take_;
+  TakeRecord on_record_;
   BackupSummary summary_;
-  std::map<std::uint64_t, Open> open_;
+  std::map<std::uint64_t, PartialValue> partial_values_;
   bool finished_ = false;
 };
 

@@ -1,4 +1,5 @@
-// Keys packed for a transfer to another shard, or for a snapshot, in pieces of about limits::kMovePieceBytes.
+// Keys packed for a transfer to another shard, or for a snapshot, in pieces of about
+// limits::move_piece_bytes.
 // A piece has whole keys, or a part of one large value.
 #pragma once
 
@@ -14,7 +15,7 @@
 #include "common/wire/codec.h"
 #include "dataserver/backup/backup_records.h"
 #include "dataserver/backup/item_reader.h"
-#include "dataserver/store/entry.h"
+#include "dataserver/store/keyspace/entry.h"
 #include "dataserver/store/store.h"
 
 namespace ringhold {

@@ -6,7 +6,7 @@
 
 #include "common/base/bug.h"
 #include "common/wire/codec.h"
-#include "dataserver/store/streams.h"
+#include "dataserver/store/types/stream/streams.h"
 
 namespace ringhold {
 
@@ -62,8 +62,8 @@ std::string encode_stream_item(const StreamItem& item) {
     case StreamItem::Kind::kConsumer:
       return out.number(item.consumer).number(time).end(item.rest);
     case StreamItem::Kind::kProducerMarks: {
-      const auto [seconds, each_max, added, duplicates] = item.producer_marks;
-      return out.number(seconds).number(each_max).number(added).number(duplicates).end();
+      const auto [seconds, entries_per_producer_max, added, duplicates] = item.producer_marks;
+      return out.number(seconds).number(entries_per_producer_max).number(added).number(duplicates).end();
     }
     case StreamItem::Kind::kProduced:
       return out.id(item.id).bytes(item.producer).end(item.rest);
@@ -130,7 +130,7 @@ StreamReader::StreamReader(StreamValue& stream, std::size_t& held)
 StreamReader::Part& StreamReader::add_part(char kind, const ItemsById& items, std::size_t& held) {
   Part& part = parts_.emplace_back();
   part.kind = kind;
-  if (!items.empty() && (kind != kPending || !broken(Bug::kPendingLostInSnapshot)))
+  if (!items.empty() && (kind != kPending || !broken("pending-lost-in-snapshot")))
     part.items.emplace(items.list(), 0, items.size(), held);
   return part;
 }

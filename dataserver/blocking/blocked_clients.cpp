@@ -13,12 +13,13 @@
 #include "common/command/stream_options.h"
 #include "common/command/wait_time.h"
 #include "common/session/outcome.h"
+#include "dataserver/blocking/offers.h"
 #include "dataserver/blocking/stream_waits.h"
 #include "dataserver/replica/slot_locks.h"
 #include "dataserver/replica/slot_writes.h"
 #include "dataserver/replica/transaction_limits.h"
-#include "dataserver/store/lists.h"
-#include "dataserver/store/zset_view.h"
+#include "dataserver/store/types/list/lists.h"
+#include "dataserver/store/types/zset/zset_view.h"
 
 namespace ringhold {
 
@@ -27,7 +28,8 @@ namespace {
 constexpr std::string_view kReplyNotKept =
     "-UNCERTAIN an element was taken for this client, but the reply was lost and is too large to be kept\r\n";
 
-// The tag of a wake-up in the log consists of its client's id and that client's round.
+// When a woken client's command is submitted to the log, its tag consists of the client's id and
+// Client::round.
 constexpr int kRoundBits = 16;
 std::uint64_t wakeup_tag(WaitQueues::Id id, std::uint16_t round) {
   return id << kRoundBits | round;
@@ -51,7 +53,7 @@ BlockedClients::BlockedClients(const World& world, LocalShard& shard, Dispatcher
       store_(shard.store()),
       dispatcher_(dispatcher),
       takes_(world),
-      claims_timer_(world.scheduler.make_timer([this] { end_old_claims(); })),
+      offers_(std::make_unique<Offers>(*this)),
       idle_timer_(world.scheduler.make_timer([this] { wake_for_idle_entries(); })) {}
 
 BlockedClients::~BlockedClients() {
@@ -60,7 +62,7 @@ BlockedClients::~BlockedClients() {
 
 void BlockedClients::observe_store() {
   store_.observe(*this, (queues_.empty() ? Topics{} : Topics{kReadyKeys}) |
-                            (executing_ > 0 ? Topics{kChanges} : Topics{}));
+                            (executing_count_ > 0 ? Topics{kChanges} : Topics{}));
   shard_.observers().commands = queues_.empty() ? nullptr : this;
 }
 
@@ -70,7 +72,8 @@ void BlockedClients::add(const HeldRequest& held, HeldRequestHandler& handler, s
   std::vector<std::string_view> received;
   INVARIANT(decode_arguments(held.encoded, received));
   const WaitingCommand command = unwrap_waiting(*find_command(received).row, received);
-  // The next leader must know a TAKE_TURN that comes on a link.
+  // Waiting on keys of several slots depends on the level, because the next leader must also understand the
+  // internal pop command that follows.
   if (command.row == nullptr || (command.offer && shard_.state().level() < kLevelOfLocks)) {
     const std::string_view error = command.row == nullptr ? kMalformedTurn : kCrossSlotUntilUpgrade;
     outcomes_.push_back({&handler, request, ReplyStatus::kDone, encode_error(error)});
@@ -79,23 +82,23 @@ void BlockedClients::add(const HeldRequest& held, HeldRequestHandler& handler, s
   const Id id = enqueue(command, held, handler, request);
   Client& client = clients_.at(id);
   const CommandRow& row = *command.row;
-  client.looks_once = command.is_take || command.offer == OfferMode::kLook;
+  client.is_one_shot = command.is_take_turn || command.offer == OfferMode::kLook;
   client.owes_first_answer = command.offer.has_value();
   client.is_unannounced = held.is_unannounced;
-  if (command.is_take) {
+  if (command.is_take_turn) {
     queues_.wake(id);
   } else if (command.offer && row.is_write()) {
-    begin_offer(id, command);
+    offers_->begin(id, command);
   } else {
     client.runs_as_sent = queues_.queues_of(id).empty() || follows_own_write(id) || row.is_read_only() ||
                           has_wrong_type(id) || !effects_of(row, command.args).is_valid ||
-                          reads_history(id) || !why_not_waiting(id, row, command.args).empty();
+                          reads_history(id) || !error_instead_of_wait(id, row, command.args).empty();
     if (client.runs_as_sent || may_be_retry(client.stamp) || ms_until_idle(id) == 0) {
       queues_.wake(id);
     } else {
       announce(client);
-      // The elements that are there may go to clients that came earlier.
-      for (const QueueName& name : queues_.queues_of(id)) serve_newcomer(name);
+      // Existing elements may go to clients that arrived earlier.
+      for (const QueueName& name : queues_.queues_of(id)) serve_new_client(name);
     }
   }
   run_wakeups();
@@ -107,17 +110,17 @@ WaitQueues::Id BlockedClients::enqueue(const WaitingCommand& command, const Held
   const std::span<const std::string_view> args = command.args;
   std::vector<std::uint32_t> keys;
   const bool joins_later = command.offer == OfferMode::kShard;
-  // An invalid command is executed as sent, and gets its error that way.
+  // An invalid command joins no queue. It is executed unchanged, which produces its error.
   if (joins_later || !key_positions(row, args, keys)) keys.clear();
   if (row.keys.second_flags != 0 && !keys.empty()) keys.resize(1);
   const Stamp stamp = command.offer ? Stamp() : held.stamp;
-  // The client may ask again before its old connection is found to be broken.
+  // The client may retry before its old connection is known to be broken.
   if (const auto old = by_session_.find(stamp.session); old != by_session_.end()) {
     queues_.is_woken(old->second) ? record_lost_wakeup(clients_.at(old->second).stamp)
                                   : finish(old->second, ReplyStatus::kNotLeader, {});
   }
   ByteBuffer inner;
-  if (command.is_take || (command.offer && row.is_read_only())) encode_arguments(inner, args);
+  if (command.is_take_turn || (command.offer && row.is_read_only())) encode_arguments(inner, args);
   const Id id = next_id_++;
   Client& client = clients_[id] = {&handler,
                                    request,
@@ -141,7 +144,7 @@ WaitQueues::Id BlockedClients::enqueue(const WaitingCommand& command, const Held
     client.after[index] = std::min(client.after[index], reads_after(read.ids[at - keys.front()]));
   }
   if (read.claims_idle_ms && row.is_write()) {
-    idle_times_[id] = *read.claims_idle_ms;
+    min_idle_times_[id] = *read.claims_idle_ms;
     idle_timer_->start(std::chrono::milliseconds(1));
   }
   by_request_[{&handler, request}] = id;
@@ -151,10 +154,10 @@ WaitQueues::Id BlockedClients::enqueue(const WaitingCommand& command, const Held
   return id;
 }
 
-// The store does not show yet what the client has written just before. So the command follows that write
-// through the log, unless it would overtake others that wait.
+// Returns true if the command should follow the client's previous write through the log, because the store
+// does not show that write yet. This is not done if the command would overtake other waiting clients.
 bool BlockedClients::follows_own_write(Id id) {
-  if (broken(Bug::kTimeoutBeforeLook)) return false;
+  if (broken("timeout-before-look")) return false;
   const auto is_written = [&](const QueueName& name) {
     return shard_.follows_write(clients_.at(id).sender, slot_of(name.key.name, name.key.database));
   };
@@ -174,14 +177,15 @@ bool BlockedClients::has_wrong_type(Id id) {
   });
 }
 
-// A consumer's pending entries are returned at once, and count as delivered again.
+// Returns true if an XREADGROUP asks for the consumer's pending entries. Those are returned immediately, and
+// count as delivered again.
 bool BlockedClients::reads_history(Id id) const {
   return std::ranges::any_of(clients_.at(id).after,
                              [](const StreamId& after) { return after != kLastStreamId; });
 }
 
-std::string BlockedClients::why_not_waiting(Id id, const CommandRow& row,
-                                            std::span<const std::string_view> args) {
+std::string BlockedClients::error_instead_of_wait(Id id, const CommandRow& row,
+                                                  std::span<const std::string_view> args) {
   const Database database = clients_.at(id).database;
   const ShardLoader& loader = shard_.state().loader();
   if (const std::string_view why = loader.restricts() ? loader.refusal(row, database) : ""; !why.empty())
@@ -198,7 +202,7 @@ std::string BlockedClients::why_not_waiting(Id id, const CommandRow& row,
   return std::string(no_room_error(row));
 }
 
-// Such a client begins with a wake-up, which follows the earlier one in the log, has the same stamp and so
+// A retry is executed at once. It follows the earlier execution in the log and has the same stamp, so it gets
 // the same reply.
 bool BlockedClients::may_be_retry(const Stamp& stamp) {
   if (stamp.session == 0) return false;
@@ -218,9 +222,9 @@ void BlockedClients::announce(Client& client) {
   notify_soon();
 }
 
-// A wake-up is in flight, and its client will not get the result from here.
+// Records that a pop is in flight whose result this server will not deliver to the client.
 void BlockedClients::record_lost_wakeup(const Stamp& stamp) {
-  if (stamp.session == 0 || broken(Bug::kPendingTurnOverlooked)) return;
+  if (stamp.session == 0 || broken("pending-turn-overlooked")) return;
   const MonoTime now = world_.clock.turn_time();
   for (; !lost_wakeups_by_age_.empty() && now - lost_wakeups_by_age_.front().first > limits::kTurnKnownFor;
        lost_wakeups_by_age_.pop_front())
@@ -233,17 +237,19 @@ void BlockedClients::record_lost_wakeup(const Stamp& stamp) {
 void BlockedClients::on_ready(const HashedKey& key) {
   NamedKey name{database_of(key.slot), std::string(key.bytes)};
   if (!queues_.has_key(name)) return;
-  fed_streams_.erase(name);
+  incoming_entries_.erase(name);
   ready_keys_.push_back(std::move(name));
-  // on_executed() follows each command of a cache, but keys also expire and are evicted without one.
-  if (std::exchange(serves_soon_, true)) return;
+  // on_executed() is called after each command of a cache, but keys also expire and are evicted outside
+  // commands.
+  if (std::exchange(is_serve_scheduled_, true)) return;
   world_.scheduler.defer(guard_.wrap([this] {
-    serves_soon_ = false;
+    is_serve_scheduled_ = false;
     if (!shard_.is_paused() && !shard_.is_running_ahead()) serve_ready_keys();
   }));
 }
 
-// A key loses its expiry with its last element. A put-back needs the expiry that the wake-up has met.
+// A key loses its expiry time when its last element is removed. Remember the expiry that the wake-up saw, in
+// case the element is put back.
 void BlockedClients::before_change(const HashedKey& key) {
   const Entry* entry = store_.peek(key);
   if (entry != nullptr && entry->type() != ValueType::kList && entry->type() != ValueType::kZset) return;
@@ -277,26 +283,24 @@ void BlockedClients::serve_ready_keys() {
     }
     run_wakeups();
   } while (!ready_keys_.empty());
-  for (const Id id : std::exchange(decided_, {})) {
-    if (!clients_.contains(id) || queues_.is_woken(id)) continue;
-    clients_.at(id).is_shard_offer ? look_at_later_keys(id) : answer_first(id, kKeyIsEmpty);
-  }
+  offers_->answer_decided();
   run_wakeups();
   is_serving_ = false;
 }
 
 void BlockedClients::serve_queue(const QueueName& name) {
-  if (broken(Bug::kWakeupLost) || queues_.waiting(name).empty()) return;
+  if (broken("wakeup-lost") || queues_.waiting(name).empty()) return;
   name.kind == QueueKind::kStream ? serve_readers(name) : queues_.wake_for(name, count_elements(name));
 }
 
-// An offer may be declined, so its claim must not make a key look empty to a client that nobody waits before.
-// That client may time out at any moment, so it cannot wait for the claim's end as an OFFER does.
-void BlockedClients::serve_newcomer(const QueueName& name) {
-  const auto claims = claimed_.find(name);
-  if (claims == claimed_.end() || queues_.waiting(name).size() != 1) return serve_queue(name);
+// An element may be reserved for a client with keys in several slots, which may never pop it. So a reserved
+// element must not make the key look empty to an ordinary client that is first in the queue. That client
+// cannot wait for the reservation to end, because it may time out at any moment.
+void BlockedClients::serve_new_client(const QueueName& name) {
+  const std::size_t claims = offers_->claims_on(name);
+  if (claims == 0 || queues_.waiting(name).size() != 1) return serve_queue(name);
   if (const std::size_t elements = count_elements(name); elements > 0)
-    queues_.wake_for(name, elements + claims->second.count);
+    queues_.wake_for(name, elements + claims);
 }
 
 // Wakes each XREAD client for which the stream has new entries.
@@ -318,15 +322,15 @@ void BlockedClients::serve_group(const QueueName& name) {
   const HashedKey key = store_.hash(name.key.name, name.key.database);
   const GroupBacklog backlog = group_backlog(store_, key, name.group, shard_.log_time());
   const std::string_view error = backlog.error;
-  if (backlog.has_released && !idle_times_.empty()) idle_timer_->start(std::chrono::milliseconds(0));
+  if (backlog.has_released && !min_idle_times_.empty()) idle_timer_->start(std::chrono::milliseconds(0));
   if (error.empty()) return serve_queue(name);
   while (!queues_.waiting(name).empty())
     finish(queues_.waiting(name).begin()->first.second, ReplyStatus::kDone, error);
 }
 
 std::optional<std::int64_t> BlockedClients::ms_until_idle(Id id) {
-  const auto idle = idle_times_.find(id);
-  if (idle == idle_times_.end()) return std::nullopt;
+  const auto idle = min_idle_times_.find(id);
+  if (idle == min_idle_times_.end()) return std::nullopt;
   std::optional<std::int64_t> soonest;
   for (const QueueName& name : queues_.queues_of(id)) {
     if (const auto left = ms_until_claim(store_, name, idle->second, shard_.log_time()))
@@ -335,12 +339,12 @@ std::optional<std::int64_t> BlockedClients::ms_until_idle(Id id) {
   return soonest;
 }
 
-// Wakes one client of a group at a time: it may take all that is due.
+// Wakes only one client of a group at a time, because that client may take all entries that are due.
 void BlockedClients::wake_for_idle_entries() {
-  if (idle_times_.empty()) return;
+  if (min_idle_times_.empty()) return;
   std::chrono::milliseconds next = limits::kIdleEntriesLookInterval;
   std::set<QueueName> served;
-  for (const auto& [id, idle] : idle_times_) {
+  for (const auto& [id, idle] : min_idle_times_) {
     const auto left = shard_.is_paused() ? std::nullopt : ms_until_idle(id);
     if (!left) continue;
     next = std::min(next, std::chrono::milliseconds(std::max<std::int64_t>(*left, 1)));
@@ -353,23 +357,25 @@ void BlockedClients::wake_for_idle_entries() {
 
 void BlockedClients::wake_after(const CommandRow& row, std::span<const std::string_view> args,
                                 Database database) {
-  if (broken(Bug::kWakeupLost)) return;
-  for_each_pushed_key(row, args, [this, database](std::string_view key, std::size_t count) {
+  if (broken("wakeup-lost")) return;
+  const auto wake_for_key = [this, database](std::string_view key, std::size_t count) {
     for (const QueueName& name : queues_.queues_at({database, std::string(key)})) {
       // XREAD removes nothing, so its clients need the log only if a later write may remove the entry.
-      name.kind == QueueKind::kStream ? void(++fed_streams_[name.key]) : queues_.wake_first(name, count);
+      name.kind == QueueKind::kStream ? void(++incoming_entries_[name.key]) : queues_.wake_first(name, count);
     }
-  });
-  // The same holds after an XADD for the consumers of groups.
+  };
   for_each_command(row, args, [&](const CommandRow& inner, std::span<const std::string_view> words) {
-    if (inner.id != CommandId::kXadd || words.size() < 2) return;
-    if (NamedKey key{database, std::string(words[1])}; queues_.has_key(key)) ++fed_streams_[std::move(key)];
+    if (inner.id != CommandId::kXadd || words.size() < 2)
+      return for_each_pushed_key(inner, words, wake_for_key);
+    // After an XADD, the consumers of a group also need the log only if a later write may remove the entry.
+    if (NamedKey key{database, std::string(words[1])}; queues_.has_key(key))
+      ++incoming_entries_[std::move(key)];
   });
   run_wakeups();
 }
 
 void BlockedClients::wake_readers() {
-  for (const auto& [key, entries] : std::exchange(fed_streams_, {})) {
+  for (const auto& [key, entries] : std::exchange(incoming_entries_, {})) {
     for (const QueueName& name : queues_.queues_at(key)) {
       if (name.kind == QueueKind::kStreamGroup) queues_.wake_first(name, entries);
       if (name.kind != QueueKind::kStream) continue;
@@ -385,59 +391,61 @@ void BlockedClients::wake_readers() {
 
 // --- wake-ups ---
 
-// One wake-up may cause another: BLMOVE.
+// This is a loop, because serving one client may wake another, for example with BLMOVE.
 void BlockedClients::run_wakeups() {
-  if (std::exchange(is_running_, true)) return;
-  // Each of many readers gets its own copy of a large entry: the others stay woken until those are delivered.
-  while (outcome_bytes_ <= limits::kHeldRepliesBytesMax / 4) {
+  if (std::exchange(is_running_wakeups_, true)) return;
+  // Each reader gets its own copy of a large entry. To bound memory, the remaining wake-ups run after those
+  // replies have been delivered.
+  while (outcome_bytes_ <= store_.memory_limits().held_replies_bytes_max / 4) {
     const std::optional<Id> id = queues_.next_woken();
     if (!id) break;
     Client& client = clients_.at(*id);
     // Nothing is taken for a client that may be gone.
     if (client.handler == nullptr || !client.handler->is_alive() || !shard_.leads()) {
-      conclude_wakeup(*id, CommandEnd::kMoved, {});
+      finish_wakeup(*id, CommandEnd::kMoved, {});
       continue;
     }
-    if (shard_.locks().is_active() && put_off(*id)) continue;
+    if (shard_.locks().is_active() && defer_if_locked(*id)) continue;
     if (client.is_offer) {
-      make_offer(*id);
+      offers_->make(*id);
       continue;
     }
     const std::string arguments = client.arguments;
     std::vector<std::string_view> args;
     INVARIANT(decode_arguments(arguments, args));
-    if (!std::exchange(client.runs_as_sent, client.runs_as_sent && client.passes_lock))
+    if (!std::exchange(client.runs_as_sent, client.runs_as_sent && client.bypasses_lock))
       args.insert(args.begin(),
                   {command_row(CommandId::kTakeTurn).name, queues_.queues_of(*id).front().key.name});
     execute(*id, args);
   }
-  is_running_ = false;
+  is_running_wakeups_ = false;
 }
 
-bool BlockedClients::put_off(Id id) {
+bool BlockedClients::defer_if_locked(Id id) {
   if (queues_.queues_of(id).empty()) return false;
   const NamedKey& key = queues_.queues_of(id)[queues_.chosen(id)].key;
   const Slot slot = slot_of(key.name, key.database);
-  if (!shard_.locks().is_closed(slot) || broken(Bug::kWakeupUnderLock)) return false;
+  if (!shard_.locks().is_closed(slot) || broken("wakeup-under-lock")) return false;
   Client& client = clients_.at(id);
-  // The log looks for a kept reply before it looks at locks. Without one, it refuses the wake-up.
-  client.passes_lock = !client.has_no_reply && may_be_retry(client.stamp) && !broken(Bug::kRetryPutOff);
-  if (client.passes_lock) return false;
+  // The log checks for a recorded reply before it checks for locks. If there is no such reply, it refuses the
+  // wake-up.
+  client.bypasses_lock = !client.has_no_reply && may_be_retry(client.stamp) && !broken("retry-put-off");
+  if (client.bypasses_lock) return false;
   queues_.requeue(id);
-  for (const QueueName& name : queues_.queues_of(id)) put_off_[slot].keys.insert(name.key);
+  for (const QueueName& name : queues_.queues_of(id)) deferred_by_lock_[slot].keys.insert(name.key);
   if (client.is_cancelled) {
     finish(id, ReplyStatus::kDone, timeout_reply(client.resp));
     return true;
   }
   announce(client);
-  put_off_[slot].clients.insert(id);
-  if (client.is_shard_offer) serve_unlocked_keys(id);
+  deferred_by_lock_[slot].clients.insert(id);
+  if (client.is_shard_offer) offers_->serve_unlocked_keys(id);
   return true;
 }
 
 void BlockedClients::on_unlocked() {
-  first_id_after_locks_ = next_id_;
-  for (auto next = put_off_.begin(); next != put_off_.end();) {
+  offers_->on_unlocked();
+  for (auto next = deferred_by_lock_.begin(); next != deferred_by_lock_.end();) {
     if (shard_.locks().is_closed(next->first)) {
       ++next;
       continue;
@@ -447,10 +455,10 @@ void BlockedClients::on_unlocked() {
     for (const Id id : next->second.clients) {
       if (!clients_.contains(id)) continue;
       const Client& client = clients_.at(id);
-      if (!queues_.is_woken(id) && (client.runs_as_sent || client.looks_once || may_be_retry(client.stamp)))
+      if (!queues_.is_woken(id) && (client.runs_as_sent || client.is_one_shot || may_be_retry(client.stamp)))
         queues_.wake(id);
     }
-    next = put_off_.erase(next);
+    next = deferred_by_lock_.erase(next);
   }
   on_executed();
 }
@@ -458,25 +466,26 @@ void BlockedClients::on_unlocked() {
 void BlockedClients::execute(Id id, const std::vector<std::string_view>& args) {
   Client& client = clients_.at(id);
   if (const auto kept = takes_.reply_to(client.stamp))
-    return conclude_wakeup(id, kept->empty() ? CommandEnd::kTooLate : CommandEnd::kDone, std::string(*kept));
+    return finish_wakeup(id, kept->empty() ? CommandEnd::kTooLate : CommandEnd::kDone, std::string(*kept));
   client.wakeup = takes_.next_number();
-  if (++executing_ == 1) observe_store();
+  if (++executing_count_ == 1) observe_store();
   const CommandRow& row = *find_command(args).row;
   const Database database = client.database;
   Call call{.row = &row, .args = args, .database = database, .resp = client.resp, .sender = client.sender};
   if (const Result<void> found = dispatcher_.find_keys(call); !found)
-    return conclude_wakeup(id, CommandEnd::kDone, encode_error(found.error().message));
+    return finish_wakeup(id, CommandEnd::kDone, encode_error(found.error().message));
   if (!client.reads_by_log && dispatcher_.may_run_now(call)) {
     ByteBuffer reply;
     ReplyWriter writer(reply, client.resp);
     dispatcher_.execute(call, writer, {});
-    return conclude_wakeup(id, CommandEnd::kDone, reply.view());
+    return finish_wakeup(id, CommandEnd::kDone, reply.view());
   }
   Stamp stamp = client.stamp;
-  // Until then the client can ask again for the result.
+  // The client can retry for the result until this deadline.
   stamp.deadline = shard_.log_time() + std::chrono::milliseconds(limits::kTurnKnownFor).count();
   call.stamp = &stamp;
-  // The element is in the store already, as after a transaction across shards. No read may see it there.
+  // The element is already in the store, for example after a transaction across shards. All reads of the slot
+  // must follow this wake-up, so that none sees the element.
   if (is_serving_ && !row.is_read_only() && !shard_.is_running_ahead()) call.sender = kAllSenders;
   dispatcher_.submit_wakeup(call, *this, wakeup_tag(id, client.round));
   wake_after(row, args, database);
@@ -496,11 +505,12 @@ void BlockedClients::record_take(Id id, std::string_view reply) {
 
 void BlockedClients::on_ran_ahead(std::uint64_t tag, std::string_view reply) {
   const Id id = client_of(tag);
-  // The elements that were taken are gone from the store, so later ones of the same batch are for others.
+  // The taken elements have left the store, so elements that are added later in the same batch are for other
+  // clients.
   if (!is_nothing(reply)) return queues_.release_claims(id);
   Client& client = clients_.at(id);
-  if (client.handler == nullptr || client.is_cancelled || client.looks_once || client.is_unannounced ||
-      client.passes_lock || client.reads_by_log)
+  if (client.handler == nullptr || client.is_cancelled || client.is_one_shot || client.is_unannounced ||
+      client.bypasses_lock || client.reads_by_log)
     return;
   // The client waits again at once, because a later script of the same batch may push an element for it.
   ++client.round;
@@ -509,28 +519,30 @@ void BlockedClients::on_ran_ahead(std::uint64_t tag, std::string_view reply) {
 }
 
 void BlockedClients::end_execution(Client& client) {
-  if (std::exchange(client.wakeup, 0) == 0 || --executing_ > 0) return;
+  if (std::exchange(client.wakeup, 0) == 0 || --executing_count_ > 0) return;
   expiries_.clear();
   observe_store();
 }
 
-// The end of a wake-up of an earlier round is ignored: on_ran_ahead() has seen that it takes nothing.
+// The result of an earlier execution of the command is ignored, because on_ran_ahead() has already seen that
+// it pops nothing.
 void BlockedClients::on_end(std::uint64_t tag, CommandEnd end, std::string_view text,
                             const Stamp& /*stamp*/) {
   const auto found = clients_.find(client_of(tag));
   if (found != clients_.end() && tag == wakeup_tag(found->first, found->second.round))
-    conclude_wakeup(found->first, end, text);
+    finish_wakeup(found->first, end, text);
 }
 
-void BlockedClients::conclude_wakeup(Id id, CommandEnd end, std::string_view text) {
+void BlockedClients::finish_wakeup(Id id, CommandEnd end, std::string_view text) {
   Client& client = clients_.at(id);
-  // The XADD may have failed, or the log may have had no room for the reply. Then the store decides.
+  // The XADD may have failed, or the log may have had no room for the reply. Treat this as an empty result,
+  // so that the store is checked again.
   if (std::exchange(client.reads_by_log, false) && text.starts_with('-')) text = timeout_reply(client.resp);
   if (end == CommandEnd::kDone && client.wakeup != 0) record_take(id, text);
   end_execution(client);
   const std::vector<QueueName> names = queues_.queues_of(id);
   queues_.requeue(id);
-  if (std::exchange(client.passes_lock, false)) {
+  if (std::exchange(client.bypasses_lock, false)) {
     client.has_no_reply = end == CommandEnd::kDone && text == encode_error(kSlotIsLocked);
     if (client.has_no_reply) {
       queues_.wake(id);
@@ -545,90 +557,25 @@ void BlockedClients::conclude_wakeup(Id id, CommandEnd end, std::string_view tex
     finish(id, ReplyStatus::kNotLeader, {});
   } else if (!is_nothing(text)) {
     finish(id, ReplyStatus::kDone, text);
-  } else if (client.handler == nullptr || client.is_cancelled || client.looks_once) {
+  } else if (client.handler == nullptr || client.is_cancelled || client.is_one_shot) {
     finish(id, ReplyStatus::kDone, timeout_reply(client.resp));
   } else {
     announce(client);
-    answer_first(id, kKeyIsEmpty);
+    offers_->report_empty(id);
   }
   // Elements may be left for the next clients.
   for (const QueueName& name : names) serve_queue(name);
   run_wakeups();
 }
 
-// --- offers ---
-
-void BlockedClients::begin_offer(Id id, const WaitingCommand& command) {
-  Client& client = clients_.at(id);
-  client.is_offer = true;
-  client.moves = command.row->keys.second_flags != 0;
-  const std::string error = command.offer != OfferMode::kAgain && has_wrong_type(id)
-                                ? std::string(errors::kWrongType)
-                                : why_not_waiting(id, *command.row, command.args);
-  if (!error.empty()) return finish(id, ReplyStatus::kDone, encode_error(error));
-  client.is_shard_offer = command.offer == OfferMode::kShard;
-  if (client.is_shard_offer) return look_at_keys(id, command);
-  const QueueName& name = queues_.queues_of(id).front();
-  // A command that does not block ignores claims. If the store is ahead of the log, only its take can tell.
-  const bool may_find = client.looks_once && (count_elements(name) > 0 || shard_.batch_ahead() != 0);
-  if (may_find || reads_history(id) || ms_until_idle(id) == 0) return queues_.wake(id);
-  if (client.looks_once) return finish(id, ReplyStatus::kDone, timeout_reply(client.resp));
-  serve_queue(name);
-  if (queues_.is_woken(id)) return;
-  const auto claims = claimed_.find(name);
-  claims == claimed_.end() ? answer_first(id, kKeyIsEmpty) : claims->second.undecided.push_back(id);
-}
-
-void BlockedClients::make_offer(Id id) {
-  Client& client = clients_.at(id);
-  if (client.is_cancelled || (client.moves && count_elements(queues_.queues_of(id).front()) == 0))
-    return conclude_wakeup(id, CommandEnd::kDone, timeout_reply(client.resp));
-  client.owes_first_answer = false;
-  client.has_claim = true;
-  client.is_shard_offer ? offer_chosen_key(id) : send_event(client, kKeyIsOffered);
-  ++claimed_[queues_.queues_of(id).front()].count;
-  claims_.emplace_back(world_.clock.turn_time() + limits::kOfferTime, id);
-  if (!claims_timer_->active()) claims_timer_->start(limits::kOfferTime);
-}
-
-void BlockedClients::answer_first(Id id, std::string_view event) {
-  Client& client = clients_.at(id);
-  if (std::exchange(client.owes_first_answer, false)) send_event(client, event);
-}
-
-void BlockedClients::send_event(const Client& client, std::string_view event, std::string text) {
-  outcomes_.push_back({client.handler, client.request, ReplyStatus::kWaits, std::move(text), event});
-  notify_soon();
-}
-
-void BlockedClients::end_claim(Id id) {
-  const QueueName& name = queues_.queues_of(id).front();
-  const auto claims = claimed_.find(name);
-  std::ranges::copy(std::exchange(claims->second.undecided, {}), std::back_inserter(decided_));
-  if (--claims->second.count == 0) claimed_.erase(claims);
-  queues_.requeue(id);
-  if (!broken(Bug::kDeclinedOfferWakesNobody)) on_ready(store_.hash(name.key.name, name.key.database));
-}
-
-// The offer stands at the client's process, which may still take the element if it comes first.
-void BlockedClients::end_old_claims() {
-  const MonoTime now = world_.clock.turn_time();
-  for (; !claims_.empty() && claims_.front().first <= now; claims_.pop_front()) {
-    const auto client = clients_.find(claims_.front().second);
-    if (client != clients_.end())
-      finish(client->first, ReplyStatus::kDone, timeout_reply(client->second.resp));
-  }
-  if (!claims_.empty()) claims_timer_->start(claims_.front().first - now);
-}
-
 // --- the end of a wait ---
 
 void BlockedClients::cancel(HeldRequestHandler& handler, std::uint64_t request) {
   const auto found = by_request_.find({&handler, request});
-  if (found == by_request_.end() || broken(Bug::kPoppedForTheGone)) return;
+  if (found == by_request_.end() || broken("popped-for-the-gone")) return;
   Client& client = clients_.at(found->second);
   client.is_cancelled = true;
-  if (!is_taking(found->second)) finish(found->second, ReplyStatus::kDone, timeout_reply(client.resp));
+  if (!has_pending_take(found->second)) finish(found->second, ReplyStatus::kDone, timeout_reply(client.resp));
 }
 
 std::size_t BlockedClients::release(const HeldRequestHandler& handler) {
@@ -636,7 +583,7 @@ std::size_t BlockedClients::release(const HeldRequestHandler& handler) {
   for (auto next = by_request_.lower_bound({&handler, 0});
        next != by_request_.end() && next->first.first == &handler;) {
     const Id id = (next++)->second;
-    if (is_taking(id)) {
+    if (has_pending_take(id)) {
       ++woken;
     } else {
       finish(id, ReplyStatus::kNotLeader, {});
@@ -661,22 +608,23 @@ void BlockedClients::forget(HeldRequestHandler& handler) {
 }
 
 void BlockedClients::on_ownership_changed() {
-  if (clients_.empty() || broken(Bug::kWaiterLeftBehind) || std::exchange(checks_soon_, true)) return;
+  if (clients_.empty() || broken("waiter-left-behind") || std::exchange(is_check_scheduled_, true)) return;
   world_.scheduler.defer(guard_.wrap([this] {
-    checks_soon_ = false;
+    is_check_scheduled_ = false;
     return_unserved();
   }));
 }
 
-// Returns the commands whose keys this server no longer serves. Woken clients get their wake-up's outcome.
+// Sends back the blocked commands whose keys this server no longer serves. A client whose command is already
+// being executed gets the outcome of that execution instead.
 void BlockedClients::return_unserved() {
   const bool leads = shard_.leads();
   for (auto next = clients_.begin(); next != clients_.end();) {
     const auto& [id, client] = *next++;
-    if (is_taking(id)) continue;
+    if (has_pending_take(id)) continue;
     if (leads && client.is_shard_offer) {
-      // Its sender divides the keys among the shards again.
-      if (!owns_queues_of(id)) finish(id, ReplyStatus::kDone, timeout_reply(client.resp));
+      // The sender then divides the keys among the shards again.
+      if (!offers_->owns_queues_of(id)) finish(id, ReplyStatus::kDone, timeout_reply(client.resp));
       continue;
     }
     std::vector<std::string_view> args;
@@ -687,19 +635,19 @@ void BlockedClients::return_unserved() {
   }
 }
 
-// Precondition: !is_taking(id)
+// Precondition: !has_pending_take(id)
 void BlockedClients::finish(Id id, ReplyStatus status, std::string_view reply) {
   const Client client = std::move(clients_.extract(id).mapped());
-  if (client.has_claim) end_claim(id);
-  const bool has_key_records = !expiries_.empty() || !fed_streams_.empty();
+  if (client.has_claim) offers_->end_claim(id);
+  const bool has_key_records = !expiries_.empty() || !incoming_entries_.empty();
   const std::vector<QueueName> names = has_key_records ? queues_.queues_of(id) : std::vector<QueueName>();
   queues_.remove(id);
   for (const QueueName& name : names) {
     if (queues_.has_key(name.key)) continue;
     expiries_.erase(name.key);
-    fed_streams_.erase(name.key);
+    incoming_entries_.erase(name.key);
   }
-  idle_times_.erase(id);
+  min_idle_times_.erase(id);
   if (client.handler != nullptr) {
     by_request_.erase({client.handler, client.request});
     outcomes_.push_back({client.handler, client.request, status, std::string(reply)});

@@ -1,4 +1,5 @@
-// The limits of RecentTakes, with the reasons for their values. This memory is outside --max-memory.
+// The limits of RecentTakes, with the reasons for their values. Its memory does not count towards
+// --max-memory.
 #pragma once
 
 #include <cstddef>
@@ -7,12 +8,14 @@
 
 namespace ringhold::limits {
 
-// One for each connection that has had an element. Each takes about 250 bytes.
+// The maximum number of remembered pops. There is one for each connection that has received an element, and
+// each needs about 250 bytes.
 inline constexpr std::size_t kRecentTakesMax = 65'536;
-// For the replies that a cache keeps, and again for the elements that were put back. A reply is needed only
-// while it crosses its link, so the oldest ones make room.
+// This limit applies separately to the replies that a cache keeps, and to the elements that were put back. A
+// reply is needed only while it is crossing its link, so the oldest replies are dropped first.
 inline constexpr std::size_t kRecentTakeBytesMax = 8 * kMiB;
-// A put-back rewrites the earlier elements that it goes behind: about 1,000 small ones.
+// To return popped elements to their original position, the elements in front of them have to be rewritten.
+// This limit on the size of those elements allows about 1,000 small ones.
 inline constexpr std::size_t kEarlierElementsBytesMax = 64 * kKiB;
 
 }  // namespace ringhold::limits

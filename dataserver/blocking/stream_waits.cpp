@@ -10,7 +10,7 @@
 #include "common/command/scatter_traits.h"
 #include "common/command/stream_options.h"
 #include "dataserver/shard/call.h"
-#include "dataserver/store/streams.h"
+#include "dataserver/store/types/stream/streams.h"
 
 namespace ringhold {
 
@@ -23,7 +23,8 @@ const StreamValue* stream_at(Store& store, const HashedKey& key, UnixMs now) {
              : nullptr;
 }
 
-// A field with the name of an option only costs the readers a place in the log.
+// Returns true if the command cannot remove entries. A field that is named like a trimming option wrongly
+// gives false. That is harmless, because the blocked readers then merely read through the log.
 bool keeps_entries(const CommandRow& row, std::span<const std::string_view> args) {
   const auto trims = [](std::string_view word) {
     return equals_ignore_case(word, "maxlen") || equals_ignore_case(word, "minid");
@@ -34,7 +35,7 @@ bool keeps_entries(const CommandRow& row, std::span<const std::string_view> args
 
 }  // namespace
 
-bool may_remove_entries(const Call& call, const FedStreams& streams) {
+bool may_remove_entries(const Call& call, const IncomingEntries& streams) {
   bool may_remove = false;
   std::vector<std::uint32_t> keys;
   const auto is_one_of_them = [&](std::string_view key) {
@@ -50,7 +51,7 @@ bool may_remove_entries(const Call& call, const FedStreams& streams) {
 }
 
 StreamId reads_after(std::string_view id) {
-  if (id == kLastEntryId) return {};  // any entry ends the wait
+  if (id == kLastEntryId) return {};  // Any entry ends the wait.
   return parse_stream_id(id).value_or(kLastStreamId);
 }
 

@@ -1,14 +1,14 @@
 // BITFIELD and BITFIELD_RO: several reads and changes of integers within one string.
 #include <vector>
 
-#include "common/base/bit_fields.h"
 #include "common/command/bit_options.h"
+#include "common/types/bit_fields.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/command_events.h"
 #include "dataserver/commands/command_room.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/string_replies.h"
-#include "dataserver/store/bitmaps.h"
+#include "dataserver/store/types/string/bitmaps.h"
 
 namespace ringhold::handlers {
 

@@ -1,5 +1,5 @@
-// CommandCost: bounds what one handler leaves behind, whatever the command: its reply, and deleted values
-// that are not freed yet. It lives on the stack while the handler runs.
+// CommandCost limits the memory that any one command leaves behind: its reply, and deleted values that have
+// not been freed yet. An instance lives on the stack while the command's handler runs.
 #pragma once
 
 #include <algorithm>
@@ -15,30 +15,32 @@
 
 namespace ringhold {
 
-// A write that does not use BoundedReply learns too late that its reply does not fit.
+// The error for a write that has already changed data when its reply turns out to be too large. Handlers that
+// use BoundedReply detect this before they change anything.
 inline constexpr std::string_view kReplyDropped =
     "ERR the command was executed, but its reply is too large; ask for less at a time";
 
-// The bound on replies that follows from --buffer-memory.
+// Returns the limit on the size of a reply that follows from --buffer-memory.
 inline std::size_t reply_bytes_bound(const CommandContext& context) {
   const std::size_t logged = context.bounds.logged_reply_bytes_max;
-  return logged != 0 ? logged : limits::kReplyBytesMax;
+  return logged != 0 ? logged : context.store.memory_limits().reply_bytes_max;
 }
 
-// The bound on the reply to a write. In a log it depends only on what the entry says, so replicas agree on
-// it.
+// Returns the limit on the size of the reply to a write. On a durable shard, the limit depends only on the
+// log entry, so all replicas agree on it.
 inline std::size_t write_reply_bytes_max(const CommandContext& context) {
   const std::size_t bytes =
-      std::max<std::size_t>(limits::kTransactionReplyBytesMax, 2 * context.store.options().value_bytes_max);
+      std::max<std::size_t>(limits::transaction_reply_bytes_max, 2 * context.store.options().value_bytes_max);
   return std::min(bytes, reply_bytes_bound(context));
 }
 
-// Replaces the reply that begins at `start` by the error for one that is too large, unless it is an error.
+// Replaces the reply that begins at `start` with a "too large" error, unless the reply is already an error.
 void replace_large_reply(const CommandRow& row, ReplyWriter& reply, std::size_t start);
 
 class CommandCost {
  public:
-  // GET and the like allocate nothing, and return one value at most.
+  // Returns true for commands such as GET, which need no limits because they allocate nothing and return at
+  // most one value.
   static bool is_negligible(const CommandRow& row) {
     return row.has(kFast) && row.has(kReadOnly) && row.arity > 0;
   }
@@ -46,18 +48,18 @@ class CommandCost {
   CommandCost(const CommandRow& row, CommandContext& context)
       : row_(row),
         context_(context),
-        start_(context.reply.out().size()),
-        outer_end_max_(context.reply.end_max()),
-        used_bytes_(context.store.used_bytes()) {
-    // Transactions and scripts bound the replies of their commands, and their own.
+        reply_start_(context.reply.out().size()),
+        saved_reply_limit_(context.reply.end_max()),
+        used_bytes_before_(context.store.used_bytes()) {
+    // Transactions and scripts limit their own replies, and the replies of the commands inside them.
     if ((row.flags & (kInternal | kNoScript)) != 0 && !row.has(kBlocking)) return;
-    context.reply.set_end_max(std::min(outer_end_max_, start_ + reply_bytes_max()));
+    context.reply.set_end_max(std::min(saved_reply_limit_, reply_start_ + reply_bytes_max()));
   }
   ~CommandCost() {
     if (context_.reply.is_beyond_end()) [[unlikely]]
-      replace_large_reply(row_, context_.reply, start_);
-    context_.reply.set_end_max(outer_end_max_);
-    if (context_.store.freeing_bytes() > limits::kFreeBacklogBytes) [[unlikely]]
+      replace_large_reply(row_, context_.reply, reply_start_);
+    context_.reply.set_end_max(saved_reply_limit_);
+    if (context_.store.freeing_bytes() > limits::free_backlog_bytes) [[unlikely]]
       free_as_much_as_allocated();
   }
   CommandCost(const CommandCost&) = delete;
@@ -68,16 +70,16 @@ class CommandCost {
     const CostBounds& bounds = context_.bounds;
     if (bounds.recorded_reply_bytes_max != 0) return bounds.recorded_reply_bytes_max;
     if (!row_.is_read_only()) return write_reply_bytes_max(context_);
-    if (bounds.quota_ceiling == 0) return limits::kReplyBytesMax;
-    return std::min<std::uint64_t>(limits::kReplyBytesMax, tenant_bytes_max(bounds));
+    const std::size_t own = context_.store.memory_limits().reply_bytes_max;
+    return bounds.quota_ceiling == 0 ? own : std::min<std::uint64_t>(own, tenant_bytes_max(bounds));
   }
   void free_as_much_as_allocated();
 
   const CommandRow& row_;
   CommandContext& context_;
-  std::size_t start_;
-  std::size_t outer_end_max_;
-  std::uint64_t used_bytes_;
+  std::size_t reply_start_;
+  std::size_t saved_reply_limit_;
+  std::uint64_t used_bytes_before_;
 };
 
 }  // namespace ringhold

@@ -13,17 +13,17 @@
 #include "dataserver/commands/command_room.h"
 #include "dataserver/commands/dump_streams.h"
 #include "dataserver/commands/handler_tables.h"
-#include "dataserver/store/documents.h"
-#include "dataserver/store/field_deadlines.h"
-#include "dataserver/store/hash_editor.h"
-#include "dataserver/store/hashes.h"
-#include "dataserver/store/lists.h"
-#include "dataserver/store/set_members.h"
-#include "dataserver/store/sets.h"
-#include "dataserver/store/stream_value.h"
-#include "dataserver/store/strings.h"
-#include "dataserver/store/zset_view.h"
-#include "dataserver/store/zsets.h"
+#include "dataserver/store/types/documents.h"
+#include "dataserver/store/types/hash/field_deadlines.h"
+#include "dataserver/store/types/hash/hash_editor.h"
+#include "dataserver/store/types/hash/hashes.h"
+#include "dataserver/store/types/list/lists.h"
+#include "dataserver/store/types/set/set_members.h"
+#include "dataserver/store/types/set/sets.h"
+#include "dataserver/store/types/stream/stream_value.h"
+#include "dataserver/store/types/string/strings.h"
+#include "dataserver/store/types/zset/zset_view.h"
+#include "dataserver/store/types/zset/zsets.h"
 
 namespace ringhold::handlers {
 
@@ -116,18 +116,19 @@ struct PayloadSize final : rdb::ValueVisitor {
     has_value = size.has_value();
     // DUMP has the same limit. It also holds without --max-memory, where repeated names could fill any
     // memory.
-    return bytes <= limits::kBulkBytesMax || unfit(rdb::Unfit::kTooLarge, "the stream is too large");
+    return bytes <= limits::kBulkBytesMax ||
+           unsupported_value(rdb::UnsupportedReason::kTooLarge, "the stream is too large");
   }
   bool document(std::string_view text) override {
     bytes = text.size();
     has_value = bytes <= field_bytes_max;
-    return has_value || unfit(rdb::Unfit::kTooLarge, "the document is too large");
+    return has_value || unsupported_value(rdb::UnsupportedReason::kTooLarge, "the document is too large");
   }
-  bool unfit(rdb::Unfit /*reason*/, std::string_view detail) override {
+  bool unsupported_value(rdb::UnsupportedReason /*reason*/, std::string_view detail) override {
     refusal = fmt::format("ERR the value cannot be restored: {}", detail);
     return false;
   }
-  void out_of_room() override { lacks_room = true; }
+  void out_of_memory() override { lacks_room = true; }
 
   bool is_list;
   std::uint64_t field_bytes_max;
@@ -178,7 +179,9 @@ class Builder final : public rdb::ValueVisitor {
     documents::Document(store_, key_, now_, Use::kWrite).set(text);
     return true;
   }
-  bool unfit(rdb::Unfit /*reason*/, std::string_view /*detail*/) override { return false; }
+  bool unsupported_value(rdb::UnsupportedReason /*reason*/, std::string_view /*detail*/) override {
+    return false;
+  }
 
  private:
   void add_field(const dumps::Item& item) {
@@ -220,7 +223,7 @@ std::optional<CheckedValue> checked_value(CommandContext& context, const dumps::
   // Replicas have no such bound, so the failure must be a refusal.
   if (size.lacks_room) return refuse(context, kNoScratch);
   if (!read || !size.has_value)
-    return refuse(context, payload.has_odd_version() ? kNotIntact : std::string_view(size.refusal));
+    return refuse(context, payload.has_implausible_version() ? kNotIntact : std::string_view(size.refusal));
   if (size.has_deadlines && !can_hold(context.store.level(), kTimedHashNeeds))
     return refuse(context, "ERR the value cannot be restored: fields of the hash have deadlines");
   if (room.refuses_value(size.bytes + size.members * kBytesOfMember)) return std::nullopt;
@@ -309,7 +312,7 @@ void restore(CommandContext& context) {
   const dumps::Reader payload(context.args[3],
                               {.text_bytes_max = context.store.options().value_bytes_max,
                                .unpacked_bytes_max = limits::kBulkBytesMax,
-                               .room_bytes = room.left(),
+                               .memory_bytes_max = room.left(),
                                .scope = has_all_dumps(context) ? dumps::Scope::kAll : dumps::Scope::kRedis70,
                                .keeps_redis88 = takes_newest_options(context),
                                .has_exact_documents = context.store.level() >= kLevelOfJsonFilters});

@@ -3,7 +3,7 @@
 #include <map>
 #include <vector>
 
-#include "dataserver/store/streams.h"
+#include "dataserver/store/types/stream/streams.h"
 
 namespace ringhold {
 
@@ -18,7 +18,7 @@ StreamId restored_id(const rdb::EntryId& id) {
 }
 
 rdb::Group dumped_group(const std::string& name, const StreamGroup& group) {
-  rdb::Group dumped{.name = name, .last = dumped_id(group.last), .read = group.read};
+  rdb::Group dumped{.name = name, .last = dumped_id(group.last), .entries_read = group.read};
   std::map<std::uint32_t, std::size_t> indexes;
   for (const auto& [consumer_name, consumer] : group.consumers()) {
     indexes[consumer.number] = dumped.consumers.size();
@@ -37,7 +37,7 @@ rdb::Group dumped_group(const std::string& name, const StreamGroup& group) {
 void restore_group(const rdb::Group& dumped, CountedHeap& heap, StreamValue& stream) {
   StreamGroup& group = *stream.add_group(heap, dumped.name);
   group.last = restored_id(dumped.last);
-  group.read = dumped.read;
+  group.read = dumped.entries_read;
   std::vector<std::uint32_t> numbers;
   numbers.reserve(dumped.consumers.size());
   for (const rdb::Consumer& consumer : dumped.consumers)
@@ -50,7 +50,7 @@ void restore_group(const rdb::Group& dumped, CountedHeap& heap, StreamValue& str
 
 rdb::Producers dumped_producers(const StreamProducers& producers) {
   const ProducerMarks& marks = producers.marks;
-  rdb::Producers dumped{marks.seconds, marks.each_max, marks.added, marks.duplicates};
+  rdb::Producers dumped{marks.seconds, marks.entries_per_producer_max, marks.added, marks.duplicates};
   producers.for_each([&dumped](const ProducedEntry& entry) {
     dumped.entries.push_back({std::string(entry.producer), std::string(entry.name), dumped_id(entry.id)});
   });
@@ -58,7 +58,8 @@ rdb::Producers dumped_producers(const StreamProducers& producers) {
 }
 
 void restore_producers(const rdb::Producers& dumped, CountedHeap& heap, StreamValue& stream) {
-  stream.set_producer_marks(heap, {dumped.seconds, dumped.each_max, dumped.added, dumped.duplicates});
+  stream.set_producer_marks(
+      heap, {dumped.seconds, dumped.entries_per_producer_max, dumped.added, dumped.duplicates});
   for (const rdb::Produced& entry : dumped.entries)
     stream.add_produced(heap, {entry.producer, entry.name, restored_id(entry.id)});
 }
@@ -87,10 +88,10 @@ void dump_stream(const StreamValue& stream, dumps::Writer& writer) {
 }
 
 std::optional<std::uint64_t> restored_stream_bytes(const rdb::Stream& stream, std::uint64_t field_bytes_max) {
-  // Constants, not sizeof: every replica must come to the same sum.
+  // These are constants instead of sizeof, because every replica must compute the same sum.
   constexpr std::uint64_t kIdBytes = 4;
   constexpr std::uint64_t kPendingBytes = 16;
-  constexpr std::uint64_t kNamedBytes = 192;  // of a group or a consumer
+  constexpr std::uint64_t kNamedBytes = 192;  // The overhead of a group or a consumer.
   std::uint64_t bytes = 0;
   const bool fits =
       stream.visit_entries([&](const rdb::EntryId& /*id*/, std::span<const std::string_view> fields) {

@@ -1,4 +1,4 @@
-// INCREX: a counter with bounds and a deadline.
+// INCREX increments a counter within bounds, and can set its expiry.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -10,13 +10,13 @@
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/command_events.h"
 #include "dataserver/commands/handler_tables.h"
-#include "dataserver/store/strings.h"
+#include "dataserver/store/types/string/strings.h"
 
 namespace ringhold::handlers {
 
 namespace {
 
-// The two kinds of numbers. `Wide` holds the sum of any two.
+// IntegerCounter and FloatCounter describe the two kinds of counters. `Wide` can hold the sum of two values.
 struct IntegerCounter {
   __extension__ using Wide = __int128;
   using Limits = std::numeric_limits<std::int64_t>;

@@ -9,7 +9,7 @@
 namespace ringhold {
 
 bool JsonCommand::fail(std::string_view error) {
-  bound_.refuse(error);
+  bounded_reply_.refuse(error);
   return false;
 }
 
@@ -18,18 +18,18 @@ bool JsonCommand::fail_at(std::string_view path, std::string_view more) {
 }
 
 bool JsonCommand::is_within_limits() {
-  switch (budget_.lack()) {
-    case json::Budget::Lack::kSteps:
+  switch (budget_.shortage()) {
+    case json::Budget::Shortage::kSteps:
       return fail("ERR the path takes too many steps in this document; make it narrower");
-    case json::Budget::Lack::kMatches:
+    case json::Budget::Shortage::kMatches:
       return fail(
           fmt::format("ERR the path has more than {} matches; make it narrower", limits::kPathMatchesMax));
-    case json::Budget::Lack::kMemory:
+    case json::Budget::Shortage::kMemory:
       return fail(kNoScratch);
-    case json::Budget::Lack::kNothing:
+    case json::Budget::Shortage::kNothing:
       break;
   }
-  return !bound_.is_over();
+  return !bounded_reply_.is_over();
 }
 
 std::optional<json::Path> JsonCommand::parse_path(std::string_view text) {
@@ -67,12 +67,13 @@ bool JsonCommand::fits_size(std::uint64_t before, std::uint64_t after) {
          fail("ERR document exceeds maximum allowed size (proto-max-bulk-len)");
 }
 
-// What a command adds beyond its arguments has not been counted when it was admitted.
+// The memory check before the command has covered only the size of the arguments, so any growth beyond that
+// size is checked here.
 bool JsonCommand::has_room_for(std::uint64_t added_bytes) {
   if (!context.bounds.has_ceiling()) return true;
   std::uint64_t admitted = 0;
   for (const std::string_view word : context.args) admitted += limits::kGrowthPerByte * word.size();
-  return added_bytes <= admitted || !passes_ceiling(context, added_bytes) || fail(kOutOfMemory);
+  return added_bytes <= admitted || !exceeds_ceiling(context, added_bytes) || fail(kOutOfMemory);
 }
 
 bool JsonCommand::commit(documents::Document& document, json::Splices& splices) {

@@ -1,11 +1,11 @@
 // Commands on keys of any type.
 #include "common/base/text.h"
-#include "common/base/value_type.h"
+#include "common/types/value_type.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/command_events.h"
 #include "dataserver/commands/command_room.h"
 #include "dataserver/commands/handler_tables.h"
-#include "dataserver/store/keys_ahead.h"
+#include "dataserver/store/keyspace/keys_ahead.h"
 
 namespace ringhold::handlers {
 
@@ -37,9 +37,6 @@ void rename_key(CommandContext& context, IfTaken if_taken) {
   if (if_taken == IfTaken::kReplace) return context.reply.ok();
   context.reply.integer(1);
 }
-
-// A script can store the text of an error, so older logs must replay with the older text.
-constexpr ReleaseLevel kLevelOfCopyRefusal = 16;
 
 // The error of a COPY that names another database than the selected one.
 std::string_view copy_refusal(const CommandContext& context, std::int64_t database) {

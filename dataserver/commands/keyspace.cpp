@@ -6,9 +6,9 @@
 
 #include "common/base/bug.h"
 #include "common/base/text.h"
-#include "common/base/value_type.h"
 #include "common/command/lookup_error.h"
 #include "common/command/script_names.h"
+#include "common/types/value_type.h"
 #include "dataserver/commands/arguments.h"
 #include "dataserver/commands/bounded_reply.h"
 #include "dataserver/commands/handler_tables.h"
@@ -40,13 +40,15 @@ void flush(CommandContext& context) {
     return context.reply.error(kLoadInProgress);
   const bool is_all = !equals_ignore_case(context.args[0], "flushdb");
   if (FlushWitness* witness = store.flush_witness()) witness->before_flush(flushed_databases(store, is_all));
-  if (!is_all && !broken(Bug::kFlushdbFlushesAll)) {
+  if (!is_all && !broken("flushdb-flushes-all")) {
     store.flush(store.database());
   } else if (!store.database().is_for_tenants() && store.tenants().all().empty() &&
              store.figures(store.database() == kOneRedis ? Database() : kOneRedis).keys == 0) {
     store.flush();
   } else {
-    store.tenants().flushed_with(store.database()).for_each([&store](Database one) { store.flush(one); });
+    store.tenants().databases_of_flushall(store.database()).for_each([&store](Database one) {
+      store.flush(one);
+    });
   }
   context.reply.ok();
 }
@@ -55,7 +57,7 @@ void keys(CommandContext& context) {
   const Result<Glob> pattern = Glob::parse(context.args[1]);
   if (reply_if_invalid(context, pattern)) return;
   std::deque<const Entry*> found;
-  const std::size_t bytes_max = reply_bytes_left(context.reply);
+  const std::size_t bytes_max = reply_bytes_left(context);
   std::size_t bytes = 0;
   const Database database = context.store.database();
   const auto visit = [&](const Entry& entry) {

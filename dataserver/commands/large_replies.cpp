@@ -3,9 +3,9 @@
 #include <memory>
 
 #include "common/base/limits.h"
-#include "dataserver/store/large_string.h"
-#include "dataserver/store/list_reader.h"
-#include "dataserver/store/member_reader.h"
+#include "dataserver/store/types/list/list_reader.h"
+#include "dataserver/store/types/member_reader.h"
+#include "dataserver/store/types/string/large_string.h"
 
 namespace ringhold {
 
@@ -77,7 +77,7 @@ class MemberSource final : public ReaderSource<MemberReader> {
 };
 
 bool is_worth_it(const CommandContext& context, std::size_t bytes) {
-  return bytes >= limits::kSlowReplyBytesMin && bytes <= context.slow_reply_bytes_max;
+  return bytes >= limits::slow_reply_bytes_min && bytes <= context.slow_reply_bytes_max;
 }
 
 }  // namespace

@@ -2,6 +2,7 @@
 
 #include "common/base/bug.h"
 #include "common/command/lookup_error.h"
+#include "dataserver/store/memory/evictor.h"
 
 namespace ringhold {
 
@@ -9,14 +10,14 @@ MemoryBound quota_of(const Store& store, Database database) {
   const Tenant* tenant = store.tenants().owner(database);
   if (tenant == nullptr) return {};
   Evictable which{tenant->settings.eviction, database};
-  if (broken(Bug::kNeighbourEvicted)) which.database.reset();
-  return {tenant->settings.memory, store.evictable(which) > 0 ? std::optional(which) : std::nullopt,
+  if (broken("neighbour-evicted")) which.database.reset();
+  return {tenant->settings.memory, store.evictor().evictable(which) > 0 ? std::optional(which) : std::nullopt,
           database};
 }
 
 std::uint64_t scratch_bytes_max(const Store& store, std::uint64_t ceiling) {
   if (ceiling == 0) return UINT64_MAX;
-  return limits::kScratchBytesMax + (ceiling - std::min(ceiling, store.live_bytes()));
+  return store.memory_limits().scratch_bytes_max + (ceiling - std::min(ceiling, store.live_bytes()));
 }
 
 std::string_view no_room_error(const CommandRow& row) {

@@ -1,5 +1,5 @@
-// XNACK: a consumer gives entries back. They stay pending, for no consumer, and are claimed before all
-// others.
+// XNACK lets a consumer give entries back. The entries stay pending without a consumer, and are claimed
+// before all other entries.
 #include <fmt/format.h>
 
 #include <limits>
@@ -14,18 +14,22 @@ namespace ringhold::handlers {
 namespace {
 
 struct Release {
-  bool is_silent = false;                   // the delivery does not count
-  std::optional<std::uint64_t> deliveries;  // RETRYCOUNT, or the most for FATAL
-  bool makes = false;                       // FORCE: entries that are not pending, too
+  // True for SILENT, which takes the last delivery off the delivery count.
+  bool is_silent = false;
+  // The new delivery count: the value of RETRYCOUNT, or the maximum for FATAL.
+  std::optional<std::uint64_t> deliveries;
+  // True for FORCE, which also releases entries that are not pending.
+  bool is_forced = false;
   std::span<const std::string_view> ids;
 };
 
-// Takes the option at args[at], and moves `at` to its last word. False after replying with an error.
+// Parses the option at args[at], and advances `at` to the option's last word. Returns false after replying
+// with an error.
 bool take_release_option(CommandContext& context, std::size_t& at, Release& release) {
   const auto args = context.args;
   const bool has_more = at + 1 < args.size();
   if (equals_ignore_case(args[at], "force")) {
-    release.makes = true;
+    release.is_forced = true;
   } else if (has_more && equals_ignore_case(args[at], "ids")) {
     const auto count = bounded_argument(context, args[++at], 1, "ERR numids must be a positive integer");
     if (!count) return false;
@@ -71,7 +75,7 @@ void xnack(CommandContext& context) {
   for (const std::string_view word : release->ids) {
     const auto id = stream_id_argument(context, word);
     if (!id) return;
-    if (group->pending().find(*id) || (release->makes && stream.value().entries().find(*id)))
+    if (group->pending().find(*id) || (release->is_forced && stream.value().entries().find(*id)))
       ids.push_back(*id);
   }
   context.reply.integer(static_cast<std::int64_t>(ids.size()));

@@ -1,5 +1,5 @@
 // Commands on whole string values.
-#include "dataserver/store/strings.h"
+#include "dataserver/store/types/string/strings.h"
 
 #include "common/command/command_table.h"
 #include "dataserver/commands/arguments.h"
@@ -8,8 +8,8 @@
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/large_replies.h"
 #include "dataserver/commands/string_replies.h"
-#include "dataserver/store/keys_ahead.h"
-#include "dataserver/store/value_tag.h"
+#include "dataserver/store/keyspace/keys_ahead.h"
+#include "dataserver/store/types/string/value_tag.h"
 
 namespace ringhold::handlers {
 
@@ -22,7 +22,7 @@ using strings::Status;
 bool reply_text(CommandContext& context, const Entry& string) {
   if (string.is_large_string()) [[unlikely]] {
     if (reply_slowly(context, string, 0, string.text_size())) return true;
-    if (string.text_size() > reply_bytes_left(context.reply)) return fail(context, kTooLargeToReply);
+    if (string.text_size() > reply_bytes_left(context)) return fail(context, kTooLargeToReply);
   }
   BoundedReply bound(context.reply);
   IntText scratch;

@@ -13,7 +13,7 @@
 #include "dataserver/commands/command_cost.h"
 #include "dataserver/commands/handler_tables.h"
 #include "dataserver/commands/nested_command.h"
-#include "dataserver/store/changed_keys.h"
+#include "dataserver/store/keyspace/changed_keys.h"
 #include "dataserver/store/store.h"
 
 namespace ringhold::handlers {
@@ -62,7 +62,8 @@ std::size_t whole_reply_bytes_max(const CommandContext& context) {
 std::size_t read_replies_bytes_max(const CommandContext& context) {
   const std::size_t of_writes = write_reply_bytes_max(context);
   if (of_writes < reply_bytes_bound(context)) return of_writes;
-  return std::clamp<std::size_t>(limits::kReplyBytesMax, of_writes, whole_reply_bytes_max(context));
+  return std::clamp<std::size_t>(context.store.memory_limits().reply_bytes_max, of_writes,
+                                 whole_reply_bytes_max(context));
 }
 
 // Executes a transaction's commands within the bound on their replies. Reads and writes each have all of it:
@@ -76,7 +77,7 @@ class ReplyAllowance {
         for_writes_(write_reply_bytes_max(context)) {}
 
   void run(const CommandRow& row, CommandContext& context) {
-    if (broken(Bug::kTransactionReplyUnbounded)) return run_queued(row, context);
+    if (broken("transaction-reply-unbounded")) return run_queued(row, context);
     ReplyWriter& reply = context.reply;
     // SORT and the like reply at length only where they store nothing.
     const bool is_read = row.is_read_only() || row.keys.store_flags != 0;

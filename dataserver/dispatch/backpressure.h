@@ -1,5 +1,6 @@
-// Backpressure: makes a connection wait, with its command and all later ones, while the shard cannot take
-// that command: a script runs, or the disk, eviction, the log or a migration has to catch up. One per server.
+// Backpressure pauses a connection while the shard cannot accept the connection's next command. This happens
+// while a script runs, or while the disk, eviction, the log or a slot migration has to catch up. Each server
+// has one instance.
 #pragma once
 
 #include <cstdint>
@@ -11,28 +12,30 @@
 
 namespace ringhold {
 
-// Whether a script has paused, and the command cannot pass it.
+// Returns true if a script is running, and the command cannot be executed until the script has ended.
 inline bool waits_for_script(const LongWork& work, const CommandRow& row) {
   return work.is_busy() && row.is_for_shards() && !row.passes_scripts();
 }
 
 class Backpressure final : public ShardObserver {
  public:
-  // `resume` lets all connections try again.
+  // `resume` is called to let all paused connections try again.
   Backpressure(LocalShard& shard, std::function<void()> resume) : shard_(shard), resume_(std::move(resume)) {}
 
-  // After a script has run for too long, commands wait no longer: they are refused.
+  // Returns true if the command must wait. Once a script has run for too long, commands stop waiting for the
+  // script, and are refused instead.
   bool must_wait(const CommandRow& row, Database database) {
-    return record((waits_for_script(shard_.work(), row) && shard_.work().hold_up(database)) ||
-                  (shard_.holds_writes() && row.is_write()) || shard_.stalls(row, database));
+    return record_if_waiting((waits_for_script(shard_.work(), row) && shard_.work().hold_up(database)) ||
+                             (shard_.holds_writes() && row.is_write()) || shard_.stalls(row, database));
   }
-  // Whether must_wait() can be true for any command. A cheap check before a command is decoded.
+  // Returns false if must_wait() is false for every command. This check is cheap, and needs no decoded
+  // command.
   bool is_possible() { return shard_.work().is_busy() || shard_.holds_writes() || shard_.may_stall(); }
-  // Whether a write on all keys must wait because slots are being handed over.
-  bool awaits_hand_over() { return record(shard_.placement().is_handing_over()); }
+  // Returns true if a write on the whole keyspace must wait because slots are being handed over.
+  bool awaits_hand_over() { return record_if_waiting(shard_.placement().is_handing_over()); }
 
-  // Resumes the sessions in a map by id. The first ones may use up the capacity, so the next round begins
-  // after them, at `first`.
+  // Resumes all sessions of a map whose keys are session ids, starting at the id `first`. The first sessions
+  // may fill the shard up again, so `first` is advanced to let the next call start after them.
   template <typename Sessions>
   void resume_in_turn(const Sessions& sessions, std::uint64_t& first) {
     const auto resume = [this, &first](auto from, auto to) {
@@ -48,34 +51,35 @@ class Backpressure final : public ShardObserver {
 
   void on_capacity() override {
     const LongWork& work = shard_.work();
-    if (!somebody_waits_ || (work.is_busy() && !work.is_long()) || !shard_.has_caught_up()) return;
-    somebody_waits_ = false;
+    if (!has_paused_connection_ || (work.is_busy() && !work.is_long()) || !shard_.has_caught_up()) return;
+    has_paused_connection_ = false;
     resume();
   }
   void on_log_capacity() override { resume(); }
   void on_leader_changed() override { resume(); }
 
-  // Scripts and fences are reported by their owners.
+  // Reports why connections are paused. Other classes report the time spent waiting for scripts and for slot
+  // hand-overs.
   void report_waits(WaitReport& waits) const {
-    const std::string_view why = somebody_waits_ ? shard_.why_stalled() : "";
+    const std::string_view why = has_paused_connection_ ? shard_.why_stalled() : "";
     if (!why.empty())
-      waits.add_ongoing(WaitName("back-pressure"), resumes_, "connections are not read: {}", why);
+      waits.add_ongoing(WaitName("back-pressure"), resume_count_, "connections are not read: {}", why);
   }
 
  private:
   void resume() {
-    ++resumes_;
+    ++resume_count_;
     resume_();
   }
-  bool record(bool waits) {
-    if (waits) somebody_waits_ = true;
+  bool record_if_waiting(bool waits) {
+    if (waits) has_paused_connection_ = true;
     return waits;
   }
 
   LocalShard& shard_;
   std::function<void()> resume_;
-  std::uint64_t resumes_ = 0;
-  bool somebody_waits_ = false;
+  std::uint64_t resume_count_ = 0;
+  bool has_paused_connection_ = false;
 };
 
 }  // namespace ringhold

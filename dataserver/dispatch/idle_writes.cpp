@@ -12,8 +12,9 @@ namespace ringhold {
 
 namespace {
 
-// The number of words tells `SET key value` from `SET key value NX`. Longer commands share a kind.
-constexpr std::size_t kKindsOfCommand = 8;
+// A command's kind includes its number of words, which distinguishes `SET key value` from `SET key value NX`.
+// All commands of one name with at least this many words share a kind.
+constexpr std::size_t kKindsPerCommand = 8;
 // Scripts are told apart by a hash of their text or name.
 constexpr std::size_t kKindsOfScripts = 1024;
 
@@ -27,7 +28,7 @@ std::size_t kind_of_script(const Call& call) {
 
 IdleWrites::IdleWrites(LocalShard& shard)
     : shard_(shard),
-      budgets_(shard.deduplicates() ? 2 * (kKindsOfScripts + kCommandCount * kKindsOfCommand) : 0) {}
+      budgets_(shard.deduplicates() ? 2 * (kKindsOfScripts + kCommandCount * kKindsPerCommand) : 0) {}
 
 std::string_view IdleWrites::answer(const Call& call, MonoTime fresh_now) {
   if (!may_run_on_trial(*call.row)) return {};
@@ -44,25 +45,26 @@ std::string_view IdleWrites::answer(const Call& call, MonoTime fresh_now) {
   return reply_.view();
 }
 
-// For most commands, whether their first key exists decides whether they change anything. So each kind has
-// two budgets.
+// For most commands, the existence of the first key decides whether they change anything. So each kind has
+// one budget for existing keys and one for missing keys.
 TrialBudget& IdleWrites::budget_of(const Call& call) {
   const std::size_t kind = call.row->id == CommandId::kCallScript
                                ? kind_of_script(call)
-                               : kKindsOfScripts + static_cast<std::size_t>(call.row->id) * kKindsOfCommand +
-                                     std::min(call.args.size(), kKindsOfCommand) - 1;
+                               : kKindsOfScripts + static_cast<std::size_t>(call.row->id) * kKindsPerCommand +
+                                     std::min(call.args.size(), kKindsPerCommand) - 1;
   const Store& store = shard_.store();
   const bool exists = store.peek(store.hash(call.args[call.keys.front()], call.database)) != nullptr;
   return budgets_[2 * kind + (exists ? 1 : 0)];
 }
 
 bool IdleWrites::may_read(const Call& call, MonoTime fresh_now) {
-  // In a log of a lower level, a script's calls may be refused.
+  // If the log has a lower level, it might refuse a script's calls that a trial would allow.
   if (shard_.log_level() < kOwnLevel || shard_.work().is_busy() || shard_.state().loader().restricts())
     return false;
-  if (!shard_.may_read(fresh_now) && !broken(Bug::kIdleWithoutLease)) return false;
-  if (shard_.follows_write(call.sender, call.slot) && !broken(Bug::kIdleOvertakesWrite)) return false;
-  // WATCH returns the number of commands so far, and a batch that has run ahead may be taken back.
+  if (!shard_.may_read(fresh_now) && !broken("idle-without-lease")) return false;
+  if (shard_.follows_write(call.sender, call.slot) && !broken("idle-overtakes-write")) return false;
+  // WATCH returns the number of commands applied so far. That number is not final while a batch has been
+  // executed before its commit, because the batch may be rolled back.
   if (call.row->id == CommandId::kWatch && shard_.batch_ahead() != 0) return false;
   const Store& store = shard_.store();
   return std::ranges::none_of(call.keys, [&](std::uint32_t at) {
@@ -75,10 +77,10 @@ bool IdleWrites::run_trial(const Call& call, MonoTime fresh_now) {
     reply_.clear();
     ReplyWriter reply(reply_, call.resp);
     shard_.execute(call, reply, {.now = fresh_now});
-    return is_reply_of_trial(reply_.view());
+    return is_valid_trial_reply(reply_.view());
   };
   if (!runs_scripts(*call.row)) return shard_.store().try_without_change(std::ref(execute));
-  // Lua needs the stack of LongWork.
+  // Lua must run on the separate stack that LongWork provides.
   bool is_idle = false;
   const bool has_ended =
       shard_.work().run([&] { is_idle = shard_.store().try_without_change(std::ref(execute)); }, nullptr);

@@ -1,25 +1,29 @@
-// DeletionWitness: is told just before a load or the drop of a tenant deletes keys, so that a replica can
-// keep them like those of a flush (dataserver/replica/README.md). A cache has none.
+// A DeletionWitness is notified just before a restore, an import or the deletion of a tenant removes keys. A
+// replica uses the notification to keep the keys for undo-flush (dataserver/replica/README.md). A cache has
+// no DeletionWitness.
 #pragma once
 
 #include <cstdint>
 
-#include "common/base/tenants.h"
+#include "common/tenants/tenants.h"
 #include "dataserver/load/load_job.h"
 
 namespace ringhold {
 
-// Says what has become of a kept flush. It goes through the log, so replicas that are down learn it, too.
+// Records an event that concerns a flush whose keys are kept for undo-flush. The record goes through the log,
+// so that replicas that are down receive it later.
 struct FlushMark {
-  // The values are stored.
+  // These values are written to disk, so do not renumber them.
   enum class Kind : std::uint8_t {
-    kUndone,     // the keys of `databases` have been brought back
-    kForgotten,  // its keys are not to be kept
-    kLoaded,     // the load that it belongs to has ended with keys in `databases`
+    kUndone,     // The keys of `databases` have been restored.
+    kForgotten,  // The flushed keys are no longer to be kept.
+    kLoaded,     // The restore or import that caused the flush has ended, and has left keys in `databases`.
   };
   Kind kind = Kind::kUndone;
-  std::uint64_t id = 0;     // FlushRecord::id
-  std::uint64_t entry = 0;  // this and `number` name a flush whose id is 0
+  // Identifies the flush on all shards (FlushRecord::id), or is 0.
+  std::uint64_t id = 0;
+  // A flush whose id is 0 is identified by its log entry and its number within that entry.
+  std::uint64_t entry = 0;
   std::uint32_t number = 0;
   DatabaseSet databases = {};
 };
@@ -27,9 +31,10 @@ struct FlushMark {
 class DeletionWitness {
  public:
   virtual ~DeletionWitness() = default;
-  // The databases are closed, and still have the keys of their clients.
+  // Called when the databases have been closed to clients for a restore or import, but still contain their
+  // old keys.
   virtual void before_load(const LoadSpec& spec, DatabaseSet databases) = 0;
-  // `before` has the tenants that the databases have belonged to.
+  // Called before the databases of deleted tenants are emptied. `before` still lists those tenants.
   virtual void before_drop(const TenantTable& before, DatabaseSet databases) = 0;
   virtual void on_mark(const FlushMark& mark) = 0;
 };

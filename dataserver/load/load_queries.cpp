@@ -11,13 +11,13 @@
 #include "dataserver/backup/value_items.h"
 #include "dataserver/commands/command_events.h"
 #include "dataserver/load/value_digest.h"
-#include "dataserver/store/stream_value.h"
+#include "dataserver/store/types/stream/stream_value.h"
 
 namespace ringhold {
 
 namespace {
 
-// About 0.1 ms of work.
+// The number of keys that one LOAD SCAN visits, which takes about 0.1 ms.
 constexpr std::size_t kScannedKeys = 1000;
 
 void answer_status(CommandContext& context, const LoadJobs& jobs, LeftOutUsers left_out) {

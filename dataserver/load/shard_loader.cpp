@@ -37,7 +37,8 @@ std::uint64_t token_of_job(const LoadJob* job) {
 
 bool is_any_moving(const SlotSet& pinned, const ShardUnits& units) {
   if (units.topology == nullptr) return false;
-  // The units of other shards may be pinned there, and then never move.
+  // Consider only this shard's slots and databases. The job may already have begun on another shard, whose
+  // pending migrations then wait until the job has ended.
   return (((units_wanted_elsewhere(*units.topology) & units.served) | units.unsettled) & pinned).any();
 }
 
@@ -66,7 +67,7 @@ LoadJob* ShardLoader::job_of_run(std::string_view number) {
 
 LoadJob* ShardLoader::open_job_of(std::uint64_t token) {
   return first_job_that(jobs_, [token](const LoadJob& job) {
-    return job.is_open() && (job.token == token || broken(Bug::kOldRunAccepted));
+    return job.is_open() && (job.token == token || broken("old-run-accepted"));
   });
 }
 
@@ -77,9 +78,10 @@ std::string ShardLoader::begin(const CommandContext& context, const ShardUnits& 
   LoadJob* job = predecessor_of(begin->spec);
   const bool is_same_run = job != nullptr && job->spec.run == begin->spec.run;
   if (is_same_run && job->token == *token) return job->is_open() ? std::string() : displaced();
-  // Loaders of earlier releases have seen only the foremost job.
+  // A tool of an earlier release has seen only the job that job_for_old_loaders() returns, so accept that
+  // job's token, too.
   const bool is_expected = begin->expected_token == token_of_job(job) ||
-                           begin->expected_token == token_of_job(foremost_job(jobs_));
+                           begin->expected_token == token_of_job(job_for_old_loaders(jobs_));
   if (!is_expected || (is_same_run && !job->is_open())) return displaced();
   for (const LoadJob& other : jobs_) {
     if (other.is_open() && other.spec.name != begin->spec.name &&
@@ -99,10 +101,11 @@ std::string ShardLoader::begin(const CommandContext& context, const ShardUnits& 
 
 std::string ShardLoader::begin_run(const LoadBegin& begin, LoadJob* earlier, const ShardUnits& units) {
   LoadJob job{.spec = begin.spec};
-  // Units that an open job has pinned cannot have begun to move.
+  // An unfinished job has kept its slots and databases from migrating, so they need no new check.
   const bool is_pinned = earlier != nullptr && earlier->is_open() && takes_several_jobs();
   SlotSet settled = is_pinned ? earlier->spec.pinned() : SlotSet();
-  // What an earlier run has loaded stays closed, and an abort removes it.
+  // If an earlier try at this job has loaded data, that data stays closed to clients, and an abort removes
+  // it.
   if (earlier != nullptr && earlier->closes() && earlier->phase != LoadPhase::kBegun) {
     job.phase = LoadPhase::kLoading;
     job.spec.databases.add(earlier->spec.databases);
@@ -122,7 +125,7 @@ std::string ShardLoader::begin_run(const LoadBegin& begin, LoadJob* earlier, con
     drop_open_values(*earlier, store_);
     jobs_.erase(jobs_.begin() + (earlier - jobs_.data()));
   }
-  // The command of an ended job must load again once its databases have had another one.
+  // Forget finished jobs in the same databases, so that repeating their command line loads the data again.
   std::erase_if(jobs_, [&job](const LoadJob& other) {
     return !other.is_open() && other.spec.databases.meets(job.spec.databases);
   });
@@ -131,7 +134,7 @@ std::string ShardLoader::begin_run(const LoadBegin& begin, LoadJob* earlier, con
 }
 
 std::string ShardLoader::step(CommandContext& context, const ShardUnits& units) {
-  // A step may be larger than --value-bytes-max, which bounds each argument.
+  // A batch may be split into several arguments, because --value-bytes-max limits each argument.
   const auto pieces = context.args.subspan(3);
   std::string joined;
   if (pieces.size() > 1) {
@@ -143,8 +146,8 @@ std::string ShardLoader::step(CommandContext& context, const ShardUnits& units) 
   LoadJob* job = open_job_of(head.token);
   if (job == nullptr) return displaced();
   if (job->error.empty()) {
-    if (head.number < job->next_step && !broken(Bug::kStepAppliedTwice)) return {};
-    if (head.number > job->next_step && !broken(Bug::kStepAfterHole))
+    if (head.number < job->next_step && !broken("step-applied-twice")) return {};
+    if (head.number > job->next_step && !broken("step-after-hole"))
       return fmt::format("{} step {} is missing", kLoadOutOfOrder, job->next_step);
     const Result<void> done = run_step(step, *job, left_out_users_, units.served, witness(), context);
     if (!done) job->error = done.error().message;
@@ -173,7 +176,7 @@ std::string ShardLoader::end(const CommandContext& context) {
   job->position.clear();
   job->changed_at = context.now;
   update_restrictions();
-  if (broken(Bug::kEndOpensAllJobs)) restricts_ = false;
+  if (broken("end-opens-all-jobs")) restricts_commands_ = false;
   return {};
 }
 
@@ -210,9 +213,10 @@ std::string_view ShardLoader::refusal_by(const LoadJob& job, const CommandRow& r
   if (!job.closes() || !is_about_keys) return {};
   if (row.id == CommandId::kFlushall) {
     const DatabaseSet loaded = job.spec.databases;
-    const bool is_apart = database.is_for_tenants() ? !loaded.meets(store_.tenants().flushed_with(database))
-                                                    : (loaded.any() || job.error == kTenantDropped) &&
-                                                          !loaded.meets(DatabaseSet::shared());
+    const bool is_apart =
+        database.is_for_tenants()
+            ? !loaded.meets(store_.tenants().databases_of_flushall(database))
+            : (loaded.any() || job.error == kTenantDropped) && !loaded.meets(DatabaseSet::shared());
     return is_apart ? std::string_view() : kLoadInProgress;
   }
   if (!job.spec.databases.has(database)) return {};
@@ -231,7 +235,7 @@ void ShardLoader::give_up(Database database) {
 }
 
 void ShardLoader::write(WireWriter& out) const {
-  write_jobs(out, broken(Bug::kJobNotInSnapshot) ? LoadJobs() : jobs_, left_out_users_);
+  write_jobs(out, broken("job-not-in-snapshot") ? LoadJobs() : jobs_, left_out_users_);
 }
 
 bool ShardLoader::read(WireReader& in) {
@@ -247,14 +251,14 @@ void ShardLoader::clear() {
 }
 
 void ShardLoader::update_restrictions() {
-  restricts_ = false;
-  pinned_.reset();
+  restricts_commands_ = false;
+  pinned_units_.reset();
   DatabaseSet closed;
   DatabaseSet held;
   for (const LoadJob& job : jobs_) {
     if (!job.is_open()) continue;
-    restricts_ = true;
-    pinned_ |= job.spec.pinned();
+    restricts_commands_ = true;
+    pinned_units_ |= job.spec.pinned();
     if (job.closes()) closed.add(job.spec.databases);
     if (job.closes() && job.is_held) held.add(job.spec.databases);
   }

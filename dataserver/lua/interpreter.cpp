@@ -37,6 +37,7 @@ struct Output {
   ReplyWriter& reply;
   bool has_booleans;
   StepBudget& budget;
+  std::size_t bytes_max;
 };
 
 Interpreter* owner_of(lua_State* lua) {
@@ -80,7 +81,7 @@ bool Interpreter::protect(Body body) {
     return 0;
   };
   int status = 0;
-  if (broken(Bug::kLuaUnprotected)) {
+  if (broken("lua-unprotected")) {
     body();
   } else {
     status = lua_cpcall(lua, call_body, &body);
@@ -100,7 +101,7 @@ void Interpreter::collect_if_due() {
 }
 
 void Interpreter::collect() {
-  if (broken(Bug::kLuaUnprotected)) return;
+  if (broken("lua-unprotected")) return;
   // A collection allocates too, when it shrinks the table of strings.
   protect_unlimited([this] { lua_gc(lua_.get(), LUA_GCCOLLECT, 0); });
   heap_.on_collected();
@@ -115,7 +116,7 @@ Interpreter::Interpreter(std::function<void()> on_slice_end, std::function<bool(
   lua_atpanic(lua, on_panic);
   INVARIANT(has_expected_layout(lua));
   StepBudget& budget = *this;
-  refill(limits::kScriptSliceSteps);
+  refill(limits::script_slice_steps);
   open_libraries(lua, budget);
   replace_random(lua, random_);
   redis_.push(lua, budget);
@@ -206,7 +207,7 @@ std::string Interpreter::add_library(std::string_view prefix, std::string_view c
                                      std::vector<Function>& functions) {
   lua_State* lua = lua_.get();
   is_killed_ = false;
-  refill(limits::kScriptSliceSteps);
+  refill(limits::script_slice_steps);
   lua_sethook(lua, on_count, LUA_MASKCOUNT, kInstructionsPerCount);
   lua_pushcfunction(lua, add_place);
   const int errors = lua_gettop(lua);
@@ -247,7 +248,7 @@ std::string Interpreter::add_library(std::string_view prefix, std::string_view c
 // --- running ---
 
 void Interpreter::run_out() {
-  refill(limits::kScriptSliceSteps);
+  refill(limits::script_slice_steps);
   on_slice_end_();
   if (is_killed_) throw ScriptEnded();
 }
@@ -310,7 +311,7 @@ int Interpreter::add_place(lua_State* lua) {
 int Interpreter::write_result(lua_State* lua) {
   const Output& output = *static_cast<const Output*>(lua_touserdata(lua, 2));
   lua_settop(lua, 1);
-  write_value(lua, output.reply, output.has_booleans, output.budget);
+  write_value(lua, output.reply, output.has_booleans, output.budget, output.bytes_max);
   return 0;
 }
 
@@ -318,7 +319,7 @@ void Interpreter::run(const Script& script, const Arguments& arguments, ScriptHo
                       ReplyWriter& reply) {
   lua_State* lua = lua_.get();
   is_killed_ = false;
-  refill(limits::kScriptSliceSteps);
+  refill(limits::script_slice_steps);
   redis_.begin(host);
   // The scripts before it may have used up the time, each too short to look at the clock.
   lua_sethook(lua, on_count, LUA_MASKCOUNT, is_time_up() ? 1 : kInstructionsPerCount);
@@ -362,7 +363,7 @@ void Interpreter::call(const Script& script, const Arguments& arguments, ReplyWr
   const std::size_t start = reply.out().size();
   bool is_done = (is_function ? lua_pcall(lua, 2, 1, -4) : lua_pcall(lua, 0, 1, -2)) == 0;
   if (is_done) {
-    Output output{reply, redis_.is_resp3(), *this};
+    Output output{reply, redis_.is_resp3(), *this, arguments.reply_bytes_max};
     lua_pushcfunction(lua, until_ended<write_result>);
     lua_insert(lua, -2);
     lua_pushlightuserdata(lua, &output);

@@ -14,6 +14,7 @@
 #include <string_view>
 #include <vector>
 
+#include "common/base/memory_limits.h"
 #include "dataserver/lua/heap.h"
 #include "dataserver/lua/libraries.h"
 #include "dataserver/lua/lua_api.h"
@@ -26,7 +27,7 @@ namespace ringhold::lua {
 
 class Interpreter final : private StepBudget {
  public:
-  // `on_slice_end` is called in the middle of a script after each limits::kScriptSliceSteps, and may take
+  // `on_slice_end` is called in the middle of a script after each limits::script_slice_steps, and may take
   // long to return. It is also called when `is_slice_over` says so, which is asked before each script, after
   // each of its commands, and every few instructions.
   explicit Interpreter(std::function<void()> on_slice_end, std::function<bool()> is_slice_over = {});
@@ -51,6 +52,7 @@ class Interpreter final : private StepBudget {
   struct Arguments {
     std::span<const std::string_view> keys;
     std::span<const std::string_view> others;
+    std::size_t reply_bytes_max = kDefaultMemoryLimits.script_reply_bytes_max;
   };
   // Writes one reply. Precondition: compile() has said that it can be run.
   void run(const Script& script, const Arguments& arguments, ScriptHost& host, ReplyWriter& reply);

@@ -15,8 +15,8 @@ namespace ringhold {
 
 namespace {
 
-// Why this replica cannot create the cluster although it belongs to its first shard. `listed`: the addresses
-// of that shard.
+// Explains why this replica cannot create the cluster, although it belongs to the cluster's first shard.
+// `listed` has the addresses of that shard's replicas.
 std::string why_not_bootstrapped(LocalShard& shard, const std::vector<Address>& listed) {
   const std::string leader = shard.leadership().leader;
   const bool is_listed = std::any_of(listed.begin(), listed.end(),
@@ -32,8 +32,8 @@ void log_difference(const Topology& current, const Topology& next) {
   }
 }
 
-// Between two topologies that settle hand-overs, once there have been a few within a second: at most ten in
-// all.
+// The pause between two topologies that record slot hand-overs, once there have been a few within a second.
+// This limits them to ten per second.
 constexpr std::chrono::milliseconds kSettlingPause{150};
 
 constexpr const char* kNewLeader = "the authority has changed its leader";
@@ -62,7 +62,8 @@ bool Authority::may_decide() const {
   return is_of_authority(decider()) && leads_its_log();
 }
 
-// An edit may have removed the shard that made it, and a takeover the previous authority.
+// The previous authority counts too, because an edit may have removed the shard that made it, or another
+// shard may have taken over.
 bool Authority::has_made_topology(const TopologyPtr& before) const {
   control::Decider earlier = decider();
   earlier.topology = before;
@@ -73,7 +74,7 @@ void Authority::report_waits(WaitReport& waits) const {
   if (!is_deciding_) return;
   waits.add_ongoing(WaitName("topology"), topology_.version().epoch.value,
                     "the topology after {} is not committed yet, and {} requests wait behind it",
-                    topology_.version().text(), edits_.size() + hand_overs_.size());
+                    topology_.version().text(), queued_edits_.size() + queued_hand_overs_.size());
 }
 
 void Authority::handle(const EditMessage& message, const Done& done) {
@@ -85,11 +86,11 @@ void Authority::handle(const EditMessage& message, const Done& done) {
     case EditAsk::kEdit:
     case EditAsk::kCarefulEdit:
     case EditAsk::kMovingEdit:
-      edits_.push_back({message, std::string(message.servers), reply});
+      queued_edits_.push_back({message, std::string(message.servers), reply});
       return decide_next();
     case EditAsk::kUsers:
-      if (message.payload.empty()) return done(support_of_users(message.request));
-      edits_.push_back({message, std::string(message.payload), reply});
+      if (message.payload.empty()) return done(describe_users_support(message.request));
+      queued_edits_.push_back({message, std::string(message.payload), reply});
       return decide_next();
     case EditAsk::kPromise:
     case EditAsk::kArrival:
@@ -98,7 +99,7 @@ void Authority::handle(const EditMessage& message, const Done& done) {
       return report_whether_settled(message.expected, reply);
     case EditAsk::kHandOver:
       if (const auto hand_over = decode_hand_over(message.payload); hand_over) {
-        hand_overs_.emplace_back(*hand_over, reply);
+        queued_hand_overs_.emplace_back(*hand_over, reply);
         return decide_next();
       }
       return reply(EditStatus::kRefused, "the request is malformed");
@@ -106,13 +107,13 @@ void Authority::handle(const EditMessage& message, const Done& done) {
 }
 
 void Authority::decide_next() {
-  while (!is_deciding_ && !edits_.empty()) {
-    Edit edit = std::move(edits_.front());
-    edits_.pop_front();
+  while (!is_deciding_ && !queued_edits_.empty()) {
+    Edit edit = std::move(queued_edits_.front());
+    queued_edits_.pop_front();
     edit.message.ask == EditAsk::kUsers ? decide_users(edit) : decide_edit(std::move(edit));
   }
-  if (is_deciding_ || hand_overs_.empty()) return;
-  const std::chrono::microseconds wait = until_settling();
+  if (is_deciding_ || queued_hand_overs_.empty()) return;
+  const std::chrono::microseconds wait = hand_over_delay();
   wait.count() > 0 ? settle_timer_->start(wait) : settle_hand_overs();
 }
 
@@ -120,40 +121,30 @@ void Authority::decide_next() {
 
 void Authority::decide_edit(Edit edit) {
   edit.message.servers = edit.text;
-  // Every proxy and server that is connected is sent the topology, so all of them must understand it.
-  edit.message.know_databases = edit.message.know_databases && hooks_.older_caller(kLevelOfDatabases).empty();
   const control::Decision decision = decide(decider(), edit.message, world_.rng);
   if (const auto* answer = std::get_if<control::Answer>(&decision))
     return edit.reply(answer->status, answer->message);
   const auto* first = std::get_if<control::Found>(&decision);
   const Topology& next = first != nullptr ? first->topology : std::get<control::Succeed>(decision).next;
-  const bool gets_revision = next.revision != 0 && (first != nullptr || topology_.current()->revision == 0);
-  if (const std::string old = gets_revision ? hooks_.older_caller(kLevelOfRevisions) : ""; !old.empty()) {
-    return edit.reply(EditStatus::kNotAuthority,
-                      fmt::format("the release of {} does not support \"revision\": upgrade it", old));
-  }
-  if (const std::string old = places_one_redis(next.shards) ? hooks_.older_caller(kLevelOfBalance) : "";
+  // Every connected proxy and server is sent the topology, so all of them must be able to read it.
+  if (const std::string old = places_one_redis(next.shards) ? hooks_.find_older_peer(kLevelOfBalance) : "";
       !old.empty()) {
     return edit.reply(EditStatus::kNotAuthority,
                       fmt::format("the release of {} cannot place \"one-redis\": upgrade it", old));
   }
   if (first != nullptr) return bootstrap(next, edit.reply);
-  const std::string old = next.wanted.empty() ? std::string() : hooks_.older_caller(kLevelOfMoves);
-  if (!old.empty()) {
-    return edit.reply(EditStatus::kNotAuthority,
-                      fmt::format("the release of {} cannot move slots with their keys: upgrade it", old));
-  }
   log_difference(*topology_.current(), next);
   commit(next, [this, edit = std::move(edit)](EditStatus status, const std::string& text) {
     if (status != EditStatus::kConflict) return edit.reply(status, text);
-    // The change that came first may not be an edit, but a hand-over of slots by an earlier leader.
-    edits_.push_front(edit);
+    // Try again, because the conflicting change may not have been an edit, but a slot hand-over by an earlier
+    // leader.
+    queued_edits_.push_front(edit);
   });
 }
 
 void Authority::bootstrap(const Topology& topology, const Reply& reply) {
   if (durable_ != nullptr) {
-    // The topology is published only once it is in the log: a server that lost it would create another
+    // The topology is published only once it is in the log. A server that lost it would create a second
     // cluster.
     return hooks_.bootstrap_cluster(
         topology, [this, reply, listed = topology.shards.front().replicas](bool is_created) {
@@ -183,9 +174,9 @@ void Authority::decide_users(const Edit& edit) {
          });
 }
 
-EditResultMessage Authority::support_of_users(std::uint64_t request) const {
+EditResultMessage Authority::describe_users_support(std::uint64_t request) const {
   const auto older_than = [this](ReleaseLevel level) {
-    return shard_.state().level() < level ? "a replica of its shard" : hooks_.older_caller(level);
+    return shard_.state().level() < level ? "a replica of its shard" : hooks_.find_older_peer(level);
   };
   if (const std::string old = older_than(kLevelOfUsers); !old.empty()) {
     return {request, EditStatus::kNotReady, fmt::format("{} is not known to support users: upgrade it", old),
@@ -197,19 +188,21 @@ EditResultMessage Authority::support_of_users(std::uint64_t request) const {
 
 // --- slots that have moved ---
 
-// Each topology is sent to every process and many clients. So if hundreds of shards hand over slots, a few
-// topologies settle all of it.
-std::chrono::microseconds Authority::until_settling() const {
+// Returns how long the next hand-overs have to wait. Each topology is sent to every process and to many
+// clients. The rate limit lets a few topologies settle everything, even if hundreds of shards hand over
+// slots.
+std::chrono::microseconds Authority::hand_over_delay() const {
   const MonoTime now = world_.clock.turn_time();
-  const bool are_few = now - settled_at_.front() >= std::chrono::seconds(1);
-  return are_few ? std::chrono::microseconds(0) : settled_at_.back() + kSettlingPause - now;
+  const bool are_few = now - recent_hand_over_times_.front() >= std::chrono::seconds(1);
+  return are_few ? std::chrono::microseconds(0) : recent_hand_over_times_.back() + kSettlingPause - now;
 }
 
 void Authority::settle_hand_overs() {
   std::vector<HandOver> all;
-  for (const auto& item : hand_overs_) all.push_back(item.first);
-  const auto reply = [asked = std::exchange(hand_overs_, {})](EditStatus status, const std::string& message) {
-    // The topology shows the outcome; if none was made, the shard asks again.
+  for (const auto& item : queued_hand_overs_) all.push_back(item.first);
+  const auto reply = [asked = std::exchange(queued_hand_overs_, {})](EditStatus status,
+                                                                     const std::string& message) {
+    // The topology shows the outcome. If no topology was made, the shard asks again.
     const bool is_made = status == EditStatus::kApplied;
     for (const auto& item : asked) item.second(is_made ? status : EditStatus::kNotReady, message);
   };
@@ -217,9 +210,10 @@ void Authority::settle_hand_overs() {
     return reply(EditStatus::kNotReady,
                  shard_.placement().self().text() + " is not the leader of the authority");
   const std::optional<Topology> next = ringhold::settle_hand_overs(*topology_.current(), all);
-  if (!next) return reply(EditStatus::kApplied, {});  // settled earlier
-  std::rotate(settled_at_.begin(), settled_at_.begin() + 1, settled_at_.end());
-  settled_at_.back() = world_.clock.turn_time();
+  if (!next) return reply(EditStatus::kApplied, {});  // An earlier topology already records these hand-overs.
+  std::rotate(recent_hand_over_times_.begin(), recent_hand_over_times_.begin() + 1,
+              recent_hand_over_times_.end());
+  recent_hand_over_times_.back() = world_.clock.turn_time();
   commit(*next, reply);
 }
 
@@ -234,12 +228,12 @@ void Authority::commit(const Topology& next, const Reply& reply) {
   const auto announce = [this, reply, decided = std::make_shared<const Topology>(next)] {
     has_decided_ = true;
     topology_.offer(decided);
-    // While the disk was busy, another shard may have taken the place of this one.
+    // While the journal was being written, another shard may have taken over as the authority.
     reply(topology_.current() == decided ? EditStatus::kApplied : EditStatus::kConflict, {});
   };
   CacheJournal* journal = shard_.journal();
-  if (journal == nullptr || broken(Bug::kDecisionNotJournaled)) return announce();
-  // After a crash, it must not decide otherwise: a shard may have deleted the keys that it has handed over.
+  if (journal == nullptr || broken("decision-not-journaled")) return announce();
+  // The decision must survive a crash, because a shard may delete the keys that it has handed over.
   is_deciding_ = true;
   journal->record_decision(next, [this, announce] {
     is_deciding_ = false;
@@ -258,7 +252,8 @@ void Authority::commit_by_log(const Topology& next, const Reply& reply) {
   if (replica.topology_version() < before) replica.propose_topology({}, topology_.message().payload, {});
   is_deciding_ = true;
   replica.propose_topology(before, encode_topology(next), [this, reply, before, next] {
-    // The server adopts the log's topology in a deferred task, which runs before this one.
+    // Check the result in a deferred task, because the server adopts the log's topology in a deferred task
+    // that runs first.
     world_.scheduler.defer([this, reply, before, next] {
       is_deciding_ = false;
       // An earlier leader may have had another edit with the same version in flight.
@@ -274,10 +269,10 @@ void Authority::commit_by_log(const Topology& next, const Reply& reply) {
   });
 }
 
-// For earlier releases: a shard that has promised to stay empty serves no keys until it knows that no earlier
-// edit can still take its slots. The answer must be valid at the time of the question, because a replaced
-// leader does not know its successor's decisions. Proposals of earlier leaders that are not in the log by now
-// never will be.
+// This serves shards of earlier releases. Such a shard promises to stay empty, and then serves no keys until
+// it knows that no earlier edit can still take its slots. The answer must be valid at the time of the
+// question, so leadership is confirmed first: a deposed leader does not know its successor's decisions.
+// Proposals of earlier leaders that are not in the log by now never will be.
 void Authority::report_whether_settled(TopologyVersion version, const Reply& reply) const {
   const auto answer = [this, version, reply](bool decides) {
     if (version < topology_.version()) return reply(EditStatus::kConflict, {});

@@ -15,13 +15,13 @@ namespace ringhold {
 
 namespace {
 
-constexpr std::string_view kStaysOutside =
+constexpr std::string_view kRefusesToJoin =
     "this shard has keys from outside this cluster, and does not join it. To keep them, remove it from "
     "servers.json, stop all its servers, run `ringhold cluster forget` if it still has slots, and start them "
     "again";
 
-// A snapshot has its cluster's topology: a proxy that learnt it here would join that cluster, and write
-// there.
+// A snapshot contains the topology of the cluster that it came from. A proxy that learnt that topology from
+// this server would connect to the other cluster, and write there.
 Result<void> refuse_copied_snapshot(Disk& disk, const std::string& directory) {
   const auto names = disk.list_directory(directory);
   if (!names) return names.error();
@@ -36,8 +36,8 @@ Result<void> refuse_copied_snapshot(Disk& disk, const std::string& directory) {
   return {};
 }
 
-// Whether `test` holds for a slot that the topology gives to another shard. A shard that applies the topology
-// deletes the keys of such slots.
+// Returns true if `test` holds for any slot that the topology assigns to another shard. A shard that applies
+// the topology deletes its keys in those slots.
 template <typename Test>
 bool any_foreign_slot(const Topology& topology, const Id128& own, const Test& test) {
   for (std::uint32_t number = 0; number < kAllSlots; ++number) {
@@ -54,7 +54,7 @@ Joiner::Joiner(const World& world, const DataServerOptions& options, DurableShar
       options_(options),
       shard_(shard),
       placement_(shard.placement()),
-      join_(options.join),
+      join_address_(options.join),
       directory_(options.data_dir + "/raft"),
       members_(world, options, shard, identity_) {}
 
@@ -68,8 +68,8 @@ void Joiner::start(const Done& done) {
   if (const Result<void> opened = open_directory(); !opened) return end_start(done, opened);
   if (!identity_.replica.value.is_none()) return on_identity_saved(done);
   identity_.replica.value = draw_id(world_.rng);
-  saver_ = std::make_unique<raft_io::IdentitySaver>(world_.disk, directory_);
-  saver_->save(identity_, [this, done](const Result<void>& saved) {
+  identity_saver_ = std::make_unique<raft_io::IdentitySaver>(world_.disk, directory_);
+  identity_saver_->save(identity_, [this, done](const Result<void>& saved) {
     saved.ok() ? on_identity_saved(done) : done(saved);
   });
 }
@@ -81,7 +81,7 @@ void Joiner::end_start(const Done& done, const Result<void>& outcome) {
 Result<void> Joiner::open_directory() {
   Disk& disk = world_.disk;
   const std::string& data_dir = options_.data_dir;
-  // With this path, the directory would look empty, and the keys lost.
+  // If the server used this path, the directory would look empty, as if the keys had been lost.
   if (disk.file_exists(raft_io::identity_path(data_dir))) {
     return Error{fmt::format(
         "{} is a subdirectory of a data directory: pass its parent directory as --data-dir", data_dir)};
@@ -95,7 +95,7 @@ Result<void> Joiner::open_directory() {
         "{} is in use by another process{}: stop that one, or give each server its own --data-dir", data_dir,
         attempt->holder.empty() ? "" : fmt::format(" ({})", attempt->holder))};
   }
-  lock_ = std::move(attempt->lock);
+  directory_lock_ = std::move(attempt->lock);
   const auto found = raft_io::read_identity(disk, directory_);
   if (!found) return found.error();
   if (found->has_value()) identity_ = **found;
@@ -110,26 +110,26 @@ void Joiner::on_identity_saved(const Done& done) {
                                              options_.data_dir, identity_.shard.hex())});
   }
   if (identity_.has_log) return start_replica({}, done);
-  const bool is_standalone = options_.name.empty() && join_.empty();
+  const bool is_standalone = options_.name.empty() && join_address_.empty();
   if (is_standalone || options_.bootstrap) {
     if (identity_.shard.is_none()) identity_.shard = draw_id(world_.rng);
     identity_.shard_name = options_.name;
-    return start_replica(only_self(), done);
+    return start_replica(membership_of_self(), done);
   }
   log::info("{} is empty: this server waits {}", options_.data_dir,
-            join_.empty()
+            join_address_.empty()
                 ? fmt::format("until the servers.json of a proxy lists {}", placement_.self().text())
-                : fmt::format("for the shard at {} to add it", join_));
-  follow_topology();
+                : fmt::format("for the shard at {} to add it", join_address_));
+  apply_new_topology();
   end_start(done, {});
 }
 
-raft::Membership Joiner::only_self() const {
+raft::Membership Joiner::membership_of_self() const {
   return raft::Membership({{identity_.replica, placement_.self().text(), raft::MemberRole::kVoter}});
 }
 
 // If this server has no shard yet, the topology may assign it to one.
-void Joiner::follow_topology() {
+void Joiner::apply_new_topology() {
   const TopologyPtr& topology = placement_.topology().current();
   // New slots are served only once the topology is in the log.
   if (shard_.leads()) write_topology();
@@ -143,7 +143,7 @@ void Joiner::follow_topology() {
   identity_.shard_name = shard->name;
   log::info("this server {} shard '{}' ({})", bootstraps ? "creates" : "asks to join", shard->name,
             shard->id.hex());
-  start_replica(bootstraps ? only_self() : raft::Membership());
+  start_replica(bootstraps ? membership_of_self() : raft::Membership());
 }
 
 // The shard must exist first, because the topology is written to the shard's log. If this is interrupted, the
@@ -165,7 +165,7 @@ void Joiner::bootstrap_cluster(Topology topology, std::function<void(bool)> done
   first_topology_ = FirstTopology{std::move(topology), std::move(done)};
   shard_.set_creates_cluster(true);
   if (replica() != nullptr) return write_first_topology();
-  start_replica(only_self());
+  start_replica(membership_of_self());
 }
 
 void Joiner::write_first_topology() {
@@ -181,8 +181,8 @@ void Joiner::write_first_topology() {
                               guard_.wrap([this, finish] { world_.scheduler.defer(finish); }));
 }
 
-// `initial`: the members of a shard that this replica creates; otherwise empty. Without `done`, an error
-// stops the server.
+// `initial` has the members of a shard that this replica creates, and is otherwise empty. If `done` is empty,
+// an error stops the server.
 void Joiner::start_replica(const raft::Membership& initial, const Done& done) {
   shard_.open_replica(directory_, identity_, initial, [this, done](const Result<void>& outcome) {
     // A standalone shard, or one made with --bootstrap, serves everything until there is a topology.
@@ -195,7 +195,7 @@ void Joiner::start_replica(const raft::Membership& initial, const Done& done) {
 }
 
 void Joiner::on_election() {
-  if (const bool leads = replica()->leads(); leads != std::exchange(led_, leads)) {
+  if (const bool leads = replica()->leads(); leads != std::exchange(was_leader_, leads)) {
     log::info("this server {} {} in term {}", leads ? "leads" : "is no longer the leader of",
               identity_.shard_name.empty() ? "its shard" : "shard '" + identity_.shard_name + "'",
               replica()->leadership().term);
@@ -206,7 +206,8 @@ void Joiner::on_election() {
 
 // --- members ---
 
-// A replica that was removed while it was down learns that from others: its own log still lists it.
+// A replica that was removed while it was down learns of its removal from other replicas, because its own log
+// still lists it.
 bool Joiner::is_member() const {
   const raft::Core* core = replica()->core();
   if (core == nullptr || core->removed()) return false;
@@ -214,8 +215,8 @@ bool Joiner::is_member() const {
   return self != nullptr && self->address == placement_.self().text();
 }
 
-// The log lists this replica as a member, but that entry may not be committed, and could be lost with the
-// leader.
+// Returns true if the log lists this replica as a member, but the entry has not been applied. The entry may
+// be uncommitted, and could be lost in a failover.
 bool Joiner::is_joining() const {
   const raft::Core& core = *replica()->core();
   return core.membership().find(identity_.replica) != nullptr &&
@@ -227,9 +228,9 @@ bool Joiner::has_joined() const {
   return is_member() && !is_joining() && replica()->core()->leader();
 }
 
-// A removed replica asks to join again only if the topology lists it or another replica invites it. It may
-// not know that its removal is committed, and its command line may still have --join.
-bool Joiner::is_wanted() const {
+// A removed replica asks to join again only if the topology lists it or another replica invites it. --join is
+// not enough: the flag may be left over, and the replica may not know that its removal is committed.
+bool Joiner::should_rejoin() const {
   const raft::Core& core = *replica()->core();
   const bool has_moved = !core.removed() && core.membership().find(identity_.replica) != nullptr;
   return has_moved || is_invited_ || !placement_.ownership().shard().empty();
@@ -242,15 +243,15 @@ void Joiner::tick() {
   if (on_transferred_ && now >= transfer_deadline_) std::exchange(on_transferred_, nullptr)();
   watch_directory();
   if (replica() == nullptr) {
-    follow_topology();
-    if (replica() == nullptr && !join_.empty()) connect_to_members();
+    apply_new_topology();
+    if (replica() == nullptr && !join_address_.empty()) connect_to_members();
     return;
   }
   if (replica()->core() == nullptr) return;
   watch_leader(now);
   // --join counts as an invitation while the log is empty.
   is_invited_ = !has_joined() && (is_invited_ || replica()->core()->membership().empty() || is_joining());
-  if (!is_member() && is_wanted() && !placement_.is_misplaced()) {
+  if (!is_member() && should_rejoin() && !placement_.is_misplaced()) {
     ask_to_join();
   } else {
     join_links_.clear();
@@ -259,8 +260,9 @@ void Joiner::tick() {
   members_.tick();
 }
 
-// Open files can still be written, so nothing else would notice. But no majority may count on them. The only
-// replica of a shard stays, since its memory has the last copy of the keys.
+// Detects that the data directory was deleted. Nothing else would notice, because open files can still be
+// written. The server stops, since no majority may rely on these files. But the only replica of a shard keeps
+// running, because its memory holds the last copy of the keys.
 void Joiner::watch_directory() {
   if (shard_.has_lost_directory() || world_.disk.file_exists(raft_io::identity_path(directory_))) return;
   shard_.lose_directory();
@@ -285,7 +287,8 @@ std::string Joiner::why_not_caught_up() const {
   if (!has_identity_ || is_opening) return "it is reading its data directory";
   const TopologyPtr& topology = placement_.topology().current();
   const bool is_listed = topology != nullptr && topology->find_shard_at(placement_.self()) != nullptr;
-  if (replica() == nullptr) return is_listed || !join_.empty() ? "it has not joined its shard yet" : "";
+  if (replica() == nullptr)
+    return is_listed || !join_address_.empty() ? "it has not joined its shard yet" : "";
   if (topology != nullptr && !is_listed) return {};
   if (!has_joined() || !replica()->core()->is_settled_voter(identity_.replica))
     return "it has no leader, or no vote in its shard yet";
@@ -299,11 +302,11 @@ void Joiner::report_waits(WaitReport& waits) const {
     return waits.add(WaitName("election"), *leaderless_since_,
                      "the shard has no leader: a majority of its replicas must run, and reach each other");
   }
-  if (stays_outside_ && shard_.leads() && replica()->topology_version().is_none())
-    return waits.add_ongoing(WaitName("edit"), 0, "{}", kStaysOutside);
-  // Nobody waits for a replica that was removed, or that is listed for another shard.
+  if (refuses_topology_ && shard_.leads() && replica()->topology_version().is_none())
+    return waits.add_ongoing(WaitName("edit"), 0, "{}", kRefusesToJoin);
+  // A replica that was removed, or that is listed for another shard, is not expected to catch up.
   const bool has_log = replica() != nullptr && replica()->core() != nullptr;
-  if (placement_.is_misplaced() || (has_log && !is_member() && !is_wanted())) return;
+  if (placement_.is_misplaced() || (has_log && !is_member() && !should_rejoin())) return;
   if (const std::string why = why_not_caught_up(); !why.empty())
     waits.add_ongoing(WaitName("catch-up"), 0, "this replica cannot stand in for another: {}", why);
 }
@@ -333,25 +336,26 @@ bool Joiner::has_foreign_keys(const Topology& topology) const {
                           [this](Slot slot) { return shard_.store().slot_size(slot) > 0; });
 }
 
-// Whether writes that are not applied yet may add some.
+// Returns true if writes that are not applied yet may add keys to slots of other shards.
 bool Joiner::may_get_foreign_keys(const Topology& topology) const {
   return (!replica()->leads_with_all() || replica()->has_unapplied_commands()) &&
          any_foreign_slot(topology, identity_.shard, [](Slot /*slot*/) { return true; });
 }
 
-// Writes this server's topology to the log if that has an older one.
+// Writes this server's topology to the log, if the log's topology is older.
 void Joiner::write_topology() {
   const TopologyVersion version = placement_.topology().version();
-  if (version <= replica()->topology_version() || version == writing_) return;
-  // A shard that began without a cluster has the only copy of its keys.
+  if (version <= replica()->topology_version() || version == version_being_written_) return;
+  // A shard that started outside a cluster has the only copy of its keys, so its first topology must not
+  // delete any.
   const bool is_first = replica()->topology_version().is_none();
   const Topology& topology = *placement_.topology().current();
   if (is_first && may_get_foreign_keys(topology)) return;
-  writing_ = version;
-  stays_outside_ = is_first && has_foreign_keys(topology);
-  if (stays_outside_) return log::error("{}", kStaysOutside);
+  version_being_written_ = version;
+  refuses_topology_ = is_first && has_foreign_keys(topology);
+  if (refuses_topology_) return log::error("{}", kRefusesToJoin);
   replica()->propose_topology({}, placement_.topology().message().payload,
-                              guard_.wrap([this] { writing_ = {}; }));
+                              guard_.wrap([this] { version_being_written_ = {}; }));
 }
 
 void Joiner::connect_to_members() {
@@ -360,7 +364,7 @@ void Joiner::connect_to_members() {
     const Shard* shard = topology->find_shard_at(placement_.self());
     if (shard != nullptr) wanted = shard->replicas;
   }
-  if (const auto join = parse_address(join_); join.ok()) wanted.push_back(*join);
+  if (const auto join = parse_address(join_address_); join.ok()) wanted.push_back(*join);
   // Only the leader can add this replica, and the other replicas know the leader.
   for (const auto& link : join_links_) {
     if (const auto leader = parse_address(link->leadership().leader); link->up() && leader.ok())
@@ -375,7 +379,7 @@ void Joiner::connect_to_members() {
     const bool is_there = std::any_of(join_links_.begin(), join_links_.end(),
                                       [&address](const auto& link) { return link->address() == address; });
     if (is_there) continue;
-    // Any replica of the shard will do, so --join may name a load balancer.
+    // Any replica of the shard can answer the request, so --join may name a load balancer.
     const auto is_of_shard = [this](const WelcomeMessage& server, bool is_alias) {
       if (!identity_.shard.is_none()) return server.leadership.shard == identity_.shard;
       const bool has_name = !options_.name.empty() && server.shard_name == options_.name;
@@ -399,9 +403,9 @@ void Joiner::ask_to_join() {
   }
 }
 
-// With --join, the first pong names the shard.
+// With --join, this server learns the id of its shard from the first pong.
 void Joiner::on_link_pong(PeerLink& /*link*/, const PongMessage& pong) {
-  if (replica() != nullptr || join_.empty() || pong.shard.is_none()) return;
+  if (replica() != nullptr || join_address_.empty() || pong.shard.is_none()) return;
   identity_.shard = pong.shard;
   identity_.shard_name = options_.name;
   world_.scheduler.defer(guard_.wrap([this] {
@@ -411,11 +415,12 @@ void Joiner::on_link_pong(PeerLink& /*link*/, const PongMessage& pong) {
 }
 
 void Joiner::on_invite(const std::string& address) {
-  if (!has_identity_ || (is_invited_ && join_ == address)) return;
-  const bool is_taken = replica() == nullptr ? !join_.empty() : replica()->core() == nullptr || has_joined();
+  if (!has_identity_ || (is_invited_ && join_address_ == address)) return;
+  const bool is_taken =
+      replica() == nullptr ? !join_address_.empty() : replica()->core() == nullptr || has_joined();
   if (is_taken) return;
   log::info("the replica at {} asks this server to join its shard", address);
-  join_ = address;
+  join_address_ = address;
   is_invited_ = true;
 }
 

@@ -1,5 +1,5 @@
-// FollowedValues: the large values that a SlotCopy has sent or is sending, each with the edits that the
-// receiver's copy still lacks.
+// FollowedValues tracks the large values that a slot migration has sent or is sending. For each value, it
+// collects the edits that the receiver's copy still lacks.
 #pragma once
 
 #include <cstddef>
@@ -8,8 +8,8 @@
 #include <set>
 #include <string>
 
+#include "dataserver/store/keyspace/value_edits.h"
 #include "dataserver/store/store.h"
-#include "dataserver/store/value_edits.h"
 
 namespace ringhold {
 
@@ -17,27 +17,28 @@ class FollowedValues {
  public:
   explicit FollowedValues(const Store& store) : store_(store) {}
 
-  // The value is being sent as it is now. A small one is not followed.
+  // Starts collecting edits for a value that is being sent in its current state. Small values are ignored.
   void follow(const Entry& entry, Database database);
   bool follows(const NamedKey& key) const { return values_.contains(key); }
-  // The value has to be sent again, or is gone.
+  // Stops collecting edits for a value that was deleted, or that has to be sent again in full.
   void forget(const NamedKey& key);
   void clear();
-  // Where the next edit of the value goes. Null if it is not followed, or if too many edits wait
-  // (limits::kMoveEditsBytesMax).
+  // Returns the list to which the value's next edit should be added. Returns null if no edits are collected
+  // for the value, or if too many edits are waiting (MemoryLimits::move_edits_bytes_max).
   ValueEdits* edits_of(const NamedKey& key);
 
-  bool has_edits() const { return bytes_ > 0; }
-  std::size_t bytes() const { return bytes_; }
-  // Takes about `bytes_max` bytes of edits, as apply_edits.h has them, but none of the value `incomplete`.
+  bool has_edits() const { return edit_bytes_ > 0; }
+  std::size_t bytes() const { return edit_bytes_; }
+  // Removes and returns about `bytes_max` bytes of edits, in the format of apply_edits.h. Skips the value
+  // `incomplete`, which is only partly sent.
   std::string take(std::size_t bytes_max, const std::optional<NamedKey>& incomplete);
 
  private:
   const Store& store_;
-  std::size_t bytes_ = 0;  // of all edits
+  std::size_t edit_bytes_ = 0;  // The size of all edits.
   std::map<NamedKey, ValueEdits> values_;
-  std::set<NamedKey> edited_;  // those that may have edits
-  NamedKey taken_last_;        // the next piece begins behind it, so that no value has to wait for the others
+  std::set<NamedKey> edited_keys_;  // The values that may have edits.
+  NamedKey last_taken_key_;         // take() resumes after this key, so that no value is starved.
 };
 
 }  // namespace ringhold

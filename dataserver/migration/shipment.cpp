@@ -36,40 +36,41 @@ void Shipment::Step::put_into(Arrival& arrival) const {
 Shipment::Shipment(LocalShard& shard, const SlotSet& slots, ReleaseLevel target)
     : shard_(shard),
       slots_(slots),
-      target_(target),
+      target_level_(target),
       keys_(shard.store(), slots),
       replies_(shard.state().records(), slots, target) {
   keys_.set_target_level(target);
 }
 
-bool Shipment::takes_replies_ahead() const {
-  return target_ >= kLevelOfRepliesAhead && !broken(Bug::kRepliesBehindFence);
+bool Shipment::target_accepts_early_replies() const {
+  return target_level_ >= kLevelOfRepliesAhead && !broken("replies-behind-fence");
 }
 
-// Replies soon expire or are acknowledged, so they wait until every key was sent once.
+// Replies soon expire or are acknowledged, so they are not sent until every key has been sent once.
 Shipment::Step Shipment::next(bool is_fenced) {
   Step step;
   last_step_bytes_ = 0;
   std::size_t pieces = step_size_.pieces();
   if (is_fenced) {
     replies_.on_fence();
-    // One step takes all that was allowed to be left, although not every piece is full.
+    // A single message must carry everything that was left when the slots were frozen, even if its pieces are
+    // not full.
     const std::size_t little =
-        little_bytes(std::max(limits::kMoveChangedBytesMax, limits::kMoveRepliesBytesMax));
-    pieces = std::max(pieces, little / limits::kMovePieceBytes + 2);
+        bytes_allowed_after_fence(std::max(limits::move_changed_bytes_max, limits::move_replies_bytes_max));
+    pieces = std::max(pieces, little / limits::move_piece_bytes + 2);
   }
-  take_keys(step, target_ >= kLevelOfRepliesAhead ? pieces : 1);
-  if (!keys_.is_walked()) {
+  take_keys(step, target_level_ >= kLevelOfRepliesAhead ? pieces : 1);
+  if (!keys_.has_scanned_all()) {
     rounds_ = 0;
     return step;
   }
-  if (takes_replies_ahead()) {
-    step.replies = replies_.next(pieces * limits::kMovePieceBytes);
+  if (target_accepts_early_replies()) {
+    step.replies = replies_.next(pieces * limits::move_piece_bytes);
   } else if (is_fenced && keys_.is_done()) {
     step.replies = replies_.next(std::numeric_limits<std::size_t>::max());
   }
   last_step_bytes_ += step.replies.size();
-  const bool takes_all = keys_.is_done() && (replies_.is_done() || !takes_replies_ahead());
+  const bool takes_all = keys_.is_done() && (replies_.is_done() || !target_accepts_early_replies());
   rounds_ = takes_all ? rounds_ + 1 : 0;
   step.is_last = is_fenced && takes_all;
   take_functions(step);
@@ -77,12 +78,12 @@ Shipment::Step Shipment::next(bool is_fenced) {
   return step;
 }
 
-void Shipment::on_taken(std::chrono::microseconds took) {
-  step_size_.record(last_step_bytes_, took, keys_.is_walked() ? rounds_ == 0 : keys_.is_behind_edits());
+void Shipment::on_accepted(std::chrono::microseconds took) {
+  step_size_.record(last_step_bytes_, took, keys_.has_scanned_all() ? rounds_ == 0 : keys_.is_behind_edits());
 }
 
 void Shipment::take_keys(Step& step, std::size_t pieces) {
-  const std::size_t bytes_max = pieces * limits::kMovePieceBytes;
+  const std::size_t bytes_max = pieces * limits::move_piece_bytes;
   for (std::size_t taken = 0; taken < pieces && last_step_bytes_ < bytes_max && !keys_.is_done(); ++taken) {
     if (taken > 0) {
       Arrival before;
@@ -97,13 +98,14 @@ void Shipment::take_keys(Step& step, std::size_t pieces) {
 
 bool Shipment::has_large_functions() const {
   const FunctionLibraries& functions = shard_.state().functions();
-  return target_ >= kLevelOfRepliesAhead && functions.bytes() > little_bytes(limits::kMoveChangedBytesMax) &&
-         functions_sent_ != functions.version();
+  return target_level_ >= kLevelOfRepliesAhead &&
+         functions.bytes() > bytes_allowed_after_fence(limits::move_changed_bytes_max) &&
+         sent_functions_version_ != functions.version();
 }
 
 void Shipment::take_functions(Step& step) {
   const FunctionLibraries& functions = shard_.state().functions();
-  step.has_functions_ahead = step.is_last && functions_sent_ == functions.version();
+  step.has_functions_ahead = step.is_last && sent_functions_version_ == functions.version();
   if (step.has_functions_ahead || functions.all().empty() || (!step.is_last && !has_large_functions()))
     return;
   ByteBuffer out;
@@ -111,10 +113,10 @@ void Shipment::take_functions(Step& step) {
   functions.write(writer);
   step.functions = out.view();
   last_step_bytes_ += step.functions.size();
-  functions_sent_ = functions.version();
+  sent_functions_version_ = functions.version();
 }
 
-// Those that clients of these units may name.
+// Returns the unsent scripts that clients of the moving slots and databases may call.
 std::vector<ScriptText> Shipment::unsent_scripts() const {
   std::vector<ScriptText> all = shard_.scripts().texts(limits::kMoveScriptBytesMax);
   for (const Tenant& tenant : shard_.store().tenants().all()) {
@@ -126,13 +128,13 @@ std::vector<ScriptText> Shipment::unsent_scripts() const {
   return all;
 }
 
-// Only the target's leader gets scripts, so they go as late as their size allows. They go ahead once: clients
-// may bring new ones without end.
+// Only the target's leader receives scripts, so they are sent as late as their size allows. They are sent at
+// most once before the slots are frozen, because clients may keep adding new scripts.
 bool Shipment::has_large_scripts() const {
   if (has_sent_scripts_) return false;
   std::size_t bytes = 0;
   for (const ScriptText& script : unsent_scripts()) bytes += script.text.size();
-  return bytes > little_bytes(limits::kMoveScriptBytesMax / 8);
+  return bytes > bytes_allowed_after_fence(limits::kMoveScriptBytesMax / 8);
 }
 
 void Shipment::take_scripts(Step& step) {
@@ -145,14 +147,15 @@ void Shipment::take_scripts(Step& step) {
 }
 
 bool Shipment::is_nearly_done() const {
-  return keys_.is_nearly_done() && keys_.changed_bytes() <= step_size_.quick_bytes() &&
+  return keys_.is_nearly_done() && keys_.changed_bytes() <= step_size_.fast_step_bytes() &&
          !has_large_functions() &&
-         (!takes_replies_ahead() || replies_.bytes_left() <= little_bytes(limits::kMoveRepliesBytesMax)) &&
+         (!target_accepts_early_replies() ||
+          replies_.bytes_left() <= bytes_allowed_after_fence(limits::move_replies_bytes_max)) &&
          !has_large_scripts();
 }
 
 std::size_t Shipment::bytes_left() const {
-  return keys_.changed_bytes() + (takes_replies_ahead() ? replies_.bytes_left() : 0);
+  return keys_.changed_bytes() + (target_accepts_early_replies() ? replies_.bytes_left() : 0);
 }
 
 }  // namespace ringhold

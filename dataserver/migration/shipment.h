@@ -1,7 +1,8 @@
-// Shipment: all that one attempt sends to the shard that takes over slots, cut into steps: keys, kept
-// replies, functions and the texts of scripts. Whatever is large goes ahead of the fence.
+// Shipment produces everything that one attempt to migrate slots sends to the target shard: keys, recorded
+// replies, functions and script texts. It divides this data into messages, called steps. Anything large is
+// sent while the slots are still served, before they are frozen for their hand-over.
 //
-// Owned by the SlotMigrator, from the target's answer to the first step on.
+// The SlotMigrator creates a Shipment when the target has answered its first message.
 #pragma once
 
 #include <algorithm>
@@ -22,37 +23,42 @@ namespace ringhold {
 
 class Shipment {
  public:
-  // `target`: the level of the receiver's log.
+  // `target` is the level of the receiver's log.
   Shipment(LocalShard& shard, const SlotSet& slots, ReleaseLevel target);
 
   struct Step {
-    std::vector<std::string> earlier;  // see Arrival
+    std::vector<std::string> earlier;  // Encoded pieces of keys that precede `keys`. See Arrival.
     SlotCopy::Piece keys;
     std::string replies;
     std::string functions;
     bool has_functions_ahead = false;
     bool is_last = false;
     std::vector<ScriptText> scripts;
-    // As views into this step.
+    // Fills `arrival` with views into this object.
     void put_into(Arrival& arrival) const;
   };
-  // With `is_fenced`, the step that takes the rest is the last one.
+  // Returns the next message for the target. `is_fenced` is true once the slots are frozen. In that case, the
+  // message that carries everything remaining is marked with `is_last`.
   Step next(bool is_fenced);
-  // The target has taken the last step after that time.
-  void on_taken(std::chrono::microseconds took);
+  // Called when the target has accepted the previous message. `took` is the time that this needed.
+  void on_accepted(std::chrono::microseconds took);
   std::size_t last_step_bytes() const { return last_step_bytes_; }
-  // The number of the last steps that have each taken all that was left.
+  // Returns how many consecutive messages have each carried everything that was left at the time.
   int rounds() const { return rounds_; }
-  // Whether the rest is small enough to go behind a fence, by its limits and by the speed of the way.
+  // Returns true if the remainder is small enough to be sent while the slots are frozen, given the limits and
+  // the measured transfer speed.
   bool is_nearly_done() const;
-  // About what is left of changed keys and replies.
+  // Returns the estimated size of the changed keys and replies that are left to send.
   std::size_t bytes_left() const;
   const SlotCopy& keys() const { return keys_; }
 
  private:
-  bool takes_replies_ahead() const;
-  // So much of each kind may go behind the fence.
-  std::size_t little_bytes(std::size_t limit) const { return std::min(limit, step_size_.quick_bytes()); }
+  bool target_accepts_early_replies() const;
+  // Returns how many bytes of one kind of data may still be unsent when the slots are frozen for their
+  // hand-over.
+  std::size_t bytes_allowed_after_fence(std::size_t limit) const {
+    return std::min(limit, step_size_.fast_step_bytes());
+  }
   void take_keys(Step& step, std::size_t pieces);
   void take_functions(Step& step);
   void take_scripts(Step& step);
@@ -62,14 +68,14 @@ class Shipment {
 
   LocalShard& shard_;
   SlotSet slots_;
-  ReleaseLevel target_;
+  ReleaseLevel target_level_;
   SlotCopy keys_;
   ReplyCopy replies_;
-  std::optional<std::uint64_t> functions_sent_;  // their version
-  std::set<std::uint64_t> scripts_sent_;         // their hashes
+  std::optional<std::uint64_t> sent_functions_version_;  // The version of the functions that were sent.
+  std::set<std::uint64_t> scripts_sent_;                 // The hashes of the scripts that were sent.
   bool has_sent_scripts_ = false;
   StepSize step_size_;
-  std::size_t last_step_bytes_ = 0;  // about
+  std::size_t last_step_bytes_ = 0;  // The estimated size of the last message.
   int rounds_ = 0;
 };
 

@@ -15,18 +15,18 @@
 
 namespace ringhold {
 
-// With two voters of three the keys are safe, but unavailable if either fails. So a move waits a little for
-// all of them before it begins.
+// With two of three voters the keys are safe, but they become unavailable if either voter fails. So a
+// migration waits a short time for all voters before it begins.
 bool SlotImporter::has_voters_for(const Arrival& arrival, const raft::Membership& members,
                                   const Shard& listed) {
-  if (members.voters() >= listed.replicas.size() || broken(Bug::kSlotsBeforeVoters)) {
-    waits_since_.reset();
+  if (members.voters() >= listed.replicas.size() || broken("slots-before-voters")) {
+    voter_wait_since_.reset();
     return true;
   }
   if (!has_listed_quorum(members, listed)) return false;
   if (arrival.step != Arrival::Step::kOpen) return true;
-  if (!waits_since_) waits_since_ = clock_.turn_time();
-  return clock_.turn_time() - *waits_since_ >= limits::kVotersPatience;
+  if (!voter_wait_since_) voter_wait_since_ = clock_.turn_time();
+  return clock_.turn_time() - *voter_wait_since_ >= limits::kVotersTimeout;
 }
 
 std::string SlotImporter::why_not_ready(const Arrival& arrival) {
@@ -62,17 +62,17 @@ std::string SlotImporter::why_not_ready(const Arrival& arrival) {
 std::optional<UnixMs> SlotImporter::time_ahead(const Arrival& open) {
   const UnixMs ahead = shard_.clock().fresh() - open.log_time;
   if (std::abs(ahead) <= limits::kSameClockMax.count()) {
-    comparisons_.erase(open.from);
+    clock_samples_.erase(open.from);
     return 0;
   }
-  const auto [found, is_new] = comparisons_.try_emplace(open.from);
-  Comparison& comparison = found->second;
-  if (is_new || comparison.attempt != open.attempt) comparison = {open.attempt, 0, ahead};
-  comparison.least = std::min(comparison.least, ahead);
-  if (++comparison.times < limits::kClockComparisons) return std::nullopt;
-  const UnixMs least = comparison.least;
-  comparisons_.erase(found);
-  return least;
+  const auto [found, is_new] = clock_samples_.try_emplace(open.from);
+  ClockSamples& samples = found->second;
+  if (is_new || samples.attempt != open.attempt) samples = {open.attempt, 0, ahead};
+  samples.smallest_difference = std::min(samples.smallest_difference, ahead);
+  if (++samples.count < limits::kClockComparisons) return std::nullopt;
+  const UnixMs smallest_difference = samples.smallest_difference;
+  clock_samples_.erase(found);
+  return smallest_difference;
 }
 
 void SlotImporter::handle(const EditMessage& request, const Done& done) {

@@ -1,5 +1,6 @@
-// StepSize: decides how many pieces of keys one step of a move has. A step costs a round trip and a commit,
-// however small it is, and a large one delays the clients of both shards. Pure.
+// StepSize decides how many pieces of keys go into one step of a slot migration, that is, one message to the
+// target shard. Even the smallest step costs a round trip and a commit, while a large step delays the clients
+// of both shards. The class is pure.
 #pragma once
 
 #include <chrono>
@@ -9,17 +10,19 @@ namespace ringhold {
 
 class StepSize {
  public:
-  // A step of `bytes` was answered after `took`. `is_behind`: it could not take all the changes that clients
-  // had made.
+  // Records that a message of `bytes` was answered after `took`. `is_behind` is true if the message could not
+  // carry all the changes that clients had made.
   void record(std::size_t bytes, std::chrono::microseconds took, bool is_behind);
   std::size_t pieces() const { return pieces_; }
-  // What the steps so far have shown to arrive well within limits::kFencePatience; one piece at the least.
-  std::size_t quick_bytes() const;
+  // Returns how many bytes can be sent well within the time for which slots may be frozen
+  // (limits::kFencePatience), judging by the messages so far. The result is at least the size of one piece of
+  // keys.
+  std::size_t fast_step_bytes() const;
 
  private:
-  std::chrono::microseconds quickest_ = std::chrono::microseconds::max();
+  std::chrono::microseconds fastest_round_trip_ = std::chrono::microseconds::max();
   std::size_t pieces_ = 1;
-  std::size_t quick_bytes_ = 0;
+  std::size_t fast_step_bytes_ = 0;
 };
 
 }  // namespace ringhold

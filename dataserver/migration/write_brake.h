@@ -1,6 +1,7 @@
-// WriteBrake: lets a copy catch up with clients that change more than it can send. It holds the shard's
-// writes and releases them in turn, until it is stopped. A release is shorter after each round that has
-// gained nothing, so the copy wins in the end, and no write is held for longer than limits::kMoveHoldTime.
+// WriteBrake lets a slot migration catch up with clients that change data faster than it can be sent. Until
+// it is stopped, the brake alternately holds and releases the shard's writes. After each round that did not
+// reduce the backlog, the release gets shorter. So the migration finishes eventually, and no write is held
+// for longer than limits::kMoveHoldTime.
 //
 // Owned by the SlotMigrator, on its loop.
 #pragma once
@@ -18,22 +19,24 @@ namespace ringhold {
 
 class WriteBrake {
  public:
-  // `bytes_left`: what the copy still has to send. It is called between start() and stop().
+  // `bytes_left` returns how much the migration still has to send. It is called only between start() and
+  // stop().
   WriteBrake(Scheduler& scheduler, LocalShard& shard, std::function<std::size_t()> bytes_left);
 
-  // Does nothing if it is on.
+  // Does nothing if the brake is already on.
   void start();
   void stop();
-  bool is_on() const { return timer_->active(); }
+  bool is_on() const { return toggle_timer_->active(); }
 
  private:
   void on_timer();
 
   LocalShard& shard_;
   std::function<std::size_t()> bytes_left_;
-  std::unique_ptr<Timer> timer_;
+  std::unique_ptr<Timer> toggle_timer_;
   std::chrono::microseconds release_time_{};
-  std::optional<std::size_t> left_after_hold_;  // the last one
+  // The number of bytes that were left to send when writes were last released.
+  std::optional<std::size_t> bytes_left_after_hold_;
 };
 
 }  // namespace ringhold

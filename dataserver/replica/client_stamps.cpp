@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "common/base/limits.h"
 #include "dataserver/replica/client_order.h"
 #include "dataserver/replica/shared_stamps.h"
 
@@ -10,16 +9,16 @@ namespace ringhold {
 
 namespace {
 
-// Parts of limits::kReplyRecordsBytesMax, which all such sessions may keep together. One session may keep a
-// quarter. Once half is taken, the rest is for sessions that keep no more than a 1,024th.
+// These are divisors of ReplyRecords::bytes_max(), which all client sessions share. One session may keep
+// a quarter. Once half is in use, only sessions that keep less than 1/1,024 are accepted.
 constexpr std::size_t kOneSessionShare = 4;
-constexpr std::size_t kCrowdedShare = 2;
-constexpr std::size_t kModestSessionShare = 1024;
+constexpr std::size_t kContendedShare = 2;
+constexpr std::size_t kSmallSessionShare = 1024;
 
 }  // namespace
 
 std::string_view why_stamp_is_refused(const ReplyRecords& records, const Stamp& stamp, UnixMs now) {
-  const std::size_t bytes_max = limits::kReplyRecordsBytesMax;
+  const std::size_t bytes_max = records.bytes_max();
   const std::size_t room = records.room_bytes(SessionKind::kClient);
   if (room < bytes_max / kOneSessionShare || !records.is_new(stamp, now)) return {};
   std::size_t own = 0;
@@ -29,7 +28,7 @@ std::string_view why_stamp_is_refused(const ReplyRecords& records, const Stamp& 
     own += held.left;
     all -= std::min(all, held.acknowledged);
   }
-  if (own >= bytes_max / (all >= bytes_max / kCrowdedShare ? kModestSessionShare : kOneSessionShare))
+  if (own >= bytes_max / (all >= bytes_max / kContendedShare ? kSmallSessionShare : kOneSessionShare))
     return "ERR this session has too many replies that it has not acknowledged; the command was not executed";
   if (all >= bytes_max)
     return "ERR this shard keeps too many replies that clients have not acknowledged; the command was not "
@@ -37,10 +36,10 @@ std::string_view why_stamp_is_refused(const ReplyRecords& records, const Stamp& 
   return {};
 }
 
-// A session that has acknowledged all earlier commands has no others in flight.
+// If a session has acknowledged all its earlier commands, it has no other commands in flight.
 bool may_stamp_be_refused(const ReplyRecords& records, const Stamp& stamp) {
   return stamp.sequence > stamp.acknowledged_below ||
-         records.room_bytes(SessionKind::kClient) >= limits::kReplyRecordsBytesMax / kOneSessionShare;
+         records.room_bytes(SessionKind::kClient) >= records.bytes_max() / kOneSessionShare;
 }
 
 }  // namespace ringhold

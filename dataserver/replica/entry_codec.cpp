@@ -57,7 +57,7 @@ void BatchWriter::add(const BatchCommand& command) {
   const bool stamped = command.stamp.session != 0;
   const bool is_next = stamped && level_ >= kLevelOfRuns && command.stamp == next_stamp_;
   const bool shares_stamp = stamped && command.stamp.sharing != StampSharing::kNone;
-  const bool in_database = command.database.is_whole() && !broken(Bug::kDatabaseLostInLog);
+  const bool in_database = command.database.is_whole() && !broken("database-lost-in-log");
   const unsigned kind = level_ >= kLevelOfSessionKinds ? static_cast<unsigned>(command.session_kind) : 0U;
   writer.u8(static_cast<std::uint8_t>(static_cast<std::uint8_t>(command.resp) | (stamped ? kStamped : 0U) |
                                       (in_database ? kInDatabase : 0U) | (shares_stamp ? kSharesStamp : 0U) |
@@ -93,8 +93,8 @@ void BatchWriter::set_time(UnixMs wall_ms) {
 // What grows large will fill an entry, as a rule: it gets the room at once, and is not copied again.
 void BatchWriter::append(std::string_view bytes) {
   const std::size_t size = payload_.size() + bytes.size();
-  if (size > payload_.capacity() && size > kLargeBytes && size <= limits::kEntryPayloadBytes)
-    payload_.reserve(limits::kEntryPayloadBytes);
+  if (size > payload_.capacity() && size > kLargeBytes && size <= limits::entry_payload_bytes)
+    payload_.reserve(limits::entry_payload_bytes);
   payload_.append(bytes);
 }
 
@@ -305,7 +305,7 @@ std::string encode_payload(const ArchiveAck& ack) {
   return std::string(out.view());
 }
 
-std::optional<ArchiveAck> decode_archive_ack(std::string_view payload) {
+std::optional<ArchiveAck> decode_archive_ack(std::string_view payload, std::string_view* rest) {
   WireReader in(payload);
   if (in.u8() != byte_of(PayloadKind::kArchiveAck)) return std::nullopt;
   ArchiveAck ack;
@@ -316,6 +316,7 @@ std::optional<ArchiveAck> decode_archive_ack(std::string_view payload) {
   ack.follows = in.u8() != 0;
   ack.stored = in.varint();
   ack.backup_at = static_cast<UnixMs>(in.varint());
+  if (rest != nullptr) *rest = in.rest();
   const bool is_valid =
       in.ok() && ack.kind <= ArchiveAck::Kind::kRelease && ack.time >= 0 && ack.backup_at >= 0;
   return is_valid ? std::optional(ack) : std::nullopt;

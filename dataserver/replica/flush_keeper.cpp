@@ -11,10 +11,12 @@ namespace ringhold {
 
 namespace {
 
-// An undo reads each shard twice, and the other shards in between.
+// The files that are kept for undo-flush are not deleted for this long after a read, because undo-flush reads
+// each shard twice, and reads the other shards in between.
 constexpr std::chrono::minutes kFlushReadTime{15};
-constexpr std::chrono::seconds kFlushLookInterval{1};
-// A stalled log is tried again after a second, and shows only then whether the room was enough.
+constexpr std::chrono::seconds kFlushCheckInterval{1};
+// The minimum time between two deletions of kept files because the disk is full. A stalled log write is
+// retried after a second, and only then is it known whether enough space was freed.
 constexpr std::chrono::milliseconds kFullDiskPause{1500};
 
 std::uint64_t keys_of(const FlushRecord& flush) {
@@ -31,35 +33,37 @@ bool is_wholly_undone(const FlushRecord& flush) {
 }  // namespace
 
 FlushKeeper::FlushKeeper(Clock& clock, raft_io::Driver& driver, DiskGauge disk)
-    : clock_(clock), driver_(driver), kept_(driver.kept()), disk_(std::move(disk)) {}
+    : clock_(clock), driver_(driver), kept_(driver.kept()), measure_disk_(std::move(disk)) {}
 
-// Decodes the notes of the points found at the start. An unreadable note gets the time 0, so it expires.
-void FlushKeeper::read_notes() {
+// Decodes the FlushRecords of the kept flushes that were found at startup. An unreadable record gets the time
+// 0, so it expires.
+void FlushKeeper::decode_new_records() {
   const std::vector<raft_io::KeptPoint>& points = kept_.list().points;
   while (flushes_.size() < points.size())
     flushes_.push_back(decode_flush_record(points[flushes_.size()].note).value_or(FlushRecord()));
 }
 
 void FlushKeeper::add(raft::Position entry, std::uint32_t number, FlushRecord flush) {
-  if (keep().count() == 0) return;
-  read_notes();
+  if (keep_duration().count() == 0) return;
+  decode_new_records();
   flush.is_unusual = is_unusual(flush, flushes_);
   const bool has_keys = flush.has_content();
-  // A shard that is empty now would take a snapshot at once, and `backup --no-snapshot` would not find the
-  // flush.
+  // An emptied shard would take a snapshot immediately and drop its log, and `backup --no-snapshot` would
+  // then not find the flush.
   if (has_keys) driver_.postpone_snapshot();
   if (!kept_.add(entry, number, encode_flush_record(flush), has_keys)) return;
   flushes_.push_back(std::move(flush));
   if (has_keys) {
-    figures_.newest = flushes_.back().time;
-    figures_.kept_until = figures_.newest + keep().count();
+    stats_.newest = flushes_.back().time;
+    stats_.kept_until = stats_.newest + keep_duration().count();
   }
   if (flushes_.size() >= 2 * limits::kKeptFlushesMax) forget_surplus();
 }
 
-// A start applies marks again, while the list already has the flushes of later entries.
+// Records that a flush was undone, forgotten or completed. A restart replays old entries when the list
+// already has the flushes of later entries, and those later flushes must not be affected.
 void FlushKeeper::mark(raft::Position entry, const FlushMark& mark) {
-  read_notes();
+  decode_new_records();
   const std::vector<raft_io::KeptPoint>& points = kept_.list().points;
   for (std::size_t at = 0; at < points.size() && points[at].entry.index.value <= entry.index.value; ++at) {
     FlushRecord& flush = flushes_[at];
@@ -79,73 +83,74 @@ void FlushKeeper::mark(raft::Position entry, const FlushMark& mark) {
     }
     kept_.set_note(at, encode_flush_record(flush));
   }
-  update_figures();
+  update_stats();
 }
 
 void FlushKeeper::on_read() {
-  read_until_ = clock_.turn_time() + kFlushReadTime;
+  protected_until_ = clock_.turn_time() + kFlushReadTime;
 }
 
 void FlushKeeper::tick(UnixMs now) {
-  read_notes();
+  decode_new_records();
   if (!is_being_read()) forget_expired(now);
   if (flushes_.size() > limits::kKeptFlushesMax) forget_surplus();
-  make_room();
-  update_figures();
+  free_disk_space();
+  update_stats();
   kept_.tick();
 }
 
-void FlushKeeper::forget(const std::vector<bool>& goes) {
-  kept_.forget(goes);
+void FlushKeeper::forget(const std::vector<bool>& is_removed) {
+  kept_.forget(is_removed);
   std::vector<FlushRecord> left;
-  for (std::size_t at = 0; at < goes.size(); ++at) {
-    if (!goes[at]) left.push_back(std::move(flushes_[at]));
+  for (std::size_t at = 0; at < is_removed.size(); ++at) {
+    if (!is_removed[at]) left.push_back(std::move(flushes_[at]));
   }
   flushes_ = std::move(left);
 }
 
 void FlushKeeper::forget_expired(UnixMs now) {
   const auto has_expired = [&](const FlushRecord& flush) {
-    return keep().count() == 0 || now - flush.time >= keep().count();
+    return keep_duration().count() == 0 || now - flush.time >= keep_duration().count();
   };
   if (std::none_of(flushes_.begin(), flushes_.end(), has_expired)) return;
-  std::vector<bool> goes(flushes_.size());
-  std::transform(flushes_.begin(), flushes_.end(), goes.begin(), has_expired);
-  forget(goes);
+  std::vector<bool> is_removed(flushes_.size());
+  std::transform(flushes_.begin(), flushes_.end(), is_removed.begin(), has_expired);
+  forget(is_removed);
 }
 
-// The last one stays: it tells a start which flushes of the log are known.
+// Forgets the least valuable flushes beyond the limit. The newest flush always stays, because it tells a
+// restart which flushes in the log are already known.
 void FlushKeeper::forget_surplus() {
   const std::vector<FlushRank> ranks = rank_flushes(flushes_);
   std::vector<std::size_t> order(flushes_.size() - 1);
   std::iota(order.begin(), order.end(), 0);
   std::stable_sort(order.begin(), order.end(),
                    [&](std::size_t a, std::size_t b) { return ranks[a] < ranks[b]; });
-  std::vector<bool> goes(flushes_.size());
+  std::vector<bool> is_removed(flushes_.size());
   for (std::size_t at = 0; at < flushes_.size() - limits::kKeptFlushesMax; ++at) {
-    goes[order[at]] = true;
+    is_removed[order[at]] = true;
     if (ranks[order[at]] != FlushRank::kRoutine && kept_.list().points[order[at]].has_files())
       warn_of_loss(flushes_[order[at]], "there are too many flushes");
   }
-  forget(goes);
+  forget(is_removed);
 }
 
-void FlushKeeper::make_room() {
+void FlushKeeper::free_disk_space() {
   const std::vector<raft_io::KeptPoint>& points = kept_.list().points;
   const auto has_files = [](const raft_io::KeptPoint& point) { return point.has_files(); };
   const bool lacks_room = driver_.take_lack_of_room();
   if (std::none_of(points.begin(), points.end(), has_files)) return driver_.end_postponement();
   const MonoTime now = clock_.turn_time();
-  const bool is_full = lacks_room && now >= next_give_up_;
-  const std::optional<DiskSpace> disk = disk_ ? disk_() : std::nullopt;
-  const bool is_short = missing_room(disk, is_full) > 0;
-  if (kept_.is_removing() || (!is_short && (now < next_look_ || is_being_read()))) return;
-  next_look_ = now + kFlushLookInterval;
-  if (is_full) next_give_up_ = now + kFullDiskPause;
+  const bool is_full = lacks_room && now >= next_deletion_at_;
+  const std::optional<DiskSpace> disk = measure_disk_ ? measure_disk_() : std::nullopt;
+  const bool is_short = missing_disk_bytes(disk, is_full) > 0;
+  if (kept_.is_removing() || (!is_short && (now < next_check_at_ || is_being_read()))) return;
+  next_check_at_ = now + kFlushCheckInterval;
+  if (is_full) next_deletion_at_ = now + kFullDiskPause;
 
   const std::vector<FlushRank> ranks = rank_flushes(flushes_);
   std::vector<FlushFiles> files;
-  std::vector<std::vector<std::size_t>> members;  // of each of `files`
+  std::vector<std::vector<std::size_t>> members;  // For each element of `files`, the indexes of its flushes.
   bool has_shared = false;
   for (std::size_t at = 0; at < points.size(); ++at) {
     const raft_io::KeptPoint& point = points[at];
@@ -164,7 +169,7 @@ void FlushKeeper::make_room() {
     for (const std::string& name : points[members[group].back()].files())
       files[group].bytes += kept_.bytes_of(name).value_or(0);
   }
-  const std::vector<std::size_t> chosen = choose_given_up(files, disk, is_full);
+  const std::vector<std::size_t> chosen = choose_files_to_delete(files, disk, is_full);
   for (const std::size_t group : chosen) {
     for (const std::size_t at : members[group]) {
       if (ranks[at] != FlushRank::kRoutine) warn_of_loss(flushes_[at], "the disk is short");
@@ -179,17 +184,17 @@ void FlushKeeper::warn_of_loss(const FlushRecord& flush, std::string_view why) c
             std::max<UnixMs>(clock_.wall_ms() - flush.time, 0) / 1000);
 }
 
-void FlushKeeper::update_figures() {
-  figures_ = {};
+void FlushKeeper::update_stats() {
+  stats_ = {};
   const std::vector<FlushRank> ranks = rank_flushes(flushes_);
   for (std::size_t at = 0; at < flushes_.size(); ++at) {
     const FlushRecord& flush = flushes_[at];
     if (is_wholly_undone(flush)) continue;
     if (kept_.list().points[at].has_files()) {
-      figures_.newest = flush.time;
-      figures_.kept_until = flush.time + keep().count();
+      stats_.newest = flush.time;
+      stats_.kept_until = flush.time + keep_duration().count();
     } else if (ranks[at] != FlushRank::kRoutine && !flush.keys.empty()) {
-      figures_.given_up = flush.time;
+      stats_.given_up = flush.time;
     }
   }
 }

@@ -1,7 +1,7 @@
-// FlushKeeper: decides for how long a replica keeps the files that undo each flush (--keep-flushed). Each
-// replica decides for itself, by its own disk: nothing of this is replicated.
+// FlushKeeper decides how long a replica keeps the files from which each flush can be undone
+// (--keep-flushed). Each replica decides by the space on its own disk, so these decisions are not replicated.
 //
-// Owned by the Replica, on its loop.
+// The Replica owns the only instance, which runs on the server's loop.
 #pragma once
 
 #include <chrono>
@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "cluster/raft_io/driver.h"
-#include "common/base/flush_figures.h"
+#include "common/status/flush_figures.h"
 #include "dataserver/load/deletion_witness.h"
 #include "dataserver/replica/flush_ranks.h"
 
@@ -22,39 +22,43 @@ class FlushKeeper {
  public:
   using DiskGauge = std::function<std::optional<DiskSpace>()>;
 
-  // `disk` may be empty.
+  // `disk` measures the free disk space, and may be empty.
   FlushKeeper(Clock& clock, raft_io::Driver& driver, DiskGauge disk);
 
-  // For a flush in the entry that is being applied.
+  // Records a flush in the entry that is being applied.
   void add(raft::Position entry, std::uint32_t number, FlushRecord flush);
-  // For a mark in the entry that is being applied, after its flushes.
+  // Applies a status change of a flush (FlushMark) from the log entry that is being applied. Must be called
+  // after add() for the entry's flushes.
   void mark(raft::Position entry, const FlushMark& mark);
-  // Call it every limits::kHousekeepingInterval, with the log time that an entry would get.
+  // Must be called every limits::kHousekeepingInterval. `now` is the log time that a new entry would get.
   void tick(UnixMs now);
-  // Call it when a kept file is read: for a while, only a disk that is short takes files away.
+  // Must be called when a kept file is read. For a while afterwards, files are deleted only if disk space is
+  // short.
   void on_read();
-  FlushFigures figures() const { return figures_; }
+  FlushStats stats() const { return stats_; }
 
  private:
-  std::chrono::milliseconds keep() const { return kept_.list().keep; }
-  bool is_being_read() const { return clock_.turn_time() < read_until_; }
-  void read_notes();
-  void forget(const std::vector<bool>& goes);
+  std::chrono::milliseconds keep_duration() const { return kept_.list().keep; }
+  bool is_being_read() const { return clock_.turn_time() < protected_until_; }
+  void decode_new_records();
+  void forget(const std::vector<bool>& is_removed);
   void forget_expired(UnixMs now);
   void forget_surplus();
-  void make_room();
+  void free_disk_space();
   void warn_of_loss(const FlushRecord& flush, std::string_view why) const;
-  void update_figures();
+  void update_stats();
 
   Clock& clock_;
   raft_io::Driver& driver_;
   raft_io::KeptHistory& kept_;
-  DiskGauge disk_;
-  std::vector<FlushRecord> flushes_;  // one for each point of kept_
-  FlushFigures figures_;
-  MonoTime read_until_{};
-  MonoTime next_look_{};  // at the ranks, while the disk is not short
-  MonoTime next_give_up_{};
+  DiskGauge measure_disk_;
+  std::vector<FlushRecord> flushes_;  // The record of each kept flush, in the order of the list in `kept_`.
+  FlushStats stats_;
+  MonoTime protected_until_{};
+  // When the kept files are next checked against their limits of size and number. They are checked earlier if
+  // disk space is short.
+  MonoTime next_check_at_{};
+  MonoTime next_deletion_at_{};
 };
 
 }  // namespace ringhold

@@ -1,4 +1,4 @@
-// The limits of kept reads, with the reasons for their values. Only a leader acts on them.
+// The limits on reads whose replies are kept in the log (see "Chains" in README.md). Only a leader uses them.
 #pragma once
 
 #include <cstddef>
@@ -7,10 +7,11 @@
 
 namespace ringhold::limits {
 
-// A larger reply would cost the log more than the commit that keeping it saves.
-inline constinit Knob kKeptReadBytesMax = 64 * kKiB;
-// Reads are kept while the kept replies of proxies take less than this part of their room: writes need the
-// rest.
+// The maximum size of a read's reply that is stored in the log for retries. Logging a larger reply would cost
+// more than the commit that storing the reply saves.
+inline constinit Knob kept_read_bytes_max = 64 * kKiB;
+// The replies of reads are stored for retries only while the stored replies of proxies use less than
+// 1/kKeptReadsShare of their memory limit, because writes need the rest.
 inline constexpr std::size_t kKeptReadsShare = 4;
 
 }  // namespace ringhold::limits

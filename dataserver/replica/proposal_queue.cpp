@@ -16,13 +16,14 @@ namespace ringhold {
 
 namespace {
 
-// A batch of this size waits for no other: with one more command it still fits into one entry, as a rule.
+// A batch of this size is proposed without waiting for other batches. It usually still fits into one entry if
+// one more command is added.
 std::size_t full_batch_bytes() {
-  return limits::kEntryPayloadBytes / 8 * 7;
+  return limits::entry_payload_bytes / 8 * 7;
 }
-// See gathers_on.
+// The longest time for which a batch waits for more commands. See should_keep_gathering().
 constexpr std::chrono::milliseconds kGatherTimeMax{16};
-// As long as a write to a fast disk takes.
+// The delay before proposing is tried again. This is about the duration of a write to a fast disk.
 constexpr std::chrono::milliseconds kPumpRetryPause{1};
 
 constexpr std::string_view kNoMajority = "no majority of the shard's replicas is answering";
@@ -33,7 +34,8 @@ std::size_t cost_of_part(const raft::Payload& part) {
   return part->size() + raft::Entry::kOverheadBytes;
 }
 
-// The command may still take effect, so later reads of its client go on following it through the log.
+// Tells the client that the outcome is unknown. The command may still take effect, so its slots stay marked
+// as being written, and the client's later reads of them keep going through the log.
 void report_unknown_outcome(CommandOutcomes& outcomes, PendingCommand& command) {
   std::optional<TouchedSlots> counted = std::exchange(command.counted, std::nullopt);
   outcomes.end(command, CommandEnd::kUnknown, kNoMajority);
@@ -42,33 +44,34 @@ void report_unknown_outcome(CommandOutcomes& outcomes, PendingCommand& command) 
 
 }  // namespace
 
-ProposalQueue::ProposalQueue(const World& world, Means means)
+ProposalQueue::ProposalQueue(const World& world, Dependencies dependencies)
     : world_(world),
-      driver_(means.driver),
-      state_(means.state),
-      outcomes_(means.outcomes),
-      scripts_(means.scripts),
-      next_log_time_(std::move(means.next_log_time)),
-      on_command_ran_(std::move(means.on_ran_ahead)),
-      deadline_(means.deadline),
+      driver_(dependencies.driver),
+      state_(dependencies.state),
+      outcomes_(dependencies.outcomes),
+      scripts_(dependencies.scripts),
+      next_log_time_(std::move(dependencies.next_log_time)),
+      on_command_ran_(std::move(dependencies.on_ran_ahead)),
+      deadline_(dependencies.deadline),
       retry_timer_(world.scheduler.make_timer([this] { pump(); })) {}
 
-// --- into the queue ---
+// --- adding to the queue ---
 
 void ProposalQueue::submit(const ReplicaCommand& command, ReplicaClient& client, std::uint64_t tag) {
-  if (inserting_ != nullptr) [[unlikely]]
+  if (batch_for_insertions_ != nullptr) [[unlikely]]
     return insert(command, client, tag);
-  if (open_ == nullptr) open_ = &begin_batch(queued_.end());
-  Proposal& batch = *open_;
+  if (open_batch_ == nullptr) open_batch_ = &begin_batch(queued_.end());
+  Proposal& batch = *open_batch_;
   batch.write(command.command);
   batch.commands.push_back(outcomes_.begin(command, client, tag));
   batch.runs_ahead = batch.runs_ahead || command.runs_ahead;
   batch.databases.add(command.command.database);
   if (!command.growth.is_none()) {
     batch.growth.add(command.growth);
-    batch.growing.add(command.command.database);
+    batch.growing_databases.add(command.command.database);
   }
-  // One turn may bring many megabytes: an entry that has to be cut is copied once more.
+  // One event-loop turn may bring many megabytes. Propose a full batch now, because splitting a larger batch
+  // needs another copy.
   if (batch.writer.bytes() >= full_batch_bytes()) pump();
   pump_at_turn_end();
 }
@@ -83,7 +86,7 @@ void ProposalQueue::add(std::string payload, bool is_barrier, ProposalDone done)
   auto place = queued_.end();
   if (is_barrier) {
     close_open_batch();
-  } else if (broken(Bug::kEntriesPassScript)) {
+  } else if (broken("entries-pass-script")) {
     place = std::find_if(queued_.begin(), queued_.end(),
                          [](const Proposal& one) { return one.runs_ahead && one.payload == nullptr; });
   }
@@ -92,7 +95,7 @@ void ProposalQueue::add(std::string payload, bool is_barrier, ProposalDone done)
 }
 
 void ProposalQueue::add_empty_batch() {
-  open_ = &begin_batch(queued_.end());
+  open_batch_ = &begin_batch(queued_.end());
 }
 
 ProposalQueue::Proposal& ProposalQueue::begin_batch(Proposals::iterator before) {
@@ -111,31 +114,33 @@ void ProposalQueue::begin_writing(Proposal& batch) {
   head.value_bytes_max = state_.shard().store().options().value_bytes_max;
   const std::size_t of_peers = state_.shard().peer_reply_bytes_max();
   if (state_.log_level() >= kLevelOfReplyBounds)
-    head.reply_bytes_max = of_peers != 0 ? of_peers : limits::kReplyBytesMax;
+    head.reply_bytes_max = of_peers != 0 ? of_peers : state_.shard().store().memory_limits().reply_bytes_max;
   batch.writer.begin(head, state_.log_level());
 }
 
 void ProposalQueue::close_open_batch() {
-  if (open_ != nullptr) bytes_ += std::exchange(open_, nullptr)->writer.bytes();
+  if (open_batch_ != nullptr) bytes_ += std::exchange(open_batch_, nullptr)->writer.bytes();
 }
 
 void ProposalQueue::pump_at_turn_end() {
-  if (std::exchange(pumps_soon_, true)) return;
+  if (std::exchange(is_pump_scheduled_, true)) return;
   is_gathering_ = true;
   world_.scheduler.at_turn_end(guard_.wrap([this] {
-    pumps_soon_ = false;
-    is_gathering_ = gathers_on();
+    is_pump_scheduled_ = false;
+    is_gathering_ = should_keep_gathering();
     if (is_gathering_) world_.scheduler.post(guard_.wrap([this] { pump_at_turn_end(); }));
     pump();
   }));
 }
 
-// Clients that got their replies with the previous batch will send more, but not all in the same turn: the
-// first one would get its own batch, and all others would wait for it. So the batch stays open while every
+// Returns true if the open batch should wait for more commands. Clients that were answered by the previous
+// batch will send more commands, but not all in the same event-loop turn. Without a wait, the first command
+// would get a batch of its own, and all others would wait for that batch. So the batch stays open while every
 // turn brings more commands, but no longer than the previous batch took.
-bool ProposalQueue::gathers_on() {
-  const std::size_t before = std::exchange(gathered_, open_ == nullptr ? 0 : open_->commands.size());
-  return proposed_.empty() && gathered_ != before && world_.clock.turn_time() < gather_until_;
+bool ProposalQueue::should_keep_gathering() {
+  const std::size_t before =
+      std::exchange(commands_at_last_check_, open_batch_ == nullptr ? 0 : open_batch_->commands.size());
+  return proposed_.empty() && commands_at_last_check_ != before && world_.clock.turn_time() < gather_until_;
 }
 
 // --- from the queue into the log ---
@@ -148,7 +153,8 @@ void ProposalQueue::pump() {
     if (life.expired()) return;
   }
   is_pumping_ = false;
-  // The end of a proposal, of a turn and of a script all lead here. Other obstacles end without notice.
+  // pump() is called again when a proposal, an event-loop turn or a script ends. If the queue waits for
+  // anything else, the timer must retry.
   const bool is_notified = !proposed_.empty() || is_gathering_ || state_.is_busy();
   if (!queued_.empty() && leads() && !is_notified && !retry_timer_->active())
     retry_timer_->start(kPumpRetryPause);
@@ -159,22 +165,24 @@ std::string_view ProposalQueue::obstacle() const {
   if (first.is_running) return kAwaitsScript;
   if (core()->transferring()) return "the leadership is being transferred";
   if (!first.parts.empty()) return proposed_bytes_ < limits::kProposedBytesMax ? "" : kAwaitsMajority;
-  // Only a batch that holds up nothing else waits for more commands.
-  const bool may_grow = &first == open_ && queued_.size() == 1 && first.writer.bytes() < full_batch_bytes();
+  // A batch waits for more commands only if nothing is queued behind it.
+  const bool may_grow =
+      &first == open_batch_ && queued_.size() == 1 && first.writer.bytes() < full_batch_bytes();
   if (may_grow && is_gathering_) return "more commands are arriving";
   if (!must_run_ahead(first)) return may_grow && !may_overlap() ? kAwaitsMajority : "";
-  // It runs on the state behind all that is in the log.
+  // A batch that is executed before its commit needs the state that results from all entries in the log.
   if (scripts_.work == nullptr || state_.is_busy()) return kAwaitsScript;
   const bool is_at_rest =
       proposed_.empty() && core()->leads_with_all() && core()->applied() == core()->log().last_index();
   return is_at_rest ? "" : kAwaitsMajority;
 }
 
-// A batch must if a command says so, or if it may take the store beyond its bound: replicas count their
-// memory differently, so only the leader can say where it ends.
+// Returns true if the leader must execute the batch before its commit. This is so if one of its commands
+// requires it, or if it may take the store beyond its memory limit. Replicas count their memory differently,
+// so only the leader can decide which commands fit.
 bool ProposalQueue::must_run_ahead(const Proposal& batch) const {
   if (batch.runs_ahead || batch.growth.is_none()) return batch.runs_ahead;
-  if (state_.log_level() < kLevelOfScripts || broken(Bug::kMemoryCheckedTooEarly)) return false;
+  if (state_.log_level() < kLevelOfScripts || broken("memory-checked-too-early")) return false;
   Store& store = state_.shard().store();
   std::uint64_t added =
       limits::kGrowthPerByte * (proposed_bytes_ + batch.writer.bytes()) + batch.growth.extra_bytes;
@@ -183,8 +191,8 @@ bool ProposalQueue::must_run_ahead(const Proposal& batch) const {
     return bound.bytes_max != 0 && (batch.growth.is_costly || bound.used(store) + added > most);
   };
   const MemoryBound memory = scripts_.memory();
-  bool must = may_exceed(memory, memory.refuses_above());
-  (batch.growing & DatabaseSet::for_tenants()).for_each([&](Database database) {
+  bool must = may_exceed(memory, memory.refuses_above(store));
+  (batch.growing_databases & DatabaseSet::for_tenants()).for_each([&](Database database) {
     const MemoryBound quota = quota_of(store, database);
     must = must || may_exceed(quota, quota.bytes_max);
   });
@@ -199,7 +207,8 @@ bool ProposalQueue::may_overlap() const {
     ++batches;
     last = &one;
   }
-  // Scripts need all earlier batches applied, so those that come next would wait for one that overlaps.
+  // Do not propose another batch while a batch that was executed before its commit is in flight. More scripts
+  // are likely to follow, and they would have to wait until the additional batch is applied.
   return last == nullptr ||
          (!last->runs_ahead && pace_.may_overlap(batches, world_.clock.turn_time() - last->sealed_at));
 }
@@ -215,20 +224,20 @@ void ProposalQueue::advance_front() {
 void ProposalQueue::seal(Proposal& batch) {
   const UnixMs time = next_log_time_();
   if (batch.first_deadline < time) recall_late_commands(time);
-  if (&batch == open_) close_open_batch();
+  if (&batch == open_batch_) close_open_batch();
   bytes_ -= batch.writer.bytes();
-  // Not the time at which it was begun: it may have waited for a disk since, and the time to live of what
-  // came last would be shorter by that.
-  if (!broken(Bug::kTimeOfFirstCommand)) batch.writer.set_time(time);
+  // Use the current time, and not the time at which the batch was opened. The batch may have waited for the
+  // disk, and that wait would shorten the time to live of its last keys.
+  if (!broken("time-of-first-command")) batch.writer.set_time(time);
   batch.payload = raft::make_payload(batch.writer.take());
   batch.sealed_at = world_.clock.turn_time();
 }
 
 void ProposalQueue::set_parts(Proposal& proposal, const raft::Payload& payload) {
-  if (payload->size() <= limits::kEntryPayloadBytes) {
+  if (payload->size() <= limits::entry_payload_bytes) {
     proposal.parts.push_back(payload);
   } else {
-    for (std::string& part : split_payload(*payload, limits::kEntryPayloadBytes))
+    for (std::string& part : split_payload(*payload, limits::entry_payload_bytes))
       proposal.parts.push_back(raft::make_payload(std::move(part)));
   }
   for (const raft::Payload& part : proposal.parts) bytes_ += cost_of_part(part);
@@ -246,7 +255,8 @@ void ProposalQueue::propose_part() {
                   });
 }
 
-// A part that is not applied is the end of all parts.
+// Called when one of the log entries of a proposal has ended. If one entry is not applied, the whole proposal
+// fails.
 void ProposalQueue::on_part_end(std::uint64_t origin, std::size_t bytes, raft_io::ProposalEnd end) {
   proposed_bytes_ -= bytes;
   bytes_ -= bytes;
@@ -258,10 +268,11 @@ void ProposalQueue::on_part_end(std::uint64_t origin, std::size_t bytes, raft_io
     if (!proposal->is_batch()) {
       Proposal entry = remove(*proposal);
       report(entry, /*is_applied=*/true);
-    } else if (proposal == taking_) {
+    } else if (proposal == replying_batch_) {
       record_commit(remove(*proposal));
     } else {
-      fail(*proposal, CommandEnd::kUnknown);  // the state was lost, and has not given its replies
+      // The state machine has lost its state, and so has delivered no replies.
+      fail(*proposal, CommandEnd::kUnknown);
     }
   }
   if (queued_.empty()) return;
@@ -273,12 +284,13 @@ void ProposalQueue::on_part_end(std::uint64_t origin, std::size_t bytes, raft_io
 
 void ProposalQueue::record_commit(const Proposal& batch) {
   const MonoTime now = world_.clock.turn_time();
-  // A client alone need not wait for others.
+  // A single client need not wait for other clients.
   if (batch.commands.size() > 1)
     gather_until_ = now + std::min<MonoTime::duration>(now - batch.sealed_at, kGatherTimeMax);
-  gathered_ = 0;
+  commands_at_last_check_ = 0;
   pace_.record_commit(batch.sealed_at, now);
-  // A shorter wait is usual for deep pipelines on a slow disk, and holding them back would leave it idle.
+  // Only a long wait counts as a backlog. Shorter waits are normal for deep pipelines on a slow disk, and
+  // holding those clients back would leave the disk idle.
   if (now - batch.since > deadline_ / 2 && bytes() >= full_batch_bytes())
     backlog_until_ = now + limits::kLinkQueueTime;
 }
@@ -289,8 +301,8 @@ void ProposalQueue::run_ahead(Proposal& batch) {
   state_.let_snapshot_begin();
   batch.is_running = true;
   batch.term = core()->term();
-  has_ended_script_ = false;
-  const auto in_log = std::make_shared<std::string>();  // shared by the work and its end
+  has_aborted_script_ = false;
+  const auto in_log = std::make_shared<std::string>();  // Shared by the two lambdas below.
   const auto run = [this, in_log, payload = batch.payload, term = batch.term] {
     const MonoTime began = world_.clock.tick();
     RunningBatch running(*payload);
@@ -309,14 +321,14 @@ void ProposalQueue::run_ahead(Proposal& batch) {
 void ProposalQueue::after_command(RunningBatch& running, std::size_t position, std::string_view reply) {
   const PendingCommand& command = queued_.front().commands[position];
   if (command.client != nullptr) command.client->on_ran_ahead(command.tag, reply);
-  inserting_ = broken(Bug::kScriptWakesLate) ? nullptr : &running;
+  batch_for_insertions_ = broken("script-wakes-late") ? nullptr : &running;
   on_command_ran_();
-  inserting_ = nullptr;
+  batch_for_insertions_ = nullptr;
 }
 
 void ProposalQueue::insert(const ReplicaCommand& command, ReplicaClient& client, std::uint64_t tag) {
   std::vector<PendingCommand>& commands = queued_.front().commands;
-  const auto position = static_cast<std::ptrdiff_t>(inserting_->insert(command.command));
+  const auto position = static_cast<std::ptrdiff_t>(batch_for_insertions_->insert(command.command));
   commands.insert(commands.begin() + position, outcomes_.begin(command, client, tag));
 }
 
@@ -327,7 +339,7 @@ void ProposalQueue::on_ran_ahead(std::string in_log) {
   const std::size_t executed = state_.commands_ahead();
   if (state_.is_spoiled()) state_.give_up_ahead();
   batch.is_running = false;
-  // Keys may have become ready while a script that was then ended had paused.
+  // Keys with blocked clients may have received elements while the aborted script was paused.
   if (cancelled)
     world_.scheduler.defer(guard_.wrap([this] {
       if (!is_running_ahead()) on_command_ran_();
@@ -335,30 +347,32 @@ void ProposalQueue::on_ran_ahead(std::string in_log) {
   if (!leads() || core()->term() != batch.term) {
     state_.take_back_ahead();
     PendingCommand script = cancelled ? std::exchange(batch.commands[executed - 1], {}) : PendingCommand{};
-    // A script that had to be ended must not block the next leader, too.
-    fail(batch, has_ended_script_ ? CommandEnd::kGivenUp : CommandEnd::kMoved);
+    // A script that had to be aborted is not forwarded to the next leader, because it would block that
+    // leader, too.
+    fail(batch, has_aborted_script_ ? CommandEnd::kGivenUp : CommandEnd::kMoved);
     if (cancelled) {
-      // Its client goes on at this reply, and must not overtake its own commands that are sent back.
+      // The script's client continues when it gets this reply. Return its other commands first, so that its
+      // new commands cannot overtake them.
       if (!leads()) give_back_unproposed();
       outcomes_.end(script, CommandEnd::kDone, *cancelled);
     }
     return pump_at_turn_end();
   }
-  // The time for a majority starts after the scripts.
+  // The deadline for reaching a majority starts after the scripts have run.
   for (PendingCommand& command : batch.commands) command.since = world_.clock.turn_time();
-  put_back(batch, executed);
-  if (broken(Bug::kScriptRepliedBeforeCommit)) {
-    taking_ = &batch;
-    taken_ = 0;
+  requeue_unexecuted(batch, executed);
+  if (broken("script-replied-before-commit")) {
+    replying_batch_ = &batch;
+    replies_taken_ = 0;
     state_.tell_ahead();
-    taking_ = nullptr;
+    replying_batch_ = nullptr;
   }
   set_parts(batch, raft::make_payload(std::move(in_log)));
   pump();
 }
 
-// The commands that were not executed become the next batch.
-void ProposalQueue::put_back(Proposal& batch, std::size_t executed) {
+// Moves the commands that were not executed into a new batch, which comes next.
+void ProposalQueue::requeue_unexecuted(Proposal& batch, std::size_t executed) {
   if (executed == batch.commands.size()) return;
   Proposal& rest = begin_batch(std::next(queued_.begin()));
   rest.runs_ahead = true;
@@ -375,7 +389,8 @@ void ProposalQueue::put_back(Proposal& batch, std::size_t executed) {
   batch.commands.erase(first, batch.commands.end());
 }
 
-// A follower has to keep up with the log, whoever has written to it.
+// Tells the TenantTimeLimit which databases wait for the running script. On a follower all databases count,
+// because a follower must keep up with the whole log.
 void ProposalQueue::record_waiting() const {
   TenantTimeLimit& limit = scripts_.work->time_limit();
   if (!leads()) return limit.record_waiting(DatabaseSet::all());
@@ -387,22 +402,22 @@ void ProposalQueue::record_waiting() const {
 
 void ProposalQueue::end_script() {
   scripts_.runner->end_now();
-  has_ended_script_ = true;
+  has_aborted_script_ = true;
 }
 
 // --- replies ---
 
 bool ProposalQueue::is_own(const BatchHead& head) {
-  taking_ = find(head.origin);
-  taken_ = 0;
-  return taking_ != nullptr;
+  replying_batch_ = find(head.origin);
+  replies_taken_ = 0;
+  return replying_batch_ != nullptr;
 }
 
 std::uint64_t ProposalQueue::noloop_client() const {
   const auto client_at = [](const Proposal& batch, std::size_t index) {
     return index < batch.commands.size() ? batch.commands[index].noloop_client : 0;
   };
-  if (taking_ != nullptr) return client_at(*taking_, taken_);
+  if (replying_batch_ != nullptr) return client_at(*replying_batch_, replies_taken_);
   const bool runs_ahead = is_running_ahead() && state_.batch_ahead() == queued_.front().origin;
   return runs_ahead && !state_.is_evicting() ? client_at(queued_.front(), state_.commands_ahead()) : 0;
 }
@@ -417,7 +432,7 @@ void ProposalQueue::forget(const ReplicaClient& client) {
   }
 }
 
-// --- other ends ---
+// --- failures ---
 
 ProposalQueue::Proposal* ProposalQueue::find(std::uint64_t origin) {
   for (Proposal& proposal : proposed_) {
@@ -427,8 +442,8 @@ ProposalQueue::Proposal* ProposalQueue::find(std::uint64_t origin) {
 }
 
 ProposalQueue::Proposal ProposalQueue::remove(Proposal& proposal) {
-  if (&proposal == open_) close_open_batch();
-  if (&proposal == taking_) taking_ = nullptr;
+  if (&proposal == open_batch_) close_open_batch();
+  if (&proposal == replying_batch_) replying_batch_ = nullptr;
   bytes_ -= proposal.writer.bytes();
   for (std::size_t i = proposal.parts_proposed; i < proposal.parts.size(); ++i)
     bytes_ -= cost_of_part(proposal.parts[i]);
@@ -441,7 +456,7 @@ ProposalQueue::Proposal ProposalQueue::remove(Proposal& proposal) {
   return removed;
 }
 
-// It was not applied, or that is unknown.
+// Ends a proposal that was not applied, or whose outcome is unknown.
 void ProposalQueue::fail(Proposal& proposal, CommandEnd end) {
   Proposal failed = remove(proposal);
   if (!failed.is_batch()) return report(failed, /*is_applied=*/false);
@@ -460,7 +475,8 @@ void ProposalQueue::report(Proposal& entry, bool is_applied) {
   world_.scheduler.defer(guard_.wrap([done = std::move(entry.done), is_applied] { done(is_applied); }));
 }
 
-// A batch that is running is given back when it has ended.
+// Returns the queued commands to their clients. A batch that is being executed is returned later, by
+// on_ran_ahead().
 void ProposalQueue::give_back_unproposed() {
   for (auto next = queued_.begin(); next != queued_.end();) {
     Proposal& proposal = *next++;
@@ -478,8 +494,8 @@ void ProposalQueue::give_up_batches() {
 
 // --- deadlines ---
 
-// What is in the log stays there, and its clients are told that the outcome is unknown. What has not begun to
-// enter it is dropped.
+// A proposal that is in the log stays there, and its clients are told that the outcome is unknown. A proposal
+// that has not begun to enter the log is dropped.
 void ProposalQueue::end_overdue() {
   if (state_.is_busy()) record_waiting();
   if (was_held_up()) held_up_at_ = world_.clock.turn_time();
@@ -490,7 +506,7 @@ void ProposalQueue::end_overdue() {
       Proposal& proposal = *next++;
       if (!proposal.is_batch()) {
         if (proposal.parts_proposed > 0 || proposal.since > since) continue;
-        broken(Bug::kFenceLeftWaiting) ? void(remove(proposal)) : fail(proposal, CommandEnd::kGivenUp);
+        broken("fence-left-waiting") ? void(remove(proposal)) : fail(proposal, CommandEnd::kGivenUp);
       } else if (proposal.payload == nullptr) {
         drop_overdue_commands(proposal, since);
       } else {
@@ -503,7 +519,7 @@ void ProposalQueue::end_overdue() {
   }
 }
 
-// Whether commands have had to wait for work since the last call, and not for a missing majority.
+// Returns true if commands were delayed by work since the last call, as opposed to a missing majority.
 bool ProposalQueue::was_held_up() {
   const auto busy_time = world_.clock.busy_time();
   const bool was_busy = std::exchange(busy_time_, busy_time) != busy_time;
@@ -511,13 +527,14 @@ bool ProposalQueue::was_held_up() {
          (leads() && (was_busy || driver_.has_busy_peer() || state_.is_busy()));
 }
 
-// Stamped writes keep their place, because their sender repeats them, and has sent others after them.
+// Drops the commands that have waited too long. A stamped write stays in the batch, because its sender will
+// repeat it and has already sent later commands.
 void ProposalQueue::drop_overdue_commands(Proposal& batch, MonoTime since) {
   const auto is_overdue = [since](const PendingCommand& command) {
     return command.since <= since && command.client != nullptr;
   };
   if (std::none_of(batch.commands.begin(), batch.commands.end(), is_overdue)) return;
-  filter(batch, [this, since](PendingCommand& pending, const BatchCommand& command) {
+  retain_commands(batch, [this, since](PendingCommand& pending, const BatchCommand& command) {
     if (pending.since > since) return true;
     const bool is_stamped = command.stamp.session != 0;
     is_stamped ? report_unknown_outcome(outcomes_, pending)
@@ -527,8 +544,8 @@ void ProposalQueue::drop_overdue_commands(Proposal& batch, MonoTime since) {
   if (batch.commands.empty()) remove(batch);
 }
 
-// All batches are filtered at once: a client that is destroyed later could not recall the rest of its
-// commands.
+// Filter all batches now, because a client that is destroyed in the meantime could not recall its remaining
+// commands later.
 void ProposalQueue::recall_late_commands(UnixMs time) {
   const auto keeps = [this, time](PendingCommand& pending, const BatchCommand& command) {
     const bool is_late = command.stamp.session != 0 && command.stamp.deadline < time;
@@ -537,13 +554,13 @@ void ProposalQueue::recall_late_commands(UnixMs time) {
     return false;
   };
   for (Proposal& proposal : queued_) {
-    if (proposal.is_batch() && proposal.payload == nullptr) filter(proposal, keeps);
+    if (proposal.is_batch() && proposal.payload == nullptr) retain_commands(proposal, keeps);
   }
 }
 
-void ProposalQueue::filter(Proposal& batch,
-                           const std::function<bool(PendingCommand&, const BatchCommand&)>& keeps) {
-  if (&batch != open_) bytes_ -= batch.writer.bytes();
+void ProposalQueue::retain_commands(Proposal& batch,
+                                    const std::function<bool(PendingCommand&, const BatchCommand&)>& keeps) {
+  if (&batch != open_batch_) bytes_ -= batch.writer.bytes();
   const std::string payload = batch.writer.take();
   begin_writing(batch);
   batch.first_deadline = INT64_MAX;
@@ -555,7 +572,7 @@ void ProposalQueue::filter(Proposal& batch,
     batch.write(command);
     batch.commands.push_back(std::move(pending));
   }
-  if (&batch != open_) bytes_ += batch.writer.bytes();
+  if (&batch != open_batch_) bytes_ += batch.writer.bytes();
 }
 
 // --- state ---
@@ -566,7 +583,7 @@ bool ProposalQueue::has_batch() const {
          std::any_of(proposed_.begin(), proposed_.end(), is_batch);
 }
 
-// The driver reports what is in the log.
+// The driver reports the waits of entries that are already in the log.
 void ProposalQueue::report_waits(WaitReport& waits) const {
   if (queued_.empty() || is_running_ahead() || !leads()) return;
   waits.add(WaitName("proposal"), queued_.front().since, "{} cannot enter the log: {}",

@@ -16,6 +16,7 @@
 #include "dataserver/replica/running_batch.h"
 #include "dataserver/replica/victim_commands.h"
 #include "dataserver/scripts/long_work.h"
+#include "dataserver/store/memory/evictor.h"
 
 namespace ringhold {
 
@@ -56,7 +57,7 @@ std::string ReplicatedStore::run_ahead(RunningBatch& batch, raft::Term term) {
     ahead.count_command();
     if (ahead.is_last_cancelled()) break;
     if (batch.after_command) batch.after_command(ahead.commands() - 1, ahead.reply());
-    if (log.bytes() + ahead.held_bytes() >= limits::kReplicaCommandBytesMax) break;
+    if (log.bytes() + ahead.held_bytes() >= limits::replica_command_bytes_max) break;
   }
   store_.set_value_bytes_max(own_value_bytes_max);
   std::string in_log = log.take();
@@ -118,7 +119,7 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
   }
   const bool has_quota = quota_of(store_, command.database).bytes_max != 0;
   const bool is_bounded = (scripts_.memory().bytes_max != 0 || has_quota) && has_keys &&
-                          !row.is_read_only() && !broken(Bug::kMemoryCheckedTooEarly);
+                          !row.is_read_only() && !broken("memory-checked-too-early");
   const Effects effects = is_bounded ? effects_of(row, args) : Effects{};
   const Growth& growth = effects.growth;
   if (growth.adds || (is_bounded && runs_scripts(row))) {
@@ -129,7 +130,7 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
   const MemoryBound memory = is_bounded ? scripts_.memory() : MemoryBound{};
   const MemoryBound quota = is_bounded ? quota_of(store_, command.database) : MemoryBound{};
   const std::uint64_t seed = seed_of_next(head, log);
-  CommandWrites writes(seed, state_.level(), memory.script_writes_max());
+  CommandWrites writes(seed, state_.level(), memory.script_writes_max(store_));
   writes.can_undo = [this] { return undo_.can_roll_back(); };
   writes.clock = &world_.clock;
   Lead lead;
@@ -140,13 +141,13 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
     lead.writes = &writes;
   // Nothing may be refused within a transaction that enters the log as it is.
   if (lead.writes != nullptr || !is_transaction(row)) {
-    lead.memory_ceiling = memory.ceiling();
-    lead.quota_ceiling = quota.ceiling();
+    lead.memory_ceiling = memory.ceiling(store_);
+    lead.quota_ceiling = quota.ceiling(store_);
   }
   const auto refuses = [&](const MemoryBound& bound) {
     if (bound.bytes_max == 0 || !growth.adds) return false;
-    if (effects.needs_room) return bound.used(store_) > bound.refuses_above();
-    return lead.writes == nullptr && bound.used(store_) > bound.ceiling();
+    if (effects.needs_room) return bound.used(store_) > bound.refuses_above(store_);
+    return lead.writes == nullptr && bound.used(store_) > bound.ceiling(store_);
   };
   lead.is_refused = refuses(memory) || refuses(quota);
   // A repeated MSET gets past its stamp, since it may have slots left to write.
@@ -174,7 +175,7 @@ void ReplicatedStore::run_one_ahead(const BatchHead& head, BatchCommand command,
   for_each_command(outcome_row, written, [&](const CommandRow& inner, Envelope::Args one) {
     ahead_->touch(inner, one, command.database);
   });
-  if (state_.level() < kLevelOfBounds && command.stamp.session == 0 && !broken(Bug::kReadScriptNotCounted))
+  if (state_.level() < kLevelOfBounds && command.stamp.session == 0 && !broken("read-script-not-counted"))
     LaggingWatches::mark_as_counted(writes);
   // Replicas need the reply only to keep it.
   const bool is_kept = command.stamp.session != 0 && reply.size() <= ReplyRecords::reply_kept_max();
@@ -206,7 +207,7 @@ void ReplicatedStore::run_step_ahead(const BatchHead& head, BatchCommand command
   const std::uint64_t seed = seed_of_next(head, log);
   CommandWrites failed_step(seed);
   run_stamped(head, command, seed, ahead_.get(),
-              {.writes = &failed_step, .memory_ceiling = scripts_.memory().ceiling()});
+              {.writes = &failed_step, .memory_ceiling = scripts_.memory().ceiling(store_)});
   undo_.after(command_row(CommandId::kLoadStep));
   if (!failed_step.bytes().empty()) command.arguments = failed_step.bytes();
   log.add(command);
@@ -214,7 +215,7 @@ void ReplicatedStore::run_step_ahead(const BatchHead& head, BatchCommand command
 
 // Only a command that has surely never been executed is sent back. Others get their stamp's verdict.
 bool ReplicatedStore::breaks_chain(const Stamp& stamp) const {
-  if (stamp.sharing != StampSharing::kChained || broken(Bug::kBrokenChainGoesOn)) return false;
+  if (stamp.sharing != StampSharing::kChained || broken("broken-chain-goes-on")) return false;
   const ReplyRecords& records = state_.records();
   return !records.has({stamp.session, stamp.sequence - 1}) && !records.has(stamp) &&
          stamp.deadline >= std::max(log_time_, state_.moves().stamps_from());
@@ -225,15 +226,15 @@ bool ReplicatedStore::breaks_chain(const Stamp& stamp) const {
 void ReplicatedStore::keep_read_ahead(const BatchHead& head, BatchCommand command, std::string_view key,
                                       BatchWriter& log) {
   const std::uint64_t seed = seed_of_next(head, log);
-  if (broken(Bug::kKeptReadRepeated) && state_.records().has(command.stamp)) command.stamp = {};
+  if (broken("kept-read-repeated") && state_.records().has(command.stamp)) command.stamp = {};
   if (!run(head, command, seed, ahead_.get(), {.is_kept_read = true})) return log.add(command);
   const std::string_view reply = ahead_->reply();
   const ShardLoader& loader = state_.loader();
   const bool takes_writes =
       !loader.restricts() || loader.refusal(command_row(CommandId::kScriptWrites), command.database).empty();
-  if (!takes_writes || reply.size() > limits::kKeptReadBytesMax ||
+  if (!takes_writes || reply.size() > limits::kept_read_bytes_max ||
       state_.records().room_bytes(SessionKind::kProxy) + reply.size() >
-          limits::kReplyRecordsBytesMax / limits::kKeptReadsShare)
+          store_.memory_limits().reply_records_bytes_max / limits::kKeptReadsShare)
     return log.add(command);
   const ByteBuffer outcome = encode_outcome(key, reply, {});
   command.arguments = outcome.view();
@@ -246,7 +247,7 @@ bool ReplicatedStore::refuse_stamp(const BatchCommand& command, const CommandRow
                                    std::span<const std::string_view> args) {
   const UnixMs now = std::max(log_time_, state_.moves().stamps_from());
   const std::string_view why = why_stamp_is_refused(state_.records(), command.stamp, now);
-  if (why.empty() || (state_.moves().fence() && state_.meets_fence(row, args, command.database)))
+  if (why.empty() || (state_.moves().fence() && state_.touches_frozen_slot(row, args, command.database)))
     return false;
   ByteBuffer error;
   ReplyWriter(error, command.resp).error(why);
@@ -259,8 +260,8 @@ void ReplicatedStore::evict_ahead(const BatchHead& head, std::optional<Database>
   for (int slice = 0; slice < limits::kSlicesInOneStep; ++slice) {
     const MemoryBound memory = bounded ? quota_of(store_, *bounded) : scripts_.memory();
     if (memory.bytes_max == 0 || !memory.evictable || memory.used(store_) <= memory.bytes_max) return;
-    const std::vector<NamedKey> keys = store_.pick_victims(log_time_, memory.used(store_) - memory.bytes_max,
-                                                           limits::kEvictKeysPerSlice, *memory.evictable);
+    const std::vector<NamedKey> keys = store_.evictor().pick_victims(
+        log_time_, memory.used(store_) - memory.bytes_max, limits::kEvictKeysPerSlice, *memory.evictable);
     if (keys.empty()) return;
     const std::uint64_t before = store_.size();
     for (const auto& [database, args] : unlink_commands(keys)) {
@@ -298,7 +299,7 @@ bool ReplicatedStore::take_ahead(const BatchHead& head) {
 }
 
 bool ReplicatedStore::is_ahead_at(std::optional<Slot> slot) const {
-  return ahead_ != nullptr && ahead_->has_touched(slot) && !broken(Bug::kScriptSeenBeforeCommit);
+  return ahead_ != nullptr && ahead_->has_touched(slot) && !broken("script-seen-before-commit");
 }
 
 void ReplicatedStore::tell_ahead() const {
@@ -311,7 +312,7 @@ void ReplicatedStore::give_up_ahead() {
 
 void ReplicatedStore::take_back_ahead() {
   if (ahead_ == nullptr) return;
-  if (is_lost_ || is_busy() || broken(Bug::kDeposedKeepsScriptWrites) || !undo_.roll_back())
+  if (is_lost_ || is_busy() || broken("deposed-keeps-script-writes") || !undo_.roll_back())
     return lose_state();
   log::info(
       "this replica lost the leadership before a script's writes were committed, and has taken them back");
@@ -327,7 +328,7 @@ std::unique_ptr<BatchAhead> ReplicatedStore::end_ahead() {
 }
 
 void ReplicatedStore::lose_state() {
-  if (broken(Bug::kDeposedKeepsScriptWrites)) return void(end_ahead());
+  if (broken("deposed-keeps-script-writes")) return void(end_ahead());
   if (!std::exchange(is_lost_, true)) taker_.on_state_lost();
 }
 

@@ -15,7 +15,7 @@ namespace {
 constexpr std::uint8_t kCacheStateHasArrivals = 1;
 }  // namespace
 
-void ShardState::execute_other(const CommandRow& row, CommandContext& context, const Stamp* shared) {
+void ShardState::execute_slow_path(const CommandRow& row, CommandContext& context, const Stamp* shared) {
   if (row.id == CommandId::kTransactStep) return apply_transaction_step(*this, context);
   if (row.routing == Routing::kShard) {
     const std::uint64_t changes = store_.changes();
@@ -28,25 +28,26 @@ void ShardState::execute_other(const CommandRow& row, CommandContext& context, c
   shared == nullptr ? run_handler(row, context) : run_part(row, context, *shared, moves_.served(), records_);
 }
 
-bool ShardState::meets_fence(const CommandRow& row, Args args, Database database) {
+bool ShardState::touches_frozen_slot(const CommandRow& row, Args args, Database database) {
   if (row.routing == Routing::kScatter) return !row.is_read_only();
-  if (!key_positions(row, args, positions_)) return false;
-  return std::any_of(positions_.begin(), positions_.end(), [&](std::uint32_t at) {
+  if (!key_positions(row, args, key_positions_)) return false;
+  return std::any_of(key_positions_.begin(), key_positions_.end(), [&](std::uint32_t at) {
     return moves_.fence()->slots[unit_of(slot_of(args[at], database))];
   });
 }
 
-bool ShardState::meets_lock(const CommandRow& row, Args args, Database database) {
+bool ShardState::touches_locked_slot(const CommandRow& row, Args args, Database database) {
   const LockScope scope = lock_scope_of(row, database);
   if (scope != LockScope::kOfKeys) return scope == LockScope::kAll;
-  if (!key_positions(row, args, positions_)) return false;
-  return std::any_of(positions_.begin(), positions_.end(),
+  if (!key_positions(row, args, key_positions_)) return false;
+  return std::any_of(key_positions_.begin(), key_positions_.end(),
                      [&](std::uint32_t at) { return locks_.locked_since(slot_of(args[at])).has_value(); });
 }
 
 void ShardState::apply_topology(TopologyPtr topology, const Id128& own) {
-  // Earlier changes of imported slots are unknown here, so every watched key counts as changed. Releases that
-  // do so at every topology cannot read one with users.
+  // Earlier changes in imported slots are unknown here, so a new topology marks every watched key as changed.
+  // A topology that keeps the slots is exempt only if it has users, because older releases, which have no
+  // exemption, cannot read such a topology.
   const TopologyPtr& before = moves_.topology();
   const bool keeps_slots =
       !topology->users.empty() && before != nullptr && before->shards == topology->shards &&
@@ -67,13 +68,14 @@ void ShardState::apply_topology(TopologyPtr topology, const Id128& own) {
 
 bool ShardState::apply_move(std::string_view payload) {
   if (const std::optional<Fence> fence = decode_fence(payload); fence) {
-    const SlotSet locked = broken(Bug::kFencePassesLock) ? SlotSet() : locks_.pinned();
+    const SlotSet locked = broken("fence-passes-lock") ? SlotSet() : locks_.pinned();
     if ((fence->slots & (loader_.pinned() | locked)).none()) moves_.apply_fence(*fence);
     return true;
   }
   if (const std::optional<Arrival> step = decode_arrival(payload); step) {
     moves_.apply_arrival(*step, records_);
-    // A shard with slots is sent each change of functions itself, and may be ahead of the other one.
+    // A shard that has slots receives each change of functions directly, so its functions may be newer than
+    // the sender's.
     const bool keeps_own = level_ >= kLevelOfSharedStamps && moves_.served().any();
     if (level_ < kLevelOfFunctions || step->step != Arrival::Step::kEnd || keeps_own) return false;
     if (const auto theirs = moves_.functions_of(*step)) functions_.on_arrival(*theirs, moves_.served().any());
@@ -96,7 +98,7 @@ void ShardState::clear_transfers() {
 }
 
 std::string ShardState::encode_cache_state(std::optional<UnixMs> log_time) const {
-  const bool has_arrivals = log_time && moves_.has_arrivals() && !broken(Bug::kBackupWithoutArrivals);
+  const bool has_arrivals = log_time && moves_.has_arrivals() && !broken("backup-without-arrivals");
   if (functions_.all().empty() && !has_transfers() && !has_arrivals) return {};
   ByteBuffer out;
   WireWriter writer(out);

@@ -26,7 +26,7 @@ class StepEffects {
       return {StepVerdict::kTaken};
     if (const std::string_view why = refusal_by_load(step); !why.empty())
       return {.verdict = StepVerdict::kRefused, .text = std::string(why)};
-    if (has_changed(step.watched) && !broken(Bug::kLockIgnoresWatch)) return {StepVerdict::kChanged};
+    if (has_changed(step.watched) && !broken("lock-ignores-watch")) return {StepVerdict::kChanged};
     SlotLock lock{std::move(step.claim), std::max<std::uint64_t>(context_.seed.value(), 1), context_.now,
                   context_.store.options().value_bytes_max};
     StepAnswer answer = grant_of(lock);
@@ -34,7 +34,8 @@ class StepEffects {
     return answer;
   }
 
-  // It counts whole or not at all, because a member may have read what an earlier one has written.
+  // A COMMIT succeeds for all transactions that it covers or for none, because a transaction may have read
+  // what an earlier one wrote.
   StepAnswer apply(CommitStep& step) {
     TransactionOutcome& outcome = step.outcome;
     if (StepAnswer checked = check_members(outcome); checked.verdict != StepVerdict::kDone) return checked;
@@ -50,7 +51,8 @@ class StepEffects {
     return {StepVerdict::kDone};
   }
 
-  // A lock with another token comes from a LOCK that was repeated after the part had been executed.
+  // Unlocks the slots, and executes this shard's work for the transaction. If the lock has a different token,
+  // it comes from a LOCK that was repeated after that work was done, and the work must not be executed again.
   StepAnswer apply(const UnlockStep& step) {
     for (const std::uint64_t token : step.forgotten) locks_.drop_reply(token);
     if (is_early(step.not_before) || has_early_part(step)) return {StepVerdict::kEarly};
@@ -66,7 +68,8 @@ class StepEffects {
     return {.verdict = text.empty() ? StepVerdict::kLost : StepVerdict::kDone, .text = std::string(text)};
   }
 
-  // Until now the outcome has stood for the records of its stamps.
+  // Drops the stored outcome of a finished transaction. Retries were recognised by that outcome so far, so
+  // the replies are now recorded under their stamps.
   StepAnswer apply(const ForgetStep& step) {
     if (is_early(step.not_before)) return {StepVerdict::kEarly};
     const std::shared_ptr<const TransactionOutcome> outcome = locks_.forget(step.attempt);
@@ -75,9 +78,10 @@ class StepEffects {
     return {StepVerdict::kDone};
   }
 
-  // The leader has seen to it that no COMMIT of the attempt can follow.
+  // Answers whether a transaction is over. The leader has already ensured that no COMMIT of the transaction
+  // can follow this question.
   StepAnswer apply(const AskStep& step) {
-    const bool is_open = locks_.outcomes().contains(step.attempt) && !broken(Bug::kAskOverlooksOutcome);
+    const bool is_open = locks_.outcomes().contains(step.attempt) && !broken("ask-overlooks-outcome");
     return {is_open ? StepVerdict::kTaken : StepVerdict::kDone};
   }
 
@@ -125,7 +129,7 @@ class StepEffects {
 
   StepAnswer check(const TransactionOutcome::Member& member, const SlotSet& served) {
     if (!served[member.home_slot.value]) return {StepVerdict::kNotServed};
-    if (member.stamp.session == 0 || broken(Bug::kCommitIgnoresStamp)) return {StepVerdict::kDone};
+    if (member.stamp.session == 0 || broken("commit-ignores-stamp")) return {StepVerdict::kDone};
     if (locks_.outcome_with(member.stamp) != nullptr) return {StepVerdict::kTaken};
     const ReplyRecords::Answer known = look_up(member);
     if (known.verdict == ReplyRecords::Verdict::kRepeated)
@@ -144,13 +148,14 @@ class StepEffects {
       state_.records().record(member.stamp, reply);
   }
 
-  // Returns the replies, and keeps them for an UNLOCK that comes again.
+  // Executes this shard's work for one or more transactions, and returns the replies. The replies are kept in
+  // case the UNLOCK is repeated.
   std::string execute(std::string_view work, const SlotLock& lock) {
     const bool is_group = is_group_part(work);
     const std::size_t bound = context_.bounds.logged_reply_bytes_max;
     std::string replies = is_group ? execute_group_part(work, lock, context_.store, locks_, bound)
                                    : execute_part(work, lock, context_.store, locks_, bound);
-    if (is_group || replies.size() <= std::max(locks_.reply_room(), limits::kSmallReplyBytes))
+    if (is_group || replies.size() <= std::max(locks_.free_reply_bytes(), limits::kSmallReplyBytes))
       locks_.keep_reply(lock.token, replies, context_.now);
     return replies;
   }

@@ -7,7 +7,8 @@
 namespace ringhold {
 namespace {
 
-// Stands where the outcome of a lone transaction has its home slot.
+// Marks an encoded outcome that covers several transactions. It is written where the outcome of a single
+// transaction has a slot number.
 constexpr std::uint64_t kOutcomeOfGroup = kSlotCount;
 
 void write_time(WireWriter& out, UnixMs time) {
@@ -81,7 +82,7 @@ void read_stamp_and_shape(WireReader& in, TransactionOutcome::Member& member) {
   member.reply_shape = in.bytes();
 }
 
-// The shares of a lone transaction.
+// Returns the list of shards for an outcome with a single transaction, which involves every shard in `parts`.
 std::vector<TransactionOutcome::Share> share_of_each_part(const TransactionOutcome& outcome) {
   std::vector<TransactionOutcome::Share> shares(outcome.parts.size());
   for (std::size_t part = 0; part < shares.size(); ++part)
@@ -178,7 +179,7 @@ bool read_step(WireReader& in, SlotLock& lock) {
   return in.ok();
 }
 
-// A lone transaction has the same form at all levels.
+// A single transaction has the same format at all levels.
 void write_step(WireWriter& out, const TransactionOutcome& outcome) {
   const bool is_lone =
       outcome.members.size() == 1 && outcome.members.front().shares == share_of_each_part(outcome);
@@ -348,14 +349,16 @@ void write_step(WireWriter& out, const StepAnswer& answer) {
   write_group_answer(out, answer);
   if (answer.level < kLevelOfCommonTime) return;
   out.varint(answer.watched_expiries.size());
-  for (const UnixMs time : answer.watched_expiries) write_time(out, time + 1);  // -1 stands for none
+  // kNoDeadline (-1) is written as 0.
+  for (const UnixMs time : answer.watched_expiries) write_time(out, time + 1);
 }
 
 bool read_step(WireReader& in, StepAnswer& answer) {
   answer.verdict = static_cast<StepVerdict>(in.u8());
   if (answer.verdict > StepVerdict::kLost || !read_time(in, answer.archive_time)) return false;
   answer.text = in.bytes();
-  if (answer.verdict == StepVerdict::kUnknown && !answer.text.empty()) answer.failure = StepFailure::kLasting;
+  if (answer.verdict == StepVerdict::kUnknown && !answer.text.empty())
+    answer.failure = StepFailure::kPermanent;
   answer.token = in.u64();
   if (!read_time(in, answer.lock_time)) return false;
   answer.value_bytes_max = in.varint();
@@ -382,13 +385,13 @@ void reply_with_answer(ReplyWriter& reply, const StepAnswer& answer) {
   reply.bulk(encode_step(answer));
 }
 
-// Later releases may add fields at the end of an answer.
+// Trailing bytes are ignored, because later releases may add fields at the end of an answer.
 StepAnswer answer_in_reply(std::string_view reply) {
   constexpr std::string_view kLineEnd = "\r\n";
   const std::size_t head = reply.find(kLineEnd);
   if (head == std::string_view::npos || head == 0) return {};
   if (reply.front() != '$')
-    return {.text = std::string(reply.substr(1, head - 1)), .failure = StepFailure::kLasting};
+    return {.text = std::string(reply.substr(1, head - 1)), .failure = StepFailure::kPermanent};
   WireReader in(reply.substr(head + kLineEnd.size()));
   StepAnswer answer;
   return read_step(in, answer) ? answer : StepAnswer{};

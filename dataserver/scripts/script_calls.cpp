@@ -87,7 +87,7 @@ void ScriptCalls::call_on_trial(std::span<const std::string_view> args, ReplyWri
 
 void ScriptCalls::end(std::string_view reply) {
   report_error_unless_in(reply);
-  if (!is_reply_of_trial(reply) || !hooks_.on_outcome) return;
+  if (!is_valid_trial_reply(reply) || !hooks_.on_outcome) return;
   for (const CommandRow* row : tried_) hooks_.on_outcome(*row, Outcome::kDone);
 }
 
@@ -144,7 +144,7 @@ bool ScriptCalls::may_call(std::span<const std::string_view> args) {
 }
 
 acl::Denial ScriptCalls::check(const CommandRow& row, std::span<const std::string_view> args) const {
-  if (rights_.user == nullptr || broken(Bug::kScriptUnchecked)) return {};
+  if (rights_.user == nullptr || broken("script-unchecked")) return {};
   const acl::Request request{row, args, context_.store.tenants().number_of(database_)};
   if (const acl::Denial denial = rights_.user->check(request)) return denial;
   return rights_.user->hidden_types(request).empty()

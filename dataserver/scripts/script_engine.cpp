@@ -103,7 +103,7 @@ Result<std::string> ScriptEngine::add_text(std::string_view text, bool is_loaded
   if (is_loaded && !memory_->can_load(held_, script->name, script->text.size())) {
     return Error{fmt::format(
         "ERR loaded scripts are limited to {} and {} MB: use EVAL for generated scripts, or SCRIPT FLUSH",
-        limits::kLoadedScriptsMax, memory_->loaded_bytes_max() / limits::kMiB)};
+        limits::loaded_scripts_max, memory_->loaded_bytes_max() / limits::kMiB)};
   }
   if (std::string why = interpreter().compile(*script); !why.empty()) return Error{std::move(why)};
   return add(std::move(*script), is_loaded)->name;
@@ -216,7 +216,7 @@ const ScriptEngine::KnownFunction* ScriptEngine::known_function(const FunctionLi
                                                                 const std::string& name) {
   forget_changed_functions(libraries);
   if (const auto known = functions_.find(name); known != functions_.end()) return &known->second;
-  const FunctionIndex::Found found = index_of(libraries).find(name);
+  const FunctionIndex::FoundFunction found = index_of(libraries).find(name);
   if (found.function == nullptr) return nullptr;
   const auto& [library, code] = *libraries.all().find(found.library);
   const std::string digest = sha1_hex(code);
@@ -344,8 +344,10 @@ bool ScriptEngine::run_script(CommandContext& context) {
   running_function_ = {script->function, args};
   running_since_ = options_.now ? options_.now() : 0;
   const std::size_t start = context.reply.out().size();
-  interpreter().run(*script, {args.subspan(3, positions.size()), args.subspan(3 + positions.size())}, calls,
-                    context.reply);
+  const std::size_t reply_bytes_max = context.store.memory_limits().script_reply_bytes_max;
+  interpreter().run(*script,
+                    {args.subspan(3, positions.size()), args.subspan(3 + positions.size()), reply_bytes_max},
+                    calls, context.reply);
   if (calls.has_failed_trial()) end_ = End::kFailedTrial;
   if (end_ != End::kFailedTrial) calls.end(context.reply.out().view().substr(start));
   running_ = nullptr;

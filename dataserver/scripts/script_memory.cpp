@@ -14,7 +14,7 @@ namespace {
 constexpr std::size_t kTextsPart = 8;
 constexpr std::size_t kIdleLuaPart = 4;
 
-// The sum of `bytes_of` over all, and the one that has most.
+// Returns the sum of `bytes_of` over all engines, and the engine with the largest value.
 template <typename BytesOf>
 std::pair<std::size_t, HeldScripts*> sum_and_largest(const std::vector<HeldScripts*>& all, BytesOf bytes_of) {
   std::size_t sum = 0;
@@ -29,12 +29,12 @@ std::pair<std::size_t, HeldScripts*> sum_and_largest(const std::vector<HeldScrip
 }  // namespace
 
 std::size_t ScriptMemory::bytes_max() const {
-  return bytes_max_ != 0 ? bytes_max_ : limits::kScriptMemoryBytesMax;
+  return bytes_max_ != 0 ? bytes_max_ : limits::script_memory_bytes_max;
 }
 
 std::size_t ScriptMemory::used_bytes() const {
   std::size_t bytes = 0;
-  for (const HeldScripts* held : all_)
+  for (const HeldScripts* held : engines_)
     bytes += held->lua_bytes() + (bytes_max_ != 0 ? held->known.bytes() : 0);
   return bytes;
 }
@@ -42,7 +42,7 @@ std::size_t ScriptMemory::used_bytes() const {
 void ScriptMemory::drop_old_texts() {
   while (bytes_max_ != 0) {
     const auto [bytes, largest] = sum_and_largest(
-        all_, [](const HeldScripts& held) { return held.known.bytes() - held.known.loaded_bytes(); });
+        engines_, [](const HeldScripts& held) { return held.known.bytes() - held.known.loaded_bytes(); });
     if (bytes <= bytes_max_ / kTextsPart) return;
     largest->known.drop_oldest([held = largest](const std::string& name) { held->forget_code(name); });
   }
@@ -58,23 +58,24 @@ bool ScriptMemory::can_load(const HeldScripts& held, std::string_view name, std:
   const std::size_t room = bytes_max_ / kTextsPart;
   const auto loaded_bytes = [](const HeldScripts& one) { return one.known.loaded_bytes(); };
   return loaded_bytes(held) + bytes <= room / (kTenantDatabases + 1U) ||
-         sum_and_largest(all_, loaded_bytes).first + bytes <= room;
+         sum_and_largest(engines_, loaded_bytes).first + bytes <= room;
 }
 
 std::size_t ScriptMemory::claim_for(const HeldScripts& held) {
   const auto idle_bytes = [&](const HeldScripts& one) {
-    return &one == &held || &one == all_.front() ? 0 : one.lua_bytes();
+    return &one == &held || &one == engines_.front() ? 0 : one.lua_bytes();
   };
-  while (all_.size() > 1) {
-    const auto [bytes, largest] = sum_and_largest(all_, idle_bytes);
+  while (engines_.size() > 1) {
+    const auto [bytes, largest] = sum_and_largest(engines_, idle_bytes);
     if (bytes <= bytes_max() / kIdleLuaPart) break;
     largest->lua.reset();
   }
-  // A limit of 0 would be the default one.
+  // Return at least 1, because a limit of 0 would select the default limit.
   return bytes_max() - std::min(bytes_max() - 1, used_bytes() - held.lua_bytes());
 }
 
-// Not less than half: whether a library has its functions must not depend on the garbage of the moment.
+// The result is at least half of the limit, because the success of loading a library must not depend on how
+// much garbage other states currently hold.
 std::size_t ScriptMemory::spare_bytes() const {
   return bytes_max() - std::min(bytes_max() / 2, used_bytes());
 }

@@ -9,7 +9,8 @@ namespace ringhold {
 
 namespace {
 
-// The other requests need no reply from a link that closes: Goodbye says that they were not executed.
+// Returns true if the request must be answered before its link closes. Other requests need no reply, because
+// the Goodbye message tells the sender that they were not executed.
 bool is_reply_owed(const OpenRequest& request) {
   return request.stage == OpenRequest::Stage::kRunning ||
          (request.stage == OpenRequest::Stage::kAwaitsLocks && !request.row->has(kBlocking));
@@ -18,8 +19,8 @@ bool is_reply_owed(const OpenRequest& request) {
 }  // namespace
 
 OpenRequests::Handle OpenRequests::add(const CommandMessage& message, const Call& call, Stage stage) {
-  const Handle handle = free_.empty() ? table_.size() : free_.back();
-  free_.empty() ? void(table_.emplace_back()) : free_.pop_back();
+  const Handle handle = free_handles_.empty() ? table_.size() : free_handles_.back();
+  free_handles_.empty() ? void(table_.emplace_back()) : free_handles_.pop_back();
   table_[handle] = {.number = message.request,
                     .client = message.client,
                     .row = call.row,
@@ -30,12 +31,14 @@ OpenRequests::Handle OpenRequests::add(const CommandMessage& message, const Call
                     .is_tracked = message.tracking != 0,
                     .may_end_series = message.may_end_series,
                     .series = message.series};
-  if (is_reply_owed(table_[handle])) ++owed_;
-  if (stage != Stage::kRunning) waiting_[message.request] = handle;
+  if (is_reply_owed(table_[handle])) ++owed_replies_;
+  if (stage != Stage::kRunning) cancellable_[message.request] = handle;
   return handle;
 }
 
-// The call may differ from the message: a read has lost its run's stamp, or an ATOMIC was unwrapped.
+// Copies the arguments and the stamp's session id from the call, because they may differ from the message. A
+// read does not keep the stamp of the frame that it shared with writes, and a transaction may have been taken
+// out of its ATOMIC wrapper.
 OpenRequest::Copy& OpenRequests::keep_copy(Handle handle, const CommandMessage& message, const Call& call) {
   OpenRequest::Copy& copy = *(table_[handle].copy = std::make_unique<OpenRequest::Copy>());
   copy = {message, std::string(encoded_arguments(call.args).view())};
@@ -61,10 +64,10 @@ void OpenRequests::await_locks(const CommandMessage& message, const Call& call, 
   const Handle handle = add(message, call, Stage::kAwaitsLocks);
   OpenRequest::Copy& copy = keep_copy(handle, message, call);
   LockGate::Waiter waiter = LockGate::waiter_for(call);
-  waiter.until = locks_.patience_until(message.deadline);
+  waiter.until = locks_.wait_limit_for(message.deadline);
   copy.is_announced = announced != 0;
-  waiter.is_patient = call.row->has(kBlocking) && !call.keys.empty();
-  if (waiter.is_patient && message.deadline == 0)
+  waiter.waits_for_stuck_locks = call.row->has(kBlocking) && !call.keys.empty();
+  if (waiter.waits_for_stuck_locks && message.deadline == 0)
     waiter.until = locks_.first_look_until(waiter, message.waited);
   if (copy.is_announced) waiter.until = MonoTime::max();
   if (copy.is_announced || call.row->id == CommandId::kOffer) waiter.sender.reset();
@@ -85,7 +88,7 @@ bool OpenRequests::await_time(const CommandMessage& message, const Call& call, M
 }
 
 bool OpenRequests::is_followed_by_wait(const OpenRequest& request) const {
-  return std::any_of(waiting_.upper_bound(request.number), waiting_.end(), [&](const auto& one) {
+  return std::any_of(cancellable_.upper_bound(request.number), cancellable_.end(), [&](const auto& one) {
     const OpenRequest& later = table_[one.second];
     return later.client == request.client && later.series != 0 && later.row->has(kBlocking);
   });
@@ -95,45 +98,46 @@ OpenRequest OpenRequests::take(Handle handle) {
   constexpr std::size_t kKeptEntries = 1024;
   OpenRequest request = std::move(table_[handle]);
   table_[handle].stage = Stage::kFree;
-  free_.push_back(handle);
-  if (is_reply_owed(request)) --owed_;
+  free_handles_.push_back(handle);
+  if (is_reply_owed(request)) --owed_replies_;
   if (request.stage != Stage::kRunning) {
     if (request.stage == Stage::kAwaitsLocks) locks_.remove(request.copy->ticket);
-    waiting_.erase(request.number);
+    cancellable_.erase(request.number);
     memory_.release(request.client, request.number);
   }
-  if (free_.size() > kKeptEntries && free_.size() == table_.size()) {
+  if (free_handles_.size() > kKeptEntries && free_handles_.size() == table_.size()) {
     table_ = std::vector<OpenRequest>();
-    free_ = std::vector<Handle>();
+    free_handles_ = std::vector<Handle>();
   }
   return request;
 }
 
 void OpenRequests::finish_held(std::uint64_t number, ReplyStatus status, std::string_view reply) {
-  const auto found = waiting_.find(number);
-  if (found != waiting_.end() && table_[found->second].stage == Stage::kHeld)
+  const auto found = cancellable_.find(number);
+  if (found != cancellable_.end() && table_[found->second].stage == Stage::kHeld)
     finish(found->second, status, reply);
 }
 
 void OpenRequests::cancel(std::uint64_t number, bool is_evicted) {
-  const auto found = waiting_.find(number);
-  if (found == waiting_.end()) return;
+  const auto found = cancellable_.find(number);
+  if (found == cancellable_.end()) return;
   OpenRequest& request = table_[found->second];
   request.is_evicted = request.is_evicted || is_evicted;
   if (request.stage == Stage::kHeld) return holders_.of(*request.row).cancel(session_, number);
   if (request.stage == Stage::kAwaitsTime) return messages_->expire();
-  // A write may be a retry, whose outcome only the log knows. So it resumes, and is refused there.
+  // A write may be a retry, whose outcome only the log knows. So the write is resumed, and the log refuses it
+  // unless it was executed before.
   if (!request.row->has(kBlocking)) return locks_.expire(request.copy->ticket);
   if (!is_evicted && !request.copy->is_announced) return finish(found->second, ReplyStatus::kTooLate, {});
   finish(found->second, ReplyStatus::kDone, timeout_reply(request.copy->message.resp));
 }
 
 void OpenRequests::cancel_dropped(const Ownership& ownership) {
-  for (auto next = waiting_.begin(); next != waiting_.end();) {
+  for (auto next = cancellable_.begin(); next != cancellable_.end();) {
     const auto [number, handle] = *next;
     const TenantId tenant = table_[handle].tenant;
     if (tenant != kNoTenant && ownership.tenants().find(tenant) == nullptr) cancel(number);
-    next = waiting_.upper_bound(number);
+    next = cancellable_.upper_bound(number);
   }
 }
 

@@ -1,4 +1,4 @@
-// PeerSession: the way of a command from its frame to its reply.
+// The part of PeerSession that takes a command from its frame to its reply.
 #include <fmt/format.h>
 
 #include "cluster/upstream/request.h"
@@ -25,7 +25,7 @@ Stamp stamp_of(const CommandMessage& message) {
   return {message.session, message.sequence, message.acknowledged_below, message.deadline, message.sharing};
 }
 
-// For a command that was not executed now.
+// Returns the reply status for a submitted command that the replica did not execute.
 ReplyStatus status_of(const OpenRequest& request, CommandEnd end) {
   if (end == CommandEnd::kChainBroken) return ReplyStatus::kChainBroken;
   return end == CommandEnd::kTooLate ? request.late_status : ReplyStatus::kNotLeader;
@@ -55,18 +55,18 @@ ReplyStatus status_of(const OpenRequest& request, CommandEnd end) {
 // `row` is null if the command is unknown.
 void PeerSession::handle_command(const PeerCommand& command, const CommandRow* row) {
   const CommandMessage& message = command.message;
-  // A sender with an older topology gets the new one before the refusal.
+  // If the sender has an older topology, send the new topology before any refusal.
   if (message.version < placement_.topology().version()) {
     peer_.known_version = std::max(peer_.known_version, message.version);
-    parts_.control.show_topology(peer_);
+    parts_.control.send_newer_topology(peer_);
     if (has_outdated_users(message.version)) return write_reply(message.request, ReplyStatus::kNotOwner);
   }
   Stamp stamp = stamp_of(message);
   if (command.is_in_run && row != nullptr && row->is_read_only()) stamp.session = 0;
   Call call = call_of(message, row, command.args, stamp);
-  if (!accept(message, call)) return;
-  // NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): accept() refuses a command without a row
-  if ((row->has(kAcrossShards) || shard_.locks().is_active()) && meets_transactions(message, call))
+  if (!check_routing(message, call)) return;
+  // NOLINTNEXTLINE(clang-analyzer-core.CallAndMessage): check_routing() refuses a command without a row
+  if ((row->has(kAcrossShards) || shard_.locks().is_active()) && divert_for_transactions(message, call))
       [[unlikely]]
     return;
   if (call.row->id != CommandId::kCallScript || !dispatch_put_back(message, call)) dispatch(message, call);
@@ -75,28 +75,30 @@ void PeerSession::handle_command(const PeerCommand& command, const CommandRow* r
 [[gnu::always_inline]] inline void PeerSession::dispatch(const CommandMessage& message, Call& call,
                                                          bool is_late, bool is_announced) {
   const Verdict verdict = dispatcher_.admit(call, origin_of(message));
-  // The log refuses what meets a lock, unless it has been executed before.
+  // The command has timed out waiting for a lock. A write still goes to the log, which returns the stored
+  // reply if the write was executed before, and otherwise refuses it.
   if (is_late && verdict.action != Action::kLog && shard_.locks().is_locked(call)) {
     return verdict.action == Action::kWait ? write_reply(message.request, ReplyStatus::kTooLate)
                                            : write_error(message, kSlotIsLocked);
   }
-  if (verdict.action == Action::kLog && !is_late && answer_if_idle(message, call)) return;
-  if ((verdict.action == Action::kLog || verdict.action == Action::kWait) && !refused_.empty()) [[unlikely]] {
-    refused_.log_before(call);
+  if (verdict.action == Action::kLog && !is_late && answer_if_unchanged(message, call)) return;
+  if ((verdict.action == Action::kLog || verdict.action == Action::kWait) && !refused_writes_.empty())
+      [[unlikely]] {
+    refused_writes_.log_before(call);
     if (!shard_.leads()) return write_reply(message.request, ReplyStatus::kNotLeader);
   }
   switch (verdict.action) {
     case Action::kRun:
-      // Such a transaction takes the way of a script, because its reply has to wait.
+      // A transaction that publishes runs like a script, because its reply has to wait for its messages.
       if (is_transaction(*call.row) && is_publishing_transaction(*call.row, call.args)) [[unlikely]]
-        return dispatcher_.run_script(call, timer_.read_at(), reply_later(message, call));
+        return dispatcher_.run_script(call, command_timer_.read_at(), reply_later(message, call));
       if (call.row->id != CommandId::kSendMessage) return answer(message.request, call);
       if (!requests_.await_time(message, call, parts_.channels.settled_at())) publish(message.request, call);
       return;
     case Action::kRunScript:
-      return dispatcher_.run_script(call, timer_.read_at(), reply_later(message, call));
+      return dispatcher_.run_script(call, command_timer_.read_at(), reply_later(message, call));
     case Action::kArchive:
-      return dispatcher_.ask_archive(call, reply_later(message, call));
+      return dispatcher_.answer_archive_request(call, reply_later(message, call));
     case Action::kLog:
       return dispatcher_.submit(call, *this, requests_.start(message, call));
     case Action::kWait:
@@ -106,10 +108,11 @@ void PeerSession::handle_command(const PeerCommand& command, const CommandRow* r
   }
 }
 
-// Returns false, and does nothing, unless the script puts back elements that this server has taken.
+// Dispatches a script that puts back elements which this server has popped for a blocked client, after adding
+// the details that RecentTakes has recorded. Returns false, and does nothing, for any other script.
 bool PeerSession::dispatch_put_back(const CommandMessage& message, const Call& call) {
   const std::vector<std::string> added =
-      parts_.blocked.recent_takes().complete_put_back(call.args, call.database);
+      parts_.blocked.recent_takes().extra_put_back_arguments(call.args, call.database);
   if (added.empty()) return false;
   std::vector<std::string_view> args(call.args.begin(), call.args.end());
   args.insert(args.end(), added.begin(), added.end());
@@ -121,14 +124,14 @@ bool PeerSession::dispatch_put_back(const CommandMessage& message, const Call& c
   return true;
 }
 
-bool PeerSession::meets_transactions(const CommandMessage& message, Call& call) {
+bool PeerSession::divert_for_transactions(const CommandMessage& message, Call& call) {
   if (call.row->id == CommandId::kTransactStep) {
-    carries_steps_ = true;
-    parts_.coordinator.take_step(call, reply_later(message, call));
+    carries_transactions_ = true;
+    parts_.coordinator.handle_step(call, reply_later(message, call));
     return true;
   }
   if (is_atomic(*call.row)) {
-    const KnownCommand inner = parts_.coordinator.transaction_in_place(call);
+    const KnownCommand inner = parts_.coordinator.as_local_transaction(call);
     if (inner.row == nullptr) {
       begin_atomic(message, call);
       return true;
@@ -137,7 +140,7 @@ bool PeerSession::meets_transactions(const CommandMessage& message, Call& call) 
     INVARIANT(dispatcher_.find_keys(call).ok());
   }
   if (!shard_.locks().blocks(call) || is_shard_offer(*call.row, call.args)) return false;
-  if (call.row->has(kBlocking) && parts_.blocked.may_be_retry(*call.stamp) && !broken(Bug::kRetryPutOff))
+  if (call.row->has(kBlocking) && parts_.blocked.may_be_retry(*call.stamp) && !broken("retry-put-off"))
     return false;
   requests_.await_locks(message, call);
   return true;
@@ -154,18 +157,18 @@ void PeerSession::begin_atomic(const CommandMessage& message, Call& call) {
   };
   const LockGate& gate = shard_.locks();
   const std::chrono::milliseconds extra = extra_time_after_queue(message.waited);
-  // A client's own stamp cannot be renewed, so it must have time left for another round.
+  // A stamp from the client cannot be renewed, so its deadline must leave time for sending the command again.
   const bool can_get_time = message.sharing != StampSharing::kSame || call.row->is_read_only() ||
                             message.deadline > shard_.log_time() + (gate.deadline() + extra).count();
   parts_.coordinator.begin(call, {.done = peer_.guard.wrap(done),
-                                  .until = gate.patience_until(message.deadline, extra),
+                                  .until = gate.wait_limit_for(message.deadline, extra),
                                   .waited_ms = message.waited,
-                                  .may_return = peer_.level >= kLevelOfGroups && can_get_time});
+                                  .may_be_sent_back = peer_.level >= kLevelOfGroups && can_get_time});
 }
 
 // --- commands that are answered at once ---
 
-// Executes the command, which writes its reply into the frame.
+// Executes the command, and lets it write its reply directly into the outgoing frame.
 void PeerSession::answer(std::uint64_t request, const Call& call) {
   ReplyWriter reply(replies_.begin(request), call.resp);
   execute(call, reply);
@@ -173,23 +176,24 @@ void PeerSession::answer(std::uint64_t request, const Call& call) {
   process_.stats.record_output(replies_.end());
 }
 
-// Only a first attempt is answered without the log: an earlier one might still take effect afterwards. If the
-// reply is lost, the retry is either executed, which is then the only execution, or gets this reply.
-[[gnu::always_inline]] inline bool PeerSession::answer_if_idle(const CommandMessage& message,
-                                                               const Call& call) {
-  if (!message.is_first_attempt || message.sharing != StampSharing::kNone || refused_.is_full() ||
+// A write is answered without the log only the first time that it is sent, because otherwise an earlier copy
+// might still take effect after the reply. If the reply is lost, the retry either gets the same reply or is
+// the only execution.
+[[gnu::always_inline]] inline bool PeerSession::answer_if_unchanged(const CommandMessage& message,
+                                                                    const Call& call) {
+  if (!message.is_first_attempt || message.sharing != StampSharing::kNone || refused_writes_.is_full() ||
       message.deadline < shard_.log_time())
     return false;
-  const std::string_view reply = dispatcher_.answer_if_idle(call, timer_.read_at());
+  const std::string_view reply = dispatcher_.answer_if_unchanged(call, command_timer_.read_at());
   if (reply.empty()) return false;
-  if (!broken(Bug::kIdleWriteNotLogged)) refused_.add(*call.stamp, reply, &call);
+  if (!broken("idle-write-not-logged")) refused_writes_.add(*call.stamp, reply, &call);
   write_reply(message.request, ReplyStatus::kDone, reply);
   record_answer(call, reply);
   return true;
 }
 
 [[gnu::always_inline]] inline void PeerSession::record_answer(const Call& call, std::string_view reply) {
-  const std::int64_t usec = timer_.end(call.row->id);
+  const std::int64_t usec = command_timer_.end(call.row->id);
   process_.stats.record_reply(call.row->id, reply);
   if (process_.slowlog.is_slow(usec)) {
     peer_.client.tenant_id = placement_.ownership().tenants().id_of(call.database);
@@ -206,11 +210,11 @@ void PeerSession::execute(const Call& call, ReplyWriter& reply) {
   } else if (is_merged_by_keys(row)) {
     execute_for_merge(dispatcher_, shard_.store(), call, reply);
   } else {
-    dispatcher_.execute(call, reply, {.owner = this, .now = timer_.read_at()});
+    dispatcher_.execute(call, reply, {.owner = this, .now = command_timer_.read_at()});
   }
 }
 
-// The peer may have subscribers, so the reply follows the message.
+// Writes the reply after the message, because the sending peer may have subscribers of its own.
 void PeerSession::publish(std::uint64_t request, const Call& call) {
   const auto kind = static_cast<ChannelKind>(call.args[2].empty() ? 'c' : call.args[2].front());
   const std::string reply = fmt::format(
@@ -224,7 +228,7 @@ void PeerSession::write_reply(std::uint64_t request, ReplyStatus status, std::st
 }
 
 void PeerSession::write_refusal(const CommandMessage& message, std::string_view reply) {
-  refused_.add(stamp_of(message), reply);
+  refused_writes_.add(stamp_of(message), reply);
   write_reply(message.request, ReplyStatus::kDone, reply);
 }
 
@@ -239,7 +243,8 @@ void PeerSession::hold(const CommandMessage& message, const Call& call, bool is_
   if (holder == nullptr) return write_refusal(message, kNoBufferMemory);
   const std::string known =
       with_last_ids(shard_.store(), *call.row, call.args, call.database, shard_.log_time());
-  // kWaits lets the sender forget its earlier attempts, so it must not come before their outcome.
+  // The status kWaits lets the sender forget that it has sent the command before. So delay that status until
+  // it is known whether an earlier copy has popped an element.
   const bool announces_later = !is_announced && holder == &parts_.blocked && call.row->is_write() &&
                                call.row->id != CommandId::kOffer &&
                                parts_.blocked.may_have_taken(*call.stamp);
@@ -263,7 +268,8 @@ std::function<void(std::string_view)> PeerSession::reply_later(const CommandMess
   });
 }
 
-// The reply to a tracked command never waits: an invalidation of what it has read would overtake it.
+// Delays the reply to a script or transaction until its messages are delivered. The reply to a client with
+// tracking is never delayed, because an invalidation of the keys that it has read could overtake the reply.
 void PeerSession::finish_after_messages(std::uint64_t handle, std::string_view reply) {
   const OpenRequest& request = requests_[handle];
   const CommandRow& row = *request.row;
@@ -280,22 +286,24 @@ void PeerSession::on_end(std::uint64_t handle, CommandEnd end, std::string_view 
   if (end != CommandEnd::kDone) return requests_.finish(handle, status_of(requests_[handle], end), {});
   if (row.routing == Routing::kScatter && row.is_read_only() && !has_keys_of(requests_[handle].version))
     return requests_.finish(handle, ReplyStatus::kNotOwner, {});
-  // The log has ordered a SCAN after its client's writes, but its reply lacks what a proxy needs for merging.
+  // A SCAN went through the log only to follow its client's writes. That reply lacks the data that a proxy
+  // needs for merging, so execute the command again here.
   is_merged_by_keys(row) ? requests_.resume(handle) : finish_executed(handle, text);
 }
 
-// Whether the command can block, and end with nil, without having seen its keys. It cannot if it only looks
-// once, if an earlier attempt has taken an element, or if kWaits must say which ID `$` stands for.
-bool PeerSession::may_time_out_unseen(const Call& call) {
+// Returns true if a blocking command may start to wait, and time out with nil, while its keys are still
+// locked. This is not allowed if the command only checks its keys once, if it is a retry for which an element
+// has been popped, or if the sender must be told which stream ID `$` stands for.
+bool PeerSession::may_block_while_locked(const Call& call) {
   if (!call.row->has(kBlocking)) return false;
   const WaitingCommand command = unwrap_waiting(*call.row, call.args);
-  return !command.is_take && command.offer != OfferMode::kLook &&
+  return !command.is_take_turn && command.offer != OfferMode::kLook &&
          !shard_.state().records().has(*call.stamp) &&
          with_last_ids(shard_.store(), *call.row, call.args, call.database, shard_.log_time()).empty();
 }
 
-// The tenant, the slot or the leadership may have gone meanwhile. A read needs no new confirmation of the
-// leader: it has had one since it came.
+// While the request waited, this server may have lost the tenant, the slot or the leadership, so these are
+// checked again. A read needs no new confirmation of the leadership, because it had one after it arrived.
 void PeerSession::on_resumed(const OpenRequest& request, bool is_late) {
   if (!peer_.is_open()) return;
   CommandMessage message = request.copy->message;
@@ -307,31 +315,31 @@ void PeerSession::on_resumed(const OpenRequest& request, bool is_late) {
   if (request.stage == OpenRequest::Stage::kAwaitsTime) {
     if (!shard_.is_open_to(message.tenant, message.database)) {
       write_error(message, kOtherTenant);
-    } else if (accept(message, call)) {
+    } else if (check_routing(message, call)) {
       publish(message.request, call);
     }
     return stream_.flush();
   }
   if (request.stage == OpenRequest::Stage::kAwaitsLocks &&
-      is_sent_back_with_series(message, /*is_late=*/false)) {
+      send_back_with_series(message, /*is_late=*/false)) {
     stream_.flush();
     if (is_finishing_) close_if_done();
     return;
   }
   INVARIANT(dispatcher_.find_keys(call).ok());
-  timer_.begin();
+  command_timer_.begin();
   if (request.stage == OpenRequest::Stage::kRunning) {
     answer(message.request, call);
   } else if (const bool leads = shard_.leads_in(message.term); !leads || !still_serves(message, call)) {
     write_reply(message.request, leads ? ReplyStatus::kNotOwner : ReplyStatus::kNotLeader);
   } else if (is_late && !request.copy->is_announced && shard_.locks().is_locked(call) &&
-             may_time_out_unseen(call)) {
+             may_block_while_locked(call)) {
     write_reply(message.request, ReplyStatus::kWaits);
     requests_.await_locks(message, call, request.copy->ticket);
   } else if (is_late || call.row->id != CommandId::kCallScript || !dispatch_put_back(message, call)) {
     dispatch(message, call, is_late, request.copy->is_announced);
   }
-  timer_.settle();
+  command_timer_.settle();
   stream_.flush();
   if (is_finishing_) close_if_done();
 }
@@ -348,13 +356,14 @@ void PeerSession::on_finished(const OpenRequest& request, ReplyStatus status, st
   }
   const bool has_changed_nothing = row.is_read_only() && !row.has(kAcrossShards);
   write_reply(request.number, status,
-              memory_.fitted(reply, has_changed_nothing, shard_.memory().spare_bytes()));
+              memory_.reply_or_memory_error(reply, has_changed_nothing, shard_.memory().spare_bytes()));
   if (is_done && request.stage == OpenRequest::Stage::kRunning && row.id != CommandId::kTransactStep) {
     const auto usec = (world_.clock.turn_time() - request.since).count();
     process_.stats.record_call(row.id, static_cast<std::uint64_t>(usec), reply);
   }
   stream_.flush();
-  // A cancelled waiter may end in the middle of another command, and has not kept the link open.
+  // A request that waited for a lock may be cancelled in the middle of another command. It did not keep the
+  // link open, so do not close the link here.
   if (is_finishing_ && request.stage != OpenRequest::Stage::kAwaitsLocks) close_if_done();
 }
 

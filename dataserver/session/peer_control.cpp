@@ -21,7 +21,7 @@ namespace ringhold {
 namespace {
 
 std::vector<SlotSize> largest_slots(const Store& store) {
-  std::vector<SlotSize> largest;  // descending
+  std::vector<SlotSize> largest;  // Sorted by descending size.
   std::uint64_t least = kLargeSlotBytesMin;
   for (std::uint16_t slot = 0; slot < kSlotCount; ++slot) {
     const std::uint64_t bytes = store.slot_bytes(Slot{slot});
@@ -61,16 +61,17 @@ PeerControl::PeerControl(const DataServerOptions& options, LocalShard& shard, Du
 void PeerControl::remove(const PeerConnection& peer) {
   peers_.erase(peer.client.id);
   if (process_.events != nullptr) process_.events->remove(peer);
-  if (peer.reply_bytes_max < limits::kReplyBytesMax) update_reply_bound();
+  if (peer.reply_bytes_max < options_.memory_limits.reply_bytes_max) update_reply_bound();
 }
 
-// What a pop removes exists only in its reply. Wake-ups and the parts of transactions across shards do not
-// know which peer will pass it on, so the peer with the least memory decides.
+// Limits replies to the size that the peer with the least memory accepts. A popped element exists only in its
+// reply, so the reply must be deliverable. When a blocking command or a transaction across shards is
+// executed, it is not known which peer will deliver the reply.
 void PeerControl::update_reply_bound() {
   std::uint64_t least = 0;
   for (const auto& [id, peer] : peers_) {
     const std::uint64_t own = peer->reply_bytes_max;
-    if (own != 0 && own < (least != 0 ? least : limits::kReplyBytesMax)) least = own;
+    if (own != 0 && own < (least != 0 ? least : options_.memory_limits.reply_bytes_max)) least = own;
   }
   shard_.state().set_peer_reply_bytes_max(least);
 }
@@ -118,6 +119,7 @@ bool PeerControl::handle(PeerConnection& peer, const Frame& frame) {
 }
 
 void PeerControl::on_message(PeerConnection& peer, const HelloMessage& hello) {
+  if (hello.level < kOldestPeerLevel) return peer.refuse(fmt::format("the caller {}", kPeerIsTooOld));
   const bool is_remembered = topology_.remembered() != nullptr;
   if (!topology_.compatible(hello.cluster)) {
     return peer.refuse(fmt::format("this server belongs to cluster {}{}, the caller to cluster {}",
@@ -125,7 +127,7 @@ void PeerControl::on_message(PeerConnection& peer, const HelloMessage& hello) {
                                    is_remembered ? " (according to its backup)" : "", hello.cluster.hex()));
   }
   if (topology_.newest() != nullptr && hello.level < acl::level_of_users(topology_.newest()->users))
-    return peer.refuse("this cluster has users, which the caller's release would not check: upgrade it");
+    return peer.refuse("this cluster has more users than the caller's release can read: upgrade it");
   if (topology_.newest() != nullptr && hello.level < kLevelOfBalance &&
       places_one_redis(topology_.newest()->shards))
     return peer.refuse(
@@ -137,8 +139,8 @@ void PeerControl::on_message(PeerConnection& peer, const HelloMessage& hello) {
   peer.level = hello.level;
   peer.client.name = hello.name;
   peer.reply_bytes_max = hello.reply_bytes_max;
-  if (peer.reply_bytes_max < limits::kReplyBytesMax) update_reply_bound();
-  // Older connections of the link execute nothing more, even if they have received it.
+  if (peer.reply_bytes_max < options_.memory_limits.reply_bytes_max) update_reply_bound();
+  // Abort older connections of the same link, so that they do not execute commands that they have buffered.
   for (const auto& [id, other] : peers_) {
     if (other->link != peer.link || other->link_generation >= peer.link_generation || !other->is_open())
       continue;
@@ -149,14 +151,14 @@ void PeerControl::on_message(PeerConnection& peer, const HelloMessage& hello) {
   write_message(peer.stream->output(),
                 WelcomeMessage{shard_.placement().shard_name(), topology_.cluster(), topology_.version(),
                                shard_.log_time(), leadership(), options_.level, self.text()});
-  if (peer.level >= kLevelOfBusy) peer.stream->set_busy_signal(busy_frame());
-  show_topology(peer);
+  peer.stream->set_busy_signal(busy_frame());
+  send_newer_topology(peer);
   if (is_remembered) write_message(peer.stream->output(), topology_.remembered_message());
 }
 
 void PeerControl::on_message(PeerConnection& peer, const PingMessage& ping) {
   peer.known_version = ping.version;
-  show_topology(peer);
+  send_newer_topology(peer);
   if (ping.number != 0 && process_.events != nullptr) {
     process_.events->tick();
     process_.events->send_now(peer);
@@ -173,7 +175,7 @@ void PeerControl::on_message(PeerConnection& peer, const EditMessage& edit) {
   const auto reply = peer.guard.wrap([this, &peer](const EditResultMessage& result) {
     if (!peer.is_open()) return;
     // The sender gets the new topology before the answer.
-    show_topology(peer);
+    send_newer_topology(peer);
     write_message(peer.stream->output(), result);
     peer.stream->flush();
   });
@@ -182,7 +184,7 @@ void PeerControl::on_message(PeerConnection& peer, const EditMessage& edit) {
 
 void PeerControl::on_message(PeerConnection& peer, const JoinMessage& join) {
   if (replica() != nullptr && replica()->leads() && join.level < replica()->level_to_join()) {
-    // The server keeps asking.
+    // The joining server asks repeatedly, so log the warning only once.
     if (!std::exchange(peer.is_too_old, true))
       log::warn("{} cannot join this shard: its release does not support the shard's log; upgrade it",
                 join.address);
@@ -205,7 +207,7 @@ void PeerControl::on_message(PeerConnection& /*peer*/, const LeaderZonesMessage&
 }
 
 void PeerControl::on_message(PeerConnection& peer, const TransferMessage& transfer) {
-  // An older proxy would spread the leaders over all zones again.
+  // An older proxy does not know leader-zones, and would spread the leaders over all zones again.
   if (peer.level < kLevelOfLeaderZones && !process_.leader_zones.empty() && !is_draining_) return;
   if (joiner_ != nullptr) joiner_->members().on_transfer(transfer);
 }
@@ -243,24 +245,25 @@ void PeerControl::send_to_all(Write write) {
   }
 }
 
-void PeerControl::show_topology(PeerConnection& peer) {
+void PeerControl::send_newer_topology(PeerConnection& peer) {
   if (!peer.has_greeted || !peer.is_open() || topology_.current() == nullptr) return;
   const TopologyVersion version = topology_.version();
-  if (version <= peer.known_version || version == peer.shown_version) return;
-  peer.shown_version = version;
+  if (version <= peer.known_version || version == peer.last_sent_version) return;
+  peer.last_sent_version = version;
   write_message(peer.stream->output(), topology_.message());
   peer.stream->flush();
 }
 
-// Only the server that made the topology sends it, or a proxy would get it from each of 1,000 servers. The
-// others report their version, so a peer that has missed it finds out.
+// Only the server that made the topology sends it, because a proxy would otherwise receive a copy from every
+// server. The other servers report only their version, so a peer that has missed the topology finds out.
 void PeerControl::announce_topology(const TopologyPtr& before) {
   if (!authority_.has_made_topology(before))
     return send_to_all([this](PeerConnection& peer) { write_pong(peer); });
-  for (const auto& [id, peer] : peers_) show_topology(*peer);
+  for (const auto& [id, peer] : peers_) send_newer_topology(*peer);
 }
 
-// A cache leads itself; the address shows whether it is listed twice.
+// A cache has no term, and reports itself as the leader. The address lets a proxy detect a cache that is
+// listed twice.
 LeaderMessage PeerControl::leadership() const {
   LeaderMessage message = shard_.leadership();
   if (message.term == 0) message.leader = shard_.placement().self().text();
@@ -278,39 +281,41 @@ void PeerControl::on_leader_changed() {
 // Reports BUSY and OOM to proxies, which refuse some commands themselves.
 void PeerControl::on_load_changed() {
   const std::pair<bool, bool> refused{shard_.work().is_long(), shard_.memory().is_full()};
-  if (refused != std::exchange(refused_, refused))
+  if (refused != std::exchange(reported_refusals_, refused))
     send_to_all([this](PeerConnection& peer) { write_pong(peer); });
 }
 
 void PeerControl::tick() {
-  // A busy signal would make proxies hold back the commands that can be served.
+  // While a transaction copies or writes large values in locked slots, send pongs. A busy signal would make
+  // proxies hold back the commands on other slots, too.
   if (shard_.locks().has_long_work()) send_to_all([this](PeerConnection& peer) { write_pong(peer); });
   on_load_changed();
-  // The loop runs, so its streams send no busy signal, but commands wait all the same.
+  // Streams send the busy signal by themselves only while the loop is stalled. Commands can also be delayed
+  // while the loop runs, so send the signal here in those cases.
   const bool is_saturated = process_.turns.take_waited_time() >= limits::kBusyAfter;
   const bool is_log_busy =
       replica() != nullptr && (replica()->awaits_busy_replica() || replica()->has_backlog());
   const bool is_busy = is_saturated || is_log_busy || shard_.work().is_busy();
   if (is_busy) shard_.locks().record_overload();
   for (const auto& [id, peer] : peers_) {
-    if (!peer->has_greeted || !peer->is_open() || peer->level < kLevelOfBusy) continue;
+    if (!peer->has_greeted || !peer->is_open()) continue;
     Stream& stream = *peer->stream;
     peer->load.record_tick(
-        {.has_input = !stream.input().empty(), .awaits_memory = process_.links.holds_up_links()});
+        {.has_input = !stream.input().empty(), .awaits_memory = process_.links.has_paused_links()});
     if (!is_busy && !peer->load.is_saturated()) continue;
     write_message(stream.output(), BusyMessage{});
     stream.flush();
   }
 }
 
-std::string PeerControl::older_peer(ReleaseLevel level) const {
+std::string PeerControl::name_of_older_peer(ReleaseLevel level) const {
   for (const auto& [id, peer] : peers_) {
     if (peer->has_greeted && peer->level < level) return peer->client.name;
   }
   return {};
 }
 
-SiteFigures PeerControl::site(ReleaseLevel peer_level, bool with_disk) const {
+SiteFigures PeerControl::site_stats(ReleaseLevel peer_level, bool with_disk) const {
   SiteFigures site{options_.machine, options_.zone, is_draining_, shard_.has_lost_directory()};
   if (const std::optional<DiskSpace> disk = with_disk ? options_.probe->disk() : std::nullopt) {
     site.disk_free_bytes = disk->free_bytes;
@@ -330,7 +335,8 @@ void PeerControl::write_pong(PeerConnection& peer, std::uint64_t ping) {
   const StoreStats& stats = store.stats();
   const std::int64_t average_ttl_ms = store.average_ttl_ms(shard_.log_time());
   const control::Self self = shard_.identity();
-  // A new leader's store may lack the end of its log. Proxies ignore a number of keys without `applied`.
+  // A new leader may not have applied its whole log yet, so its number of keys may be wrong. It then sends 0
+  // as its applied index, which makes proxies ignore the number of keys.
   const bool knows_keys = replica() != nullptr && (!replica()->leads() || replica()->leads_with_all());
   PongMessage pong{topology_.version(),
                    shard_.log_time(),
@@ -347,14 +353,8 @@ void PeerControl::write_pong(PeerConnection& peer, std::uint64_t ping) {
                    shard_.log_level(),
                    migrator_.why_waiting(),
                    store.whole_figures()};
-  if (peer.level >= kLevelOfDatabases) {
-    pong.max_memory = shard_.memory().configured_bytes();
-    EvictionPolicy policy = shard_.memory().eviction();
-    // Older proxies would show a policy that they do not know as noeviction.
-    if (peer.level < kLevelOfRedis74 && policy != EvictionPolicy::kNone)
-      policy = evicts_any_key(policy) ? EvictionPolicy::kAllKeysLru : EvictionPolicy::kVolatileLru;
-    pong.eviction = name_of(policy);
-  }
+  pong.max_memory = shard_.memory().configured_bytes();
+  pong.eviction = name_of(shard_.memory().eviction());
   pong.is_busy = shard_.work().is_busy() || shard_.locks().has_long_work();
   pong.refuses_keys = shard_.work().is_long();
   pong.refuses_data = shard_.memory().is_full();
@@ -364,7 +364,7 @@ void PeerControl::write_pong(PeerConnection& peer, std::uint64_t ping) {
     pong.flushes = replica()->flush_figures();
   }
   pong.transfers = info_.transfers();
-  if (peer.level >= kLevelOfTransfers) pong.site = site(peer.level, /*with_disk=*/ping != 0);
+  pong.site = site_stats(peer.level, /*with_disk=*/ping != 0);
   pong.long_waits = process_.waits.waits();
   if (peer.level >= kLevelOfEvents) pong.usage = process_.usage.usage();
   pong.timed_hashes = store.expiring_hashes();
@@ -383,7 +383,7 @@ void PeerControl::write_pong(PeerConnection& peer, std::uint64_t ping) {
       pong.cache->version = applied->version;
     }
   }
-  // These two are sent only with the usage.
+  // The wire format can carry the large slots and the cache's identity only together with the usage.
   if ((!pong.large_slots.empty() || pong.cache) && !pong.usage) pong.usage.emplace();
   pong.ping = ping;
   if (ping != 0) pong.resident_bytes = options_.probe->usage().resident_bytes;

@@ -1,8 +1,7 @@
-// ProcessState: the counters, logs and settings of a data server that are not about its shard.
+// ProcessState holds the counters, logs and settings of a data server that do not belong to its shard.
 #pragma once
 
 #include "cluster/admin/cluster_reply_cache.h"
-#include "common/base/leader_zones.h"
 #include "common/process/audit_log.h"
 #include "common/process/config_table.h"
 #include "common/process/key_sample.h"
@@ -12,6 +11,7 @@
 #include "common/process/wait_watch.h"
 #include "common/session/client_pause.h"
 #include "common/session/turn_share.h"
+#include "common/status/leader_zones.h"
 #include "dataserver/session/link_memory.h"
 #include "dataserver/session/server_events.h"
 #include "dataserver/session/usage_gauge.h"
@@ -38,8 +38,10 @@ struct ProcessState {
   ProcessFacts facts;
   LinkMemory links;
   UsageGauge usage;
-  std::optional<CopyProgress> copy;  // ArchiveCommands::progress, as of the last tick
-  ServerEvents* const events;        // null: the server keeps none
+  // How far backups had read this server's snapshots at the last tick. See ArchiveCommands::progress.
+  std::optional<CopyProgress> copy;
+  // Null if the server does not record events.
+  ServerEvents* const events;
 };
 
 }  // namespace ringhold

@@ -12,8 +12,9 @@ namespace ringhold {
 
 namespace {
 
-// Each refusal carries the key, so a long one is replaced. Every slot has a number of at most six digits.
-std::string short_key_beside(std::string_view key) {
+// Returns `key` if it is short, and otherwise a short key in the same slot, because each refusal stores a
+// copy of the key. For every slot, some number of at most six digits hashes to that slot.
+std::string short_key_in_same_slot(std::string_view key) {
   constexpr std::size_t kShortKeyBytes = 256;
   if (key.size() <= kShortKeyBytes) return std::string(key);
   const Slot slot = slot_of(key);
@@ -25,60 +26,62 @@ std::string short_key_beside(std::string_view key) {
 }  // namespace
 
 RefusedWrites::~RefusedWrites() {
-  if (submitted_ > 0) shard_.forget(*this);
+  if (submitted_count_ > 0) shard_.forget(*this);
 }
 
 bool RefusedWrites::is_acknowledged(const Refusal& refusal, const Stamp& later) {
   return refusal.stamp.session == later.session && refusal.stamp.sequence < later.acknowledged_below;
 }
 
-// Other stamps need no record. A chain ends at a command without one, later commands wait for a flush, and a
-// client's own stamps are ordered by replica/client_order.h.
+// Only commands with an ordinary stamp need a record, because the others are kept in order in other ways.
+// Chained commands stop at the first that has no stored reply. Later commands wait for a flush. Stamps from
+// clients are ordered by replica/client_order.h.
 void RefusedWrites::add(const Stamp& stamp, std::string_view reply, const Call* idle) {
   if (stamp.session == 0 || stamp.sharing != StampSharing::kNone || !shard_.deduplicates() ||
-      shard_.log_level() < kLevelOfBounds || broken(Bug::kRefusalNotLogged))
+      shard_.log_level() < kLevelOfBounds || broken("refusal-not-logged"))
     return;
-  // A sender has no more commands than this in flight on one link, so it has received the oldest refusal.
-  const std::size_t in_flight_max = limits::kUpstreamQueueRequestsMax + limits::kRunCommandsMax;
+  // A sender has at most this many commands in flight on one link, so it has received any older refusal.
+  const std::size_t in_flight_max = limits::kUpstreamQueueRequestsMax + limits::run_commands_max;
   while (!empty() && (is_acknowledged(refusals_.front(), stamp) || refusals_.size() > in_flight_max)) pop();
   const bool is_same = !empty() && *refusals_.back().reply == reply;
   Refusal refusal{stamp, is_same ? refusals_.back().reply : std::make_shared<const std::string>(reply), {}};
   if (idle != nullptr && reply.size() > limits::kSmallReplyBytes)
-    refusal.key = NamedKey{idle->database, short_key_beside(idle->args[idle->keys.front()])};
+    refusal.key = NamedKey{idle->database, short_key_in_same_slot(idle->args[idle->keys.front()])};
   push(std::move(refusal));
 }
 
 void RefusedWrites::push(Refusal refusal) {
-  if (refusal.key) large_bytes_ += refusal.reply->size();
+  if (refusal.key) large_reply_bytes_ += refusal.reply->size();
   refusals_.push_back(std::move(refusal));
 }
 
 RefusedWrites::Refusal RefusedWrites::pop() {
   Refusal refusal = std::move(refusals_.front());
   refusals_.pop_front();
-  if (refusal.key) large_bytes_ -= refusal.reply->size();
+  if (refusal.key) large_reply_bytes_ -= refusal.reply->size();
   return refusal;
 }
 
-// Whether an entry that names this key now is ahead of any fence for it.
-bool RefusedWrites::is_open(const NamedKey& key) const {
+// Returns true if the key's slot is still served here, so that a log entry proposed now is applied before the
+// slot is frozen for a hand-over.
+bool RefusedWrites::is_slot_served(const NamedKey& key) const {
   return shard_.placement().ownership().owns(slot_of(key.name, key.database));
 }
 
-// The refusals name the slot of `next`, so no fence stops them that does not also stop that command. If one
-// may do so, they are logged again before the command that follows.
+// The refusals are logged under the slot of `next`, so a slot hand-over can stop them only if it also stops
+// `next`. If that may happen, the refusals are kept, and are logged again before the following command.
 void RefusedWrites::log_before(const Call& next) {
   if (next.keys.empty() || next.row->has(kPubSub)) return;
-  const NamedKey next_key{next.database, short_key_beside(next.args[next.keys.front()])};
-  const bool may_meet_fence = !is_open(next_key);
+  const NamedKey next_key{next.database, short_key_in_same_slot(next.args[next.keys.front()])};
+  const bool may_meet_fence = !is_slot_served(next_key);
   std::vector<Refusal> repeated;
   while (!empty() && shard_.leads()) {
     const Refusal refusal = pop();
     if (is_acknowledged(refusal, *next.stamp)) continue;
     if (may_meet_fence) repeated.push_back(refusal);
-    const NamedKey& key = refusal.key && is_open(*refusal.key) ? *refusal.key : next_key;
+    const NamedKey& key = refusal.key && is_slot_served(*refusal.key) ? *refusal.key : next_key;
     const ByteBuffer outcome = encode_outcome(key.name, *refusal.reply, {});
-    ++submitted_;
+    ++submitted_count_;
     shard_.submit({.command = {next.resp, refusal.stamp, outcome.view(), key.database}, .is_followed = false},
                   nullptr, *this, 0);
   }
@@ -87,7 +90,7 @@ void RefusedWrites::log_before(const Call& next) {
 
 void RefusedWrites::on_end(std::uint64_t /*tag*/, CommandEnd /*end*/, std::string_view /*text*/,
                            const Stamp& /*stamp*/) {
-  --submitted_;
+  --submitted_count_;
 }
 
 }  // namespace ringhold

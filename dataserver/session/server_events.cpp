@@ -70,12 +70,13 @@ void ServerEvents::on_transfer_command(const Call& call, std::uint64_t client) {
   job_clients_[*run] = client;
 }
 
-// All shards get the same token. An export has no time of a backup.
+// A backup sends the same token to all shards, so their events get the same id. An export has no backup time,
+// and is not recorded.
 void ServerEvents::record_backup(std::string_view argument, std::uint64_t client) {
-  const std::optional<ArchiveAck> ack = decode_archive_ack(argument);
+  std::string_view encoded_note;
+  const std::optional<ArchiveAck> ack = decode_archive_ack(argument, &encoded_note);
   if (!ack) return;
-  const ArchiveNote note =
-      decode_archive_note(argument.substr(std::min(argument.size(), encode_payload(*ack).size())));
+  const ArchiveNote note = decode_archive_note(encoded_note);
   const auto record = [&](std::string_view what, std::uint64_t id, EventSeverity severity, UnixMs from) {
     log_.record({.kind = EventKind::kBackup,
                  .severity = severity,
@@ -120,7 +121,8 @@ void ServerEvents::record_leadership() {
                .shard = name});
 }
 
-// Each shard, and each later leader, records the same events. They have the job's own time.
+// Records the events of restores and imports. Every shard and every later leader records identical events,
+// because their id and time come from the restore or import itself.
 void ServerEvents::record_jobs() {
   std::map<std::uint64_t, std::string_view> before = std::exchange(job_states_, {});
   for (const LoadJob& job : shard_.state().loader().jobs()) {

@@ -1,7 +1,8 @@
-// ShutdownCommand: SHUTDOWN at a data server. One per server.
+// ShutdownCommand executes SHUTDOWN at a data server. Each server has one instance.
 //
-// It saves while the server still serves, so that it can refuse if that fails; only then it asks for the
-// stop. Meanwhile a cache refuses writes, so that the file has all that were acknowledged.
+// The backup file is saved while the server is still running, so that SHUTDOWN can fail if the save fails.
+// Only then is the server asked to stop. A cache refuses writes during the save, so the file contains every
+// acknowledged write.
 #pragma once
 
 #include <functional>
@@ -17,11 +18,11 @@ class ShutdownCommand {
  public:
   // `file` is null unless the shard is a cache with --backup.
   ShutdownCommand(LocalShard& shard, CacheBackups* file, std::function<void()> stop)
-      : shard_(shard), file_(file), stop_(std::move(stop)) {}
+      : shard_(shard), backups_(file), stop_(std::move(stop)) {}
 
-  // A ShutdownHandler.
+  // Executes one SHUTDOWN, and calls `done` with its outcome. Can be used as a ShutdownHandler.
   void execute(const ShutdownOptions& options, const ShutdownDone& done);
-  // Whether the server is stopping without a save, and so need not wait for an endless script.
+  // Returns true if the server is stopping without a save, and so need not wait for an endless script.
   bool discards() const { return discards_; }
 
  private:
@@ -30,12 +31,15 @@ class ShutdownCommand {
   void stop(bool discards);
 
   LocalShard& shard_;
-  CacheBackups* const file_;
+  CacheBackups* const backups_;
   const std::function<void()> stop_;
-  std::vector<ShutdownDone> waiting_;  // for the save; one for each connection at most
-  bool is_forced_ = false;             // by one of them
+  // The SHUTDOWN commands that wait for the save. Each connection has at most one.
+  std::vector<ShutdownDone> waiting_commands_;
+  // True if one of the waiting commands has the option FORCE.
+  bool is_forced_ = false;
   bool discards_ = false;
-  Guard saving_;  // is replaced when nobody waits for that save any more
+  // Guards the callback of the running save. It is replaced when no command waits for that save any more.
+  Guard save_guard_;
 };
 
 }  // namespace ringhold

@@ -8,13 +8,23 @@
 #include "common/base/log.h"
 #include "dataserver/backup/restore.h"
 #include "dataserver/shard/limits.h"
-#include "dataserver/store/time_step.h"
+#include "dataserver/store/keyspace/time_step.h"
 
 namespace ringhold {
 
 namespace {
 
-// Null if the backup has none.
+BackupHeader make_header(std::string_view shard_name, std::string state, const TopologyPtr& topology) {
+  BackupHeader header;
+  header.shard = shard_name;
+  header.snapshot = std::move(state);
+  if (topology == nullptr) return header;
+  header.cluster = topology->cluster;
+  header.topology = encode_topology(*topology);
+  return header;
+}
+
+// Returns the topology in a backup's header, or null if the header has none.
 Result<TopologyPtr> topology_in(const BackupHeader& header) {
   if (header.topology.empty()) return TopologyPtr();
   Result<Topology> topology = decode_topology(header.topology);
@@ -22,7 +32,7 @@ Result<TopologyPtr> topology_in(const BackupHeader& header) {
   return std::make_shared<const Topology>(std::move(*topology));
 }
 
-// By the wall clock; nullopt if that has gone back since.
+// Returns the age of a backup by the wall clock, or nullopt if the backup seems to be from the future.
 std::optional<UnixMs> age_of_backup(const BackupHeader& header, UnixMs now) {
   if (header.created_ms > static_cast<std::uint64_t>(now)) return std::nullopt;
   return now - static_cast<UnixMs>(header.created_ms);
@@ -50,7 +60,7 @@ Result<void> CacheBackups::restore(std::function<std::uint64_t()> commands) {
   options.on_point = [this](BackupHeader& header) {
     journal_.on_backup_point(header);
     saved_load_commands_ = shard_.state().load_commands();
-    is_due_ = false;
+    is_backup_due_ = false;
   };
   options.on_saved = [this] { journal_.on_backup_saved(); };
   options.log_time = [this] { return shard_.log_time(); };
@@ -72,7 +82,7 @@ Result<void> CacheBackups::replay_journal(const BackupHeader* backup) {
   Result<void> replayed = journal_.replay(backup, [this, &store] {
     while (shard_.memory().needs_eviction() && shard_.evict()) {
     }
-    while (store.free_slice(limits::kFreeSliceEntries)) {
+    while (store.free_slice(limits::free_slice_entries)) {
     }
   });
   if (!replayed) return replayed;
@@ -84,8 +94,8 @@ Result<void> CacheBackups::replay_journal(const BackupHeader* backup) {
   return {};
 }
 
-// Two servers with one backup file would overwrite each other's data. If locking is impossible, the server
-// starts nevertheless.
+// Locks the backup file, because two servers with the same file would overwrite each other's data. If the
+// lock cannot be created at all, the server starts anyway.
 Result<void> CacheBackups::lock() {
   const std::string& path = options_.backup_file;
   const std::string lock_path = world_.disk.follow_links(path) + ".lock";
@@ -104,18 +114,19 @@ Result<void> CacheBackups::lock() {
   return {};
 }
 
-// Before the keys: it says which of them may be evicted, and by which time they expire.
-Result<void> CacheBackups::take_header(const BackupHeader& header) {
+// Applies a backup's header. This must happen before the keys are read, because the header determines which
+// keys may be evicted, and the time against which they expire.
+Result<void> CacheBackups::apply_header(const BackupHeader& header) {
   const Result<TopologyPtr> topology = topology_in(header);
   if (!topology) return topology.error();
   const Shard* own = *topology == nullptr ? nullptr : (*topology)->find_shard(header.shard);
   identity_.restore(*topology, own != nullptr ? own->id : Id128{});
-  // This also sets the tenants, some of which may have been dropped since.
+  // This call also sets the tenants, some of which may have been deleted since the backup.
   shard_.state().moves().reset(identity_.topology(), identity_.shard());
   if (ShardState::is_cache_state(header.snapshot) &&
       !shard_.state().decode_cache_state(header.snapshot, header.log_time))
     return Error{"its state is invalid"};
-  // If the file is from the future, one of the two clocks is wrong: see ClockSteps.
+  // If the file's time is in the future, either the old or the current clock is wrong. See ClockSteps.
   const UnixMs now = world_.clock.wall_ms();
   if (header.log_time > now + limits::kClockSkewMax.count())
     shard_.clock().set(header.log_time + age_of_backup(header, now).value_or(0));
@@ -132,9 +143,9 @@ Result<BackupHeader> CacheBackups::read_file() {
     log::info("{}: {} of {} MB read ({}%)", path, bytes / 1000000, bytes_total / 1000000,
               bytes * 100 / std::max<std::uint64_t>(bytes_total, 1));
   };
-  // Its errors come again below, with advice.
+  // Ignore a read error here. restore_backup_within() reports the same error with advice.
   const Result<BackupHeader> header = read_backup_header(world_.disk, path);
-  if (const Result<void> taken = header ? take_header(*header) : Result<void>(); !taken) {
+  if (const Result<void> taken = header ? apply_header(*header) : Result<void>(); !taken) {
     return Error{fmt::format("the backup {} cannot be used: {}; {}", path, taken.error().message,
                              advice_on_backup(world_.disk, path, {}))};
   }
@@ -142,15 +153,16 @@ Result<BackupHeader> CacheBackups::read_file() {
   const MemoryLimit& memory = shard_.memory();
   const TimeStep step{.from = shard_.log_time(), .to = world_.clock.wall_ms()};
   const auto summary =
-      restore_backup_within({memory.bytes_max(), memory.bound().ceiling(), memory.eviction()}, world_.disk,
-                            path, store, step.from, log_progress);
+      restore_backup_within({memory.bytes_max(), memory.bound().ceiling(shard_.store()), memory.eviction()},
+                            world_.disk, path, store, step.from, log_progress);
   if (!summary) return summary.error();
-  // The file's time was ahead of its own server's clock, too.
+  // The file's time is in the future, and was also ahead of the wall clock when the file was written. So move
+  // the keys' expiry times back to match the wall clock.
   if (step.from > step.to && age_of_backup(summary->header, step.to)) {
     step_time(store, step);
     shard_.clock().on_step(step);
   }
-  was_read_ = true;
+  was_file_read_ = true;
   keys_loaded_ = store.size();
   keys_expired_ = summary->expired;
   const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(world_.clock.now() - started);
@@ -167,40 +179,41 @@ Result<BackupHeader> CacheBackups::read_file() {
 void CacheBackups::begin() {
   if (const TopologyPtr topology = identity_.topology(); topology != nullptr) {
     const Shard* listed = topology->find_shard_at(shard_.placement().self());
-    // Earlier releases have not always written the shard's name.
+    // Backups of earlier releases may lack the shard's name, so identify the shard by this server's address.
     if (identity_.shard().is_none() && listed != nullptr) identity_.restore(topology, listed->id);
     shard_.placement().remember(topology, identity_.shard());
   }
   if (options_.backup_interval.count() <= 0) return;
-  timer_ = world_.scheduler.make_timer([this] {
-    is_due_ = is_outdated() && !job_->running();
+  interval_timer_ = world_.scheduler.make_timer([this] {
+    is_backup_due_ = is_outdated() && !job_->running();
     tick();
-    timer_->start(options_.backup_interval);
+    interval_timer_->start(options_.backup_interval);
   });
-  timer_->start(options_.backup_interval);
+  interval_timer_->start(options_.backup_interval);
 }
 
 bool CacheBackups::is_due_early() const {
   const std::uint64_t journal_bytes_max = 2 * shard_.store().live_bytes() + limits::kJournalSlackBytes;
   if (!journal_.failure().empty() || journal_.bytes() > journal_bytes_max) return true;
   if (options_.backup_interval.count() <= 0 || shard_.state().loader().restricts()) return false;
-  const bool has_file = was_read_ || job_->figures().done > 0;
+  const bool has_file = was_file_read_ || job_->figures().done > 0;
   const bool has_loaded_keys = shard_.state().load_commands() != saved_load_commands_;
   if (!journal_.has_arrived_keys() && !has_loaded_keys && (has_file || journal_.bytes() == 0)) return false;
-  // One backup at the end of a move is enough.
+  // Wait until the slot migration has ended or is paused, because one backup at its end is enough.
   const TopologyPtr& topology = identity_.topology();
   return topology == nullptr || topology->wanted.empty() || topology->paused;
 }
 
 void CacheBackups::tick() {
   const MonoTime now = world_.clock.turn_time();
-  if (is_closed_ || job_->running() || (!is_due_ && (now < rests_until_ || !is_due_early()))) return;
+  if (is_closed_ || job_->running() || (!is_backup_due_ && (now < next_early_backup_at_ || !is_due_early())))
+    return;
   if (shard_.state().moves().hidden_bytes() > limits::kArrivingBytesToWaitFor && journal_.failure().empty())
     return;
-  is_due_ = false;
+  is_backup_due_ = false;
   job_->start(BackupJob::Pace::kGentle, [this, now](const Result<void>& outcome) {
     const MonoTime end = world_.clock.turn_time();
-    rests_until_ =
+    next_early_backup_at_ =
         end + std::max<MonoTime::duration>(limits::kEarlyBackupRestFactor * (end - now),
                                            outcome ? limits::kEarlyBackupPause : limits::kFailedBackupPause);
   });
@@ -209,7 +222,7 @@ void CacheBackups::tick() {
 bool CacheBackups::is_outdated() {
   if (is_closed_) return false;
   const BackupState now = state();
-  const bool had_file = was_read_ || now.done > 0;
+  const bool had_file = was_file_read_ || now.done > 0;
   if (now.changes_since == 0 && had_file && !world_.disk.file_exists(options_.backup_file))
     shard_.store().note_change();
   return has_unsaved_changes() || !now.failure.empty();
@@ -223,27 +236,18 @@ void CacheBackups::close() {
 BackupHeader CacheBackups::header_of_file() {
   SlotMoves& moves = shard_.state().moves();
   if (moves.hidden_bytes() > limits::kArrivingBytesInBackupMax) moves.give_up_incomplete();
-  BackupHeader header;
-  header.shard = options_.name;
-  header.snapshot = shard_.state().encode_cache_state(shard_.log_time());
-  if (const TopologyPtr& topology = identity_.topology(); topology != nullptr) {
+  std::string name = options_.name;
+  const TopologyPtr& topology = identity_.topology();
+  if (topology != nullptr) {
     const Shard* own = topology->find_shard(identity_.shard());
-    header.shard = own != nullptr ? own->name : std::string();
-    header.cluster = topology->cluster;
-    header.topology = encode_topology(*topology);
+    name = own != nullptr ? own->name : std::string();
   }
-  return header;
+  return make_header(name, shard_.state().encode_cache_state(shard_.log_time()), topology);
 }
 
 BackupHeader cache_backup_header(LocalShard& shard) {
-  BackupHeader header;
-  header.shard = shard.placement().shard_name();
-  header.snapshot = shard.state().encode_cache_state();
-  if (const TopologyPtr& topology = shard.placement().topology().newest(); topology != nullptr) {
-    header.cluster = topology->cluster;
-    header.topology = encode_topology(*topology);
-  }
-  return header;
+  return make_header(shard.placement().shard_name(), shard.state().encode_cache_state(),
+                     shard.placement().topology().newest());
 }
 
 BackupState CacheBackups::state() const {
@@ -261,39 +265,41 @@ bool CacheBackups::start() {
   return true;
 }
 
-// A backup in progress may have passed the keys that the caller has just changed: then another one follows.
+// Writes backups until the file contains the first `changes` changes of the store. A backup that is already
+// in progress may miss the caller's latest changes. In that case a second backup follows.
 void CacheBackups::save_up_to(std::uint64_t changes, const Guard::Watch& caller, const Done& done) {
   if (is_closed_) {
     return world_.scheduler.defer([caller, done] {
       if (!caller.expired()) done(Error{kStopsWithoutSaving});
     });
   }
-  if (!awaited_since_) awaited_since_ = world_.clock.turn_time();
+  if (!save_waiting_since_) save_waiting_since_ = world_.clock.turn_time();
   job_->start(BackupJob::Pace::kHurry, [this, changes, caller, done](const Result<void>& outcome) {
-    awaited_since_.reset();
+    save_waiting_since_.reset();
     if (caller.expired()) return;
     outcome.ok() && job_->covered_changes() < changes ? save_up_to(changes, caller, done) : done(outcome);
   });
 }
 
 void CacheBackups::report_waits(WaitReport& waits) const {
-  if (awaited_since_)
-    waits.add(WaitName("snapshot"), *awaited_since_, "SAVE waits for the backup that is being written");
+  if (save_waiting_since_)
+    waits.add(WaitName("snapshot"), *save_waiting_since_, "SAVE waits for the backup that is being written");
 }
 
 void CacheBackups::finish(const std::function<void()>& done) {
-  is_outdated() ? save_last([this, done] { journal_.finish(done); }) : journal_.finish(done);
+  is_outdated() ? save_final_backup([this, done] { journal_.finish(done); }) : journal_.finish(done);
 }
 
-// A backup in progress shows an earlier moment, and a disk that is full for a moment gets another chance.
-void CacheBackups::save_last(const std::function<void()>& done) {
+// Writes the final backup. The backup is repeated if it was already in progress and so misses later changes.
+// It is also retried after a failure, because the disk may be full only briefly.
+void CacheBackups::save_final_backup(const std::function<void()>& done) {
   job_->start(BackupJob::Pace::kHurry, [this, done](const Result<void>& outcome) {
     if (job_->figures().changes_since == 0) {
       done();
     } else if (outcome.ok()) {
-      save_last(done);
-    } else if (--attempts_left_ > 0) {
-      retry_timer_ = world_.scheduler.make_timer([this, done] { save_last(done); });
+      save_final_backup(done);
+    } else if (--final_attempts_left_ > 0) {
+      retry_timer_ = world_.scheduler.make_timer([this, done] { save_final_backup(done); });
       retry_timer_->start(limits::kLastBackupPause);
     } else {
       log::error("the final backup failed: {} changes are lost", job_->figures().changes_since);

@@ -5,7 +5,9 @@ namespace ringhold {
 LocalShard::LocalShard(const World& world, const DataServerOptions& options)
     : world_(world),
       options_(options),
-      store_(StoreOptions{.seed = world.rng.next(), .value_bytes_max = options.value_bytes_max}),
+      store_(StoreOptions{.seed = world.rng.next(),
+                          .value_bytes_max = options.value_bytes_max,
+                          .memory_limits = &options.memory_limits}),
       state_(store_, options.is_durable() ? kFirstLevel : kOwnLevel),
       clock_(world.clock, work_, options.is_durable()),
       scripts_({.is_full = [this] { return !memory_.make_room({}, store_.database()); },
@@ -31,7 +33,7 @@ void LocalShard::adopt_topology(const TopologyPtr& /*before*/) {
   const TenantTable& tenants = placement_.ownership().tenants();
   work_.is_busy() ? scripts_.end_if_dropped(tenants) : scripts_.keep_only(tenants);
   observers_.notify(&ShardObserver::on_topology_changed);
-  // Deferred, because the session that brought the topology may be among those that resume then.
+  // Defer the event, because it resumes sessions, which may include the session that delivered the topology.
   if (has_new_role)
     world_.scheduler.defer(guard_.wrap([this] { observers_.notify(&ShardObserver::on_leader_changed); }));
 }

@@ -15,7 +15,8 @@ void count_down(std::map<Key, std::size_t>& counts, const Key& key) {
   if (const auto found = counts.find(key); --found->second == 0) counts.erase(found);
 }
 
-// Whether the command must stay behind the earlier ones of its sender. Pipelines order the others.
+// Returns true if the gate must keep the command behind the earlier commands of its sender. Other commands
+// are kept in order by the sender's pipeline.
 bool keeps_senders_order(const CommandRow& row) {
   return row.is_for_shards() && !row.has(kPubSub) && !row.passes_scripts() && !is_archive_request(row);
 }
@@ -29,12 +30,13 @@ bool any_slot_of(const Call& call, Predicate holds) {
 }  // namespace
 
 bool LockGate::blocks(const Call& call) const {
-  if (senders_.contains(call.sender) && keeps_senders_order(*call.row) &&
-      !broken(Bug::kQueuedCommandOvertaken))
+  if (waiters_by_sender_.contains(call.sender) && keeps_senders_order(*call.row) &&
+      !broken("queued-command-overtaken"))
     return true;
-  if (call.row->is_read_only() && broken(Bug::kReadPassesLock)) return false;
+  if (call.row->is_read_only() && broken("read-passes-lock")) return false;
   const LockScope scope = lock_scope_of(*call.row, call.database);
-  if (scope != LockScope::kOfKeys) return scope == LockScope::kAll && (locks_.any() || !pending_.empty());
+  if (scope != LockScope::kOfKeys)
+    return scope == LockScope::kAll && (locks_.any() || !pending_locks_.empty());
   return any_slot_of(call, [this](Slot slot) { return is_closed(slot); });
 }
 
@@ -45,12 +47,13 @@ bool LockGate::is_locked(const Call& call) const {
 }
 
 bool LockGate::blocks_lock(std::span<const Slot> slots) const {
-  return wanting_all_ > 0 ||
-         std::ranges::any_of(slots, [this](Slot slot) { return is_closed(slot) || wanted_.contains(slot); });
+  return waiters_for_all_slots_ > 0 || std::ranges::any_of(slots, [this](Slot slot) {
+           return is_closed(slot) || waiters_by_slot_.contains(slot);
+         });
 }
 
-// The refusal must reach the sender before that gives up, and calls the outcome unknown.
-MonoTime LockGate::patience_until(UnixMs deadline, std::chrono::milliseconds extra) const {
+// The margin lets the refusal reach the sender before the sender gives up and reports an unknown outcome.
+MonoTime LockGate::wait_limit_for(UnixMs deadline, std::chrono::milliseconds extra) const {
   const auto margin = std::min<std::chrono::milliseconds>(deadline_ / 8, 2 * limits::kHousekeepingInterval);
   const UnixMs now = shard_.log_time();
   const std::chrono::milliseconds left(std::clamp(deadline, now, now + (deadline_ + extra).count()) - now);
@@ -58,18 +61,20 @@ MonoTime LockGate::patience_until(UnixMs deadline, std::chrono::milliseconds ext
 }
 
 MonoTime LockGate::first_look_until(const Waiter& waiter, std::uint64_t waited_ms) const {
-  // Until the next tick, so that a crowd shares one walk of the queue.
-  if (meets_stuck_lock(waiter)) return world_.clock.turn_time() + std::chrono::microseconds(1);
+  // A time just after now makes the waiter time out at the next tick, so that many clients share one pass
+  // over the queue.
+  if (needs_stuck_slot(waiter)) return world_.clock.turn_time() + std::chrono::microseconds(1);
   constexpr std::uint64_t kLookMs = std::chrono::milliseconds(limits::kFirstLookTime).count();
   const std::chrono::milliseconds left(kLookMs - std::min(waited_ms, kLookMs));
-  return std::min<MonoTime>(world_.clock.turn_time() + left, patience_until(INT64_MAX));
+  return std::min<MonoTime>(world_.clock.turn_time() + left, wait_limit_for(INT64_MAX));
 }
 
 // --- waiters ---
 
 LockGate::Waiter LockGate::waiter_for(const Call& call) {
   const LockScope scope = lock_scope_of(*call.row, call.database);
-  // A hand-over must wait for a command on all keys, also if that only follows another of its sender.
+  // A command without keys is treated as needing all slots. A hand-over of slots must wait for such a
+  // command, even if the command only waits behind another command of its sender.
   Waiter waiter{.sender = call.sender, .is_for_all = scope == LockScope::kAll || call.keys.empty()};
   for (const std::uint32_t at : call.keys) waiter.slots.push_back(slot_of(call.args[at], call.database));
   std::ranges::sort(waiter.slots);
@@ -79,39 +84,40 @@ LockGate::Waiter LockGate::waiter_for(const Call& call) {
 
 LockGate::Ticket LockGate::add(Waiter waiter, Ticket ticket) {
   if (ticket == 0) ticket = ++last_ticket_;
-  ++activity_;
-  if (waiter.sender) ++senders_[*waiter.sender];
-  if (waiter.is_for_all) ++wanting_all_;
-  for (const Slot slot : waiter.slots) ++wanted_[slot];
+  ++waiters_and_pending_locks_;
+  if (waiter.sender) ++waiters_by_sender_[*waiter.sender];
+  if (waiter.is_for_all) ++waiters_for_all_slots_;
+  for (const Slot slot : waiter.slots) ++waiters_by_slot_[slot];
   if (is_overdue(waiter)) release_soon();
   waiters_[ticket] = {std::move(waiter), world_.clock.turn_time()};
   return ticket;
 }
 
-LockGate::Waiter LockGate::take(Ticket ticket) {
+LockGate::Waiter LockGate::extract_waiter(Ticket ticket) {
   Waiter waiter = std::move(waiters_.extract(ticket).mapped());
-  --activity_;
-  if (waiter.sender) count_down(senders_, *waiter.sender);
-  if (waiter.sender && !senders_.contains(*waiter.sender)) expired_senders_.erase(*waiter.sender);
-  if (waiter.is_for_all) --wanting_all_;
-  for (const Slot slot : waiter.slots) count_down(wanted_, slot);
+  --waiters_and_pending_locks_;
+  if (waiter.sender) count_down(waiters_by_sender_, *waiter.sender);
+  if (waiter.sender && !waiters_by_sender_.contains(*waiter.sender)) expired_senders_.erase(*waiter.sender);
+  if (waiter.is_for_all) --waiters_for_all_slots_;
+  for (const Slot slot : waiter.slots) count_down(waiters_by_slot_, slot);
   return waiter;
 }
 
 void LockGate::narrow(Ticket ticket, const std::vector<Slot>& slots) {
   Waiter& waiter = waiters_.at(ticket);
-  for (const Slot slot : slots) ++wanted_[slot];
-  for (const Slot slot : waiter.slots) count_down(wanted_, slot);
+  for (const Slot slot : slots) ++waiters_by_slot_[slot];
+  for (const Slot slot : waiter.slots) count_down(waiters_by_slot_, slot);
   waiter.slots = slots;
-  waiter.passes_others = true;
+  waiter.may_overtake_waiters = true;
   release_soon();
 }
 
-// The entry is erased later, because release() may be walking the queue.
+// Only disables the waiter. Its map entry is erased later, because release() may be iterating over the queue.
 void LockGate::remove(Ticket ticket) {
   if (!waiters_.contains(ticket)) return;
   waiters_.at(ticket).go = nullptr;
-  // A crowd that times out must not cause a walk for each client. The next tick erases them.
+  // Schedule no pass over the queue for a blocking command, because many blocked clients may time out at
+  // once. The next tick erases them.
   if (waiters_.at(ticket).until != MonoTime::max()) release_soon();
 }
 
@@ -120,8 +126,8 @@ void LockGate::expire(Ticket ticket) {
   release_soon();
 }
 
-bool LockGate::meets_closed(const Waiter& waiter) const {
-  if (waiter.is_for_all) return locks_.any() || !pending_.empty();
+bool LockGate::needs_closed_slot(const Waiter& waiter) const {
+  if (waiter.is_for_all) return locks_.any() || !pending_locks_.empty();
   return std::ranges::any_of(waiter.slots, [this](Slot slot) { return is_closed(slot); });
 }
 
@@ -130,7 +136,7 @@ bool LockGate::is_overdue(const Waiter& waiter) const {
   if (now >= waiter.until && (!waiter.may_wait_longer() || now - overload_grace() >= waiter.until))
     return true;
   if (waiter.sender && expired_senders_.contains(*waiter.sender)) return true;
-  return !waiter.is_patient && meets_stuck_lock(waiter);
+  return !waiter.waits_for_stuck_locks && needs_stuck_slot(waiter);
 }
 
 bool LockGate::is_stuck(Slot slot) const {
@@ -139,7 +145,7 @@ bool LockGate::is_stuck(Slot slot) const {
          !is_in_long_work(slot);
 }
 
-bool LockGate::meets_stuck_lock(const Waiter& waiter) const {
+bool LockGate::needs_stuck_slot(const Waiter& waiter) const {
   if (waiter.is_for_all)
     return std::ranges::any_of(locks_.locks(),
                                [this](const auto& one) { return is_stuck(one.second->claim.slots.front()); });
@@ -147,34 +153,34 @@ bool LockGate::meets_stuck_lock(const Waiter& waiter) const {
 }
 
 void LockGate::release_soon() {
-  if (!std::exchange(releases_soon_, true)) world_.scheduler.defer(guard_.wrap([this] { release(); }));
+  if (!std::exchange(is_release_scheduled_, true)) world_.scheduler.defer(guard_.wrap([this] { release(); }));
 }
 
 void LockGate::release() {
-  releases_soon_ = false;
+  is_release_scheduled_ = false;
   awaits_script_ = shard_.work().is_busy();
   if (awaits_script_) return;
-  // Clients that wait for an element come first.
+  // Serve the clients that are blocked in BLPOP and similar commands before the waiters of this gate.
   shard_.observers().notify(&ShardObserver::on_unlocked);
-  if (!long_work_.empty()) extend_waits();
+  if (!long_work_started_at_.empty()) extend_waits();
   std::set<std::uint64_t> held_senders;
   std::bitset<kAllSlots> held_slots;
   bool holds_all = false;
   for (auto next = waiters_.begin(); next != waiters_.end() && !awaits_script_;) {
     const auto& [ticket, queued] = *next++;
     const bool follows_own = queued.sender && held_senders.contains(*queued.sender);
-    const bool follows_other = !queued.sender && !queued.passes_others && queued.until != MonoTime::max() &&
-                               (holds_all || std::ranges::any_of(queued.slots, [&](Slot slot) {
-                                  return held_slots.test(slot.value);
-                                }));
-    const bool is_free = !follows_other && !meets_closed(queued);
+    const bool follows_other =
+        !queued.sender && !queued.may_overtake_waiters && queued.until != MonoTime::max() &&
+        (holds_all ||
+         std::ranges::any_of(queued.slots, [&](Slot slot) { return held_slots.test(slot.value); }));
+    const bool is_free = !follows_other && !needs_closed_slot(queued);
     if (queued.go && (follows_own || !(is_free || !shard_.leads() || is_overdue(queued)))) {
       if (queued.sender) held_senders.insert(*queued.sender);
       for (const Slot slot : queued.slots) held_slots.set(slot.value);
       holds_all = holds_all || queued.is_for_all;
       continue;
     }
-    if (const Waiter waiter = take(ticket); waiter.go) waiter.go(!is_free);
+    if (const Waiter waiter = extract_waiter(ticket); waiter.go) waiter.go(!is_free);
     awaits_script_ = shard_.work().is_busy();
   }
   if (on_clear_ && is_clear()) std::exchange(on_clear_, nullptr)();
@@ -182,7 +188,8 @@ void LockGate::release() {
 
 // --- long work ---
 
-// Proxies go on extending for another deadline, in which the commands that have waited are answered.
+// After the long-running work has ended, proxies keep extending deadlines for one more --deadline, so that
+// the waiting commands can be answered.
 bool LockGate::report_work(MonoTime since) {
   const MonoTime::duration age = world_.clock.turn_time() - since;
   if (age > limits::kLongWorkMax) return false;
@@ -200,7 +207,7 @@ std::chrono::milliseconds LockGate::overload_grace() const {
 }
 
 bool LockGate::is_in_long_work(Slot slot) const {
-  return std::ranges::any_of(long_work_, [this, slot](const auto& one) {
+  return std::ranges::any_of(long_work_started_at_, [this, slot](const auto& one) {
     const auto held = locks_.locks().find(one.first);
     return held != locks_.locks().end() && std::ranges::binary_search(held->second->claim.slots, slot);
   });
@@ -215,37 +222,38 @@ void LockGate::extend_waits() {
   }
 }
 
-// --- steps on their way into the log ---
+// --- steps that have been submitted to the log ---
 
 void LockGate::begin_lock(std::span<const Slot> slots) {
-  ++activity_;
-  for (const Slot slot : slots) ++pending_[slot];
+  ++waiters_and_pending_locks_;
+  for (const Slot slot : slots) ++pending_locks_[slot];
 }
 
 void LockGate::end_lock(std::span<const Slot> slots) {
-  --activity_;
-  for (const Slot slot : slots) count_down(pending_, slot);
+  --waiters_and_pending_locks_;
+  for (const Slot slot : slots) count_down(pending_locks_, slot);
 }
 
 void LockGate::end_commit(Slot slot) {
-  count_down(committing_, slot);
+  count_down(pending_commits_, slot);
 }
 
-void LockGate::record_doubt() {
-  if (shard_.leads()) doubt_until_ = shard_.log_end().value;
+void LockGate::record_unknown_outcome() {
+  if (shard_.leads()) unknown_outcome_index_ = shard_.log_end().value;
 }
 
 // --- hand-overs ---
 
 bool LockGate::is_clear() const {
   const SlotSet& closed = shard_.placement().closed();
-  if (closed.none() || !shard_.leads() || broken(Bug::kFencePassesLock)) return true;
+  if (closed.none() || !shard_.leads() || broken("fence-passes-lock")) return true;
   const auto meets = [&closed](const std::map<Slot, std::size_t>& counts) {
     return std::ranges::any_of(counts, [&closed](const auto& one) { return closed[unit_of(one.first)]; });
   };
-  // Steps that have run ahead of the log are still counted.
-  return wanting_all_ == 0 && !meets(wanted_) && !meets(pending_) && !meets(committing_) &&
-         shard_.applied() >= doubt_until_ && (locks_.empty() || (locks_.pinned() & closed).none());
+  // A transaction command that the leader has executed, but not committed yet, still counts as pending here.
+  return waiters_for_all_slots_ == 0 && !meets(waiters_by_slot_) && !meets(pending_locks_) &&
+         !meets(pending_commits_) && shard_.applied() >= unknown_outcome_index_ &&
+         (locks_.empty() || (locks_.pinned() & closed).none());
 }
 
 void LockGate::when_clear(std::function<void()> done) {
@@ -253,16 +261,17 @@ void LockGate::when_clear(std::function<void()> done) {
 }
 
 SlotSet LockGate::stuck_slots() const {
-  if (locks_.empty() || broken(Bug::kFencePassesLock)) return {};
+  if (locks_.empty() || broken("fence-passes-lock")) return {};
   return locks_.pinned(shard_.log_time() - std::chrono::milliseconds(limits::kFencePatience).count());
 }
 
 void LockGate::tick() {
-  if (!shard_.leads()) doubt_until_ = 0;
-  std::erase_if(long_work_, [this](const auto& one) {
+  if (!shard_.leads()) unknown_outcome_index_ = 0;
+  std::erase_if(long_work_started_at_, [this](const auto& one) {
     return !shard_.leads() || !locks_.locks().contains(one.first) || !report_work(one.second);
   });
-  if (overload_grace().count() > 0 && shard_.leads() && (!senders_.empty() || !locks_.outcomes().empty()))
+  if (overload_grace().count() > 0 && shard_.leads() &&
+      (!waiters_by_sender_.empty() || !locks_.outcomes().empty()))
     long_work_until_ = world_.clock.listening_time() + deadline_;
   if (!shard_.is_durable() && !locks_.empty()) shard_.state().locks().advance(shard_.log_time());
   release_if_needed();

@@ -5,12 +5,14 @@
 #include <utility>
 
 #include "common/base/log.h"
+#include "dataserver/store/memory/evictor.h"
 
 namespace ringhold {
 
 namespace {
 
-// Below this limit, even an empty store has no room.
+// The approximate size of a small key. If the memory limit is below this size, even an empty store counts as
+// full.
 constexpr std::uint64_t kSmallKeyBytes = 64;
 
 std::size_t bytes_of_words(std::span<const std::string_view> args) {
@@ -42,27 +44,29 @@ void MemoryLimit::set_bytes_max(std::uint64_t bytes) {
   configured_bytes_ = bytes_max_ = bytes;
   const std::uint64_t live = store_.live_bytes();
   const std::uint64_t slices = store_.size() / limits::kEvictKeysPerSlice;
-  interim_bytes_ = bytes != 0 && slices > 0 && live - live / slices > bytes ? live : 0;
+  temporary_limit_bytes_ = bytes != 0 && slices > 0 && live - live / slices > bytes ? live : 0;
   observers_.notify(&ShardObserver::on_load_changed);
 }
 
 void MemoryLimit::follow_eviction() {
-  interim_bytes_ = needs_eviction() ? std::min(interim_bytes_, store_.live_bytes()) : 0;
+  temporary_limit_bytes_ = needs_eviction() ? std::min(temporary_limit_bytes_, store_.live_bytes()) : 0;
 }
 
 void MemoryLimit::sample() {
-  // The target is reached even if writers refill what is evicted before follow_eviction() sees it.
-  interim_bytes_ -= std::min<std::uint64_t>(interim_bytes_, limits::kEvictKeysPerSlice * kSmallKeyBytes);
+  // Lower the temporary limit steadily, so that the target is reached even if writers refill the evicted
+  // memory before follow_eviction() notices.
+  temporary_limit_bytes_ -=
+      std::min<std::uint64_t>(temporary_limit_bytes_, limits::kEvictKeysPerSlice * kSmallKeyBytes);
   if (configured_bytes_ == 0 || options_.process_memory == 0) return;
   const std::uint64_t resident_max = options_.process_memory - options_.process_memory / 5;
   const std::uint64_t resident = options_.probe->usage().resident_bytes;
   const std::uint64_t live = store_.live_bytes();
-  // Evicted memory returns to the system late, so the limit falls in small steps, and not to nothing.
+  // Evicted memory returns to the system with a delay, so lower the limit in small steps and keep a minimum.
   const std::uint64_t fitting =
       resident <= resident_max ? live + (resident_max - resident) : live - live / 128;
   const std::uint64_t least = std::min(configured_bytes_, options_.process_memory / 16);
   bytes_max_ = std::clamp(fitting, least, configured_bytes_);
-  if (resident > resident_max) interim_bytes_ = std::min(interim_bytes_, fitting);
+  if (resident > resident_max) temporary_limit_bytes_ = std::min(temporary_limit_bytes_, fitting);
   if (resident <= resident_max || std::exchange(is_lowering_logged_, true)) return;
   log::warn(
       "this process uses {} of the {} MB that its cgroup allows: while it does, keys cannot grow to "
@@ -71,21 +75,22 @@ void MemoryLimit::sample() {
 }
 
 bool MemoryLimit::can_evict() const {
-  return store_.evictable(evictable()) > 0 ||
+  return store_.evictor().evictable(evictable()) > 0 ||
          (evicts_any_key(eviction_) && store_.size() == 0 && !store_.is_loading());
 }
 
-// Only a tenant's own writes evict for its quota, so others never wait for that. A log does the same in
-// ReplicatedStore::evict_ahead.
+// Only a tenant's own writes evict keys for its quota, so other clients never wait for that eviction. On a
+// durable shard, ReplicatedStore::evict_ahead does the same.
 bool MemoryLimit::make_room_in_quota(std::span<const std::string_view> args, Database database) {
   MemoryBound quota = quota_of(store_, database);
-  if (quota.bytes_max != 0 && bytes_of_words(args) > quota.ceiling()) return false;
+  if (quota.bytes_max != 0 && bytes_of_words(args) > quota.ceiling(store_)) return false;
   if (quota.bytes_max == 0 || quota.used(store_) <= quota.bytes_max) return true;
   if (!quota.evictable || evicts_by_log_) return quota.evictable.has_value();
-  store_.evict_slice(clock_.turn_time(), quota.bytes_max,
-                     std::size_t{limits::kSlicesInOneStep} * limits::kEvictKeysPerSlice, *quota.evictable);
+  store_.evictor().evict_slice(clock_.turn_time(), quota.bytes_max,
+                               std::size_t{limits::kSlicesInOneStep} * limits::kEvictKeysPerSlice,
+                               *quota.evictable);
   quota = quota_of(store_, database);
-  return quota.used(store_) <= quota.refuses_above();
+  return quota.used(store_) <= quota.refuses_above(store_);
 }
 
 bool MemoryLimit::make_room(std::span<const std::string_view> args, Database database) {
@@ -95,17 +100,19 @@ bool MemoryLimit::make_room(std::span<const std::string_view> args, Database dat
   if (evicts_by_log_ || !can_evict()) return true;
   const std::size_t bytes = bytes_of_words(args);
   if (bytes > bytes_max_) return false;
-  store_.evict_slice(clock_.turn_time(), bytes_max() - bytes, limits::kEvictKeysPerSlice, evictable());
-  // Further slices evict what is still above the limit: see is_overdrawn.
+  store_.evictor().evict_slice(clock_.turn_time(), bytes_max() - bytes, limits::kEvictKeysPerSlice,
+                               evictable());
+  // Any remaining excess is evicted in the background. See is_overdrawn().
   return can_evict() || store_.live_bytes() <= bytes_max_;
 }
 
-// Commands that Redis runs on a full server go on up to the ceiling, so that clients can still drain it.
+// Commands that Redis allows on a full server are allowed up to a ceiling above the limit, so that clients
+// can still remove data.
 bool MemoryLimit::has_room_in_bounds(const CommandRow& row, std::span<const std::string_view> args,
                                      Database database) {
   const MemoryBound memory{bytes_max(), {}};
   if (args.size() > limits::kFewElements &&
-      args.size() * limits::kScratchBytesPerWord > scratch_bytes_max(store_, memory.ceiling()))
+      args.size() * limits::kScratchBytesPerWord > scratch_bytes_max(store_, memory.ceiling(store_)))
     return false;
   if (row.has(kDenyOom)) return make_room(args, database);
   const bool is_above_ceiling =
@@ -127,9 +134,11 @@ bool MemoryLimit::has_room_for(const Store* arriving) const {
   return staying <= bytes_max_;
 }
 
-// An estimate: it takes the keys of a database to be of one size.
+// Estimates the memory of the keys that may not be evicted, assuming that all keys of a database have the
+// same size.
 std::uint64_t MemoryLimit::unevictable_bytes(const DatabaseFigures& keys) const {
-  if (eviction_ == EvictionPolicy::kNone || store_.is_loading() || store_.spared().has(keys.database))
+  if (eviction_ == EvictionPolicy::kNone || store_.is_loading() ||
+      store_.evictor().spared().has(keys.database))
     return keys.bytes;
   if (evicts_any_key(eviction_) || keys.keys == 0) return 0;
   return keys.bytes - keys.bytes / keys.keys * keys.expires;
@@ -140,9 +149,9 @@ bool MemoryLimit::is_full() const {
   return bytes_max_ < kSmallKeyBytes || (!can_evict() && store_.live_bytes() > bytes_max_);
 }
 
-// Evicted and deleted values count until they are freed. Locked keys do not: they cannot be evicted, and the
-// UNLOCK may be behind a command that would wait for that.
-bool MemoryLimit::is_far_above() const {
+// Evicted and deleted values count until their memory is freed. Locked keys do not count, because they cannot
+// be evicted, and the UNLOCK may be queued behind a command that waits for eviction.
+bool MemoryLimit::is_far_above_limit() const {
   std::uint64_t used = store_.used_bytes();
   for (const auto& [slot, time] : store_.stopped_slots()) used -= store_.slot_bytes(slot);
   return can_evict() && used > bytes_max() + bytes_max() / limits::kOverMemoryPart &&

@@ -1,7 +1,9 @@
-// What a Store does for a change only while a backup or a trial runs, or somebody observes it.
+// The extra work that a Store does for a change while a backup or a dry run of a write is in progress, or
+// while it has observers.
 #include <algorithm>
 
 #include "common/base/check.h"
+#include "dataserver/store/keyspace/backup_walk.h"
 #include "dataserver/store/store.h"
 
 namespace ringhold {
@@ -57,7 +59,7 @@ void Store::report_event(KeyEvent event, const HashedKey& key) {
 
 void Store::report_creation(const HashedKey& key, Entry& entry) {
   INVARIANT(!is_on_trial());
-  if (backup_running() && walk_.is_before(key)) entry.set_marked(true);
+  if (backup_walk_->will_reach(key)) entry.set_marked(true);
   notify<&KeyObserver::before_change>(KeyObserver::kChanges, key);
   notify<&KeyObserver::on_write>(KeyObserver::kWrites, key);
   notify_ready(key);
@@ -66,20 +68,21 @@ void Store::report_creation(const HashedKey& key, Entry& entry) {
 
 void Store::report_change(const HashedKey& key, Entry& entry) {
   refuse_if_on_trial();
-  if (backup_running()) set_aside(key, entry);
+  if (backup_walk_->will_reach(key)) backup_walk_->set_aside(key, entry);
   notify<&KeyObserver::before_change>(KeyObserver::kChanges, key);
   notify<&KeyObserver::on_write>(KeyObserver::kWrites, key);
 }
 
-// The value is changed in its place, so a backup has to look its entry up.
+// The value is edited in place and the caller has no entry, so look the entry up for a running backup.
 ValueEdits* Store::report_edit(const HashedKey& key, bool can_be_described) {
   refuse_if_on_trial();
   notify<&KeyObserver::on_write>(KeyObserver::kWrites, key);
-  if (backup_running() && walk_.is_before(key)) {
+  if (backup_walk_->will_reach(key)) {
     auto* bucket = slots_[key.slot.value].table.find(key.order, key.bytes);
-    if (bucket != nullptr) set_aside(key, *EntryTable::entry_of(*bucket));
+    if (bucket != nullptr) backup_walk_->set_aside(key, *EntryTable::entry_of(*bucket));
   }
-  // The first observer that asks for the description gets it. All others see a change of the whole value.
+  // Only the first observer that asks for the edits gets them. All other observers see a change of the whole
+  // value.
   ValueEdits* edits = nullptr;
   for (const Subscription& one : subscriptions_) {
     if ((one.topics & KeyObserver::kChanges) == 0) continue;
@@ -95,7 +98,7 @@ ValueEdits* Store::report_edit(const HashedKey& key, bool can_be_described) {
 void Store::report_removal(const HashedKey& key, Entry& entry, KeyEvent event) {
   refuse_if_on_trial();
   report_event(event, key);
-  if (backup_running()) set_aside(key, entry);
+  if (backup_walk_->will_reach(key)) backup_walk_->set_aside(key, entry);
   notify<&KeyObserver::before_change>(KeyObserver::kChanges, key);
   if (type_row(entry.type()).wakes_on_removal) notify_ready(key);
 }

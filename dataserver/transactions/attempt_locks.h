@@ -1,7 +1,8 @@
-// AttemptLocks: sends the LOCKs of a group, and holds the locks until they are released or an outcome stands
-// for them. Whatever is granted after that is unlocked when its answer comes.
+// AttemptLocks acquires the slot locks for one attempt to commit a group of transactions. It sends a LOCK
+// request to each shard, and holds the granted locks until they are released, or until the committed decision
+// takes them over. A lock that is granted after that point is released as soon as its answer arrives.
 //
-// Part of a GroupAttempt.
+// Owned by a GroupAttempt.
 #pragma once
 
 #include "common/base/guard.h"
@@ -15,55 +16,58 @@ class AttemptLocks {
  public:
   struct Options {
     Slot home_slot;
-    bool is_for_group = false;         // see LockRequest
-    std::uint64_t copy_bytes_max = 0;  // at each shard
-    // If set, it asks one shard after the other, and waits in line. Else it asks all at once.
+    bool is_for_group = false;         // See LockRequest.
+    std::uint64_t copy_bytes_max = 0;  // The maximum total size of the key copies that each shard may return.
+    // If set, the shards are asked one after the other, and each LOCK may wait in line until this time.
+    // Otherwise all shards are asked at once, and no LOCK waits.
     std::optional<MonoTime> waits_until;
   };
-  // They are called in later callbacks, and may call acquire() and release().
+  // The hooks are never called from within acquire() or release(), and may call both functions.
   struct Hooks {
     std::function<void(std::size_t share, const StepAnswer& answer)> answered;
     std::function<void(std::vector<LockGrant> grants)> all_answered;
-    std::function<void()> unlocked;  // awaited_shards() has become shorter after a release
+    std::function<void()> unlocked;  // Called when awaited_shards() shrinks after a release.
   };
 
-  // `plan` outlives it.
+  // `plan` must outlive this object.
   AttemptLocks(TransactionHome& home, const GroupPlan& plan, Hooks hooks)
       : home_(home), plan_(plan), hooks_(std::move(hooks)) {}
 
-  // Releases what it has, and begins with a new id.
+  // Releases any locks that are held, and requests all locks again under a new id.
   void acquire(const Options& options);
   void release();
-  // A COMMIT may have counted, so only its outcome or an ASK may end the locks.
-  void leave_to_outcome();
+  // Forgets the locks without unlocking them. Call this when the decision to commit may have been logged,
+  // because the shards must then keep their locks until they learn that decision.
+  void hand_over_to_outcome();
 
-  // None unless it is acquiring or holding locks.
+  // Returns the id under which the shards know these locks. The id is none unless locks are being acquired or
+  // held.
   const Id128& id() const { return id_; }
-  bool waits() const { return options_.waits_until.has_value(); }
-  // When the first lock was granted; nullopt if it holds none.
+  bool may_wait_for_locks() const { return options_.waits_until.has_value(); }
+  // Returns the time at which the first lock was granted, or nullopt if no lock is held.
   std::optional<MonoTime> held_since() const {
-    return held_.empty() ? std::nullopt : std::optional(held_since_);
+    return locked_shards_.empty() ? std::nullopt : std::optional(held_since_);
   }
-  // The shards that have not answered a LOCK or a release.
-  const std::multiset<Id128>& awaited_shards() const { return awaited_; }
+  // Returns the shards that have not yet answered a LOCK or a release.
+  const std::multiset<Id128>& awaited_shards() const { return awaited_shards_; }
 
  private:
   LockRequest request_for(const GroupPlan::Share& share) const;
-  void ask(std::size_t share);
+  void request_lock(std::size_t share);
   void on_answer(std::size_t share, const Id128& id, LockGrant answer);
-  void abort(const Id128& shard, const Id128& id);
+  void abort_lock(const Id128& shard, const Id128& id);
 
   TransactionHome& home_;
   const GroupPlan& plan_;
   const Hooks hooks_;
   Options options_;
   Id128 id_;
-  std::vector<LockGrant> grants_;  // for each share
-  std::size_t answers_ = 0;
-  std::optional<Id128> in_line_at_;  // the shard where a LOCK may be waiting
-  std::vector<Id128> held_;          // shards
+  std::vector<LockGrant> grants_;  // The answer of each shard, in the order of GroupPlan::shares.
+  std::size_t answer_count_ = 0;
+  std::optional<Id128> waiting_at_shard_;  // The shard at which a LOCK may be waiting.
+  std::vector<Id128> locked_shards_;       // The shards that have granted their lock.
   MonoTime held_since_{};
-  std::multiset<Id128> awaited_;
+  std::multiset<Id128> awaited_shards_;
   Guard guard_;
 };
 

@@ -1,9 +1,11 @@
-// Completions: carries out the transactions that this shard has committed. For each outcome it sends UNLOCK
-// until every shard has answered, answers each member when its own shards have, and has the outcome
-// forgotten.
+// Completions runs the second phase of the two-phase commits that this shard coordinates. For each committed
+// decision (a TransactionOutcome), it repeats the UNLOCK request, which makes a shard execute its commands,
+// until every shard has answered. A decision may cover several transactions. Each transaction's client gets
+// its reply as soon as that transaction's shards have answered. Finally a FORGET log entry drops the
+// decision.
 //
-// The present leader also completes the outcomes of earlier leaders, and retries without a limit, at
-// growing intervals.
+// The current leader also completes the decisions of earlier leaders. Failed requests are retried without
+// limit, at growing intervals.
 #pragma once
 
 #include <map>
@@ -15,13 +17,17 @@
 
 namespace ringhold {
 
-// A sender of an ATOMIC. `done` is called once; with any status but kDone, the sender has to send it again.
+// A caller that waits for the reply to an ATOMIC command, which wraps a transaction across shards. `done` is
+// called exactly once. With any status other than kDone, the caller has to send the command again.
 struct AtomicSender {
   std::function<void(ReplyStatus status, std::string_view reply)> done;
-  MonoTime until{};              // it is answered by then, or soon after
-  std::uint64_t waited_ms = 0;   // before it was sent back with kQueued
-  bool may_return = false;       // it understands kQueued, and can get more time
-  bool is_in_long_work = false;  // `until` counts only if steps fail
+  MonoTime until{};             // The caller is answered by this time, or soon after.
+  std::uint64_t waited_ms = 0;  // How long the command had waited before it was sent back with kQueued.
+  // True if the caller understands kQueued, and can resend the command with a new deadline.
+  bool may_be_sent_back = false;
+  // True while the transaction copies or writes large values. `until` then applies only while requests to
+  // shards are failing.
+  bool is_in_long_work = false;
 };
 
 class Completions {
@@ -29,64 +35,75 @@ class Completions {
   Completions(const World& world, LocalShard& shard, StepSender& steps, StepLog& log)
       : world_(world), shard_(shard), steps_(steps), log_(log) {}
 
-  // The senders get the reply of that member of the attempt's outcome. The messages are published before.
+  // Registers `senders` to get the reply of transaction number `member` in the decision that `attempt` has
+  // committed. The Pub/Sub `messages` are published just before that reply is delivered.
   void join(const Id128& attempt, std::size_t member, std::vector<AtomicSender> senders,
             std::vector<SentMessage> messages = {});
-  // `unlocked` is called whenever a shard of the attempt has finished.
-  void follow(const Id128& attempt, std::function<void()> unlocked);
+  // Registers `unlocked`, which is called whenever a shard has executed its commands for `attempt`.
+  void notify_on_unlock(const Id128& attempt, std::function<void()> unlocked);
   std::vector<Id128> awaited_shards(const Id128& attempt) const;
-  // Takes up the outcomes of the shard, or drops all if this server leads no more. Call it at intervals, too.
+  // Starts completing all committed decisions in the shard's state, or abandons them if this server is no
+  // longer the leader. Call this when the leader changes, and also at regular intervals.
   void reconcile();
-  bool empty() const { return open_.empty(); }
+  bool empty() const { return completions_.empty(); }
   void report_waits(WaitReport& waits) const;
 
  private:
+  // The progress of one transaction of the decision.
   struct Member {
-    std::vector<std::string> replies;  // for each of its shares
-    std::size_t missing = 0;           // shares whose shards have not finished
-    bool has_lost_part = false;
+    std::vector<std::string> replies;   // The reply of each shard that the transaction uses.
+    std::size_t unfinished_shards = 0;  // The number of those shards that have not finished.
+    bool has_lost_reply = false;
     std::optional<std::string> reply;
     std::vector<AtomicSender> senders;
     std::vector<SentMessage> messages;
   };
+  // The progress of one shard.
   struct Part {
-    std::vector<std::pair<std::size_t, std::size_t>> shares;  // a member, and one of its shares
-    std::size_t replies_wanted = 0;
-    std::vector<std::string> replies;  // an empty one is lost
+    // Where this shard's replies go. Each pair holds an index into `members` and an index into that
+    // transaction's `replies`.
+    std::vector<std::pair<std::size_t, std::size_t>> shares;
+    std::size_t replies_expected = 0;
+    std::vector<std::string> replies;  // An empty string stands for a lost reply.
     bool is_executed = false;
     bool is_finished = false;
   };
+  // The progress of one committed decision.
   struct Completion {
     std::shared_ptr<const TransactionOutcome> outcome;
-    MonoTime since{};
+    MonoTime started_at{};
     std::vector<Member> members;
     std::vector<Part> parts;
-    UnixMs unlocked_at = 0;  // the latest archive time of the answers
-    bool is_long = false;    // its parts may take longer than a deadline
+    // The latest timestamp that any shard's log had reached when it answered the UNLOCK.
+    UnixMs unlocked_at = 0;
+    bool may_exceed_deadline =
+        false;  // True if the shards may need longer than --deadline to execute their commands.
     MonoTime failing_since = MonoTime::max();
-    std::string error;  // of the last step that has failed
+    std::string error;  // The error from the most recent failed request to a shard.
     std::function<void()> unlocked;
     Guard guard;
   };
 
-  Completion& begin(const std::shared_ptr<const TransactionOutcome>& outcome);
+  Completion& begin_completion(const std::shared_ptr<const TransactionOutcome>& outcome);
   void unlock(Completion& completion, std::size_t part);
   void on_unlock_answer(Completion& completion, std::size_t part, StepAnswer answer);
   void retry(Completion& completion, const StepAnswer& failure, std::function<void()> step);
   void finish_part(Completion& completion, Part& part);
   void answer_member(Member& member, std::string_view reply_shape);
-  void forget(Completion& completion);
-  // The tokens of the shard's locks whose replies are not needed any more. Each is returned once.
-  std::vector<std::uint64_t> take_forgotten(const Id128& shard);
-  void answer_overdue(Completion& completion, std::size_t member);
+  void log_forget(Completion& completion);
+  // Returns the tokens that identify finished locks on `shard`, so that the shard can drop the replies it
+  // keeps for them. Each token is returned once.
+  std::vector<std::uint64_t> take_finished_tokens(const Id128& shard);
+  void answer_overdue_senders(Completion& completion, std::size_t member);
 
   World world_;
   LocalShard& shard_;
   StepSender& steps_;
   StepLog& log_;
   std::uint64_t term_ = 0;
-  std::map<Id128, Completion> open_;                       // by attempt
-  std::map<Id128, std::vector<std::uint64_t>> forgotten_;  // by shard
+  std::map<Id128, Completion> completions_;  // Keyed by attempt id.
+  // For each shard, the tokens of finished locks that the shard has not been told about yet.
+  std::map<Id128, std::vector<std::uint64_t>> finished_tokens_;
 };
 
 }  // namespace ringhold

@@ -1,11 +1,10 @@
-// CopyFetch: brings the copies that were too large for the answers to LOCKs into a store, in slices.
+// CopyFetch fetches copies of keys that were too large to come with the LOCK answers, and loads them into a
+// store. It requests the copies from each shard page by page, and then unpacks them in short time slices.
 //
-//   COPY to each shard, page by page ─▶ unpack ─▶ loaded
+// Unpacking is the most expensive phase, so it starts only after all pages have arrived. A value that is too
+// large to be written is refused before then. The fetch ends when a request fails, or when it is destroyed.
 //
-// Unpacking costs most, so it begins when all pages have come: a value that is too large to be written is
-// refused before that. It ends at the first step that fails, or when it is destroyed.
-//
-// Part of a GroupAttempt.
+// Owned by a GroupAttempt.
 #pragma once
 
 #include <deque>
@@ -18,14 +17,14 @@ namespace ringhold {
 
 class CopyFetch {
  public:
-  // One of them is called, in a later callback. It may destroy the fetch.
+  // Exactly one hook is called, in a later callback. The hook may destroy the fetch.
   struct Hooks {
     std::function<void(std::vector<LockGrant> grants)> loaded;
     std::function<void(std::size_t share, const StepAnswer& answer)> failed;
-    std::function<void(std::string_view error)> refused;  // the error is for the clients
+    std::function<void(std::string_view error)> refused;  // `error` is the reply for the clients.
   };
 
-  // All references outlive it.
+  // All references must outlive this object.
   CopyFetch(TransactionHome& home, const GroupPlan& plan, Store& store, Hooks hooks)
       : home_(home), plan_(plan), store_(store), hooks_(std::move(hooks)) {}
 
@@ -38,10 +37,10 @@ class CopyFetch {
     std::size_t bytes = 0;
   };
 
-  void ask(std::size_t share, const CopyStep& step);
+  void request_page(std::size_t share, const CopyStep& step);
   void on_page(std::size_t share, StepAnswer answer);
   Result<void> check_transfer() const;
-  void unpack_slice();
+  void unpack_for_time_slice();
   Result<void> unpack_next_piece(std::size_t share);
 
   TransactionHome& home_;
@@ -51,10 +50,10 @@ class CopyFetch {
   Id128 attempt_;
   std::vector<LockGrant> grants_;
   std::optional<CopyPlan::Transfer> transfer_;
-  std::vector<Pages> pages_;  // for each share
-  std::size_t awaited_ = 0;   // shares with more pages
-  std::size_t offset_ = 0;    // in the first page that is left
-  BackupRecord open_value_;
+  std::vector<Pages> pages_;           // The pages received from each shard.
+  std::size_t unfinished_shards_ = 0;  // The number of shards that have more pages to send.
+  std::size_t page_offset_ = 0;        // The read position in the first remaining page.
+  BackupRecord partial_value_;
   Guard guard_;
 };
 

@@ -11,7 +11,7 @@ namespace {
 std::set<std::string_view> keys_read_by(const GroupPlan& plan) {
   std::set<std::string_view> keys;
   for (const GroupPlan::Member& member : plan.members) {
-    // A script can reach every key that its transaction copies, also one that it has not declared.
+    // A script can reach every key that its transaction copies, even a key that it has not declared.
     const bool has_script = std::ranges::any_of(member.command->plan.commands,
                                                 [](const auto& one) { return is_script(*one.row); });
     for (const TransactionPlan::Command& command : member.command->plan.commands) {
@@ -23,7 +23,7 @@ std::set<std::string_view> keys_read_by(const GroupPlan& plan) {
   return keys;
 }
 
-// Precondition: the group has one command.
+// Precondition: `group` consists of a single command.
 std::optional<CopyPlan::Transfer> find_transfer(const GroupPlan& group, std::span<const LockGrant> grants,
                                                 const CopyPlan& copies) {
   const TransactionPlan& plan = group.plan_of(0);

@@ -19,20 +19,21 @@ namespace ringhold {
 
 namespace {
 
-// The copies need not grow by more than any of their owners could take.
-std::uint64_t room_for_writes(LockGrants grants) {
+// Returns how far the copies may grow. There is no point in allowing more than any owner could accept.
+std::uint64_t growth_bytes_max(LockGrants grants) {
   const std::uint64_t most = std::ranges::max(grants, {}, &StepAnswer::room_bytes)->room_bytes;
   return std::min<std::uint64_t>(most, limits::kCopyBytesMax);
 }
 
-// LMPOP, BZPOPMIN and their kin.
+// Returns true for LMPOP, BZPOPMIN and similar commands.
 bool pops_from_one_of_several(const CommandRow& row) {
   return (row.group == CommandGroup::kList || row.group == CommandGroup::kSortedSet) &&
          row.keys.second_flags == 0 && (row.keys.flags & kKeyDelete) != 0;
 }
 
-// Each shard reads a date by its own clock, as it does that of a SET. Precondition: there are keys.
-bool names_a_date(const CommandRow& row, CommandArguments args, std::span<const std::uint32_t> keys) {
+// Returns true if the command sets an absolute expiry time. Each shard interprets that time by its own clock,
+// as it does for SET. Precondition: `keys` is not empty.
+bool has_absolute_expiry(const CommandRow& row, CommandArguments args, std::span<const std::uint32_t> keys) {
   const auto is_date = [](std::string_view word) {
     return equals_ignore_case(word, "exat") || equals_ignore_case(word, "pxat");
   };
@@ -40,7 +41,7 @@ bool names_a_date(const CommandRow& row, CommandArguments args, std::span<const 
   return row.id == CommandId::kMsetex && std::ranges::any_of(args.subspan(options_at), is_date);
 }
 
-// Precondition: the command's keys follow each other.
+// Returns the command's arguments with `key` as the only key. Precondition: the command's keys are adjacent.
 std::vector<std::string_view> with_only_key(const CommandRow& row, CommandArguments args,
                                             std::string_view key) {
   std::vector<std::uint32_t> keys;
@@ -59,12 +60,12 @@ void ShareWrites::add_command(CommandArguments args) {
   needs.add_without_bytes(effects_of(*find_command_row(args), args));
 }
 
-CopyRun::CopyRun(const Means& means, const TransactionPlan& plan, LockGrants grants,
+CopyRun::CopyRun(const Environment& environment, const TransactionPlan& plan, LockGrants grants,
                  std::span<ShareWrites> writes)
-    : means_(means), store_(means.scratch), plan_(plan), grants_(grants), writes_(writes) {
+    : environment_(environment), store_(environment.scratch), plan_(plan), grants_(grants), writes_(writes) {
   for (const TransactionPlan::Share& share : plan.shares)
     keys_.insert(share.copied.begin(), share.copied.end());
-  latest_ = std::ranges::max(grants, {}, &LockGrant::run_time)->run_time();
+  latest_run_time_ = std::ranges::max(grants, {}, &LockGrant::run_time)->run_time();
 }
 
 CopyRun::~CopyRun() {
@@ -74,14 +75,14 @@ CopyRun::~CopyRun() {
 }
 
 Result<std::string> CopyRun::execute(RespVersion resp, std::vector<SentMessage>& messages) {
-  ceiling_ = store_.live_bytes() + room_for_writes(grants_);
+  memory_ceiling_ = store_.live_bytes() + growth_bytes_max(grants_);
   store_.set_event_queue(this);
   store_.observe(*this, kChanges | kEvents);
   BareTransaction commands(plan_.caller);
   for (const TransactionPlan::Command& command : plan_.commands) {
     if (command.runs_at_home) commands.add(command.args);
   }
-  CommandWrites writes(0);
+  CommandWrites writes(0, kOwnLevel, store_.memory_limits().script_writes_bytes_max);
   writes.copies = this;
   writes.can_undo = [] { return true; };
   ByteBuffer replies;
@@ -89,51 +90,53 @@ Result<std::string> CopyRun::execute(RespVersion resp, std::vector<SentMessage>&
   CommandContext context{.args = commands.arguments(),
                          .reply = reply,
                          .store = store_,
-                         .now = latest_,
-                         .seed = Seed(means_.rng),
+                         .now = latest_run_time_,
+                         .seed = Seed(environment_.rng),
                          .clustered = true,
-                         .scripts = means_.scripts,
-                         .functions = means_.functions,
+                         .scripts = environment_.scripts,
+                         .functions = environment_.functions,
                          .writes = &writes,
                          .messages = &messages,
-                         .subscribers = means_.subscribers,
-                         .bounds = {.memory_ceiling = ceiling_}};
+                         .subscribers = environment_.subscribers,
+                         .bounds = {.memory_ceiling = memory_ceiling_}};
   run_handler(command_row(CommandId::kTransact), context);
   if (writes.is_cancelled()) return Error{writes.error()};
   if (!error_.empty()) return Error{error_};
   return std::string(replies.view());
 }
 
-// The command goes by the clock of its first key, which is the source of a RENAME or a COPY. Where the
-// shifted times of its shards differ, it runs at the earliest, and finds the copies as their owners would.
-CopyRun::Shifts CopyRun::prepare(const CommandRow& row, std::span<const std::uint32_t> keys,
-                                 CommandContext& context) {
+// The command uses the clock of its first key, which for RENAME and COPY is the source. If the shards' times
+// still differ after shifting, the command runs at the earliest time, and sees the copies as their owners
+// would.
+CopyRun::ClockShifts CopyRun::prepare(const CommandRow& row, std::span<const std::uint32_t> keys,
+                                      CommandContext& context) {
   const CommandArguments args = context.args;
-  const bool keeps_dates = !keys.empty() && names_a_date(row, args, keys);
-  Shifts shifts;
-  context.now = latest_;
+  const bool keeps_expiry_times = !keys.empty() && has_absolute_expiry(row, args, keys);
+  ClockShifts shifts;
+  context.now = latest_run_time_;
   std::uint64_t value_bytes_max = limits::kStringBytesMax;
   ReleaseLevel level = kOwnLevel;
   for (const std::uint32_t at : keys) {
     const LockGrant& first = grant_of(args[keys.front()]);
     const LockGrant& grant = grant_of(args[at]);
     const std::int64_t later_ms =
-        &grant == &first || keeps_dates ? 0 : clock_shift_ms(first.clock, grant.clock);
+        &grant == &first || keeps_expiry_times ? 0 : clock_shift_ms(first.clock, grant.clock);
     if (later_ms != 0) shifts[args[at]] = later_ms;
     context.now = std::min(context.now, grant.run_time() - later_ms);
     if (keys.size() > 1)
-      store_.find(store_.hash(args[at]), grant.run_time(), Use::kLook);  // removes what is due
+      store_.find(store_.hash(args[at]), grant.run_time(), Use::kLook);  // Removes expired data.
     value_bytes_max = std::min(value_bytes_max, grant.value_bytes_max);
     level = std::min(level, grant.level);
   }
   store_.set_value_bytes_max(value_bytes_max);
-  // An owner that executes it again must come to the same result. The level before this one only lacks
-  // commands and options, which get a better error later.
+  // An owner that executes the command again must get the same result, so the store uses the owners' level.
+  // The level below kLevelOfRedis88 only lacks some commands and options, and a later check reports those
+  // with a clearer error.
   store_.set_level(std::max(level, kLevelOfRedis88));
   return shifts;
 }
 
-void CopyRun::shift_times(const Shifts& shifts, std::int64_t sign) {
+void CopyRun::shift_times(const ClockShifts& shifts, std::int64_t sign) {
   for (const auto& [key, later_ms] : shifts) {
     if (const Result<void> shifted = shift_times_of(store_, key, sign * later_ms); !shifted)
       fail("ERR a copy cannot be read, and nothing was written: " + shifted.error().message);
@@ -143,13 +146,12 @@ void CopyRun::shift_times(const Shifts& shifts, std::int64_t sign) {
 }
 
 void CopyRun::measure_changes() {
-  for (const auto& [key, bytes_before] : changed_) {
+  for (const auto& [key, bytes_before] : previous_sizes_) {
     const Entry* entry = store_.peek(store_.hash(key));
     ShareWrites& writes = writes_of(key);
     writes.growth += static_cast<std::int64_t>((entry == nullptr ? 0 : entry->bytes()) - bytes_before);
-    // However a value gets to its shard, that must be able to hold it.
-    if (entry != nullptr && !broken(Bug::kValueAboveLevel) &&
-        !can_hold(grant_of(key).level, needs_of(*entry)))
+    // The owning shard's level must support the value, whether the shard receives a command or the value.
+    if (entry != nullptr && !broken("value-above-level") && !can_hold(grant_of(key).level, needs_of(*entry)))
       writes.needs.raise_level(kOwnLevel);
   }
   for (ShareWrites& writes : writes_) writes.peak_growth = std::max(writes.peak_growth, writes.growth);
@@ -160,12 +162,12 @@ void CopyRun::run(const CommandRow& row, CommandContext& context) {
   std::vector<std::uint32_t> keys;
   if (!key_positions(row, context.args, keys)) keys.clear();
   const CommandArguments args = context.args;
-  const Shifts shifts = prepare(row, keys, context);
+  const ClockShifts shifts = prepare(row, keys, context);
   shift_times(shifts, -1);
   context.seed = Seed(static_cast<Rng&>(*this));
-  changed_.clear();
+  previous_sizes_.clear();
   events_.clear();
-  has_picked_ = false;
+  has_used_rng_ = false;
   const std::size_t start = context.reply.out().size();
   const std::uint64_t changes = store_.changes() - store_.stats().expired;
   is_in_handler_ = true;
@@ -178,40 +180,41 @@ void CopyRun::run(const CommandRow& row, CommandContext& context) {
   if (!row.is_read_only() && !keys.empty() && has_changed) {
     const auto is_first_key = [&](std::uint32_t at) { return args[at] == args[keys.front()]; };
     const bool has_one_key = std::ranges::all_of(keys, is_first_key);
-    has_one_key && !has_picked_ ? writes_of(args[keys.front()]).add_command(args)
-                                : record(row, args, reply, has_one_key);
+    has_one_key && !has_used_rng_ ? writes_of(args[keys.front()]).add_command(args)
+                                  : record_command(row, args, reply, has_one_key);
   }
   check_bounds(reply);
 }
 
-void CopyRun::record(const CommandRow& row, CommandArguments args, std::string_view reply, bool has_one_key) {
+void CopyRun::record_command(const CommandRow& row, CommandArguments args, std::string_view reply,
+                             bool has_one_key) {
   if (has_one_key || reply.starts_with('-')) return record_values(row, args);
   if (row.routing == Routing::kSplit) {
     for (const auto& one : split_by_key(row, args)) writes_of(one[1]).add_command(one);
     return;
   }
-  if (pops_from_one_of_several(row) && changed_.size() == 1) {
-    const std::string& key = changed_.begin()->first;
+  if (pops_from_one_of_several(row) && previous_sizes_.size() == 1) {
+    const std::string& key = previous_sizes_.begin()->first;
     return writes_of(key).add_command(with_only_key(row, args, key));
   }
   const Result<ReplyValue> moved = row.group == CommandGroup::kList ? decode_reply(reply) : ReplyValue();
-  const auto halves = halves_of_move(row, args, moved ? std::string_view(moved->text) : "");
+  const auto halves = split_move(row, args, moved ? std::string_view(moved->text) : "");
   if (halves.empty() || !moved || is_nothing(reply) || reply == ":0\r\n") return record_values(row, args);
   for (const std::vector<std::string_view>& half : halves) writes_of(half[1]).add_command(half);
 }
 
 void CopyRun::record_values(const CommandRow& row, CommandArguments args) {
   const bool needs_room = effects_of(row, args).needs_room;
-  for (const auto& [key, bytes_before] : changed_) {
+  for (const auto& [key, bytes_before] : previous_sizes_) {
     const Entry* entry = store_.peek(store_.hash(key));
     ShareWrites& writes = writes_of(key);
     writes.writer.add_value(key, entry, grant_of(key).run_time());
     writes.needs.needs_room = writes.needs.needs_room || (needs_room && entry != nullptr);
   }
   for (const Event& event : events_) {
-    ShareWriter& writer = writes_of(event.key).writer;
-    event.of_store == KeyEvent::kNone ? writer.add_event(event.name, event.which, event.key)
-                                      : writer.add_event(event.of_store, event.key);
+    TransactionPartWriter& writer = writes_of(event.key).writer;
+    event.store_event == KeyEvent::kNone ? writer.add_event(event.name, event.which, event.key)
+                                         : writer.add_event(event.store_event, event.key);
   }
 }
 
@@ -219,23 +222,23 @@ void CopyRun::check_bounds(std::string_view reply) {
   std::size_t bytes = 0;
   for (const ShareWrites& writes : writes_) bytes += writes.writer.bytes();
   if (bytes > outcome_bytes_max()) fail(too_many_writes_error());
-  if (!is_out_of_memory(reply) && store_.live_bytes() <= ceiling_) return;
-  const bool is_by_owners = room_for_writes(grants_) < limits::kCopyBytesMax;
+  if (!is_out_of_memory(reply) && store_.live_bytes() <= memory_ceiling_) return;
+  const bool is_by_owners = growth_bytes_max(grants_) < limits::kCopyBytesMax;
   fail(is_by_owners ? std::string(no_room_error(*plan_.row)) : too_many_writes_error());
 }
 
 std::uint64_t CopyRun::next() {
-  has_picked_ = true;
-  return means_.rng.next();
+  has_used_rng_ = true;
+  return environment_.rng.next();
 }
 
 void CopyRun::before_change(const HashedKey& key) {
   if (!is_in_handler_) return;
   const Entry* entry = store_.peek(key);
-  changed_.try_emplace(std::string(key.bytes), entry == nullptr ? 0 : entry->bytes());
+  previous_sizes_.try_emplace(std::string(key.bytes), entry == nullptr ? 0 : entry->bytes());
 }
 
-// The owners report expiries themselves, and have no misses.
+// Expiry and miss events are not recorded. The owners report expiries themselves, and they see no misses.
 void CopyRun::on_event(KeyEvent event, const HashedKey& key) {
   if (!is_in_handler_ || is_expiry(event) || event == KeyEvent::kMiss || event == KeyEvent::kNone) return;
   const KeyEventClass which = event == KeyEvent::kNew ? KeyEventClass::kNew : KeyEventClass::kGeneric;

@@ -1,9 +1,10 @@
-// CopyRun: executes the commands of a transaction that run at its home, on copies of their keys, and records
-// what the owners of these keys have to do.
+// CopyRun executes those commands of a transaction that cannot run on a single shard. They run on the
+// coordinator, on copies of their keys. CopyRun records the writes that the owners of the keys have to apply.
 //
-// A command on one key runs at the transaction's time by its owner's clock, so its owner comes to the same
-// result by executing it again. Of commands on several keys, and of those that pick at random, the owners get
-// the new values. Each copy has its times by its owner's clock, except while a command on several keys runs.
+// A single-key command runs at the transaction's time according to its owner's clock, so the owner gets the
+// same result by executing the command again. For multi-key commands and commands that pick at random, the
+// owners receive the new values instead. The expiry times of a copy are in its owner's clock, except while a
+// multi-key command is running.
 #pragma once
 
 #include <map>
@@ -18,33 +19,36 @@
 
 namespace ringhold {
 
-// What the home's commands have done to the keys of one shard.
+// The writes that the coordinator has made to its copies of one shard's keys.
 struct ShareWrites {
-  ShareWriter writer;
+  TransactionPartWriter writer;
   ShareNeeds needs;
-  std::int64_t growth = 0;       // of the copies so far, in bytes
-  std::int64_t peak_growth = 0;  // between two commands
+  std::int64_t growth = 0;       // The number of bytes by which the copies have grown so far.
+  std::int64_t peak_growth = 0;  // The highest value of `growth` between two commands.
 
   void add_command(CommandArguments args);
 };
 
 class CopyRun final : public KeyCopies, private KeyEventQueue, private Rng {
  public:
-  struct Means {
-    Store& scratch;  // has the copies, and keeps what the run writes
+  struct Environment {
+    Store& scratch;  // The store that holds the copies. The commands write to this store.
     Rng& rng;
     ScriptRunner* scripts = nullptr;
     FunctionLibraries* functions = nullptr;
     const SubscriberCounter* subscribers = nullptr;
   };
 
-  // `grants` and `writes` have one element for each share. All references outlive it.
-  CopyRun(const Means& means, const TransactionPlan& plan, LockGrants grants, std::span<ShareWrites> writes);
+  // `grants` and `writes` have one element for each shard of the plan. All references must outlive this
+  // object.
+  CopyRun(const Environment& environment, const TransactionPlan& plan, LockGrants grants,
+          std::span<ShareWrites> writes);
   ~CopyRun() override;
   CopyRun(const CopyRun&) = delete;
   CopyRun& operator=(const CopyRun&) = delete;
 
-  // Returns the replies as an array, or the error that makes the transaction void. A script may pause in it.
+  // Returns the replies as an array, or the error that aborts the transaction. A script may pause during this
+  // call.
   Result<std::string> execute(RespVersion resp, std::vector<SentMessage>& messages);
 
   bool has(std::string_view key) const override { return keys_.contains(key); }
@@ -55,26 +59,28 @@ class CopyRun final : public KeyCopies, private KeyEventQueue, private Rng {
 
  private:
   struct Event {
-    KeyEvent of_store = KeyEvent::kNone;  // kNone: a command has named it
+    // The event that the store raised, or kNone if a command raised the event by `name`.
+    KeyEvent store_event = KeyEvent::kNone;
     std::string_view name;
     KeyEventClass which = KeyEventClass::kGeneric;
     std::string key;
   };
 
-  // For each key of a command, how far its shard's clock is ahead of the command's; none if that is 0.
-  using Shifts = std::map<std::string_view, std::int64_t>;
+  // For each key of a command, how far its shard's clock is ahead of the command's clock. Keys with no
+  // difference are omitted.
+  using ClockShifts = std::map<std::string_view, std::int64_t>;
 
-  // Sets the time, the level and the limits that the command's shards have in common.
-  Shifts prepare(const CommandRow& row, std::span<const std::uint32_t> keys, CommandContext& context);
-  void shift_times(const Shifts& shifts, std::int64_t sign);
+  // Sets the command's time, level and limits to values that are valid on all shards of its keys.
+  ClockShifts prepare(const CommandRow& row, std::span<const std::uint32_t> keys, CommandContext& context);
+  void shift_times(const ClockShifts& shifts, std::int64_t sign);
   void measure_changes();
-  void record(const CommandRow& row, CommandArguments args, std::string_view reply, bool has_one_key);
+  void record_command(const CommandRow& row, CommandArguments args, std::string_view reply, bool has_one_key);
   void record_values(const CommandRow& row, CommandArguments args);
   void check_bounds(std::string_view reply);
   const LockGrant& grant_of(std::string_view key) const { return *grants_[plan_.share_of(key)]; }
   ShareWrites& writes_of(std::string_view key) { return writes_[plan_.share_of(key)]; }
 
-  // These follow the command that is running.
+  // These overrides observe the command that is running.
   std::uint64_t next() override;
   void before_change(const HashedKey& key) override;
   void on_event(KeyEvent event, const HashedKey& key) override;
@@ -84,19 +90,19 @@ class CopyRun final : public KeyCopies, private KeyEventQueue, private Rng {
   void drop_from(std::size_t position) override { events_.resize(position); }
   KeyEventClass class_at(std::size_t position) const override { return events_[position].which; }
 
-  Means means_;
+  Environment environment_;
   Store& store_;
   const TransactionPlan& plan_;
   LockGrants grants_;
   std::span<ShareWrites> writes_;
   std::set<std::string_view, std::less<>> keys_;
-  UnixMs latest_ = 0;          // of the shards' run times
-  std::uint64_t ceiling_ = 0;  // of the store
+  UnixMs latest_run_time_ = 0;        // The latest of the shards' run times.
+  std::uint64_t memory_ceiling_ = 0;  // The memory usage in bytes that the store of copies must not exceed.
   std::string error_;
   bool is_in_handler_ = false;
-  std::map<std::string, std::size_t> changed_;  // with their bytes before
+  std::map<std::string, std::size_t> previous_sizes_;  // The changed keys, each with its previous size.
   std::vector<Event> events_;
-  bool has_picked_ = false;
+  bool has_used_rng_ = false;
 };
 
 }  // namespace ringhold

@@ -6,7 +6,8 @@ namespace ringhold {
 namespace {
 
 KeyPiece stand_in_for(const Entry& entry) {
-  const ScoreItem item = score_item(0);  // valid as a member, a field, a value and a score
+  // This item is valid as a set member, a hash field, a value and a score.
+  const ScoreItem item = score_item(0);
   EntriesEncoder encoder;
   encoder.begin_record({entry.type(), entry.deadline()}, entry.key());
   encoder.item(item.view());
@@ -29,7 +30,7 @@ void CopySource::copy(CopyStep step, StepAnswered answered) {
 }
 
 void CopySource::drop_ended() {
-  std::erase_if(open_, [this](const auto& one) { return lock_of(one.second.request) == nullptr; });
+  std::erase_if(open_copies_, [this](const auto& one) { return lock_of(one.second.request) == nullptr; });
 }
 
 const SlotLock* CopySource::lock_of(const CopyStep& step) const {
@@ -39,27 +40,28 @@ const SlotLock* CopySource::lock_of(const CopyStep& step) const {
   return is_held ? held->second.get() : nullptr;
 }
 
-// A later leader cannot go on where this one has stopped.
+// A new leader cannot continue a copy that its predecessor started, so it answers kLost.
 StepAnswer CopySource::answer_to(const CopyStep& step) {
   const SlotLock* lock = lock_of(step);
-  if (lock == nullptr || (step.page > 0 && !open_.contains(step.token))) return {StepVerdict::kLost};
-  OpenCopy& open = open_[step.token];
-  if (open.pages == 0) {
+  if (lock == nullptr || (step.page > 0 && !open_copies_.contains(step.token))) return {StepVerdict::kLost};
+  OpenCopy& open = open_copies_[step.token];
+  if (open.pages_sent == 0) {
     open.request = step;
     shard_.locks().begin_long_work(step.attempt);
   }
-  if (step.page == open.pages) {
+  if (step.page == open.pages_sent) {
     open.last_page = pack_page(open, lock->time);
-    ++open.pages;
+    ++open.pages_sent;
   }
-  if (step.page + 1 != open.pages) return {StepVerdict::kLost};
+  if (step.page + 1 != open.pages_sent) return {StepVerdict::kLost};
   return {.verdict = open.has_more() ? StepVerdict::kTaken : StepVerdict::kDone, .copies = open.last_page};
 }
 
 std::string CopySource::pack_page(OpenCopy& open, UnixMs lock_time) {
   const MonoTime until = clock_.tick() + limits::kCopySliceTime;
   ByteBuffer page;
-  while (open.has_more() && page.size() < limits::kCopyPageBytes && (page.empty() || clock_.tick() < until)) {
+  while (open.has_more() && page.size() < limits::copy_page_bytes &&
+         (page.empty() || clock_.tick() < until)) {
     if (!open.request.replaced.empty()) {
       if (const Entry* entry = take_key(open.request.replaced, lock_time))
         append_piece(page, stand_in_for(*entry));

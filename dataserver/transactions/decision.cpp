@@ -18,10 +18,10 @@ constexpr const char* kMalformedGrant = "ERR a shard has sent an invalid reply t
 constexpr const char* kPartBeyondBuffers =
     "ERR a command on keys of several slots writes more to one shard than its --buffer-memory lets through, "
     "and has written nothing; give its keys one hash tag, or use a database from 1 to 15";
-// What an UNLOCK has beside its part.
+// The maximum size of an UNLOCK request, not counting the commands that it carries.
 constexpr std::size_t kUnlockHeadBytesMax = 16 * limits::kKiB;
 
-// Returns the reply of an LMOVE or an SMOVE. Its checks come in Redis's order.
+// Returns the reply of an LMOVE or SMOVE. The checks are made in the same order as in Redis.
 Result<std::string> move_by_probes(const TransactionPlan& plan, std::span<const std::string_view> replies,
                                    RespVersion resp, std::span<ShareWrites> writes) {
   constexpr std::string_view kZero = ":0\r\n";
@@ -35,7 +35,7 @@ Result<std::string> move_by_probes(const TransactionPlan& plan, std::span<const 
   if (!element) return Error{kMalformedGrant};
   if (reply == kZero) return std::string(reply);
   for (const std::vector<std::string_view>& half :
-       halves_of_move(*plan.row, plan.commands.front().args, element->text)) {
+       split_move(*plan.row, plan.commands.front().args, element->text)) {
     ShareWrites& own = writes[plan.share_of(half[1])];
     own.writer.add_command(half);
     own.needs.add(*find_command_row(half), half);
@@ -43,7 +43,8 @@ Result<std::string> move_by_probes(const TransactionPlan& plan, std::span<const 
   return std::string(reply);
 }
 
-// `at_home`: the replies of the commands that have run there, as an array.
+// Builds the template for the client's reply. `at_home` is an array of the replies of the commands that the
+// coordinator ran on copies.
 Result<std::string> shape_of(const TransactionPlan& plan, std::string_view at_home) {
   const Result<std::vector<std::string_view>> replies = split_aggregate(at_home);
   if (!replies) return Error{kMalformedGrant};
@@ -66,8 +67,10 @@ bool may_remove_what_it_returns(const TransactionPlan::Command& command) {
   return (flags & kKeyAccess) != 0 && ((flags & kKeyDelete) != 0 || replaces);
 }
 
-// The replies of all shards become one, which must reach the client if it holds what pops have removed.
-// Without pops, one shard may use all of the bound: a later command may delete what a read returns.
+// Returns the number by which the limit on the reply's size is divided to get each shard's limit. The replies
+// of all shards are merged, and the merged reply must reach the client if it contains popped elements.
+// Without pops, one shard may use the whole limit, because a later command may delete the data that a read
+// returns.
 std::size_t reply_shares_of(const TransactionPlan& plan) {
   if (std::ranges::none_of(plan.commands, may_remove_what_it_returns)) return 1;
   std::size_t shares = plan.runs_at_home() ? 1 : 0;
@@ -95,7 +98,7 @@ Result<void> check_part(const CommandRow& row, const ShareNeeds& needs, std::siz
         "first"};
   if ((needs.needs_room && grant.is_full) || needs.bytes + needs.largest_extra > grant.room_bytes)
     return Error{std::string(no_room_error(row))};
-  // An UNLOCK that cannot be received would leave the slots locked for ever.
+  // An UNLOCK that is too large to be received would leave the slots locked forever.
   if (work_bytes + kUnlockHeadBytesMax > grant.step_bytes_max) return Error{kPartBeyondBuffers};
   return {};
 }
@@ -104,7 +107,7 @@ std::string too_many_writes_error() {
   return fmt::format(
       "ERR a command on keys of several slots writes at most {}, and has written nothing; give its keys one "
       "hash tag, or use a database from 1 to 15",
-      format_bytes(limits::kReplicaCommandBytesMax));
+      format_bytes(limits::replica_command_bytes_max));
 }
 
 std::string unreadable_copies_error(const Error& why) {
@@ -113,7 +116,7 @@ std::string unreadable_copies_error(const Error& why) {
 
 Result<TransactionDecision> decide_transaction(const TransactionPlan& plan, LockGrants grants,
                                                std::span<const std::string_view> probe_replies,
-                                               RespVersion resp, const CopyRun::Means& means,
+                                               RespVersion resp, const CopyRun::Environment& environment,
                                                KeyCopies*& running) {
   TransactionDecision decision;
   std::vector<ShareWrites> writes(plan.shares.size());
@@ -123,7 +126,7 @@ Result<TransactionDecision> decide_transaction(const TransactionPlan& plan, Lock
     at_home = move_by_probes(plan, probe_replies, resp, writes);
     if (at_home) at_home->insert(0, "*1\r\n");
   } else if (plan.runs_at_home()) {
-    CopyRun run(means, plan, grants, writes);
+    CopyRun run(environment, plan, grants, writes);
     running = &run;
     at_home = run.execute(resp, decision.messages);
     running = nullptr;
@@ -139,7 +142,7 @@ Result<TransactionDecision> decide_transaction(const TransactionPlan& plan, Lock
     const auto growth = static_cast<std::uint64_t>(writes[share].peak_growth);
     writes[share].needs.bytes += growth - std::min(growth, grant.freed_bytes);
     const std::string& work = decision.work.emplace_back(writes[share].writer.encode(
-        plan.shares[share].commands, resp, means.rng.next(),
+        plan.shares[share].commands, resp, environment.rng.next(),
         grant.level >= kLevelOfExactCopies ? reply_shares : 1, grant.runs_after_ms));
     if (const Result<void> fits = check_part(*plan.row, writes[share].needs, work.size(), grant); !fits)
       return fits.error();

@@ -1,4 +1,4 @@
-// The decision of a transaction across shards: what each shard is to do, once all have granted their locks.
+// Decides what each shard has to execute for one transaction, once all shards have granted their locks.
 #pragma once
 
 #include <span>
@@ -11,30 +11,34 @@ namespace ringhold {
 
 struct TransactionDecision {
   std::string reply_shape;
-  std::vector<std::string> work;  // for each share: see transaction_part.h
-  std::vector<ShareNeeds> needs;  // for each share
+  // For each shard, the encoded commands that it has to execute. See transaction_part.h.
+  std::vector<std::string> work;
+  std::vector<ShareNeeds> needs;  // For each shard, the level and memory that those commands require.
   std::vector<SentMessage> messages;
 
   std::size_t bytes() const;
   bool has_work() const;
 };
 
-// The most that the parts of one transaction and the replies that are known at its COMMIT may have together.
+// Returns the maximum size of a transaction's commit record, which holds the commands for all shards and the
+// replies that are already known.
 inline std::size_t outcome_bytes_max() {
-  return limits::kReplicaCommandBytesMax + limits::kMiB;
+  return limits::replica_command_bytes_max + limits::kMiB;
 }
 std::string too_many_writes_error();
 std::string unreadable_copies_error(const Error& why);
 
-// A part cannot be refused when it is executed, so this is checked before. The error is for the client.
+// Checks that a shard will be able to execute its commands. This is done before the commit, because a shard
+// cannot refuse them afterwards. On failure, the error's message is the reply for the client.
 Result<void> check_part(const CommandRow& row, const ShareNeeds& needs, std::size_t work_bytes,
                         const StepAnswer& grant);
 
-// `probe_replies`: those of the plan's move. `running` points to the run while there is one, which may pause.
-// The error is for the client; then nothing is to be written.
+// Decides what each shard has to execute. `probe_replies` are the replies to the reads of
+// ElementMove::probes(). `running` points to the CopyRun while that is executing, so that the caller can stop
+// a paused script. On failure, nothing must be written, and the error's message is the reply for the client.
 Result<TransactionDecision> decide_transaction(const TransactionPlan& plan, LockGrants grants,
                                                std::span<const std::string_view> probe_replies,
-                                               RespVersion resp, const CopyRun::Means& means,
+                                               RespVersion resp, const CopyRun::Environment& environment,
                                                KeyCopies*& running);
 
 }  // namespace ringhold

@@ -1,10 +1,11 @@
-// GrantReader: reads what the answer to a LOCK says about keys: copies, probes, sizes, and a group's WATCH.
-// Nothing changes the keys of a locked slot, so the leader does this without the log.
+// GrantReader reads the keys that a LOCK request asks about, and adds the results to the answer: copies of
+// keys, replies to read commands, key sizes, and which watched keys have changed. The keys of a locked slot
+// cannot change, so the leader reads them without going through the log.
 //
 // Owned by the Participant.
 #pragma once
 
-#include "common/base/server_usage.h"
+#include "common/status/server_usage.h"
 #include "dataserver/replica/transaction_steps.h"
 #include "dataserver/shard/local_shard.h"
 
@@ -14,7 +15,7 @@ class GrantReader {
  public:
   GrantReader(Clock& clock, LocalShard& shard) : clock_(clock), shard_(shard) {}
 
-  // Precondition: the lock is held, and `grant` has its time, its limits and the missing slots.
+  // Precondition: the lock is held, and `grant` already has its time, its limits and the missing slots.
   void read(const LockRequest& request, StepAnswer& grant);
   CopiedKey large_copy() const { return clock_.turn_time() < large_copy_until_ ? large_copy_ : CopiedKey(); }
 
@@ -22,13 +23,13 @@ class GrantReader {
   void compare_watched(const std::vector<std::string>& watched, StepAnswer& grant);
   void add_copies(const LockRequest& request, StepAnswer& grant);
   void record_copy(std::string_view key, std::size_t bytes);
-  std::string probe(std::string_view encoded, RespVersion resp, const StepAnswer& grant);
+  std::string run_probe(std::string_view encoded, RespVersion resp, const StepAnswer& grant);
 
   Clock& clock_;
   LocalShard& shard_;
   CopiedKey large_copy_;
   MonoTime large_copy_until_{};
-  MonoTime may_warn_at_{};
+  MonoTime next_warning_at_{};
 };
 
 }  // namespace ringhold

@@ -7,14 +7,15 @@
 namespace ringhold {
 namespace {
 
-// A server that ends abandons a paused script with its stack, so the store must forget the run on it.
-std::shared_ptr<Store> make_store_for_copies() {
+// A server that shuts down abandons a paused script together with its stack. The CopyRun that observes the
+// store lives on that stack, so the deleter first detaches the store from the CopyRun.
+std::shared_ptr<Store> make_store_for_copies(const MemoryLimits& memory_limits) {
   const auto destroy = [](Store* store) {
     if (KeyEventQueue* const run = store->event_queue()) store->stop_observing(*run);
     store->set_event_queue(nullptr);
     std::default_delete<Store>()(store);
   };
-  return {std::make_unique<Store>(StoreOptions{}).release(), destroy};
+  return {std::make_unique<Store>(StoreOptions{.memory_limits = &memory_limits}).release(), destroy};
 }
 
 }  // namespace
@@ -31,59 +32,65 @@ GroupAttempt::GroupAttempt(TransactionHome& home, AttemptKind kind, std::vector<
           {.answered = [this](std::size_t share, const StepAnswer& answer) { on_lock_answer(share, answer); },
            .all_answered = [this](std::vector<LockGrant> grants) { on_locked(std::move(grants)); },
            .unlocked = [this] { end_if_unlocked(); }}),
-      ended_(std::move(ended)) {}
+      on_ended_(std::move(ended)) {}
 
 void GroupAttempt::begin() {
-  const bool has_tried = plan_.members.size() == 1 && members_.all().front()->history().has_met_lock;
+  const bool has_tried = plan_.members.size() == 1 && members_.all().front()->history().was_blocked_by_lock;
   const bool waits = kind_ != AttemptKind::kTry && (has_tried || plan_.shares.size() == 1);
   const bool is_large = members_.has_large_copies();
-  if (plan_.shares_with_copies() == 0 || (kind_ == AttemptKind::kGroup && !is_large)) return lock(waits);
+  if (plan_.shares_with_copies() == 0 || (kind_ == AttemptKind::kGroup && !is_large))
+    return acquire_locks(waits);
   (is_large ? home_.large_copies : home_.small_copies)
-      .request(until_wound_up_.wrap([this, waits](CopyTurns::Turn turn) {
-        turn_ = std::move(turn);
-        lock(waits);
+      .request(until_released_guard_.wrap([this, waits](CopyTurns::Turn turn) {
+        copy_permit_ = std::move(turn);
+        acquire_locks(waits);
       }));
 }
 
 void GroupAttempt::check() {
-  const bool is_overdue = work_since_ && !shard_.locks().report_work(*work_since_);
+  const bool is_overdue = long_work_since_ && !shard_.locks().report_work(*long_work_since_);
   if (is_overdue && phase_ == Phase::kLocking)
     return refuse_all(
         "ERR a command on keys of several slots could not copy them in a minute, and has written nothing");
   if (phase_ != Phase::kLocking && phase_ != Phase::kReserving) return end_if_unlocked();
-  const std::vector<OpenTransaction*> present = members_.present();
-  const bool is_void = phase_ == Phase::kReserving && !members_.is_complete(*decision_);
-  if (present.empty() || is_void || is_overdue || lets_go(present)) return wind_up();
-  // The group may be waiting for a script at this shard, although it has sent no step.
+  const std::vector<OpenTransaction*> participants = members_.participants();
+  const bool is_void = phase_ == Phase::kReserving && !members_.can_commit_all(*decision_);
+  if (participants.empty() || is_void || is_overdue || should_release_locks(participants))
+    return release_and_finish();
+  // The transactions may be waiting for a script on this shard, so watch this shard even if it has been sent
+  // no request.
   if (shard_.work().is_busy()) home_.watch.expect_answer(shard_.served_shard());
-  // Otherwise each home in a line would find the same shard silent only when it holds the lock, one by one.
-  if (phase_ != Phase::kLocking || !locks_.waits()) return;
+  // Poll all shards while waiting for a lock. Otherwise the waiting coordinators would discover an
+  // unresponsive shard one after the other, each only when it gets the lock.
+  if (phase_ != Phase::kLocking || !locks_.may_wait_for_locks()) return;
   for (const GroupPlan::Share& share : plan_.shares) home_.watch.expect_answer(share.shard);
 }
 
-// An older shard is also silent while it packs copies, so large ones are waited for. Patience grows with each
-// attempt that has let go, and with the work that would be lost.
-bool GroupAttempt::lets_go(const std::vector<OpenTransaction*>& present) {
-  if (members_.has_large_copies() && !work_since_) return false;
+// Returns true if the locks should be given up. A shard of an older release does not answer while it packs
+// copies of keys, so transactions with large copies keep waiting. The timeout grows each time that the locks
+// are given up, and with the amount of work that would be lost.
+bool GroupAttempt::should_release_locks(const std::vector<OpenTransaction*>& participants) {
+  if (members_.has_large_copies() && !long_work_since_) return false;
   const MonoTime now = home_.world.clock.turn_time();
-  // Commands that wait for its slots are about to be refused.
-  if (!work_since_ && now - locks_.held_since().value_or(now) > shard_.locks().deadline() * 3 / 4)
+  // Commands that wait for the locked slots are about to be refused.
+  if (!long_work_since_ && now - locks_.held_since().value_or(now) > shard_.locks().deadline() * 3 / 4)
     return true;
   MonoTime silent_since = home_.watch.silent_since(shard_.served_shard());
   for (const GroupPlan::Share& share : plan_.shares)
     silent_since = std::min(silent_since, home_.watch.silent_since(share.shard));
-  if (work_since_ && silent_since < now && now - silent_since < 2 * (silent_since - *work_since_))
+  if (long_work_since_ && silent_since < now && now - silent_since < 2 * (silent_since - *long_work_since_))
     return false;
-  int silences = 0;
-  for (OpenTransaction* member : present) silences = std::max(silences, member->history().silences);
-  if (silent_since > now - silences * (limits::kPollAfter + limits::kPollPatience)) return false;
-  for (OpenTransaction* member : present) ++member->history().silences;
+  int silent_shard_timeouts = 0;
+  for (OpenTransaction* member : participants)
+    silent_shard_timeouts = std::max(silent_shard_timeouts, member->history().silent_shard_timeouts);
+  if (silent_since > now - silent_shard_timeouts * (limits::kPollAfter + limits::kPollTimeout)) return false;
+  for (OpenTransaction* member : participants) ++member->history().silent_shard_timeouts;
   return true;
 }
 
 // --- locks ---
 
-void GroupAttempt::lock(bool waits) {
+void GroupAttempt::acquire_locks(bool waits) {
   const std::vector<TransactionPtr>& all = members_.all();
   AttemptLocks::Options options{.home_slot = all.front()->home_slot(),
                                 .is_for_group = kind_ == AttemptKind::kGroup,
@@ -96,66 +103,68 @@ void GroupAttempt::lock(bool waits) {
 
 std::uint64_t GroupAttempt::copy_bytes_max() const {
   if (members_.has_large_copies()) return home_.max.copy_bytes;
-  return kind_ == AttemptKind::kGroup ? home_.max.group_copy_bytes : limits::kSmallCopyBytes;
+  return kind_ == AttemptKind::kGroup ? home_.max.group_copy_bytes : limits::small_copy_bytes;
 }
 
 void GroupAttempt::on_lock_answer(std::size_t share, const StepAnswer& answer) {
-  if (answer.verdict == StepVerdict::kTaken) return on_slot_taken(share);
+  if (answer.verdict == StepVerdict::kTaken) return on_lock_conflict(share);
   members_.on_lock_answer(share, answer);
-  if (members_.present().empty()) wind_up();
+  if (members_.participants().empty()) release_and_finish();
 }
 
-void GroupAttempt::on_slot_taken(std::size_t share) {
-  if (kind_ != AttemptKind::kTry && !locks_.waits()) return lock(/*waits=*/true);
-  for (OpenTransaction* member : members_.present()) {
-    if (std::exchange(member->history().has_met_lock, true))
-      member->pause(home_.steps.why_not_locked(plan_.shares[share].shard));
+void GroupAttempt::on_lock_conflict(std::size_t share) {
+  if (kind_ != AttemptKind::kTry && !locks_.may_wait_for_locks()) return acquire_locks(/*waits=*/true);
+  for (OpenTransaction* member : members_.participants()) {
+    if (std::exchange(member->history().was_blocked_by_lock, true))
+      member->pause(home_.steps.lock_timeout_reason(plan_.shares[share].shard));
   }
-  wind_up();
+  release_and_finish();
 }
 
 void GroupAttempt::on_locked(std::vector<LockGrant> grants) {
   const bool lacks_copies = std::ranges::any_of(grants, &LockGrant::lacks_copies);
   if (!lacks_copies && !members_.has_large_copies()) return on_copied(std::move(grants));
   CopyPlan copies = plan_fetch(plan_, grants);
-  if (has_room_for(copies))
-    return lacks_copies ? fetch(std::move(grants), std::move(copies)) : on_copied(std::move(grants));
+  if (may_hold_copies(copies))
+    return lacks_copies ? fetch_copies(std::move(grants), std::move(copies)) : on_copied(std::move(grants));
   for (std::size_t share = 0; share < grants.size(); ++share) {
     if (copies.largest_key.empty() || share == copies.share_of_largest)
       members_.on_too_large(share, printable(copies.largest_key));
   }
-  wind_up();
+  release_and_finish();
 }
 
 // --- large copies ---
 
-// A lone transaction keeps its locks if it gets a turn at once.
-bool GroupAttempt::has_room_for(const CopyPlan& copies) {
+// Returns true if this server may hold these key copies in memory now. A single transaction with large copies
+// keeps its locks if it gets a permission from CopyTurns immediately.
+bool GroupAttempt::may_hold_copies(const CopyPlan& copies) {
   if (copies.bytes <= copy_bytes_max()) return true;
   if (copies.bytes > home_.max.copy_bytes || plan_.members.size() > 1) return false;
-  turn_ = home_.large_copies.try_take();
-  return turn_ != nullptr;
+  copy_permit_ = home_.large_copies.try_take();
+  return copy_permit_ != nullptr;
 }
 
-void GroupAttempt::fetch(std::vector<LockGrant> grants, CopyPlan copies) {
-  for (OpenTransaction* member : members_.present()) member->set_in_long_work(member->may_go_on());
-  if (members_.present().empty()) return wind_up();
-  work_since_ = home_.world.clock.turn_time();
-  fetched_ = make_store_for_copies();
-  prepare_store(*fetched_);
+void GroupAttempt::fetch_copies(std::vector<LockGrant> grants, CopyPlan copies) {
+  for (OpenTransaction* member : members_.participants()) member->set_in_long_work(member->may_proceed());
+  if (members_.participants().empty()) return release_and_finish();
+  long_work_since_ = home_.world.clock.turn_time();
+  fetched_copies_ = make_store_for_copies(shard_.store().memory_limits());
+  prepare_store(*fetched_copies_);
   const auto failed = [this](std::size_t share, const StepAnswer& answer) {
     members_.on_share_failed(share, answer);
-    wind_up();
+    release_and_finish();
   };
   fetch_ = std::make_unique<CopyFetch>(
-      home_, plan_, *fetched_,
+      home_, plan_, *fetched_copies_,
       CopyFetch::Hooks{.loaded = [this](std::vector<LockGrant> loaded) { on_copied(std::move(loaded)); },
                        .failed = failed,
                        .refused = [this](std::string_view error) { refuse_all(error); }});
   fetch_->begin(locks_.id(), std::move(grants), std::move(copies));
 }
 
-// So a scan in one script goes on where that in another has ended. A group's scripts have the same seed.
+// The store gets the hash seed of the transaction's first slot, so that a scan in one script can continue
+// from the cursor that another script returned. Scripts share their locks only if they have the same seed.
 void GroupAttempt::prepare_store(Store& store) const {
   const std::vector<TransactionPtr>& all = members_.all();
   const auto script =
@@ -165,8 +174,8 @@ void GroupAttempt::prepare_store(Store& store) const {
 }
 
 void GroupAttempt::refuse_all(std::string_view error) {
-  for (OpenTransaction* member : members_.present()) member->refuse(error);
-  wind_up();
+  for (OpenTransaction* member : members_.participants()) member->refuse(error);
+  release_and_finish();
 }
 
 // --- the decision ---
@@ -177,45 +186,46 @@ void GroupAttempt::on_copied(std::vector<LockGrant> grants) {
 }
 
 void GroupAttempt::decide_when_possible() {
-  shard_.work().when_idle(until_wound_up_.wrap([this] {
-    // A few words of a script may write megabytes.
+  shard_.work().when_idle(until_released_guard_.wrap([this] {
+    // Even a short script may write megabytes, so wait until earlier decisions have freed their memory.
     if (home_.decided_bytes < home_.max.decided_bytes &&
         shard_.state().locks().outcome_bytes() < home_.max.outcome_bytes)
       return decide();
-    home_.steps.retry_later(until_wound_up_.wrap([this] { decide_when_possible(); }));
+    home_.steps.retry_later(until_released_guard_.wrap([this] { decide_when_possible(); }));
   }));
 }
 
 void GroupAttempt::decide() {
-  if (!members_.begin_decision(*decision_)) return wind_up();
+  if (!members_.begin_decision(*decision_)) return release_and_finish();
   phase_ = Phase::kDeciding;
-  if (home_.scratch == nullptr) home_.scratch = make_store_for_copies();
-  const std::shared_ptr<Store> scratch = fetched_ != nullptr ? fetched_ : home_.scratch;
-  const CopyRun::Means means{*scratch, home_.world.rng, &shard_.scripts(), &shard_.state().functions(),
-                             shard_.state().subscribers()};
-  const auto work = [decision = decision_, scratch, means, &clock = home_.world.clock] {
-    decision->decide(means, clock);
+  if (home_.scratch == nullptr) home_.scratch = make_store_for_copies(shard_.store().memory_limits());
+  const std::shared_ptr<Store> scratch = fetched_copies_ != nullptr ? fetched_copies_ : home_.scratch;
+  const CopyRun::Environment environment{*scratch, home_.world.rng, &shard_.scripts(),
+                                         &shard_.state().functions(), shard_.state().subscribers()};
+  const auto work = [decision = decision_, scratch, environment, &clock = home_.world.clock] {
+    decision->decide(environment, clock);
   };
   if (!plan_.runs_at_home()) {
     work();
     return on_decided();
   }
-  if (fetched_ == nullptr) prepare_store(*scratch);
+  if (fetched_copies_ == nullptr) prepare_store(*scratch);
   deciding_since_ = home_.world.clock.now();
-  phase_until_ = deciding_since_ + limits::kCopyRunTimeMax;
+  phase_deadline_ = deciding_since_ + limits::kCopyRunTimeMax;
   if (shard_.work().run(work, guard_.wrap([this] { on_decided(); }))) return on_decided();
   paused_member_ = SIZE_MAX;
   script_timer_ = home_.world.scheduler.make_timer([this] { check_script(); });
   script_timer_->start(limits::kMemberRunTime);
 }
 
-// A member counts as slow if two checks find it running: the first pause may come from the time of others.
+// A script counts as slow only if two consecutive checks find it running. The first pause may be due to the
+// time that earlier transactions have used.
 void GroupAttempt::check_script() {
   if (phase_ != Phase::kDeciding) return;
   script_timer_->start(limits::kMemberRunTime);
   const std::size_t member = decision_->running_member();
   const bool is_alone = plan_.members.size() == 1;
-  if (is_alone ? home_.world.clock.turn_time() < phase_until_
+  if (is_alone ? home_.world.clock.turn_time() < phase_deadline_
                : std::exchange(paused_member_, member) != member)
     return;
   decision_->stop_running_member(
@@ -226,38 +236,40 @@ void GroupAttempt::check_script() {
 
 void GroupAttempt::on_decided() {
   phase_ = Phase::kReserving;
-  turn_.reset();
-  if (!work_since_ && deciding_since_ <= home_.world.clock.now() - limits::kLongWorkAfter) {
-    work_since_ = deciding_since_;
+  copy_permit_.reset();
+  if (!long_work_since_ && deciding_since_ <= home_.world.clock.now() - limits::kLongWorkAfter) {
+    long_work_since_ = deciding_since_;
     for (const TransactionPtr& member : members_.all())
       member->set_in_long_work(member->stage() == OpenTransaction::Stage::kDeciding);
   }
   members_.end_decision(*decision_);
-  if (decision_->accepted().empty()) return wind_up();
+  if (decision_->accepted().empty()) return release_and_finish();
   decided_bytes_ = decision_->bytes();
   home_.decided_bytes += decided_bytes_;
-  reserve_from(0);
+  reserve_memory_from(0);
 }
 
-// One shard after the other, so that no two attempts wait for each other's room.
-void GroupAttempt::reserve_from(std::size_t share) {
+// Shards are asked one after the other, so that two coordinators cannot deadlock on each other's memory
+// reservations.
+void GroupAttempt::reserve_memory_from(std::size_t share) {
   while (share < plan_.shares.size() && decision_->bytes_to_reserve(share) == 0) ++share;
   if (share == plan_.shares.size()) return commit();
   const auto answered = [this, share](const StepAnswer& answer) {
-    if (answer.verdict == StepVerdict::kDone) return reserve_from(share + 1);
+    if (answer.verdict == StepVerdict::kDone) return reserve_memory_from(share + 1);
     members_.on_share_failed(share, answer);
-    wind_up();
+    release_and_finish();
   };
   home_.steps.send(plan_.shares[share].shard, StepKind::kReserve,
                    encode_step(ReserveStep{locks_.id(), decision_->bytes_to_reserve(share)}),
-                   until_wound_up_.wrap(answered));
+                   until_released_guard_.wrap(answered));
 }
 
 void GroupAttempt::commit() {
-  if (!members_.is_complete(*decision_)) return wind_up();
+  if (!members_.can_commit_all(*decision_)) return release_and_finish();
   phase_ = Phase::kCommitting;
   CommitStep step = members_.begin_commit(*decision_);
-  // All locks were held together, if this server still leads: the log shows that.
+  // If no shard has commands to execute, the locks can be released now. The COMMIT only has to prove that
+  // this server is still the leader, and therefore that all locks were held at the same time.
   if (step.outcome.parts.empty()) locks_.release();
   step.outcome.attempt = committed_id_ = locks_.id();
   home_.log.commit(step, guard_.wrap([this](const StepAnswer& answer) { on_committed(answer); }));
@@ -265,39 +277,40 @@ void GroupAttempt::commit() {
 
 void GroupAttempt::on_committed(const StepAnswer& answer) {
   if (answer.verdict == StepVerdict::kDone || answer.verdict == StepVerdict::kUnknown)
-    locks_.leave_to_outcome();
+    locks_.hand_over_to_outcome();
   members_.on_committed(committed_id_, answer);
-  home_.completions.follow(committed_id_, guard_.wrap([this] { end_if_unlocked(); }));
-  wind_up();
+  home_.completions.notify_on_unlock(committed_id_, guard_.wrap([this] { end_if_unlocked(); }));
+  release_and_finish();
 }
 
 // --- the end ---
 
-void GroupAttempt::wind_up() {
-  until_wound_up_.end();
+void GroupAttempt::release_and_finish() {
+  until_released_guard_.end();
   locks_.release();
-  turn_.reset();
+  copy_permit_.reset();
   decision_.reset();
   fetch_.reset();
-  fetched_.reset();
-  work_since_.reset();
+  fetched_copies_.reset();
+  long_work_since_.reset();
   for (const TransactionPtr& member : members_.all()) member->set_in_long_work(false);
   home_.decided_bytes -= std::exchange(decided_bytes_, 0);
-  for (OpenTransaction* member : members_.present()) member->set_stage(OpenTransaction::Stage::kWaiting);
+  for (OpenTransaction* member : members_.participants()) member->set_stage(OpenTransaction::Stage::kWaiting);
   phase_ = Phase::kUnlocking;
-  phase_until_ = home_.world.clock.turn_time() + shard_.locks().deadline() / 2;
+  phase_deadline_ = home_.world.clock.turn_time() + shard_.locks().deadline() / 2;
   end_if_unlocked();
 }
 
-// The next attempt would only meet these locks. But it must not wait for a shard that it may not need.
+// Wait until the shards have unlocked, because the next transactions would run into these locks. But do not
+// wait for an unresponsive shard, which the next transactions may not need.
 void GroupAttempt::end_if_unlocked() {
   if (phase_ != Phase::kUnlocking) return;
   const auto is_silent = [this](const Id128& shard) { return home_.watch.is_silent(shard); };
   const bool is_unlocked = std::ranges::all_of(locks_.awaited_shards(), is_silent) &&
                            std::ranges::all_of(home_.completions.awaited_shards(committed_id_), is_silent);
-  if (!is_unlocked && home_.world.clock.turn_time() < phase_until_) return;
+  if (!is_unlocked && home_.world.clock.turn_time() < phase_deadline_) return;
   phase_ = Phase::kEnded;
-  ended_();
+  on_ended_();
 }
 
 }  // namespace ringhold

@@ -15,15 +15,15 @@ GroupDecision::GroupDecision(std::shared_ptr<const GroupPlan> plan, std::vector<
     : plan_(std::move(plan)),
       grants_(std::move(grants)),
       members_(plan_->members.size()),
-      totals_(grants_.size()),
+      shard_totals_(grants_.size()),
       bytes_max_(bytes_max) {
   set_common_time(grants_);
   for (std::size_t member = 1; member < members_.size(); ++member) {
-    if (plan_->plan_of(member).reads_at_lock()) last_reader_ = member;
+    if (plan_->plan_of(member).depends_on_locked_state()) last_dependent_member_ = member;
   }
 }
 
-void GroupDecision::decide(const CopyRun::Means& means, const Clock& clock) {
+void GroupDecision::decide(const CopyRun::Environment& environment, const Clock& clock) {
   const std::vector<bool> watches_expired_key = find_expired_watches();
   for (std::size_t member = 0; member < members_.size() && !is_full(); ++member) {
     const TransactionPlan& plan = plan_->plan_of(member);
@@ -32,26 +32,26 @@ void GroupDecision::decide(const CopyRun::Means& means, const Clock& clock) {
       accept_with_nil(member);
       continue;
     }
-    if (plan.runs_at_home() && !may_run(means, clock)) continue;
+    if (plan.runs_at_home() && !may_run_on_copies(environment, clock)) continue;
     if (plan.runs_at_home() && !load_error_.empty()) {
       members_[member] = {Fate::kRefused, load_error_};
     } else {
-      decide_member(member, means);
+      decide_member(member, environment);
     }
   }
-  drop_copies(means.scratch);
+  drop_copies(environment.scratch);
 }
 
-// The member that passes this bound still counts, so that its work is not thrown away.
+// The transaction that exceeds the size limit is still accepted, so that its work is not wasted.
 bool GroupDecision::is_full() const {
-  return bytes_ >= bytes_max_ || std::ranges::any_of(totals_, [this](const Total& total) {
+  return bytes_ >= bytes_max_ || std::ranges::any_of(shard_totals_, [this](const ShardTotals& total) {
            return total.growth_bytes >= bytes_max_;
          });
 }
 
 // --- WATCH ---
 
-// A shard compares the watched keys at the time of its own lock, and the transaction may run later.
+// A shard compares the watched keys at the time of its own lock, but the transaction may run at a later time.
 std::vector<bool> GroupDecision::find_expired_watches() const {
   std::vector<bool> has_expired(members_.size());
   for (std::size_t share = 0; share < grants_.size(); ++share) {
@@ -70,42 +70,43 @@ void GroupDecision::accept_with_nil(std::size_t member) {
   add_text_to_shape(decision.reply_shape, timeout_reply(planned.command->resp));
   decision.work.resize(planned.shares.size());
   decision.needs.resize(planned.shares.size());
-  accept(member, std::move(decision), std::vector<std::uint64_t>(planned.shares.size()));
+  accept_member(member, std::move(decision), std::vector<std::uint64_t>(planned.shares.size()));
 }
 
 // --- copies ---
 
-bool GroupDecision::may_run(const CopyRun::Means& means, const Clock& clock) {
-  if (runs_until_) return clock.now() < *runs_until_;
+bool GroupDecision::may_run_on_copies(const CopyRun::Environment& environment, const Clock& clock) {
+  if (copy_run_deadline_) return clock.now() < *copy_run_deadline_;
   for (const LockGrant& grant : grants_) {
-    if (const Result<void> loaded = unpack_keys(grant.copies, means.scratch, grant.lock_time); !loaded)
+    if (const Result<void> loaded = unpack_keys(grant.copies, environment.scratch, grant.lock_time); !loaded)
       load_error_ = unreadable_copies_error(loaded.error());
   }
-  runs_until_ = clock.now() + limits::kGroupRunTime;
+  copy_run_deadline_ = clock.now() + limits::kGroupRunTime;
   return true;
 }
 
 void GroupDecision::drop_copies(Store& scratch) {
   for (LockGrant& grant : grants_) std::string().swap(grant.copies);
-  // Otherwise the store may be in use by a script that has paused.
-  if (!runs_until_) return;
+  // If this object loaded no copies, leave the store alone, because another transaction's paused script may
+  // be using it.
+  if (!copy_run_deadline_) return;
   for (const GroupPlan::Share& share : plan_->shares) {
     for (const std::string& key : share.copied.all()) scratch.drop_slot(slot_of(key));
   }
-  while (scratch.free_slice(limits::kFreeSliceEntries)) {
+  while (scratch.free_slice(limits::free_slice_entries)) {
   }
 }
 
 void GroupDecision::stop_running_member(Fate fate, std::string_view error) {
-  if (running_ == nullptr) return;
+  if (running_copies_ == nullptr) return;
   members_[running_member_] = {fate, std::string(error)};
-  running_->fail(error);
-  runs_until_ = MonoTime::min();
+  running_copies_->fail(error);
+  copy_run_deadline_ = MonoTime::min();
 }
 
-// --- one member ---
+// --- one transaction ---
 
-void GroupDecision::decide_member(std::size_t member, const CopyRun::Means& means) {
+void GroupDecision::decide_member(std::size_t member, const CopyRun::Environment& environment) {
   const GroupPlan::Member& planned = plan_->members[member];
   const TransactionPlan& plan = planned.command->plan;
   const auto probe_replies = find_probe_replies(member);
@@ -115,13 +116,14 @@ void GroupDecision::decide_member(std::size_t member, const CopyRun::Means& mean
   for (std::size_t own = 0; own < grants.size(); ++own) grants[own] = &grants_[planned.shares[own]];
   running_member_ = member;
   Result<TransactionDecision> decision =
-      decide_transaction(plan, grants, *probe_replies, planned.command->resp, means, running_);
-  if (decision && fits(member, *decision)) return accept(member, std::move(*decision), *reply_bytes);
-  // An earlier error, such as that of SCRIPT KILL, counts more than stop_running_member().
+      decide_transaction(plan, grants, *probe_replies, planned.command->resp, environment, running_copies_);
+  if (decision && fits_in_group(member, *decision))
+    return accept_member(member, std::move(*decision), *reply_bytes);
+  // An earlier error, for example from SCRIPT KILL, takes precedence over the error of stop_running_member().
   if (!decision && decision.error().message != members_[member].error)
     members_[member] = {Fate::kRefused, decision.error().message};
-  // Copies have no undo, so no later member may see them.
-  if (plan.has_copies()) runs_until_ = MonoTime::min();
+  // Writes to the key copies cannot be undone, so no later transaction may use the copies.
+  if (plan.has_copies()) copy_run_deadline_ = MonoTime::min();
 }
 
 std::optional<std::vector<std::string_view>> GroupDecision::find_probe_replies(std::size_t member) const {
@@ -131,16 +133,19 @@ std::optional<std::vector<std::string_view>> GroupDecision::find_probe_replies(s
   for (const ElementMove::Probe& probe : plan.move->probes(writes_.taken_before(*plan.move))) {
     const std::size_t share = plan_->members[member].shares[plan.share_of(probe.key)];
     const std::size_t position = plan_->shares[share].probes.position_of(probe.encoded);
-    // A shard stops probing when the elements are large.
+    // The reply may be missing, because a shard skips the remaining reads once their replies have become
+    // large.
     if (position >= grants_[share].probe_replies.size()) return std::nullopt;
     replies.emplace_back(grants_[share].probe_replies[position]);
   }
-  // A target of the wrong type is an error only if the source exists, which may have changed.
+  // A target of the wrong type is an error only if the source exists, and an earlier transaction may have
+  // created or deleted the source.
   if (replies[1].starts_with('-') && writes_.has(plan.move->source)) return std::nullopt;
   return replies;
 }
 
-// For each share of the member's plan. The only part at a shard may have a reply of any size.
+// Estimates the size of the transaction's reply from each of its shards. The first transaction at a shard may
+// have a reply of any size.
 std::optional<std::vector<std::uint64_t>> GroupDecision::estimate_replies(std::size_t member) const {
   const GroupPlan::Member& planned = plan_->members[member];
   std::vector<std::uint64_t> bytes(planned.shares.size());
@@ -153,36 +158,37 @@ std::optional<std::vector<std::uint64_t>> GroupDecision::estimate_replies(std::s
   }
   for (std::size_t own = 0; own < bytes.size(); ++own) {
     const std::size_t share = planned.shares[own];
-    if (totals_[share].work_bytes > 0 && bytes[own] > limits::kSmallReplyBytes &&
-        totals_[share].reply_bytes + bytes[own] > grants_[share].reply_room_bytes)
+    if (shard_totals_[share].work_bytes > 0 && bytes[own] > limits::kSmallReplyBytes &&
+        shard_totals_[share].reply_bytes + bytes[own] > grants_[share].reply_room_bytes)
       return std::nullopt;
   }
   return bytes;
 }
 
-// decide_transaction() has checked the member by itself.
-bool GroupDecision::fits(std::size_t member, const TransactionDecision& decision) const {
+// Returns true if the transaction stays within the limits when it is added to those already accepted.
+// decide_transaction() has already checked the transaction on its own.
+bool GroupDecision::fits_in_group(std::size_t member, const TransactionDecision& decision) const {
   if (accepted_.empty()) return true;
   for (std::size_t own = 0; own < decision.work.size(); ++own) {
     const std::size_t share = plan_->members[member].shares[own];
     ShareNeeds needs = decision.needs[own];
     needs.raise_level(kLevelOfGroups);
-    needs.bytes += totals_[share].growth_bytes;
-    const std::size_t work_bytes = totals_[share].work_bytes + decision.work[own].size();
+    needs.bytes += shard_totals_[share].growth_bytes;
+    const std::size_t work_bytes = shard_totals_[share].work_bytes + decision.work[own].size();
     if (!check_part(*plan_->plan_of(member).row, needs, work_bytes, grants_[share])) return false;
   }
   return bytes_ + decision.bytes() <= outcome_bytes_max();
 }
 
-void GroupDecision::accept(std::size_t member, TransactionDecision decision,
-                           std::span<const std::uint64_t> reply_bytes) {
+void GroupDecision::accept_member(std::size_t member, TransactionDecision decision,
+                                  std::span<const std::uint64_t> reply_bytes) {
   for (std::size_t own = 0; own < decision.work.size(); ++own) {
-    Total& total = totals_[plan_->members[member].shares[own]];
+    ShardTotals& total = shard_totals_[plan_->members[member].shares[own]];
     if (!decision.work[own].empty()) total.work_bytes += kVarintBytesMax + decision.work[own].size();
     total.growth_bytes += decision.needs[own].bytes;
     total.reply_bytes += reply_bytes[own];
   }
-  if (member < last_reader_ && decision.has_work()) writes_.add(plan_->plan_of(member));
+  if (member < last_dependent_member_ && decision.has_work()) writes_.add(plan_->plan_of(member));
   if (member + 1 < members_.size()) grow_measured_keys(member, decision);
   bytes_ += decision.bytes();
   accepted_.push_back(member);
@@ -199,7 +205,7 @@ void GroupDecision::grow_measured_keys(std::size_t member, const TransactionDeci
   for (const std::string_view key : plan.written_keys(/*on_copies=*/true)) {
     MeasuredKey* size = size_of(key);
     if (size == nullptr) continue;
-    // The growth of copies is known only for each shard, so any key may have got all of it.
+    // The growth of the copies is only known per shard, so assume that each key received all of it.
     size->bytes += decision.needs[plan.share_of(key)].bytes;
     size->element_bytes = std::max(size->element_bytes, decision.needs[plan.share_of(key)].bytes);
   }
@@ -215,7 +221,8 @@ void GroupDecision::grow_measured_keys(std::size_t member, const TransactionDeci
       const std::uint64_t added = command.runs_at_home ? 0 : argument_bytes;
       MeasuredKey& size = *measured;
       size.bytes += added;
-      // A string is one element. A command with an offset may add far more than its arguments.
+      // A string counts as one element. A command with an offset may add far more bytes than its arguments
+      // have.
       if (id == CommandId::kSetrange || command.row->group == CommandGroup::kBitmap)
         size.element_bytes = size.bytes = std::max(size.bytes, needs.largest_extra);
       size.element_bytes = id == CommandId::kAppend ? size.bytes : std::max(size.element_bytes, added);
@@ -226,11 +233,12 @@ void GroupDecision::grow_measured_keys(std::size_t member, const TransactionDeci
 // --- the COMMIT ---
 
 std::uint64_t GroupDecision::bytes_to_reserve(std::size_t share) const {
-  return totals_[share].growth_bytes > grants_[share].reserved_bytes ? totals_[share].growth_bytes : 0;
+  return shard_totals_[share].growth_bytes > grants_[share].reserved_bytes ? shard_totals_[share].growth_bytes
+                                                                           : 0;
 }
 
 CommitStep GroupDecision::take_commit() {
-  std::vector<std::size_t> locked;  // the share of each part
+  std::vector<std::size_t> locked;  // The indexes of the shards that have commands to execute.
   for (std::size_t share = 0; share < grants_.size(); ++share) {
     if (grants_[share].verdict == StepVerdict::kDone) locked.push_back(share);
   }
@@ -248,7 +256,8 @@ CommitStep GroupDecision::take_commit() {
       logged.shares.push_back({static_cast<std::size_t>(part - locked.begin()), !decision.work[own].empty()});
     }
   }
-  if (std::ranges::all_of(totals_, [](const Total& total) { return total.work_bytes == 0; })) return step;
+  if (std::ranges::all_of(shard_totals_, [](const ShardTotals& total) { return total.work_bytes == 0; }))
+    return step;
   for (const std::size_t share : locked) {
     step.not_before = std::max(step.not_before, grants_[share].archive_time);
     step.outcome.parts.push_back(take_part(share));
@@ -266,7 +275,7 @@ TransactionOutcome::Part GroupDecision::take_part(std::size_t share) {
     std::string& work = members_[member].decision.work[own];
     if (!work.empty()) parts.push_back(std::move(work));
   }
-  // A restore finds the part by the first slot of its lock.
+  // A restore from the archive matches these commands with their lock by the first locked slot.
   const LockGrant& grant = grants_[share];
   const auto first = std::find_if(planned.slots.begin(), planned.slots.end() - 1, [&grant](Slot slot) {
     return !std::ranges::binary_search(grant.missing, slot);

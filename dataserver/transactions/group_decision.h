@@ -1,5 +1,6 @@
-// GroupDecision: decides the members of a group one after the other, on one set of copies, and adds up what
-// they ask of each shard. The first member that takes part is decided as if it were alone.
+// GroupDecision decides what the shards have to execute for a group of transactions that share their locks.
+// It handles the transactions, called members, one after the other, on a shared set of key copies, and adds
+// up what they require of each shard. The first participating member is decided as if it were alone.
 #pragma once
 
 #include "dataserver/replica/transaction_limits.h"
@@ -12,7 +13,9 @@ namespace ringhold {
 class GroupDecision {
  public:
   enum class Fate : std::uint8_t {
-    kDeferred,  // it conflicts with earlier members, or does not fit beside them
+    // The transaction must wait for the next group, because it conflicts with earlier ones or would exceed a
+    // size limit.
+    kDeferred,
     kAbsent,
     kAccepted,
     kRefused,
@@ -20,70 +23,80 @@ class GroupDecision {
   };
   struct Member {
     Fate fate = Fate::kDeferred;
-    std::string error;             // if it is refused
-    TransactionDecision decision;  // if it is accepted
+    std::string error;             // The reply for the client. Set if `fate` is kRefused.
+    TransactionDecision decision;  // Set if `fate` is kAccepted.
   };
 
-  // `grants` has one element for each share. Members that name a shard without a lock must be left out.
+  // `grants` holds each shard's LOCK answer. Call leave_out() for every transaction that uses a shard which
+  // has not granted its lock.
   GroupDecision(std::shared_ptr<const GroupPlan> plan, std::vector<LockGrant> grants,
-                std::size_t bytes_max = limits::kGroupBytesMax);
+                std::size_t bytes_max = limits::group_bytes_max);
 
   void leave_out(std::size_t member) { members_[member].fate = Fate::kAbsent; }
-  // The scratch store has only the fetched copies before, and is empty once it has been used. A script may
-  // pause in this call.
-  void decide(const CopyRun::Means& means, const Clock& clock);
+  // Before the call, the scratch store must contain nothing but the fetched copies. If the store is used, it
+  // is empty afterwards. A script may pause during this call.
+  void decide(const CopyRun::Environment& environment, const Clock& clock);
 
-  // --- while a script has paused ---
+  // --- while a script is paused ---
   std::size_t running_member() const { return running_member_; }
-  // Makes its run void. The caller has to end the script.
+  // Discards the writes of the transaction whose script is paused. The caller has to stop the script.
   void stop_running_member(Fate fate, std::string_view error);
 
-  // --- afterwards ---
+  // --- after decide() ---
   Member& member(std::size_t position) { return members_[position]; }
   const std::vector<std::size_t>& accepted() const { return accepted_; }
   std::size_t bytes() const { return bytes_; }
-  // The bytes to ask for with a RESERVE; 0 if the lock has come with enough.
+  // Returns the number of bytes that must still be reserved on a shard, or 0 if the lock came with enough
+  // memory.
   std::uint64_t bytes_to_reserve(std::size_t share) const;
-  // The COMMIT of the accepted members, without the attempt, their home slots and their stamps.
+  // Returns the commit record of the accepted transactions. The caller adds the attempt id, and each
+  // transaction's `home_slot` and stamp.
   CommitStep take_commit();
 
  private:
-  // What the accepted members ask of one shard.
-  struct Total {
+  // What the accepted transactions together require of one shard.
+  struct ShardTotals {
     std::size_t work_bytes = 0;
     std::uint64_t growth_bytes = 0;
-    std::uint64_t reply_bytes = 0;  // an estimate
+    std::uint64_t reply_bytes = 0;  // The estimated total size of the replies.
   };
 
   bool is_full() const;
-  // For each member, whether a key that it watches expires between its lock and the time of the group.
+  // Returns, for each transaction, whether a watched key expires between its shard's lock and the time at
+  // which the transactions run.
   std::vector<bool> find_expired_watches() const;
   void accept_with_nil(std::size_t member);
-  // Loads the copies for the first member that needs them. False if no more members are to run.
-  bool may_run(const CopyRun::Means& means, const Clock& clock);
+  // Returns false if no more transactions may run on the key copies. The first call loads the copies.
+  bool may_run_on_copies(const CopyRun::Environment& environment, const Clock& clock);
   void drop_copies(Store& scratch);
-  void decide_member(std::size_t member, const CopyRun::Means& means);
-  // These two return nullopt if the member has to wait for the next group.
+  void decide_member(std::size_t member, const CopyRun::Environment& environment);
+  // These two functions return nullopt if the transaction has to be committed later, under new locks.
   std::optional<std::vector<std::string_view>> find_probe_replies(std::size_t member) const;
   std::optional<std::vector<std::uint64_t>> estimate_replies(std::size_t member) const;
-  bool fits(std::size_t member, const TransactionDecision& decision) const;
-  void accept(std::size_t member, TransactionDecision decision, std::span<const std::uint64_t> reply_bytes);
-  // Adds the member's writes to the sizes that the LOCKs have measured, since later members may return them.
+  bool fits_in_group(std::size_t member, const TransactionDecision& decision) const;
+  void accept_member(std::size_t member, TransactionDecision decision,
+                     std::span<const std::uint64_t> reply_bytes);
+  // Adds the transaction's writes to the key sizes in the LOCK answers, because the replies of later
+  // transactions may contain those keys.
   void grow_measured_keys(std::size_t member, const TransactionDecision& decision);
   TransactionOutcome::Part take_part(std::size_t share);
 
-  std::shared_ptr<const GroupPlan> plan_;  // shared with the attempt, which may end first
+  // Shared with the GroupAttempt, which may be destroyed before this object.
+  std::shared_ptr<const GroupPlan> plan_;
   std::vector<LockGrant> grants_;
   std::vector<Member> members_;
-  std::vector<Total> totals_;
+  std::vector<ShardTotals> shard_totals_;
   std::vector<std::size_t> accepted_;
   std::size_t bytes_max_;
   std::size_t bytes_ = 0;
   GroupWrites writes_;
-  std::size_t last_reader_ = 0;         // no later member depends on `writes_`
-  std::optional<MonoTime> runs_until_;  // nullopt until the copies are loaded
+  // The index of the last transaction that has to be checked against `writes_`.
+  std::size_t last_dependent_member_ = 0;
+  // The time after which no further transaction may start to run on key copies. Nullopt until the copies are
+  // loaded.
+  std::optional<MonoTime> copy_run_deadline_;
   std::string load_error_;
-  KeyCopies* running_ = nullptr;
+  KeyCopies* running_copies_ = nullptr;
   std::size_t running_member_ = 0;
 };
 

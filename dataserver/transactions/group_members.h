@@ -1,8 +1,9 @@
-// GroupMembers: the transactions of one attempt, and what the answers to its steps mean for each of them.
-// Trouble at one shard or slot concerns only the members that name it. They end, or leave the attempt and
-// return to the queue when it is over.
+// GroupMembers holds a group of transactions that share their locks, and applies each answer of a shard to
+// the affected transactions. A problem at one shard or slot affects only the transactions that use that shard
+// or slot. Those transactions either end, or drop out and return to the queue once the rest of the group has
+// finished.
 //
-// Part of a GroupAttempt.
+// Owned by a GroupAttempt.
 #pragma once
 
 #include "dataserver/transactions/group_decision.h"
@@ -11,9 +12,9 @@
 namespace ringhold {
 
 enum class AttemptKind : std::uint8_t {
-  kTry,      // one transaction, which waits for no lock
-  kGroup,    // from the queue; all its shards know groups
-  kInOrder,  // one transaction that names an older shard, and waits for its locks
+  kTry,      // A single transaction that does not wait for any lock.
+  kGroup,    // Transactions from the queue that share their locks. All their shards must support that.
+  kInOrder,  // A single transaction that uses a shard of an older release, and waits for its locks.
 };
 
 struct PlannedTransaction {
@@ -27,48 +28,54 @@ class GroupMembers {
   GroupMembers(TransactionHome& home, AttemptKind kind, std::vector<PlannedTransaction> members);
 
   const std::shared_ptr<const GroupPlan>& plan() const { return plan_; }
-  // In the order of the plan, also those that have left.
-  const std::vector<TransactionPtr>& all() const { return all_; }
-  // Those that still take part, while the attempt is not deciding or committing.
-  std::vector<OpenTransaction*> present() const;
+  // Returns all transactions in the order of the plan, including those that have dropped out.
+  const std::vector<TransactionPtr>& all() const { return transactions_; }
+  // Returns the transactions that have not dropped out. Not meaningful between begin_decision() and
+  // on_committed().
+  std::vector<OpenTransaction*> participants() const;
   bool has_large_copies() const { return has_large_copies_; }
-  std::size_t deferred() const { return deferred_; }
+  std::size_t deferred_count() const { return deferred_count_; }
 
-  // Takes any answer to a LOCK but kTaken.
+  // Handles any answer to a LOCK except kTaken, which means that another transaction holds the lock.
   void on_lock_answer(std::size_t share, const StepAnswer& answer);
-  // `key` is empty if no single shard has too much.
+  // Handles copies that are too large. `key` is the largest key, or empty if only the total of all shards is
+  // too large.
   void on_too_large(std::size_t share, std::string_view key);
-  // Takes the answer to a COPY or a RESERVE.
+  // Handles a failed request to copy keys from a shard or to reserve memory there.
   void on_share_failed(std::size_t share, const StepAnswer& answer);
 
-  // False if nobody is left.
+  // Returns false if all transactions have dropped out.
   bool begin_decision(GroupDecision& decision);
   void end_decision(GroupDecision& decision);
-  // Whether all accepted members can still be committed.
-  bool is_complete(const GroupDecision& decision) const;
+  // Returns true if all transactions that `decision` has accepted can still be committed.
+  bool can_commit_all(const GroupDecision& decision) const;
   CommitStep begin_commit(GroupDecision& decision);
   void on_committed(const Id128& attempt, const StepAnswer& answer);
 
  private:
   using Stage = OpenTransaction::Stage;
-  struct Committed {
+  struct CommittedMember {
     OpenTransaction* member = nullptr;
     bool has_shares = false;
   };
 
-  bool is_present(std::size_t member) const { return all_[member]->stage() == Stage::kInAttempt; }
+  bool is_participating(std::size_t member) const {
+    return transactions_[member]->stage() == Stage::kInAttempt;
+  }
   void on_slots_missing(std::size_t member, const Id128& shard, const StepAnswer& answer);
   void on_step_failed(OpenTransaction& member, const Id128& shard, const StepAnswer& answer);
-  // The member tries again in a group of half the size. If it was alone, it gets the error.
+  // Lets the transaction try again together with half as many others. If it was alone, refuses it with
+  // `error`.
   void split_or_refuse(OpenTransaction& member, std::string_view error);
 
   TransactionHome& home_;
   const AttemptKind kind_;
-  std::vector<TransactionPtr> all_;
+  std::vector<TransactionPtr> transactions_;
   std::shared_ptr<const GroupPlan> plan_;
   bool has_large_copies_ = false;
-  std::size_t deferred_ = 0;
-  std::vector<Committed> committed_;  // in the order of the COMMIT
+  std::size_t deferred_count_ = 0;
+  std::vector<CommittedMember>
+      committed_;  // The transactions in the commit record, in the order of that record.
 };
 
 }  // namespace ringhold

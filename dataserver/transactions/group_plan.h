@@ -1,4 +1,5 @@
-// The plan of a group: the plans of its members, merged into one LOCK for each shard. Pure.
+// Pure functions that merge the plans of several transactions, so that they share one lock on each shard.
+// These transactions are called the members of a group.
 #pragma once
 
 #include <map>
@@ -8,7 +9,8 @@
 
 namespace ringhold {
 
-// A plan with all that it points into. It is shared, because a script that has paused may outlive its sender.
+// A plan together with the bytes that its views point into. It is shared, because a paused script may outlive
+// the sender of the command.
 struct PlannedCommand {
   std::shared_ptr<const std::string> bytes;
   std::vector<std::string_view> args;
@@ -17,16 +19,17 @@ struct PlannedCommand {
 };
 using PlannedCommandPtr = std::shared_ptr<const PlannedCommand>;
 
-// `atomic`: the arguments of an ATOMIC, by encode_arguments. The error is for the client.
+// Plans one transaction. `atomic` holds the arguments of the ATOMIC command that wraps it, encoded by
+// encode_arguments(). On failure, the error's message is the reply for the client.
 Result<PlannedCommandPtr> plan_command(std::shared_ptr<const std::string> atomic, RespVersion resp,
                                        TopologyPtr topology);
 
-// Distinct texts, in the order in which they were first added.
-class DistinctTexts {
+// A set of strings that remembers the order of insertion.
+class DistinctStrings {
  public:
-  // Returns the text's position.
+  // Adds `text` unless it is present, and returns its position.
   std::size_t add(std::string_view text);
-  // SIZE_MAX unless it was added.
+  // Returns SIZE_MAX if `text` has not been added.
   std::size_t position_of(std::string_view text) const;
   const std::vector<std::string>& all() const { return texts_; }
 
@@ -36,40 +39,46 @@ class DistinctTexts {
 };
 
 struct GroupPlan {
+  // What the transactions together need from one shard.
   struct Share {
     Id128 shard;
-    std::vector<std::size_t> members;  // that name the shard
-    std::vector<Slot> slots;           // ascending
+    std::vector<std::size_t> members;  // The indexes of the transactions that use this shard.
+    std::vector<Slot> slots;           // In ascending order.
     bool only_reads = true;
-    std::vector<std::string> watched;   // keys, each followed by its state
-    std::vector<std::size_t> watchers;  // the member of each of these keys
-    DistinctTexts copied;
-    DistinctTexts probes;
-    DistinctTexts measured;
+    std::vector<std::string> watched;   // The watched keys, each followed by its state at the WATCH.
+    std::vector<std::size_t> watchers;  // For each watched key, the index of the transaction that watches it.
+    // The keys that are copied to the coordinator.
+    DistinctStrings copied;
+    // The encoded read commands that the shard answers together with the LOCK.
+    DistinctStrings probes;
+    // The keys whose sizes the shard reports, so that the size of the replies can be estimated.
+    DistinctStrings measured;
   };
-  // A key whose contents a member's part may return.
+  // A key whose contents may appear in a transaction's reply.
   struct ReturnedKey {
-    std::size_t share = 0;     // of the member's plan
-    std::size_t position = 0;  // in `measured`
-    std::size_t elements = 0;  // 0: perhaps all of them
+    std::size_t share = 0;     // The key's shard, as an index into TransactionPlan::shares.
+    std::size_t position = 0;  // An index into `measured`.
+    std::size_t elements = 0;  // How many elements may be returned. 0 means possibly all.
   };
   struct Member {
     PlannedCommandPtr command;
-    std::vector<std::size_t> shares;    // the group's, for each share of its plan
-    std::vector<ReturnedKey> returned;  // not needed in a group of one
+    // For each shard of the transaction's own plan, its index in GroupPlan::shares.
+    std::vector<std::size_t> shares;
+    std::vector<ReturnedKey> returned;  // Left empty if the plan has only one transaction.
   };
 
-  std::vector<Member> members;  // in the order of execution
-  std::vector<Share> shares;    // in the order in which locks are waited for
+  std::vector<Member> members;  // In the order of execution.
+  std::vector<Share> shares;    // In the order in which locks are acquired.
 
   const TransactionPlan& plan_of(std::size_t member) const { return members[member].command->plan; }
-  // What the member asks of that shard. Precondition: it names it.
+  // Returns what the given transaction needs from `shard`. Precondition: the transaction uses that shard.
   const TransactionPlan::Share& share_of(std::size_t member, const Id128& shard) const;
   std::size_t shares_with_copies() const;
+  // Returns true if the coordinator has to run any command itself.
   bool runs_at_home() const;
 };
 
-// Precondition: there is a command, and all were planned with one topology.
+// Precondition: `commands` is not empty, and all commands were planned with the same topology.
 GroupPlan plan_group(const std::vector<PlannedCommandPtr>& commands);
 
 }  // namespace ringhold

@@ -16,12 +16,13 @@ void GroupWrites::add(const TransactionPlan& plan) {
     ++keys_[move->source].taken;
     keys_[move->target].changes |= is_set ? kSetChanged : kPushed;
     if (!is_set) return;
-    moved_.emplace(move->source, move->element);
-    moved_.emplace(move->target, move->element);
+    moved_set_elements_.emplace(move->source, move->element);
+    moved_set_elements_.emplace(move->target, move->element);
     return;
   }
   for (const std::string_view key : plan.written_keys(/*on_copies=*/true)) keys_[key].changes |= kOnCopy;
-  for (const std::string_view key : plan.written_keys(/*on_copies=*/false)) keys_[key].changes |= kByPart;
+  for (const std::string_view key : plan.written_keys(/*on_copies=*/false))
+    keys_[key].changes |= kByShardCommand;
 }
 
 bool GroupWrites::is_changed(std::string_view key, unsigned harmless) const {
@@ -29,31 +30,32 @@ bool GroupWrites::is_changed(std::string_view key, unsigned harmless) const {
   return found != keys_.end() && (found->second.changes & ~harmless) != 0;
 }
 
-// A WATCH behind a write cannot be answered with nil either, because that write may change nothing.
+// A transaction that watches a key which an earlier transaction writes is deferred. It cannot simply be
+// answered with nil, because the earlier write may change nothing.
 bool GroupWrites::conflicts_with(const TransactionPlan& plan) const {
   if (plan.move) return conflicts_with(*plan.move);
   for (const TransactionPlan::Share& share : plan.shares) {
     for (const std::string& key : share.copied) {
-      if (is_changed(key, kOnCopy) && !broken(Bug::kCopyBehindPart)) return true;
+      if (is_changed(key, kOnCopy) && !broken("copy-behind-part")) return true;
     }
     for (std::size_t i = 0; i < share.watched.size(); i += 2) {
-      if (has(share.watched[i]) && !broken(Bug::kWatchBehindWrite)) return true;
+      if (has(share.watched[i]) && !broken("watch-behind-write")) return true;
     }
   }
   return false;
 }
 
-// Only the type of the target matters, and moves of the same type leave that as it is.
+// For the target, only the type matters. Earlier moves of the same type do not change that type.
 bool GroupWrites::conflicts_with(const ElementMove& move) const {
   if (is_changed(move.source, change_of_source(move))) return true;
   if (move.from != ElementMove::From::kSet)
     return is_changed(move.target, kFrontPopped | kBackPopped | kPushed);
-  return is_changed(move.target, kSetChanged) || moved_.contains({move.source, move.element});
+  return is_changed(move.target, kSetChanged) || moved_set_elements_.contains({move.source, move.element});
 }
 
 std::size_t GroupWrites::taken_before(const ElementMove& move) const {
   const auto found = keys_.find(move.source);
-  return found == keys_.end() || broken(Bug::kMovesShareElement) ? 0 : found->second.taken;
+  return found == keys_.end() || broken("moves-share-element") ? 0 : found->second.taken;
 }
 
 }  // namespace ringhold

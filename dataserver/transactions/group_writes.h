@@ -1,5 +1,6 @@
-// GroupWrites: what the members of a group have written so far. Copies, probes and WATCH show the keys as
-// they were at the LOCK, so this says whether they still hold for the next member. Pure.
+// GroupWrites records which keys have been written so far by a group of transactions that share their locks.
+// Copies, reads and WATCH results show the keys as they were at the LOCK. This class says whether that view
+// is still valid for the next transaction.
 #pragma once
 
 #include <map>
@@ -9,28 +10,29 @@
 
 namespace ringhold {
 
-// The plans must outlive it.
+// The added plans must outlive this object.
 class GroupWrites {
  public:
-  // Adds a member that was accepted, and has work for some shard.
+  // Records the writes of a transaction that was accepted and has commands for at least one shard.
   void add(const TransactionPlan& plan);
 
-  // Whether the transaction has to wait for the next group.
+  // Returns true if the transaction depends on a key that has been written, and so has to run later, under
+  // new locks.
   bool conflicts_with(const TransactionPlan& plan) const;
   bool has(std::string_view key) const { return keys_.contains(key); }
-  // The elements that earlier moves have taken from the source.
+  // Returns the number of elements that earlier moves have taken from the move's source.
   std::size_t taken_before(const ElementMove& move) const;
 
  private:
   enum Change : unsigned {
     kOnCopy = 1U << 0U,
-    kByPart = 1U << 1U,
+    kByShardCommand = 1U << 1U,
     kFrontPopped = 1U << 2U,
     kBackPopped = 1U << 3U,
     kPushed = 1U << 4U,
     kSetChanged = 1U << 5U,
   };
-  struct Key {
+  struct KeyChanges {
     unsigned changes = 0;
     std::size_t taken = 0;
   };
@@ -39,8 +41,9 @@ class GroupWrites {
   bool is_changed(std::string_view key, unsigned harmless) const;
   bool conflicts_with(const ElementMove& move) const;
 
-  std::map<std::string_view, Key> keys_;
-  std::set<std::pair<std::string_view, std::string_view>> moved_;  // a set, and an element that came or went
+  std::map<std::string_view, KeyChanges> keys_;
+  // Pairs of a set's key and an element that was moved into or out of that set.
+  std::set<std::pair<std::string_view, std::string_view>> moved_set_elements_;
 };
 
 }  // namespace ringhold

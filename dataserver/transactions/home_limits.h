@@ -1,33 +1,39 @@
-// The limits of a home that follow from its --buffer-memory. They only decide what its leader proposes, and
-// applying reads none of them. So replicas may have different flags.
+// The memory limits of a transaction coordinator, which are derived from --buffer-memory. They only affect
+// what the leader proposes, and applying the log never reads them. So the replicas of a shard may run with
+// different flags.
 #pragma once
 
 #include <algorithm>
 
+#include "common/base/memory_limits.h"
 #include "dataserver/replica/transaction_limits.h"
 
 namespace ringhold {
 
 struct HomeLimits {
-  std::size_t copy_bytes;  // of one attempt
-  std::size_t large_copiers;
-  std::size_t small_copiers;
+  std::size_t copy_bytes;  // The maximum total size of the key copies for one two-phase commit.
+  // How many commits may hold large key copies at a time.
+  std::size_t large_copy_permits;
+  // How many commits may hold small key copies at a time.
+  std::size_t small_copy_permits;
+  // The maximum size of the key copies for transactions that share their locks.
   std::size_t group_copy_bytes;
+  // The maximum size of transactions that share their locks.
   std::size_t group_bytes;
+  // New decisions wait while uncommitted decisions use this many bytes.
   std::size_t decided_bytes;
+  // New decisions wait while committed, unfinished decisions use this many bytes.
   std::size_t outcome_bytes;
 };
 
 inline HomeLimits home_limits_for(std::size_t buffer_bytes) {
-  // As in fit_limits_into(): ordinary commands and a durable shard's largest value must fit.
-  const std::size_t whole = std::max(buffer_bytes, 32 * limits::kMiB);
-  const std::size_t half_or_value = std::max(whole / 2, limits::kReplicaCommandBytesMax + limits::kMiB);
+  const auto [whole, half, half_or_value] = BufferShares(buffer_bytes);
   const std::size_t copy_bytes = std::min(half_or_value, limits::kCopyBytesMax);
   return {.copy_bytes = copy_bytes,
-          .large_copiers = std::min(half_or_value / copy_bytes, limits::kLargeCopiersMax),
-          .small_copiers = std::min(whole / 4 / limits::kSmallCopyBytes, limits::kSmallCopiersMax),
-          .group_copy_bytes = std::min(whole / 8, limits::kGroupCopyBytes),
-          .group_bytes = std::min(whole / 16, limits::kGroupBytesMax),
+          .large_copy_permits = std::min(half_or_value / copy_bytes, limits::kLargeCopiersMax),
+          .small_copy_permits = std::min(whole / 4 / limits::small_copy_bytes, limits::kSmallCopiersMax),
+          .group_copy_bytes = std::min(whole / 8, limits::group_copy_bytes),
+          .group_bytes = std::min(whole / 16, limits::group_bytes_max),
           .decided_bytes = std::min(whole / 4, limits::kDecidedBytesMax),
           .outcome_bytes = std::min(half_or_value, limits::kOutcomeBytesMax)};
 }

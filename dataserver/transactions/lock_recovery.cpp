@@ -12,11 +12,13 @@ void LockRecovery::tick() {
   const UnixMs asks_until = shard_.log_time() - limits::kLockAskAfter.count();
   std::vector<std::shared_ptr<const SlotLock>> old;
   for (const auto& [attempt, lock] : shard_.state().locks().locks()) {
-    // An older topology may not have the home yet, which would look as if that had left.
+    // An older topology may not contain the coordinating shard yet, which would look as if that shard had
+    // left the cluster.
     const bool knows_home = lock->claim.version <= shard_.placement().topology().version();
-    if (lock->time <= asks_until && knows_home && asked_.insert(attempt).second) old.push_back(lock);
+    if (lock->time <= asks_until && knows_home && queried_attempts_.insert(attempt).second)
+      old.push_back(lock);
   }
-  for (const auto& lock : old) ask(*lock);
+  for (const auto& lock : old) ask_coordinator(*lock);
 }
 
 MonoTime LockRecovery::granted_at(const SlotLock& lock) const {
@@ -24,21 +26,21 @@ MonoTime LockRecovery::granted_at(const SlotLock& lock) const {
          std::chrono::milliseconds(std::max<UnixMs>(shard_.log_time() - lock.time, 0));
 }
 
-void LockRecovery::ask(const SlotLock& lock) {
+void LockRecovery::ask_coordinator(const SlotLock& lock) {
   const LockClaim& claim = lock.claim;
   const auto done =
       guard_.wrap([this, attempt = claim.attempt, since = granted_at(lock)](const StepAnswer& answer) {
-        if (answer.verdict != StepVerdict::kUnknown) return void(asked_.erase(attempt));
+        if (answer.verdict != StepVerdict::kUnknown) return void(queried_attempts_.erase(attempt));
         shard_.locks().end_long_work(attempt);
-        steps_.retry_later(guard_.wrap([this, attempt] { asked_.erase(attempt); }), since);
+        steps_.retry_later(guard_.wrap([this, attempt] { queried_attempts_.erase(attempt); }), since);
       });
   const auto answered = [this, attempt = claim.attempt, home = claim.home, done](const StepAnswer& answer) {
     if (answer.verdict != StepVerdict::kDone) return done(answer);
-    // A leader that has failed leaves many such attempts, and each would keep the slot for kLockAskAfter.
-    if (!broken(Bug::kDeadLocksGranted)) participant_.return_waiting_locks(home);
+    // A failed leader may leave many waiting LOCKs behind, and each would hold the slot for kLockAskAfter.
+    if (!broken("dead-locks-granted")) participant_.return_waiting_locks(home);
     steps_.send(shard_.served_shard(), StepKind::kUnlock, encode_step(UnlockStep{.attempt = attempt}), done);
   };
-  steps_.send(steps_.present_shard(claim.home, claim.home_slot), StepKind::kAsk,
+  steps_.send(steps_.shard_or_successor(claim.home, claim.home_slot), StepKind::kAsk,
               encode_step(AskStep{claim.attempt}), guard_.wrap(answered));
 }
 

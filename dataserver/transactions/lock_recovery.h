@@ -1,5 +1,6 @@
-// LockRecovery: ends the locks of this shard whose attempts are over, because their home has changed its
-// leader, or its UNLOCK was lost. Only the home knows that, so a lock stays for as long as its home is down.
+// LockRecovery releases the locks on this shard that a transaction has left behind. That happens if the
+// coordinating shard has changed its leader, or if an UNLOCK was lost. Only the coordinating shard knows
+// whether the transaction is over, so a lock stays in place for as long as that shard is down.
 #pragma once
 
 #include <set>
@@ -15,19 +16,20 @@ class LockRecovery {
   LockRecovery(const World& world, LocalShard& shard, StepSender& steps, Participant& participant)
       : world_(world), shard_(shard), steps_(steps), participant_(participant) {}
 
-  // Every limits::kHousekeepingInterval, and when the leader has changed.
+  // Call this every limits::kHousekeepingInterval, and when the leader has changed.
   void tick();
   void report_waits(WaitReport& waits) const;
 
  private:
-  void ask(const SlotLock& lock);
+  void ask_coordinator(const SlotLock& lock);
   MonoTime granted_at(const SlotLock& lock) const;
 
   World world_;
   LocalShard& shard_;
   StepSender& steps_;
   Participant& participant_;
-  std::set<Id128> asked_;  // attempts, until the answer has been acted on
+  // The ids of the locks about which a coordinator has been asked, until its answer has been acted on.
+  std::set<Id128> queried_attempts_;
   Guard guard_;
 };
 

@@ -11,9 +11,10 @@ namespace {
 
 constexpr std::string_view kSlotsWereBusy = "CLUSTERDOWN its slots were busy; the command was not executed";
 
-// What the log keeps under a proxy's stamp that was sent back. A script can return any error after its
-// writes, but it does not know its stamp.
-std::string record_of_sending_back(const Stamp& stamp) {
+// Returns the reply that the log records under a proxy's stamp when the transaction is returned to the proxy
+// unexecuted. The text contains the stamp so that it cannot be forged: a script can return any error after
+// its writes, but does not know its stamp.
+std::string sent_back_marker(const Stamp& stamp) {
   return encode_error(
       fmt::format("CLUSTERDOWN the slots of request {:x}.{} were busy; the command was not executed",
                   stamp.session, stamp.sequence));
@@ -30,22 +31,23 @@ OpenTransaction::OpenTransaction(TransactionHome& home, const Call& call, Atomic
       slots_(named_slots(*call.row, call.args)),
       resp_(call.resp),
       stamp_(call.row->is_read_only() ? Stamp() : *call.stamp),
-      is_clients_stamp_(stamp_.sharing == StampSharing::kSame),
+      is_stamp_from_client_(stamp_.sharing == StampSharing::kSame),
       home_slot_(slot_of(call.args[1])),
       term_(shard_.serving_term()),
-      came_at_(home.world.clock.turn_time()),
-      waited_(std::min<std::uint64_t>(sender.waited_ms, UINT32_MAX)),
-      place_(came_at_ - waited_),
-      until_(sender.until),
-      ended_(std::move(ended)) {
+      arrived_at_(home.world.clock.turn_time()),
+      earlier_wait_(std::min<std::uint64_t>(sender.waited_ms, UINT32_MAX)),
+      queue_time_(arrived_at_ - earlier_wait_),
+      deadline_(sender.until),
+      on_ended_(std::move(ended)) {
   stamp_.sharing = StampSharing::kNone;
-  // It cannot get more time, so it has a head start of all that the others can get.
-  if (!sender.may_return) place_ -= extra_time_after_queue(UINT64_MAX);
+  // This sender cannot resend the command with a new deadline. To make up for that, it moves ahead in the
+  // queue by the most extra time that other senders can get.
+  if (!sender.may_be_sent_back) queue_time_ -= extra_time_after_queue(UINT64_MAX);
   senders_.push_back(std::move(sender));
 }
 
 void OpenTransaction::join(AtomicSender sender) {
-  until_ = std::max(until_, sender.until);
+  deadline_ = std::max(deadline_, sender.until);
   senders_.push_back(std::move(sender));
 }
 
@@ -61,8 +63,8 @@ const std::vector<Id128>& OpenTransaction::shards() {
   return shards_;
 }
 
-// It is never committed once its leader has stopped serving the home slot. So a later leader or owner knows
-// that it is over.
+// A transaction is never committed after this leader has stopped serving `home_slot_`. So a later leader or
+// owner of the slot can be sure that the transaction is over.
 bool OpenTransaction::is_at_home() const {
   return term_ != 0 && shard_.serving_term() == term_ && shard_.leads() &&
          shard_.placement().ownership().owns(home_slot_) &&
@@ -71,7 +73,7 @@ bool OpenTransaction::is_at_home() const {
 
 // --- time ---
 
-bool OpenTransaction::names_silent_shard() {
+bool OpenTransaction::uses_silent_shard() {
   return home_.watch.has_silent() &&
          std::ranges::any_of(shards(), [this](const Id128& shard) { return home_.watch.is_silent(shard); });
 }
@@ -90,73 +92,75 @@ void OpenTransaction::pause_for(std::span<const Slot> missing) {
   pause("a slot was still moving, or locked by a shard that does not answer");
 }
 
-// The one that has lasted longest.
+// Returns the obstacle that has lasted longest.
 OpenTransaction::Obstacle OpenTransaction::obstacle() {
   Obstacle oldest;
   if (home_.world.clock.turn_time() < obstacle_until_) oldest = last_obstacle_;
   if (!home_.watch.has_silent()) return oldest;
   for (const Id128& shard : shards()) {
-    const MonoTime since = std::max(home_.watch.silent_since(shard), came_at_);
-    if (since < oldest.since) oldest = {home_.steps.why_not_locked(shard), since};
+    const MonoTime since = std::max(home_.watch.silent_since(shard), arrived_at_);
+    if (since < oldest.since) oldest = {home_.steps.lock_timeout_reason(shard), since};
   }
   return oldest;
 }
 
-// Early, because a committed transaction cannot be sent back: it would get UNCERTAIN at its deadline.
-MonoTime OpenTransaction::sent_back_at() const {
-  const MonoTime::duration time = until_ - came_at_;
+// Returns when to return the transaction to the proxy, which resends it with a new deadline. That is well
+// before the current deadline, because a committed transaction cannot be returned, and would get UNCERTAIN at
+// its deadline.
+MonoTime OpenTransaction::send_back_time() const {
+  const MonoTime::duration time = deadline_ - arrived_at_;
   if (stage_ == Stage::kInAttempt)
-    return history_.copies == AttemptHistory::Copies::kSmall ? came_at_ + time / 2 : until_;
-  if (has_returned()) return came_at_ + time / 3;
+    return history_.copies == AttemptHistory::Copies::kSmall ? arrived_at_ + time / 2 : deadline_;
+  if (has_been_sent_back()) return arrived_at_ + time / 3;
   // The transaction may have used most of its deadline before it arrived.
   const auto needed = std::min<MonoTime::duration>(3 * home_.group_time, shard_.locks().deadline() / 2);
-  return std::min(came_at_ + time / 3, until_ - needed);
+  return std::min(arrived_at_ + time / 3, deadline_ - needed);
 }
 
 void OpenTransaction::check() {
   if (stage_ >= Stage::kDeciding) return;
-  if (!is_at_home()) return end_elsewhere();
+  if (!is_at_home()) return end_with_redirect();
   if (is_in_long_work_ && stage_ == Stage::kInAttempt) return;
   const MonoTime now = home_.world.clock.turn_time();
   const Obstacle met = obstacle();
-  // An obstacle that has come late has not had its whole deadline yet.
-  const bool is_recent = met.since > came_at_ + (until_ - came_at_) / 4;
-  // A shard is also silent during a long batch of short scripts.
-  const bool may_be_overload = now - first_came_at() < shard_.locks().overload_grace();
-  if (senders_.back().may_return && (is_recent || may_be_overload)) {
-    if (now >= sent_back_at()) send_back();
+  // An obstacle that appeared late has not lasted for a whole deadline yet.
+  const bool is_recent = met.since > arrived_at_ + (deadline_ - arrived_at_) / 4;
+  // A shard that does not answer may only be overloaded, for example by a long batch of short scripts.
+  const bool may_be_overload = now - first_arrived_at() < shard_.locks().overload_grace();
+  if (senders_.back().may_be_sent_back && (is_recent || may_be_overload)) {
+    if (now >= send_back_time()) send_back();
   } else if (met.why.empty()) {
-    if (now >= until_) refuse(kSlotsWereBusy);
-  } else if (now >= until_ || now - met.since >= shard_.locks().deadline()) {
+    if (now >= deadline_) refuse(kSlotsWereBusy);
+  } else if (now >= deadline_ || now - met.since >= shard_.locks().deadline()) {
     refuse(fmt::format("CLUSTERDOWN {}; the command was not executed", met.why));
   }
 }
 
-// --- before an attempt ---
+// --- before locking ---
 
-bool OpenTransaction::joins_earlier_copy() {
+bool OpenTransaction::try_join_duplicate() {
   const SlotLocks& locks = shard_.state().locks();
-  const TransactionOutcome* earlier = broken(Bug::kCommitIgnoresStamp) ? nullptr : locks.outcome_with(stamp_);
+  const TransactionOutcome* earlier = broken("commit-ignores-stamp") ? nullptr : locks.outcome_with(stamp_);
   if (earlier == nullptr || !is_at_home()) return false;
   locks.is_in_log(earlier->attempt) ? complete(earlier->attempt, *earlier->member_with(stamp_))
                                     : pause("an earlier copy of it is being committed");
   return true;
 }
 
-bool OpenTransaction::may_go_on() {
-  if (joins_earlier_copy()) return false;
+bool OpenTransaction::may_proceed() {
+  if (try_join_duplicate()) return false;
   const ReplyRecords& records = shard_.state().records();
   const UnixMs now =
       is_in_long_work_ ? stamp_.deadline : std::max(shard_.log_time(), shard_.state().moves().stamps_from());
-  std::string_view why = is_clients_stamp_ ? why_stamp_is_refused(records, stamp_, now) : "";
-  if (stamp_.session != 0 && !records.is_new(stamp_, now) && !broken(Bug::kCommitIgnoresStamp))
+  std::string_view why = is_stamp_from_client_ ? why_stamp_is_refused(records, stamp_, now) : "";
+  if (stamp_.session != 0 && !records.is_new(stamp_, now) && !broken("commit-ignores-stamp"))
     why = "CLUSTERDOWN the command has reached its shard too late, and was not executed";
   why.empty() ? check() : refuse(why);
   return is_open();
 }
 
 PlannedCommandPtr OpenTransaction::prepare() {
-  if (!may_go_on()) return nullptr;
+  if (!may_proceed()) return nullptr;
   if (shard_.state().locks().outcome_bytes() >= home_.max.outcome_bytes) {
     pause("too many committed transactions wait for other shards");
     return nullptr;
@@ -168,26 +172,28 @@ PlannedCommandPtr OpenTransaction::prepare() {
   return nullptr;
 }
 
-// --- ends ---
+// --- ending the transaction ---
 
 void OpenTransaction::refuse(std::string_view error) {
-  conclude(encode_error(error), /*is_refusal=*/true);
+  end_without_writes(encode_error(error), /*is_refusal=*/true);
 }
 
-// It is kept: the change may be that of an earlier copy of this command.
+// The nil reply is recorded under the stamp, because an earlier duplicate of this command may be what changed
+// the watched key.
 void OpenTransaction::answer_nil() {
-  conclude(std::string(timeout_reply(resp_)), /*is_refusal=*/false);
+  end_without_writes(std::string(timeout_reply(resp_)), /*is_refusal=*/false);
 }
 
-// A proxy will use a new stamp. So the error is kept under the old one, and a late copy is not executed.
+// A proxy resends the command with a new stamp. The error is recorded under the old stamp, so that a late
+// duplicate is not executed.
 void OpenTransaction::send_back() {
   status_ = ReplyStatus::kQueued;
-  conclude(is_clients_stamp_ ? encode_error(kSlotsWereBusy) : record_of_sending_back(stamp_),
-           /*is_refusal=*/is_clients_stamp_);
+  end_without_writes(is_stamp_from_client_ ? encode_error(kSlotsWereBusy) : sent_back_marker(stamp_),
+                     /*is_refusal=*/is_stamp_from_client_);
 }
 
-void OpenTransaction::conclude(std::string reply, bool is_refusal) {
-  if (!is_at_home()) return end_elsewhere();
+void OpenTransaction::end_without_writes(std::string reply, bool is_refusal) {
+  if (!is_at_home()) return end_with_redirect();
   CommitStep step{.is_refusal = is_refusal};
   TransactionOutcome::Member& logged = step.outcome.members.emplace_back();
   logged.reply_shape = std::move(reply);
@@ -204,13 +210,13 @@ void OpenTransaction::begin_commit(TransactionOutcome::Member& logged, std::vect
   if (is_in_long_work_ && stamp_.session != 0)
     logged.stamp.deadline =
         std::max(stamp_.deadline, shard_.clock().fresh() + limits::kPartReplyTime.count());
-  logged.is_clients_stamp = is_clients_stamp_;
+  logged.is_clients_stamp = is_stamp_from_client_;
   if (!logged.shares.empty()) return;
   reply_ = std::exchange(logged.reply_shape, {});
   if (stamp_.session != 0 && reply_.size() <= ReplyRecords::reply_kept_max()) logged.reply_shape = reply_;
 }
 
-// Messages count only with the COMMIT that they were made for.
+// The Pub/Sub messages are published only with the COMMIT of the decision that produced them.
 void OpenTransaction::complete(const Id128& attempt, std::size_t member) {
   if (stage_ != Stage::kCommitting) messages_.clear();
   for (AtomicSender& sender : senders_) sender.is_in_long_work = is_in_long_work_;
@@ -224,7 +230,7 @@ void OpenTransaction::on_committed(const StepAnswer& answer) {
       if (!messages_.empty()) shard_.observers().notify(&ShardObserver::on_messages, messages_);
       return end(status_, reply_);
     case StepVerdict::kRepeated: {
-      const bool was_sent_back = !is_clients_stamp_ && answer.text == record_of_sending_back(stamp_);
+      const bool was_sent_back = !is_stamp_from_client_ && answer.text == sent_back_marker(stamp_);
       return end(was_sent_back ? ReplyStatus::kQueued : ReplyStatus::kDone, answer.text);
     }
     case StepVerdict::kTooLate:
@@ -232,23 +238,23 @@ void OpenTransaction::on_committed(const StepAnswer& answer) {
     case StepVerdict::kNotServed:
       return end(ReplyStatus::kNotOwner);
     default:
-      // This or an earlier copy may have been committed. The sender asks again with the same stamp.
+      // This command or an earlier duplicate may have been committed. The sender retries with the same stamp.
       return end(ReplyStatus::kNotLeader);
   }
 }
 
-void OpenTransaction::end_elsewhere() {
+void OpenTransaction::end_with_redirect() {
   end(shard_.serving_term() == term_ ? ReplyStatus::kNotOwner : ReplyStatus::kNotLeader);
 }
 
 void OpenTransaction::end(ReplyStatus status, std::string_view reply) {
   stage_ = Stage::kEnded;
-  ended_();
+  on_ended_();
   for (const AtomicSender& sender : std::exchange(senders_, {})) {
     if (status != ReplyStatus::kQueued) {
       sender.done(status, reply);
     } else {
-      sender.may_return ? sender.done(status, {}) : sender.done(ReplyStatus::kDone, reply);
+      sender.may_be_sent_back ? sender.done(status, {}) : sender.done(ReplyStatus::kDone, reply);
     }
   }
 }

@@ -16,24 +16,25 @@ void Participant::handle(StepKind kind, std::string_view body, StepAnswered answ
   } else if (kind == StepKind::kUnlock) {
     if (const auto step = decode_step<UnlockStep>(body)) return unlock(*step, body, std::move(answered));
   } else if (kind == StepKind::kReserve) {
-    if (const auto step = decode_step<ReserveStep>(body)) return room_.reserve(*step, std::move(answered));
+    if (const auto step = decode_step<ReserveStep>(body))
+      return write_reservations_.reserve(*step, std::move(answered));
   } else if (kind == StepKind::kCopy) {
     if (auto step = decode_step<CopyStep>(body)) return copies_.copy(std::move(*step), std::move(answered));
   } else if (kind == StepKind::kAsk) {
-    if (const auto step = decode_step<AskStep>(body)) return ask(*step, std::move(answered));
+    if (const auto step = decode_step<AskStep>(body)) return answer_ask(*step, std::move(answered));
   }
   log_.answer_later(std::move(answered),
-                    {.text = "ERR malformed step of a transaction", .failure = StepFailure::kLasting});
+                    {.text = "ERR malformed step of a transaction", .failure = StepFailure::kPermanent});
 }
 
 // --- LOCK ---
 
 void Participant::lock(LockRequest request, StepAnswered answered) {
   const Id128 attempt = request.step.claim.attempt;
-  const auto [place, is_new] = open_.try_emplace(attempt);
+  const auto [place, is_new] = pending_locks_.try_emplace(attempt);
   place->second.senders.push_back(std::move(answered));
   if (!is_new) return;
-  OpenLock& open = place->second;
+  PendingLock& open = place->second;
   open.arrived_at = world_.clock.now();
   open.request = std::move(request);
   open.slots = open.request.step.claim.slots;
@@ -41,16 +42,17 @@ void Participant::lock(LockRequest request, StepAnswered answered) {
   if (open.slots.empty() || shard_.state().locks().locks().contains(attempt) ||
       !shard_.locks().blocks_lock(open.slots))
     return submit_lock(attempt);
-  // Waiting LOCKs may fill an eighth of --buffer-memory. Beyond that, their homes try again later.
-  if (open.request.wait_ms == 0 || counted_bytes_ > world_.network.memory().limit() / 8)
+  // Waiting LOCKs may fill an eighth of --buffer-memory. Beyond that, their coordinators have to try again
+  // later.
+  if (open.request.wait_ms == 0 || waiting_lock_bytes_ > world_.network.memory().limit() / 8)
     return end_lock(attempt, {StepVerdict::kTaken});
   wait_in_line(open);
 }
 
-void Participant::wait_in_line(OpenLock& open) {
+void Participant::wait_in_line(PendingLock& open) {
   const LockRequest& request = open.request;
-  open.counted_bytes = encode_step(request).size() + LockGate::kWaiterBytes;
-  reserved_.resize(counted_bytes_ += open.counted_bytes);
+  open.charged_bytes = encode_step(request).size() + LockGate::kWaiterBytes;
+  reserved_memory_.resize(waiting_lock_bytes_ += open.charged_bytes);
   const auto go = [this, attempt = request.step.claim.attempt,
                    is_for_group = request.is_for_group](bool is_late) {
     if (!is_late || !shard_.leads()) return submit_lock(attempt);
@@ -60,12 +62,12 @@ void Participant::wait_in_line(OpenLock& open) {
   const std::chrono::milliseconds wait(
       std::min<std::uint64_t>(request.wait_ms, limits::kPartReplyTime.count()));
   open.ticket = shard_.locks().add({.slots = open.slots,
-                                    .is_patient = request.is_for_group,
+                                    .waits_for_stuck_locks = request.is_for_group,
                                     .until = world_.clock.turn_time() + wait,
                                     .go = guard_.wrap(go)});
 }
 
-bool Participant::leave_out_slots(OpenLock& open) {
+bool Participant::leave_out_slots(PendingLock& open) {
   SlotSet abandoned;
   for (const auto& [attempt, held] : shard_.state().locks().locks()) {
     const LockClaim& claim = held->claim;
@@ -78,10 +80,11 @@ bool Participant::leave_out_slots(OpenLock& open) {
   return abandoned.any();
 }
 
-// Earlier waiters may be held up by an abandoned lock, too, so a group passes them.
+// Earlier waiters may also be held up by an abandoned lock, so a LOCK for several transactions is allowed to
+// overtake them.
 void Participant::tick() {
   bool has_waiting_group = false;
-  for (auto& [attempt, open] : open_) {
+  for (auto& [attempt, open] : pending_locks_) {
     if (open.is_submitted || !open.request.is_for_group) continue;
     has_waiting_group = true;
     if (leave_out_slots(open)) shard_.locks().narrow(open.ticket, open.slots);
@@ -89,25 +92,25 @@ void Participant::tick() {
   if (has_waiting_group) {
     for (const auto& [attempt, held] : shard_.state().locks().locks()) watch_.expect_answer(held->claim.home);
   }
-  room_.tick();
+  write_reservations_.tick();
   copies_.drop_ended();
 }
 
 void Participant::return_waiting_locks(const Id128& home) {
-  for (auto next = open_.begin(); next != open_.end();) {
+  for (auto next = pending_locks_.begin(); next != pending_locks_.end();) {
     const auto& [attempt, open] = *next++;
-    if (open.request.step.claim.home == home) return_if_waiting(attempt);
+    if (open.request.step.claim.home == home) reject_if_waiting(attempt);
   }
 }
 
-void Participant::return_if_waiting(Id128 attempt) {
-  const auto found = open_.find(attempt);
-  if (found == open_.end() || found->second.is_submitted) return;
+void Participant::reject_if_waiting(Id128 attempt) {
+  const auto found = pending_locks_.find(attempt);
+  if (found == pending_locks_.end() || found->second.is_submitted) return;
   shard_.locks().remove(found->second.ticket);
   end_lock(attempt, {StepVerdict::kTaken});
 }
 
-std::string_view Participant::why_refused(const LockStep& step) {
+std::string_view Participant::refusal_reason(const LockStep& step) {
   if (shard_.state().level() < kLevelOfLocks) return kCrossSlotUntilUpgrade;
   if (const std::string_view why = why_disk_refuses(shard_.disk_room(), !step.only_reads); !why.empty())
     return why;
@@ -118,10 +121,10 @@ std::string_view Participant::why_refused(const LockStep& step) {
 }
 
 void Participant::submit_lock(const Id128& attempt) {
-  OpenLock& open = open_.at(attempt);
+  PendingLock& open = pending_locks_.at(attempt);
   if (shard_.serving_term() == 0) return end_lock(attempt, {});
   const bool is_for_group = open.request.is_for_group;
-  // An answer of an earlier level could not name missing slots and changed keys.
+  // At an earlier level, the answer has no fields for missing slots and changed keys.
   if (is_for_group && shard_.state().level() < kLevelOfGroups)
     return end_lock(attempt, {StepVerdict::kTaken});
   const auto moved =
@@ -131,17 +134,19 @@ void Participant::submit_lock(const Id128& attempt) {
     add_missing_slots(open.request, {}, answer);
     return end_lock(attempt, std::move(answer));
   }
-  if (const std::string_view why = why_refused(open.request.step); !why.empty())
+  if (const std::string_view why = refusal_reason(open.request.step); !why.empty())
     return end_lock(attempt, {.verdict = StepVerdict::kRefused, .text = std::string(why)});
   open.is_submitted = true;
   LockStep step = open.request.step;
   step.claim.slots = open.slots;
-  if (is_for_group) step.watched.clear();  // they are compared once the lock is held
+  // If transactions share the lock, their watched keys are compared once the lock is held.
+  if (is_for_group) step.watched.clear();
   shard_.locks().begin_lock(open.slots);
-  // A hot slot is open only between two groups.
+  // Evict now, because keys of locked slots cannot be evicted, and a busy slot is unlocked only briefly
+  // between two locks.
   if (is_for_group && !shard_.work().is_busy() && shard_.memory().needs_eviction()) shard_.evict();
   log_.submit(StepKind::kLock, encode_step(step), 0, guard_.wrap([this, attempt](StepAnswer answer) {
-    const OpenLock& logged = open_.at(attempt);
+    const PendingLock& logged = pending_locks_.at(attempt);
     shard_.locks().end_lock(logged.slots);
     if (answer.verdict == StepVerdict::kDone) add_to_grant(logged.request, answer);
     add_times(logged, answer);
@@ -151,9 +156,9 @@ void Participant::submit_lock(const Id128& attempt) {
 
 void Participant::end_lock(const Id128& attempt, StepAnswer answer) {
   answer.level = shard_.state().level();
-  reserved_.resize(counted_bytes_ -= open_.at(attempt).counted_bytes);
-  std::vector<StepAnswered> senders = std::move(open_.extract(attempt).mapped().senders);
-  // Only the last one is still there.
+  reserved_memory_.resize(waiting_lock_bytes_ -= pending_locks_.at(attempt).charged_bytes);
+  std::vector<StepAnswered> senders = std::move(pending_locks_.extract(attempt).mapped().senders);
+  // Only the most recent sender is still waiting for the answer.
   log_.answer_later(std::move(senders.back()), std::move(answer));
   senders.pop_back();
   for (StepAnswered& earlier : senders) log_.answer_later(std::move(earlier), {});
@@ -171,29 +176,31 @@ void Participant::add_to_grant(const LockRequest& request, StepAnswer& grant) {
   const SlotLocks::Locks& locks = shard_.state().locks().locks();
   const auto held = locks.find(request.step.claim.attempt);
   if (held == locks.end() || held->second->token != grant.token) return void(grant = {});
-  // The lock may come from an earlier copy of this LOCK, which has left out other slots.
+  // The lock may have been granted to an earlier duplicate of this LOCK, which left out different slots.
   add_missing_slots(request, held->second->claim.slots, grant);
   grant.is_full = shard_.memory().is_full();
-  const std::uint64_t ceiling = shard_.memory().bound().ceiling();
-  // Earlier groups may have filled the memory just now. RESERVE waits until it has been freed.
+  const std::uint64_t ceiling = shard_.memory().bound().ceiling(shard_.store());
+  // Earlier transactions may have just filled the memory. A RESERVE request will wait until eviction has
+  // freed it.
   const bool will_evict = request.is_for_group && shard_.memory().needs_eviction();
   const std::uint64_t used = will_evict ? shard_.memory().bytes_max() : shard_.store().live_bytes();
   grant.room_bytes = ceiling == 0 ? UINT64_MAX : ceiling - std::min(ceiling, used);
-  grant.reserved_bytes = room_.room_of_new_lock();
+  grant.reserved_bytes = write_reservations_.bytes_granted_to_new_lock();
   grant.step_bytes_max = world_.network.memory().message_bytes_max();
-  // Other groups need room, too, and the home can only estimate the replies.
-  const std::size_t reply_room =
-      std::min(shard_.state().locks().reply_room(), world_.network.memory().limit());
-  grant.reply_room_bytes = std::max(reply_room / 16, limits::kGroupRepliesBytesMin);
+  // A lock that several transactions share gets only a fraction of the memory for replies, because other
+  // locks need memory too, and the coordinator can only estimate the size of the replies.
+  const std::size_t free_reply_bytes =
+      std::min(shard_.state().locks().free_reply_bytes(), world_.network.memory().limit());
+  grant.reply_room_bytes = std::max(free_reply_bytes / 16, limits::kGroupRepliesBytesMin);
   reader_.read(request, grant);
 }
 
-void Participant::add_times(const OpenLock& lock, StepAnswer& grant) {
+void Participant::add_times(const PendingLock& lock, StepAnswer& grant) {
   const MonoTime now = world_.clock.now();
   const auto ms_since = [now](MonoTime time) {
     return std::chrono::floor<std::chrono::milliseconds>(now - time).count();
   };
-  // A cache's time stands still during a turn.
+  // A cache's clock does not advance during an event-loop turn, so add the time that has passed in this turn.
   const UnixMs time = shard_.clock().at(now) + (shard_.is_durable() ? 0 : ms_since(world_.clock.turn_time()));
   grant.answered_after_ms = static_cast<std::uint64_t>(std::max<UnixMs>(time - grant.lock_time, 0));
   grant.took_ms = static_cast<std::uint64_t>(ms_since(lock.arrived_at));
@@ -202,10 +209,10 @@ void Participant::add_times(const OpenLock& lock, StepAnswer& grant) {
 // --- UNLOCK ---
 
 void Participant::unlock(const UnlockStep& step, std::string_view body, StepAnswered answered) {
-  return_if_waiting(step.attempt);
+  reject_if_waiting(step.attempt);
   log_.submit(StepKind::kUnlock, std::string(body), step.not_before,
               guard_.wrap([this, attempt = step.attempt, answered = std::move(answered)](StepAnswer answer) {
-                room_.release(attempt);
+                write_reservations_.release(attempt);
                 copies_.drop_ended();
                 if (answered) answered(std::move(answer));
               }));
@@ -213,13 +220,14 @@ void Participant::unlock(const UnlockStep& step, std::string_view body, StepAnsw
 
 // --- ASK ---
 
-// An attempt that is not running here submits no COMMIT any more. The log shows whether one has come before,
-// and that this server still leads.
-void Participant::ask(const AskStep& step, StepAnswered answered) {
+// Answers whether a two-phase commit is over. If it is not running on this server, it will never submit a
+// COMMIT. Logging the question reveals whether a COMMIT was submitted earlier, and proves that this server is
+// still the leader.
+void Participant::answer_ask(const AskStep& step, StepAnswered answered) {
   if (step.attempt.is_none()) return log_.answer_later(std::move(answered), answer_to_poll());
   const bool has_outcome =
-      shard_.state().locks().outcomes().contains(step.attempt) && !broken(Bug::kAskOverlooksOutcome);
-  if (running_.contains(step.attempt) || has_outcome)
+      shard_.state().locks().outcomes().contains(step.attempt) && !broken("ask-overlooks-outcome");
+  if (running_attempts_.contains(step.attempt) || has_outcome)
     return log_.answer_later(std::move(answered), {StepVerdict::kTaken});
   log_.submit(StepKind::kAsk, encode_step(step), 0, std::move(answered));
 }

@@ -1,6 +1,7 @@
-// ShardWatch: what this leader has learnt about shards from their answers to steps: their levels, and which
-// of them are silent. A shard that owes an answer is polled, and its leader replies without the log. So a
-// slow disk or a LOCK that waits in line is not taken for silence. No result of a transaction depends on it.
+// ShardWatch tracks what a transaction coordinator has learnt about other shards from their answers: their
+// levels, and which shards are silent, meaning that they have stopped answering. A shard that owes an answer
+// is polled, and its leader replies to the poll without using the log. So a slow disk or a LOCK that waits in
+// line is not mistaken for silence. This information affects only timing, never the result of a transaction.
 //
 // Owned by the Coordinator.
 #pragma once
@@ -16,50 +17,54 @@ namespace ringhold {
 class ShardWatch {
  public:
   struct Hooks {
-    std::function<void(const Id128& shard, StepAnswered answered)> poll;  // sends one, by way of track()
-    std::function<void()> changed;                                        // a silence has begun or ended
+    // Sends a poll. The poll must pass through track(), like any other request.
+    std::function<void(const Id128& shard, StepAnswered answered)> poll;
+    std::function<void()> changed;  // Called when a shard stops answering, or answers again.
   };
 
   ShardWatch(const World& world, LocalShard& shard, Hooks hooks)
       : world_(world), shard_(shard), hooks_(std::move(hooks)) {}
 
-  // Call it for each step that is sent, and use the result in place of `answered`, which may be empty.
+  // Call this for each request that is sent to a shard, and use the result in place of `answered`. `answered`
+  // may be empty.
   StepAnswered track(const Id128& shard, StepAnswered answered);
-  // Has the shard polled unless it answers some step soon.
+  // Causes the shard to be polled unless it answers some request soon.
   void expect_answer(const Id128& shard);
-  bool has_silent() const { return !silent_.empty(); }
-  bool is_silent(const Id128& shard) const { return silent_.contains(shard); }
-  // When it was found silent; MonoTime::max() if it is not.
+  bool has_silent() const { return !silent_since_.empty(); }
+  bool is_silent(const Id128& shard) const { return silent_since_.contains(shard); }
+  // Returns when the shard was found to have stopped answering, or MonoTime::max() if it answers.
   MonoTime silent_since(const Id128& shard) const;
 
-  // Takes the answer to a LOCK or a poll.
+  // Records the level from the answer to a LOCK or a poll.
   void record_level(const Id128& shard, const StepAnswer& answer);
-  // Nullopt until it has answered.
-  std::optional<bool> knows_groups(const Id128& shard) const;
+  // Returns whether the shard's level lets several transactions share a lock, or nullopt if the shard has not
+  // answered yet.
+  std::optional<bool> supports_groups(const Id128& shard) const;
 
  private:
-  // Its times are by Clock::listening_time.
-  struct Watched {
-    std::size_t open_steps = 0;
-    std::optional<MonoTime> quiet_since;    // nullopt: it owes no answer
-    std::optional<MonoTime> doubted_since;  // the first poll since then
+  // All times are measured with Clock::listening_time().
+  struct WatchedShard {
+    std::size_t unanswered_steps = 0;
+    // Since when the shard has owed an answer, or nullopt if it owes none.
+    std::optional<MonoTime> quiet_since;
+    std::optional<MonoTime> first_polled_at;  // The time of the first poll after `quiet_since`.
     MonoTime polled_at{};
-    bool has_open_poll = false;
+    bool has_unanswered_poll = false;
     MonoTime::duration round_trip{};
-    std::optional<bool> knows_groups;
+    std::optional<bool> supports_groups;
   };
 
   void on_answer(const Id128& shard, const StepAnswer& answer, MonoTime sent_at);
-  void end_doubt(const Id128& shard, Watched& watched);
+  void mark_responsive(const Id128& shard, WatchedShard& watched);
   void tick();
-  void check(const Id128& shard, Watched& watched);
+  void check(const Id128& shard, WatchedShard& watched);
 
   World world_;
   LocalShard& shard_;
   const Hooks hooks_;
-  std::map<Id128, Watched> shards_;
-  std::map<Id128, MonoTime> silent_;
-  std::unique_ptr<Timer> timer_;  // made when it is first needed
+  std::map<Id128, WatchedShard> shards_;
+  std::map<Id128, MonoTime> silent_since_;
+  std::unique_ptr<Timer> poll_timer_;  // Created on first use.
 };
 
 }  // namespace ringhold

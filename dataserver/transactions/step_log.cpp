@@ -53,11 +53,13 @@ void StepLog::answer_later(StepAnswered answered, StepAnswer answer) {
       });
 }
 
-// Only if another shard's clock is ahead of this one's. An acknowledgement for no archive does nothing else,
-// and archivers of earlier releases understand it.
+// Advances the log's timestamp to `time`, which is needed only if another shard's clock is ahead of this
+// shard's clock. It logs an ArchiveAck that names no archive, because that entry has no other effect, and
+// archivers of earlier releases understand it.
 void StepLog::raise_archive_time(UnixMs time) {
-  if (time <= std::max(shard_.archive_time(), raised_to_) || time <= shard_.clock().fresh()) return;
-  raised_to_ = time;
+  if (time <= std::max(shard_.archive_time(), proposed_archive_time_) || time <= shard_.clock().fresh())
+    return;
+  proposed_archive_time_ = time;
   shard_.propose(encode_payload(ArchiveAck{.time = time, .kind = ArchiveAck::Kind::kRenew}),
                  /*is_barrier=*/true, [](bool /*is_applied*/) {});
 }
@@ -66,8 +68,8 @@ void StepLog::on_end(std::uint64_t tag, CommandEnd end, std::string_view text, c
   const StepAnswered answered = std::move(submitted_.extract(tag).mapped().answered);
   StepAnswer answer = end == CommandEnd::kDone ? typed_answer(classify_reply(text)) : StepAnswer{};
   answer.archive_time = shard_.archive_time();
-  if (end == CommandEnd::kUnknown) shard_.locks().record_doubt();
-  if (answer.verdict == StepVerdict::kEarly) raised_to_ = 0;
+  if (end == CommandEnd::kUnknown) shard_.locks().record_unknown_outcome();
+  if (answer.verdict == StepVerdict::kEarly) proposed_archive_time_ = 0;
   shard_.locks().release_soon();
   if (answered) answered(std::move(answer));
 }
@@ -75,7 +77,7 @@ void StepLog::on_end(std::uint64_t tag, CommandEnd end, std::string_view text, c
 StepAnswer typed_answer(const TypedReply& reply) {
   StepAnswer answer = answer_in_reply(reply.bytes);
   if (reply.error == ErrorKind::kShardUnavailable || reply.outcome == CommandOutcome::kUnknown)
-    answer.failure = StepFailure::kPassing;
+    answer.failure = StepFailure::kTransient;
   if (reply.error == ErrorKind::kBuffersFull) answer.failure = StepFailure::kNoBuffer;
   if (reply.error == ErrorKind::kReplyTooLarge) answer.failure = StepFailure::kAnswerTooLarge;
   return answer;

@@ -18,16 +18,16 @@ void StepSender::send(const Id128& shard, StepKind kind, std::string_view body, 
   if (sender_ == nullptr) sender_ = std::make_unique<Sender>(router_, /*client=*/0);
   const std::string id = shard.hex();
   const auto args = step_arguments(kind, id, body);
-  sent_[++next_tag_] = [this, shard, answered = std::move(answered)](StepAnswer answer) {
+  answer_callbacks_[++next_tag_] = [this, shard, answered = std::move(answered)](StepAnswer answer) {
     if (answer.verdict == StepVerdict::kUnknown && !answer.text.empty()) log_failure(shard, answer);
     answered(std::move(answer));
   };
   sender_->submit({command_row(CommandId::kTransactStep), args}, *this, next_tag_);
 }
 
-// In the middle of the router's work.
+// The answer is deferred, because the router calls this function in the middle of its own work.
 void StepSender::on_reply(std::uint64_t tag, const TypedReply& reply, std::string_view /*arguments*/) {
-  StepAnswered answered = std::move(sent_.extract(tag).mapped());
+  StepAnswered answered = std::move(answer_callbacks_.extract(tag).mapped());
   world_.scheduler.defer(
       [life = guard_.watch(), answered = std::move(answered), answer = typed_answer(reply)]() mutable {
         if (!life.expired()) answered(std::move(answer));
@@ -38,7 +38,7 @@ void StepSender::abort(const Id128& shard, const Id128& attempt, StepAnswered an
   send(shard, StepKind::kUnlock, encode_step(UnlockStep{.attempt = attempt}), std::move(answered));
 }
 
-Id128 StepSender::present_shard(const Id128& shard, Slot slot) const {
+Id128 StepSender::shard_or_successor(const Id128& shard, Slot slot) const {
   const Topology& topology = *shard_.placement().topology().current();
   return topology.find_shard(shard) != nullptr ? shard : topology.owner(slot).id;
 }
@@ -49,18 +49,19 @@ std::string StepSender::name_of(const Id128& shard) const {
   return listed != nullptr ? listed->name : shard.hex();
 }
 
-std::string StepSender::why_not_locked(const Id128& shard) const {
+std::string StepSender::lock_timeout_reason(const Id128& shard) const {
   return fmt::format("shard '{}' has not locked its slots in time", name_of(shard));
 }
 
 void StepSender::log_failure(const Id128& shard, const StepAnswer& answer) {
   constexpr auto kWarningPause = std::chrono::seconds(10);
-  if (world_.clock.turn_time() < may_warn_at_) return;
-  may_warn_at_ = world_.clock.turn_time() + kWarningPause;
+  if (world_.clock.turn_time() < next_warning_at_) return;
+  next_warning_at_ = world_.clock.turn_time() + kWarningPause;
   log::warn("a step of a transaction has failed at shard '{}': {}", name_of(shard), step_error(answer));
 }
 
-// Retries share the ticks of one timer, so that transactions which have paused together form a group again.
+// All retries share the ticks of one timer, so that transactions which paused together resume together and
+// can share their locks again.
 void StepSender::retry_later(std::function<void()> task, MonoTime failing_since) {
   if (retry_timer_ == nullptr) retry_timer_ = world_.scheduler.make_timer([this] { run_due_retries(); });
   const MonoTime now = world_.clock.turn_time();

@@ -1,4 +1,6 @@
-// What the open transactions and attempts of a server share. Owned by the Coordinator; it outlives them.
+// The state that is shared by all transactions which this server coordinates. The coordinating shard is
+// called a transaction's home. The Coordinator owns this state, which outlives all transactions and
+// GroupAttempts.
 #pragma once
 
 #include <memory>
@@ -17,13 +19,13 @@ struct TransactionHome {
   StepLog& log;
   Completions& completions;
   ShardWatch& watch;
-  std::set<Id128>& running;  // see Participant
+  std::set<Id128>& running;  // The ids of the GroupAttempts that may still commit.
   HomeLimits max = home_limits_for(world.network.memory().limit());
-  CopyTurns small_copies{world.scheduler, max.small_copiers};
-  CopyTurns large_copies{world.scheduler, max.large_copiers};
-  std::size_t decided_bytes = 0;    // of the decisions that are not committed yet
-  MonoTime::duration group_time{};  // that the last group has taken
-  // Made for the first decision. A script that has paused keeps it alive.
+  CopyTurns small_copies{world.scheduler, max.small_copy_permits};
+  CopyTurns large_copies{world.scheduler, max.large_copy_permits};
+  std::size_t decided_bytes = 0;    // The size of all decisions that are not committed yet.
+  MonoTime::duration group_time{};  // How long the last group of transactions from the queue took.
+  // The store for copies of keys, created on first use. A paused script keeps it alive.
   std::shared_ptr<Store> scratch = nullptr;
 };
 

@@ -16,7 +16,7 @@ constexpr const char* kMalformedAtomic = "ERR malformed transaction";
 
 using CommandKeys = std::vector<std::string_view>;
 
-// Where the arguments do not say which keys are meant, that is the command's reply: it looks at none.
+// If the key positions are invalid, returns no keys. The command will reply with an error and touch no key.
 CommandKeys keys_named_by(const CommandRow& row, CommandArguments args) {
   std::vector<std::uint32_t> positions;
   CommandKeys keys;
@@ -32,8 +32,9 @@ bool is_in_one_slot(const CommandKeys& keys) {
                              [&keys](std::string_view key) { return slot_of(key) == slot_of(keys.front()); });
 }
 
-// A part is executed by every replica, and cannot be refused. So it has no script, and nothing costly.
-bool suits_a_part(const CommandRow& row, CommandArguments args, const CommandKeys& keys) {
+// Returns true if the key's own shard can execute the command. Every replica executes it after the commit,
+// when it can no longer be refused. So scripts and costly commands do not qualify.
+bool can_run_in_part(const CommandRow& row, CommandArguments args, const CommandKeys& keys) {
   if (keys.empty() || is_script(row) || effects_of(row, args).growth.is_costly) return false;
   return row.routing == Routing::kSplit || is_in_one_slot(keys);
 }
@@ -42,7 +43,7 @@ class Planner {
  public:
   explicit Planner(TransactionPlan& plan) : plan_(plan) {}
 
-  // False if it is malformed.
+  // Returns false if the command is malformed.
   bool read(const KnownCommand& command) {
     if (!is_envelope(*command.row)) return add(command.args);
     if (!is_transaction(*command.row) && (!runs_scripts(*command.row) || is_atomic(*command.row)))
@@ -72,7 +73,7 @@ class Planner {
     }
   }
 
-  // A command that shares a key with one that runs on copies does so, too.
+  // A command that shares a key with a command that runs on copies must also run on copies.
   void plan_copies() {
     std::multimap<std::string_view, std::size_t> users;
     std::vector<std::size_t> next;
@@ -116,11 +117,12 @@ class Planner {
   bool add(CommandArguments args) {
     const CommandRow* row = find_command_row(args);
     if (row == nullptr || row->has(kInternal) || row->id == CommandId::kWatch) return false;
-    // Only the scripts of this server can be meant.
+    // Among the commands that normally go to all shards, only SCRIPT and FUNCTION commands that do not write
+    // are allowed. They refer to the scripts of this server.
     if (row->routing == Routing::kScatter && (row->group != CommandGroup::kScripting || row->is_write()))
       return false;
     CommandKeys keys = keys_named_by(*row, args);
-    const bool runs_at_home = !suits_a_part(*row, args, keys);
+    const bool runs_at_home = !can_run_in_part(*row, args, keys);
     plan_.commands.push_back({row, args, std::move(keys), runs_at_home, {}});
     return true;
   }
@@ -147,8 +149,8 @@ void ShareNeeds::add(const CommandRow& row, CommandArguments args) {
   const Effects effects = effects_of(row, args);
   add_without_bytes(effects);
   if (!effects.growth.adds) return;
-  // Every write might unpack a collection, or take a large value into its next size class. Few do, so only
-  // one is counted.
+  // Any write might unpack a compact collection, or grow a large value into its next size class. Few writes
+  // do, so only the largest such growth is counted.
   const std::uint64_t extra = effects.growth.extra_bytes;
   if (extra > std::max(limits::kUnpackedBytesMax, largest_extra)) largest_extra = extra;
   for (const std::string_view argument : args) bytes += argument.size() + limits::kGrowthPerWordBytes;
@@ -167,7 +169,7 @@ std::vector<std::string_view> TransactionPlan::written_keys(bool on_copies) cons
     if (command.runs_at_home == on_copies && (!command.row->is_read_only() || is_script(*command.row)))
       keys.insert(keys.end(), command.keys.begin(), command.keys.end());
   }
-  if (!on_copies || !has_script || broken(Bug::kUndeclaredKeyOverlooked)) return keys;
+  if (!on_copies || !has_script || broken("undeclared-key-overlooked")) return keys;
   keys.clear();
   for (const Share& share : shares) keys.insert(keys.end(), share.copied.begin(), share.copied.end());
   return keys;
@@ -181,7 +183,7 @@ bool TransactionPlan::runs_at_home() const {
   return !move && std::ranges::any_of(commands, &Command::runs_at_home);
 }
 
-bool TransactionPlan::reads_at_lock() const {
+bool TransactionPlan::depends_on_locked_state() const {
   return move || has_copies() ||
          std::ranges::any_of(shares, [](const Share& share) { return !share.watched.empty(); });
 }
@@ -193,7 +195,8 @@ Result<TransactionPlan> plan_transaction(const KnownCommand& command, TopologyPt
   planner.make_shares();
   if (plan.shares.empty() || (!is_transaction(*plan.row) && plan.commands.size() != 1))
     return Error{kMalformedAtomic};
-  // An element can be moved without a copy of its list or set, unless other commands are to see that.
+  // An element can be moved without copying its list or set, unless later commands in the same transaction
+  // have to see the result.
   if (!is_envelope(*plan.row) && plan.commands.front().runs_at_home)
     plan.move = element_move_of(*plan.row, command.args);
   if (!plan.move) {

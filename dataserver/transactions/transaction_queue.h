@@ -1,6 +1,6 @@
-// TransactionQueue: decides which open transactions of this home make an attempt, and with whom. One that
-// meets no other tries alone. The others wait in the order of their arrival, and go as one group at a time.
-// README.md#groups has the rules.
+// TransactionQueue decides when each transaction that this server coordinates tries to lock its slots. A
+// transaction that shares no slot with another one tries alone. The other transactions wait in order of
+// arrival, and run in groups that share their locks, one group at a time. README.md#groups has the rules.
 //
 // Owned by the Coordinator.
 #pragma once
@@ -16,48 +16,56 @@ class TransactionQueue {
  public:
   explicit TransactionQueue(TransactionHome& home) : home_(home) {}
 
-  // Takes a new transaction, which may end before this returns.
+  // Adds a new transaction. The transaction may end before this function returns.
   void add(const TransactionPtr& transaction);
-  // Call it after OpenTransaction::check() of all transactions.
+  // Call this after OpenTransaction::check() on all transactions.
   void tick();
   bool is_idle() const { return waiting_.empty() && attempts_.empty(); }
   void report_waits(WaitReport& waits) const;
 
  private:
-  using Waiting = std::multimap<MonoTime, TransactionPtr>;  // by OpenTransaction::place
-  // Whom an attempt keeps waiting in the queue.
-  enum class Holds : std::uint8_t { kNobody, kItsSlots, kAll };
+  using WaitingTransactions =
+      std::multimap<MonoTime, TransactionPtr>;  // Keyed by OpenTransaction::queue_time().
+  // Says which queued transactions have to wait while a GroupAttempt is running.
+  enum class QueueBlocking : std::uint8_t { kNobody, kItsSlots, kAll };
   class NextGroup;
 
   void enqueue(const TransactionPtr& transaction, bool goes_first);
   void forget(OpenTransaction& transaction);
-  void count_or_refuse(OpenTransaction& transaction);
+  void charge_memory_or_refuse(OpenTransaction& transaction);
   void resume_later(const TransactionPtr& transaction);
-  void remove(Waiting::iterator place);
+  void remove(WaitingTransactions::iterator position);
 
   bool is_ready(OpenTransaction& transaction) const;
-  // Whether all its shards know groups; nullopt if some have not said so yet.
+  // Returns whether all shards of the transaction let it share its locks with other transactions, or nullopt
+  // if a shard's level is not known yet.
   std::optional<bool> may_join_group(OpenTransaction& transaction) const;
-  // Removes it from the queue. Nullopt if it has ended or paused instead.
-  std::optional<PlannedTransaction> take(Waiting::iterator place);
+  // Removes the transaction from the queue and plans it. Returns nullopt if the transaction has ended or
+  // paused instead.
+  std::optional<PlannedTransaction> dequeue_and_plan(WaitingTransactions::iterator position);
   void start_group_soon();
   void start_group();
-  void start(AttemptKind kind, std::vector<PlannedTransaction> members, Holds holds);
-  void on_attempt_ended(std::uint64_t number, Holds holds);
+  void start(AttemptKind kind, std::vector<PlannedTransaction> members, QueueBlocking blocking);
+  void on_attempt_ended(std::uint64_t number, QueueBlocking blocking);
   void limit_contenders(const GroupMembers& members);
 
   TransactionHome& home_;
-  Waiting waiting_;
-  std::size_t queued_bytes_ = 0;  // also of those that have gone on to an attempt
-  BufferMemory::Reservation reserved_{home_.world.network.memory()};
+  WaitingTransactions waiting_;
+  // The total size of the queued transactions, including those that have left the queue and are running.
+  std::size_t queued_bytes_ = 0;
+  BufferMemory::Reservation reserved_memory_{home_.world.network.memory()};
   std::map<std::uint64_t, std::unique_ptr<GroupAttempt>> attempts_;
-  std::uint64_t last_attempt_ = 0;
-  std::vector<std::uint32_t> users_;  // by slot: transactions in the queue or in attempts; empty at first
-  SlotSet tried_alone_;
-  SlotSet contended_;                                      // the slots of members that were deferred lately
-  std::size_t contenders_max_ = limits::kGroupMembersMax;  // members of the next group on those slots
-  std::optional<MonoTime> group_since_;                    // nullopt: no group is running
-  bool starts_soon_ = false;
+  std::uint64_t last_attempt_number_ = 0;
+  // For each slot, the number of queued or running transactions that use it. Allocated on first use.
+  std::vector<std::uint32_t> transactions_per_slot_;
+  SlotSet slots_tried_alone_;
+  // The slots of transactions that recently had to be deferred because of a conflict or a size limit.
+  SlotSet contended_slots_;
+  // How many of the transactions that start together next may use `contended_slots_`.
+  std::size_t contenders_max_ = limits::group_members_max;
+  // When the running group of transactions started, or nullopt if no group is running.
+  std::optional<MonoTime> group_started_at_;
+  bool is_start_scheduled_ = false;
   Guard guard_;
 };
 

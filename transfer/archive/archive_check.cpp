@@ -25,8 +25,8 @@ class CountingSink final : public RecordSink {
     ++counts_.libraries;
     return {};
   }
-  Result<void> take_misfit(SourceDatabase /*database*/, std::string_view /*key*/,
-                           const MisfitCause& /*cause*/) override {
+  Result<void> take_incompatible(SourceDatabase /*database*/, std::string_view /*key*/,
+                                 const Incompatibility& /*cause*/) override {
     return {};
   }
   void warn(std::string_view text) override { progress_.warn(text); }
@@ -41,7 +41,8 @@ class CountingSink final : public RecordSink {
   CheckedArchive& counts_;
 };
 
-// Of all keys of the span after the entry `last`.
+// Loads the span's snapshot, replays its log up to and including the entry `last`, and returns a digest of
+// all keys.
 Result<std::uint64_t> digest_after(Tasks& tasks, ObjectStore& store, const Span& span, raft::LogIndex last) {
   SpanReading reading(tasks, store, span, nullptr);
   const Result<std::unique_ptr<ShardReplay>> loaded = reading.load_header();
@@ -69,7 +70,8 @@ Result<std::uint64_t> digest_after(Tasks& tasks, ObjectStore& store, const Span&
   return sum;
 }
 
-// The newest earlier one of the same history whose log leads to its snapshot; null if there is none.
+// Returns the newest earlier snapshot whose archived log leads to the snapshot of `later` without a gap.
+// Returns null if there is no such snapshot.
 const Span* span_before(const std::vector<Span>& spans, const Span& later) {
   const raft::LogIndex index = later.snapshot->position.index;
   const Span* found = nullptr;

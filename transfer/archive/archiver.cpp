@@ -28,11 +28,12 @@ constexpr auto kCacheInterval = std::chrono::hours(1);
 constexpr UnixMs kPruneIntervalMs = std::chrono::milliseconds(std::chrono::minutes(10)).count();
 constexpr UnixMs kFullPruneIntervalMs = 30'000;
 
-// Returns the number of volumes that --keep has deleted.
+// Deletes the backups that are older than --keep. Returns the number of deleted volumes (folders of objects).
 Result<std::size_t> prune_archive(Cluster& cluster, ArchiveWriter& writer, const Layout& layout,
                                   const ArchiverOptions& options) {
   if (!options.keep) return std::size_t{0};
-  // The newest backups then lack keys, and the older ones may be what is being restored.
+  // During an unfinished restore or import, the newest backups lack keys, and the older backups may be the
+  // source of the restore.
   if (const std::optional<LoadJob> load = unfinished_load(cluster, layout))
     return Error{fmt::format("`ringhold {}` has not ended", load->spec.title)};
   return prune(cluster.tasks(), writer.store(), writer.cluster(), *options.keep);
@@ -54,27 +55,28 @@ class Archiver {
     run_.no_snapshot = options.no_snapshot;
     run_.snapshot_interval = options.snapshot_interval.value_or(kSnapshotInterval);
     run_.cache_interval = options.snapshot_interval.value_or(kCacheInterval);
-    run_.give_up_after = options.give_up_after.value_or(limits::kFollowFailureTime);
+    run_.give_up_after = options.give_up_after.value_or(limits::kDefaultGiveUpTime);
     run_.change_seen_at = tasks_.now();
     update_note({});
     for (const Span& span : writer.catalog().spans(writer.cluster()))
       run_.claim.time = std::max(run_.claim.time, span.end_time);
-    wanted_ = run_.claim.time + 1;
-    // A shard of which an archive that goes on has nothing has come since: its past closes a gap.
+    target_time_ = run_.claim.time + 1;
+    // When a continuous backup resumes, a shard that the archive does not know must have joined the cluster
+    // in the meantime. Such a shard is archived from the start of its log, so that the archive has no gap.
     if (options.follows && run_.claim.time != 0) return;
     for (const ShardName& shard : layout_.shards) first_shards_.insert(shard.id);
   }
 
   Result<Archived> run() {
-    // An archive that cannot be written shows at once.
+    // Write an index first, so that an unwritable archive is reported immediately.
     if (const Result<void> published = run_.writer.publish(); !published)
       return run_.store_failed(published.error(), index_failures_);
-    if (const Result<void> ready = options_.follows ? Result<void>() : find_start(); !ready)
+    if (const Result<void> ready = options_.follows ? Result<void>() : find_target_time(); !ready)
       return ready.error();
     run_.progress.begin("copying");
     auto watcher = tasks_.spawn([this] { watch_layout(); });
     Result<void> ended = options_.follows ? follow() : back_up_once();
-    watcher.reset();  // or it would start the shards' archivers again
+    watcher.reset();  // Otherwise the watcher would restart the shards' archivers.
     if (ended && !options_.follows) ended = finish_backup();
     if (!ended) return ended.error();
     return Archived{newest_by_clock(), run_.writer.bytes_written(), layout_.shards.size(), pruned_};
@@ -83,29 +85,32 @@ class Archiver {
   bool lacks_room() const { return run_.lacks_room; }
 
  private:
-  struct Member {
-    std::unique_ptr<ShardArchiver> archiver;  // null: not begun yet, or a cache
-    std::optional<Error> trouble;             // in beginning
+  struct ArchivedShard {
+    // Null if the archiver has not started yet, or the shard is a cache.
+    std::unique_ptr<ShardArchiver> archiver;
+    std::optional<Error> trouble;  // The error that has prevented the shard's archiver from starting.
     MonoTime trouble_since{};
     bool is_cache = false;
     std::unique_ptr<Task> starter;
   };
 
-  // The backup must have all that was acknowledged before it began.
-  Result<void> find_start() {
+  // Finds the time, by the servers' clocks, that the backup must reach in order to contain every write that
+  // was acknowledged before it began.
+  Result<void> find_target_time() {
     return tasks_.run_all(
         layout_.shards.size(), limits::kShardsAtOnce, [this](std::size_t index) -> Result<void> {
           if (layout_.units_of(index).none()) return {};
           const Result<ShardInfo> info = ShardLink(run_.cluster, layout_.shards[index]).info();
           if (info) run_.claim.time = std::max(run_.claim.time, info->time);
-          wanted_ = std::max(wanted_, run_.claim.time);
-          // It may have left meanwhile.
+          target_time_ = std::max(target_time_, run_.claim.time);
+          // A failure does not matter if the topology has changed, because the shard may have left.
           const Result<Layout> now = info ? layout_ : run_.cluster.layout();
           return info || (now && now->version() != layout_.version()) ? Result<void>() : info.error();
         });
   }
 
-  // A single backup goes on only with one that was interrupted a short while ago.
+  // Returns the archived snapshot and log from which to continue archiving the shard's log. A backup without
+  // --follow continues only a backup that was interrupted recently.
   std::optional<Span> last_span(const Id128& shard) const {
     std::optional<Span> last;
     for (Span& span : run_.writer.catalog().spans(run_.writer.cluster())) {
@@ -121,7 +126,7 @@ class Archiver {
     return !volume.is_finished && is_recent && !options_.no_snapshot ? last : std::nullopt;
   }
 
-  void start(Member& member, const ShardName& shard) {
+  void start(ArchivedShard& member, const ShardName& shard) {
     for (member.trouble_since = tasks_.now();; tasks_.sleep(limits::kArchivePullInterval)) {
       const Result<ShardInfo> info = ShardLink(run_.cluster, shard).info();
       member.trouble = info ? std::nullopt : std::optional(info.error());
@@ -142,16 +147,16 @@ class Archiver {
         return std::any_of(layout_.shards.begin(), layout_.shards.end(),
                            [&id](const ShardName& shard) { return shard.id == id; });
       };
-      std::erase_if(members_, [&](const auto& item) {
+      std::erase_if(archived_shards_, [&](const auto& item) {
         return item.second.archiver != nullptr ? item.second.archiver->has_left() : !is_listed(item.first);
       });
       for (const ShardName& shard : layout_.shards) {
-        const auto [found, is_new] = members_.try_emplace(shard.id);
+        const auto [found, is_new] = archived_shards_.try_emplace(shard.id);
         if (is_new)
           found->second.starter =
               tasks_.spawn([this, &member = found->second, shard] { start(member, shard); });
       }
-      run_.buffer_bytes = std::min(limits::kObjectBytes, limits::kLogBuffersBytes / layout_.shards.size());
+      run_.buffer_bytes = std::min(limits::object_bytes, limits::kLogBuffersBytes / layout_.shards.size());
       tasks_.sleep(limits::kArchivePullInterval);
       Result<Layout> layout = run_.cluster.layout();
       if (!layout) continue;
@@ -159,7 +164,7 @@ class Archiver {
       const bool is_same = layout->topology == nullptr ? layout_.topology == nullptr
                                                        : layout->topology->cluster == run_.writer.cluster();
       if (is_same) layout_ = std::move(*layout);
-      // A server that has just started has no topology for a moment.
+      // A missing topology is not an error, because a server has none just after it has started.
       if (!is_same && layout->topology != nullptr)
         run_.fatal = Error{fmt::format("{} belongs to another cluster now: repeat the command",
                                        run_.cluster.address().text())};
@@ -167,27 +172,29 @@ class Archiver {
   }
 
   bool has_logs() const {
-    return std::any_of(members_.begin(), members_.end(),
+    return std::any_of(archived_shards_.begin(), archived_shards_.end(),
                        [](const auto& item) { return item.second.archiver != nullptr; });
   }
 
-  // Whether each shard that is well has its first snapshot, or has completed the round.
-  bool have_copied() const {
-    return !members_.empty() && std::all_of(members_.begin(), members_.end(), [this](const auto& item) {
-      const Member& member = item.second;
-      return member.is_cache ? caches_->sets() > 0
-                             : member.archiver != nullptr && member.archiver->has_history();
-    });
+  // True if the archive has a starting snapshot for every shard.
+  bool have_all_snapshots() const {
+    return !archived_shards_.empty() &&
+           std::all_of(archived_shards_.begin(), archived_shards_.end(), [this](const auto& item) {
+             const ArchivedShard& member = item.second;
+             return member.is_cache ? caches_->sets() > 0
+                                    : member.archiver != nullptr && member.archiver->has_history();
+           });
   }
   bool is_round_over() const {
-    return std::all_of(members_.begin(), members_.end(), [this](const auto& item) {
+    return std::all_of(archived_shards_.begin(), archived_shards_.end(), [this](const auto& item) {
       const ShardArchiver* shard = item.second.archiver.get();
       return shard == nullptr || !shard->has_history() || shard->trouble() || shard->has_left() ||
              shard->round() >= run_.round;
     });
   }
 
-  // It does not wait long for a shard that is slow, or down.
+  // Makes every shard's archiver acknowledge the stored entries and fetch the new entries once. It waits only
+  // briefly for a shard that is slow or down.
   Result<void> run_round(bool uploads) {
     ++run_.round;
     if (uploads) run_.upload_round = run_.round;
@@ -197,12 +204,14 @@ class Archiver {
     if (run_.fatal) return *run_.fatal;
     const bool has_new_set =
         caches_ != nullptr && std::exchange(sets_seen_, caches_->sets()) != caches_->sets();
-    const bool are_in_step = std::any_of(members_.begin(), members_.end(), [this](const auto& item) {
-      return item.second.archiver != nullptr && item.second.archiver->round() == run_.round;
-    });
+    const bool are_in_step =
+        std::any_of(archived_shards_.begin(), archived_shards_.end(), [this](const auto& item) {
+          return item.second.archiver != nullptr && item.second.archiver->round() == run_.round;
+        });
     if (are_in_step && is_round_over() && run_.claim.time > seen)
       run_.writer.compare_clocks(run_.claim.time, before, tasks_.wall_ms());
-    // The archive has the keys of this moment, although no cut shows it.
+    // The cluster is idle, so the archive already has the current keys. Report the backup as current,
+    // although the newest stored entries are older than this time.
     if (are_in_step && is_round_over() && idle_pause().count() > 0)
       run_.claim.backup_at = run_.writer.catalog().clock_at_time(run_.writer.cluster(), seen);
     if (!uploads && !has_new_set) return {};
@@ -211,13 +220,14 @@ class Archiver {
   }
 
   Result<void> publish() {
-    // What is added while the indexes are being written counts next time.
+    // Compute the restorable periods first. Records that are added while the indexes are being written count
+    // only for the next call.
     const std::vector<Period> periods = covered_periods(run_.writer.catalog().spans(run_.writer.cluster()));
     if (const Result<void> published = run_.writer.publish(); !published)
       return run_.store_failed(published.error(), index_failures_);
     index_failures_ = {};
     published_at_ = tasks_.now();
-    newest_ = periods.empty() ? 0 : periods.back().to;
+    newest_restorable_time_ = periods.empty() ? 0 : periods.back().to;
     if (options_.follows) run_.claim.backup_at = newest_by_clock();
     update_note(periods);
     return {};
@@ -235,11 +245,13 @@ class Archiver {
     run_.note = encode_archive_note(note);
   }
 
-  // 0 unless the archive has every change, and there has been none for a while.
+  // Returns the pause between uploads while the cluster is idle. Returns 0 unless the archive has every
+  // change and nothing has changed for a while.
   std::chrono::microseconds idle_pause() const {
     const std::chrono::microseconds pause = idle_upload_pause(tasks_.now() - run_.change_seen_at);
-    const bool is_idle = pause.count() > 0 && newest_ >= std::max(wanted_, run_.changed_at) &&
-                         index_failures_.count == 0 && has_logs() && have_copied() && !oldest_trouble();
+    const bool is_idle =
+        pause.count() > 0 && newest_restorable_time_ >= std::max(target_time_, run_.changed_at) &&
+        index_failures_.count == 0 && has_logs() && have_all_snapshots() && !longest_lasting_error();
     return is_idle ? pause : std::chrono::microseconds();
   }
 
@@ -250,12 +262,13 @@ class Archiver {
     return run_.round % kRoundsPerUpload == 0 || run_.round - run_.upload_round >= kRoundsPerUpload;
   }
 
-  // It counts rounds, so that the time in which this process was stopped is not held against the cluster.
+  // Returns an error if the cluster has not answered for too long. The time is measured by counting polls, so
+  // that a suspension of this process is not mistaken for an outage of the cluster.
   Result<void> check_cluster_answers() const {
     constexpr std::int64_t kUsualRounds = 2;
     const std::int64_t rounds = static_cast<std::int64_t>(run_.round - answered_round_) - kUsualRounds;
     if (rounds * limits::kArchivePullInterval < run_.give_up_after) return {};
-    const auto trouble = oldest_trouble();
+    const auto trouble = longest_lasting_error();
     return Error{
         fmt::format("{}. Giving up after {}",
                     trouble ? trouble->second.message : run_.cluster.address().text() + " does not answer",
@@ -263,7 +276,9 @@ class Archiver {
   }
 
   UnixMs newest_by_clock() const {
-    return newest_ == 0 ? 0 : run_.writer.catalog().clock_at_time(run_.writer.cluster(), newest_);
+    return newest_restorable_time_ == 0
+               ? 0
+               : run_.writer.catalog().clock_at_time(run_.writer.cluster(), newest_restorable_time_);
   }
 
   void show_copies() {
@@ -276,15 +291,15 @@ class Archiver {
     run_.progress.advance(done, total);
   }
 
-  // The trouble that has lasted longest, of shards that have units.
-  std::optional<std::pair<MonoTime, Error>> oldest_trouble() const {
+  // Returns the error that has lasted longest, and when it began. Shards that own no keys are ignored.
+  std::optional<std::pair<MonoTime, Error>> longest_lasting_error() const {
     std::optional<std::pair<MonoTime, Error>> oldest;
     const auto add = [&oldest](const std::optional<Error>& trouble, MonoTime since) {
       if (trouble && (!oldest || since < oldest->first)) oldest = {since, *trouble};
     };
     for (std::size_t index = 0; index < layout_.shards.size(); ++index) {
-      const auto member = members_.find(layout_.shards[index].id);
-      if (member == members_.end() || layout_.units_of(index).none()) continue;
+      const auto member = archived_shards_.find(layout_.shards[index].id);
+      if (member == archived_shards_.end() || layout_.units_of(index).none()) continue;
       add(member->second.trouble, member->second.trouble_since);
       if (const auto& shard = member->second.archiver; shard != nullptr)
         add(shard->trouble(), shard->trouble_since());
@@ -297,25 +312,26 @@ class Archiver {
     constexpr auto kLookInterval = std::chrono::milliseconds(250);
     constexpr auto kRoundPause = std::chrono::milliseconds(20);
     MonoTime next_round = tasks_.now() + limits::kArchivePullInterval;
-    for (MonoTime copied_at = tasks_.now(); newest_ < wanted_;) {
-      const bool have_all = tasks_.wait_for([this] { return have_copied() || run_.fatal; }, kLookInterval);
+    for (MonoTime copied_at = tasks_.now(); newest_restorable_time_ < target_time_;) {
+      const bool have_all =
+          tasks_.wait_for([this] { return have_all_snapshots() || run_.fatal; }, kLookInterval);
       warn_of_trouble();
       show_copies();
       if (run_.copies > 0) copied_at = tasks_.now();
-      const auto trouble = oldest_trouble();
-      if (trouble && tasks_.now() - trouble->first >= limits::kShardPatience) return trouble->second;
-      if (tasks_.now() - copied_at >= 2 * limits::kShardPatience)
+      const auto trouble = longest_lasting_error();
+      if (trouble && tasks_.now() - trouble->first >= limits::kShardTimeout) return trouble->second;
+      if (tasks_.now() - copied_at >= 2 * limits::kShardTimeout)
         return Error{"the shards' logs do not add up to a moment with all slots: see `ringhold status`"};
       if (!have_all && tasks_.now() < next_round) continue;
       if (Result<void> done = run_round(/*uploads=*/true); !done) return done;
       next_round = tasks_.now() + limits::kArchivePullInterval;
-      if (newest_ < wanted_) tasks_.sleep(kRoundPause);
+      if (newest_restorable_time_ < target_time_) tasks_.sleep(kRoundPause);
     }
     return {};
   }
 
   Result<void> finish_backup() {
-    members_.clear();
+    archived_shards_.clear();
     caches_.reset();
     run_.writer.mark_finished();
     if (Result<void> published = publish(); !published) return published;
@@ -331,7 +347,8 @@ class Archiver {
     return {};
   }
 
-  // If a shard does not hear of it, its status is out of date, and its claim lapses.
+  // Tells the shards the time of the backup. Errors are ignored: a shard that misses the message only shows
+  // an outdated status, and keeps its log for this archive until the request to keep it expires.
   void report_to_shards(const std::vector<ShardName>& shards, bool releases) {
     ArchiveAck ack = run_.claim;
     ack.backup_at = options_.is_temporary ? 0 : newest_by_clock();
@@ -339,7 +356,7 @@ class Archiver {
     std::vector<ArchiveAck> acks = {ack};
     ack.kind = ArchiveAck::Kind::kRelease;
     if (releases) acks.push_back(ack);
-    static_cast<void>(tell_shards(run_.cluster, shards, acks, run_.note));
+    static_cast<void>(send_acks(run_.cluster, shards, acks, run_.note));
   }
 
   Result<void> prune_if_asked() {
@@ -351,20 +368,21 @@ class Archiver {
   }
 
   Result<void> follow() {
-    std::unique_ptr<Task> chores;
+    std::unique_ptr<Task> maintenance;
     for (bool is_last = false; !is_last;) {
       const MonoTime began = tasks_.now();
       is_last = options_.is_stopping();
-      const UnixMs before = newest_;
-      const bool is_first = newest_ < wanted_ && have_copied();
+      const UnixMs before = newest_restorable_time_;
+      const bool is_first = newest_restorable_time_ < target_time_ && have_all_snapshots();
       Result<void> done = run_round(is_last || is_first || is_upload_due());
       if (run_.fatal) return *run_.fatal;
       if (!done && is_last) return done;
       if (Result<void> answers = check_cluster_answers(); !answers) return answers;
       if (!done && !std::exchange(is_store_reported_, true)) run_.progress.warn(done.error().message);
-      if (newest_ != before) is_store_reported_ = false;
-      if ((newest_ != before || run_.lacks_room) && (chores == nullptr || chores->has_ended()))
-        chores = tasks_.spawn([this] { do_chores(); });
+      if (newest_restorable_time_ != before) is_store_reported_ = false;
+      if ((newest_restorable_time_ != before || run_.lacks_room) &&
+          (maintenance == nullptr || maintenance->has_ended()))
+        maintenance = tasks_.spawn([this] { run_maintenance(); });
       show_state();
       if (!is_last)
         tasks_.wait_for(options_.is_stopping, began + limits::kArchivePullInterval - tasks_.now());
@@ -372,13 +390,14 @@ class Archiver {
     return {};
   }
 
-  void do_chores() {
+  void run_maintenance() {
     std::vector<ShardName> caches;
     std::copy_if(layout_.shards.begin(), layout_.shards.end(), std::back_inserter(caches),
                  [this](const ShardName& shard) {
-                   return members_.contains(shard.id) && members_.at(shard.id).is_cache;
+                   return archived_shards_.contains(shard.id) && archived_shards_.at(shard.id).is_cache;
                  });
-    // Caches get no write between two sets, so their age is no sign of trouble.
+    // Caches are only copied periodically, so withdraw this archive's claims on them (claims.h). Otherwise
+    // the age of a claim would look like a failing backup.
     if (!caches.empty()) report_to_shards(caches, /*releases=*/true);
     run_.writer.remove_abandoned();
     const UnixMs interval = std::exchange(run_.lacks_room, false) ? kFullPruneIntervalMs : kPruneIntervalMs;
@@ -390,7 +409,7 @@ class Archiver {
 
   void warn_of_trouble() {
     constexpr auto kReportAfter = std::chrono::seconds(10);
-    const auto trouble = oldest_trouble();
+    const auto trouble = longest_lasting_error();
     const bool is_lasting = trouble && tasks_.now() - trouble->first >= kReportAfter;
     if (is_lasting && !is_trouble_reported_) run_.progress.warn(trouble->second.message + "; trying again");
     is_trouble_reported_ = is_lasting;
@@ -398,7 +417,7 @@ class Archiver {
 
   void show_state() {
     warn_of_trouble();
-    if (newest_ < wanted_) return show_copies();
+    if (newest_restorable_time_ < target_time_) return show_copies();
     if (!std::exchange(is_following_, true))
       run_.progress.say("backed up to " + format_time(newest_by_clock()) + "; following");
     run_.progress.show(fmt::format("backed up to {}, {} written", format_time(newest_by_clock()),
@@ -410,20 +429,23 @@ class Archiver {
   Layout layout_;
   ArchiveRun run_;
   std::set<std::string> first_shards_;
-  UnixMs wanted_ = 0;  // a cut from here on is this run's
-  UnixMs newest_ = 0;  // the newest cut that stored indexes cover
+  // The backup is complete once the archive can restore this time, by the servers' clocks.
+  UnixMs target_time_ = 0;
+  UnixMs newest_restorable_time_ = 0;  // The newest time that can be restored from the stored indexes.
   MonoTime published_at_{};
   StoreFailures index_failures_;
-  std::uint64_t answered_round_ = 0;  // in which the cluster last gave its layout
+  // The number of the last poll (ArchiveRun::round) in which the cluster returned its list of shards.
+  std::uint64_t answered_round_ = 0;
   UnixMs pruned_at_ = 0;
-  UnixMs kept_since_ = 0;  // the writer's catalog still has earlier backups, which --keep may have deleted
+  // --keep may have deleted backups before this time, although the writer's catalog still lists them.
+  UnixMs kept_since_ = 0;
   std::size_t pruned_ = 0;
   std::uint64_t sets_seen_ = 0;
   bool is_following_ = false;
   bool is_trouble_reported_ = false;
   bool is_store_reported_ = false;
   std::unique_ptr<CacheArchiver> caches_;
-  std::map<std::string, Member> members_;  // by id
+  std::map<std::string, ArchivedShard> archived_shards_;  // The archiver of each shard, by shard id.
 };
 
 }  // namespace
@@ -436,14 +458,15 @@ Result<Archived> archive(Cluster& cluster, ObjectStore& store, Progress& progres
   if (id.is_none()) {
     const Result<ShardInfo> info = ShardLink(cluster, layout->shards.front()).info();
     if (!info) return info.error();
-    // A cache has no id that outlasts its process.
+    // A cache gets a new id whenever it restarts, so its address is used instead.
     id = info->is_durable ? info->shard : id_of_text(cluster.address().text());
-    // A proxy that had just started has its topology by now.
+    // Ask for the list of shards again, because a proxy that had just started has received its topology by
+    // now.
     layout = cluster.layout();
     if (!layout) return layout.error();
     if (layout->topology != nullptr) id = layout->topology->cluster;
   }
-  // Old backups go before the new one is there only if it does not fit beside them.
+  // Old backups are deleted before the new backup is complete only if the store has no room for both.
   for (std::size_t pruned = 0;;) {
     Result<Catalog> catalog = read_catalog(cluster.tasks(), store);
     if (!catalog) return catalog.error();
@@ -453,10 +476,11 @@ Result<Archived> archive(Cluster& cluster, ObjectStore& store, Progress& progres
     auto archiver = std::make_unique<Archiver>(cluster, writer, progress, options, *layout);
     Result<Archived> archived = archiver->run();
     if (archived) archived->pruned += pruned;
-    // A server's disk may be full, too, and one that follows may fail for other reasons while the store is.
+    // Delete old backups only if the store was full and that caused the failure. The error could also come
+    // from a server's full disk, or have another cause while the store is full.
     if (archived || options.is_temporary || !archiver->lacks_room() || !is_lack_of_room(archived.error()))
       return archived;
-    archiver.reset();  // which abandons its copies
+    archiver.reset();  // This abandons the archiver's unfinished snapshot copies.
     writer.remove_abandoned();
     const Result<std::size_t> freed = prune_archive(cluster, writer, *layout, options);
     if (!freed || *freed == 0) {

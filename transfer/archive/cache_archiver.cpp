@@ -9,10 +9,10 @@ CacheArchiver::CacheArchiver(ArchiveRun& run) : run_(run) {
   task_ = run.cluster.tasks().spawn([this, &tasks = run.cluster.tasks()] {
     for (;;) {
       const std::uint64_t failures = store_failures_.count;
-      const Result<void> taken = take_set();
+      const Result<void> taken = take_snapshot_set();
       if (store_failures_.count == failures) store_failures_ = {};
-      if (!taken && !trouble_) trouble_since_ = tasks.now();
-      trouble_ = taken ? std::nullopt : std::optional(taken.error());
+      if (!taken && !last_error_) failing_since_ = tasks.now();
+      last_error_ = taken ? std::nullopt : std::optional(taken.error());
       if (taken && !run_.claim.follows) return;
       tasks.sleep(
           taken ? run_.cache_interval
@@ -21,7 +21,8 @@ CacheArchiver::CacheArchiver(ArchiveRun& run) : run_(run) {
   });
 }
 
-Result<std::vector<std::pair<ShardName, ShardInfo>>> CacheArchiver::caches_with_other(const SlotSet& have) {
+Result<std::vector<std::pair<ShardName, ShardInfo>>> CacheArchiver::caches_with_missing_units(
+    const SlotSet& have) {
   const Result<Layout> layout = run_.cluster.layout();
   if (!layout) return layout.error();
   std::vector<std::pair<ShardName, ShardInfo>> caches;
@@ -35,15 +36,16 @@ Result<std::vector<std::pair<ShardName, ShardInfo>>> CacheArchiver::caches_with_
   return caches;
 }
 
-Result<void> CacheArchiver::take_set() {
-  // Each round brings the units of at least one hand-over; only slots that move again and again outrun it.
+Result<void> CacheArchiver::take_snapshot_set() {
+  // The maximum number of passes over the caches. Each pass captures the slots of at least one completed
+  // migration, so the limit is reached only if slots keep moving.
   constexpr int kRoundsMax = 20;
   Tasks& tasks = run_.cluster.tasks();
-  if (sets_ > 0) run_.writer.renew_volume({});
+  if (snapshot_sets_ > 0) run_.writer.renew_volume({});
   std::vector<CopiedSnapshot> set;
   SlotSet have;
   for (int round = 0;; ++round) {
-    const auto caches = caches_with_other(have);
+    const auto caches = caches_with_missing_units(have);
     if (!caches) return caches.error();
     if (caches->empty()) break;
     if (round == kRoundsMax) return Error{"slots move between the caches faster than these can be copied"};
@@ -58,7 +60,8 @@ Result<void> CacheArchiver::take_set() {
         });
     if (!copied) return copied;
   }
-  // Later than any earlier set, whatever the clocks say.
+  // The time of this set of snapshots must be later than that of every earlier set, even if the servers'
+  // clocks disagree.
   UnixMs time = run_.claim.time + 1;
   for (const CopiedSnapshot& one : set) time = std::max(time, one.record.time);
   run_.claim.time = time;
@@ -71,7 +74,7 @@ Result<void> CacheArchiver::take_set() {
     one.volume->snapshots.push_back(std::move(one.record));
     run_.writer.touch(*one.volume);
   }
-  ++sets_;
+  ++snapshot_sets_;
   return {};
 }
 

@@ -14,14 +14,15 @@ namespace ringhold::transfer {
 
 namespace {
 
-// For what may fail without harm.
-constexpr auto kShortPatience = std::chrono::seconds(2);
-// The first half of a claim's id depends only on the archive's name.
+// The timeout for messages whose loss does no harm.
+constexpr auto kAckCallTimeout = std::chrono::seconds(2);
+// The number of leading bytes of a claim's id that depend only on the archive's name.
 constexpr std::size_t kNameBytesOfClaim = 8;
 
 using ClaimTimes = std::map<Id128, UnixMs>;
 
-// The claims of all archives of that name, and when each was last renewed at some shard.
+// Returns the claims (requests to keep a log) of all archives with this name, each with the time of its
+// latest renewal on any shard.
 Result<ClaimTimes> claims_named(Cluster& cluster, const std::vector<ShardName>& shards,
                                 const std::string& name) {
   const auto has_name = [&name](const Id128& claim, bool follows) {
@@ -45,7 +46,7 @@ Result<void> release(Cluster& cluster, const std::vector<ShardName>& shards, con
   std::vector<ArchiveAck> acks;
   acks.reserve(claims.size());
   for (const Id128& claim : claims) acks.push_back({.kind = ArchiveAck::Kind::kRelease, .archive = claim});
-  return tell_shards(cluster, shards, acks);
+  return send_acks(cluster, shards, acks);
 }
 
 Result<void> release_silent(Cluster& cluster, const std::vector<ShardName>& shards, const std::string& name,
@@ -75,7 +76,7 @@ Id128 id_of_text(const std::string& text) {
   return id;
 }
 
-// With the id 0, it is the claim that earlier releases make.
+// With an `archive_id` of 0, the result equals the claim id that earlier releases use.
 Id128 claim_id(const std::string& name, std::uint64_t archive_id, bool follows) {
   Id128 id = id_of_text(name + (follows ? "\nfollows" : "\nonce"));
   for (std::size_t at = kNameBytesOfClaim; at < id.bytes.size(); ++at, archive_id >>= 8U)
@@ -83,15 +84,15 @@ Id128 claim_id(const std::string& name, std::uint64_t archive_id, bool follows) 
   return id;
 }
 
-Result<void> tell_shards(Cluster& cluster, const std::vector<ShardName>& shards,
-                         const std::vector<ArchiveAck>& acks, const std::string& note) {
+Result<void> send_acks(Cluster& cluster, const std::vector<ShardName>& shards,
+                       const std::vector<ArchiveAck>& acks, const std::string& note) {
   Result<void> outcome;
   static_cast<void>(cluster.tasks().run_all(shards.size(), limits::kShardsAtOnce, [&](std::size_t at) {
     ShardLink link(cluster, shards[at]);
     for (const ArchiveAck& ack : acks) {
       const std::string encoded = encode_payload(ack) + note;
       const std::string_view words[] = {"ARCHIVE", "ACK", shards[at].id, encoded};
-      const Result<ReplyValue> reply = link.call(words, kShortPatience);
+      const Result<ReplyValue> reply = link.call(words, kAckCallTimeout);
       if (!reply || reply->is_error()) outcome = reply ? explain(*reply, shards[at]) : reply.error();
     }
     return Result<void>();

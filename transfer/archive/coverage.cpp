@@ -13,14 +13,18 @@ namespace ringhold::transfer {
 
 namespace {
 
-// A shard has ceased to serve some units.
-struct Parting {
-  TopologyVersion version;  // in its log at the fence; the hand-over has a later one
-  Id128 heir;
-  std::uint64_t dropped_by = 0;  // that entry; 0: they are only fenced
+// Records that a shard has stopped serving some slots or databases, because they migrate to another shard.
+struct Departure {
+  // The topology version in the shard's log when the slots were frozen for their hand-over. The hand-over
+  // itself has a later version.
+  TopologyVersion version;
+  Id128 new_owner;
+  // The index of the log entry that deleted the slots' keys, or 0 if the slots are only frozen.
+  std::uint64_t dropped_by = 0;
 };
 
-// The units of one span as time goes on.
+// Tracks which slots and databases (units) one shard serves, as time advances through a snapshot's archived
+// log.
 class SpanState {
  public:
   explicit SpanState(const Span& span) : span_(&span), version_(span.snapshot->version) {
@@ -35,10 +39,12 @@ class SpanState {
   const Span& span() const { return *span_; }
   const SlotSet& served() const { return served_; }
   TopologyVersion version() const { return version_; }
-  // Null if the unit is served, or has not been here.
-  const Parting* parting(std::uint32_t unit) const {
-    return served_[unit] || parting_of_.empty() || parting_of_[unit] == 0 ? nullptr
-                                                                          : &partings_[parting_of_[unit] - 1];
+  // Returns how the slot or database `unit` has left the shard. Returns null if the shard serves it, or has
+  // never had it.
+  const Departure* departure(std::uint32_t unit) const {
+    return served_[unit] || departure_of_.empty() || departure_of_[unit] == 0
+               ? nullptr
+               : &departures_[departure_of_[unit] - 1];
   }
 
  private:
@@ -49,18 +55,20 @@ class SpanState {
       return;
     }
     const bool drops = change.state == UnitChange::State::kGone;
-    std::map<std::uint32_t, std::uint32_t> successors;  // of the partings that the units have had
-    parting_of_.resize(kUnitCount);
+    // Maps each previous value in `departure_of_` to its new value.
+    std::map<std::uint32_t, std::uint32_t> successors;
+    departure_of_.resize(kUnitCount);
     for_each_unit(change.units, [&](std::uint32_t unit) {
-      const Parting* fence = drops ? parting(unit) : nullptr;
-      std::uint32_t& successor = successors[fence != nullptr ? parting_of_[unit] : 0];
+      const Departure* fence = drops ? departure(unit) : nullptr;
+      std::uint32_t& successor = successors[fence != nullptr ? departure_of_[unit] : 0];
       if (successor == 0) {
-        Parting next = fence != nullptr ? *fence : Parting{drops ? before : change.version, change.heir};
+        Departure next =
+            fence != nullptr ? *fence : Departure{drops ? before : change.version, change.new_owner};
         next.dropped_by = drops ? change.index : 0;
-        partings_.push_back(next);
-        successor = static_cast<std::uint32_t>(partings_.size());
+        departures_.push_back(next);
+        successor = static_cast<std::uint32_t>(departures_.size());
       }
-      parting_of_[unit] = successor;
+      departure_of_[unit] = successor;
     });
     served_ &= ~change.units;
   }
@@ -69,21 +77,23 @@ class SpanState {
   std::size_t next_ = 0;
   TopologyVersion version_;
   SlotSet served_;
-  std::vector<Parting> partings_;
-  std::vector<std::uint32_t> parting_of_;  // by unit: 1 + its place in partings_; empty: there is none
+  std::vector<Departure> departures_;
+  // For each slot and unsharded database, its index in `departures_` plus 1, or 0. Empty until the first of
+  // them leaves the shard.
+  std::vector<std::uint32_t> departure_of_;
 };
 
-// Where a unit comes from.
+// The snapshot and log from which one slot or database is restored.
 struct Origin {
-  const SpanState* state = nullptr;  // null: nowhere
+  const SpanState* state = nullptr;  // Null if the archive does not have the slot or database.
   std::uint64_t dropped_by = 0;
 };
 
-class Sweep {
+class CoverageSweep {
  public:
-  explicit Sweep(const std::vector<Span>& spans) : states_(spans.begin(), spans.end()) {}
+  explicit CoverageSweep(const std::vector<Span>& spans) : states_(spans.begin(), spans.end()) {}
 
-  // Times ascend.
+  // Advances to `time`, which must not decrease from one call to the next.
   void advance(UnixMs time, bool is_partial) {
     time_ = time;
     usable_.clear();
@@ -95,7 +105,8 @@ class Sweep {
     is_partial_ = is_partial;
   }
 
-  // While a shard serves a unit, no other has taken a write for it.
+  // Returns the slots and databases that some shard serves. Their state is current, because no other shard
+  // accepts writes for a slot while one shard serves it.
   SlotSet served() const {
     SlotSet units;
     for (const SpanState* state : usable_) {
@@ -115,29 +126,30 @@ class Sweep {
     const SpanState* serving = best([&](const SpanState& state) {
       return reaches(state) && state.served()[unit] ? std::optional(state.version()) : std::nullopt;
     });
-    if (serving != nullptr && !is_partial_ && !broken(Bug::kUnitFromOldOwner)) return {serving};
-    const SpanState* parted = best([&](const SpanState& state) {
-      const Parting* parting = state.parting(unit);
-      return parting != nullptr ? std::optional(parting->version) : std::nullopt;
+    if (serving != nullptr && !is_partial_ && !broken("unit-from-old-owner")) return {serving};
+    const SpanState* departed = best([&](const SpanState& state) {
+      const Departure* departure = state.departure(unit);
+      return departure != nullptr ? std::optional(departure->version) : std::nullopt;
     });
-    if (parted == nullptr) return {serving};
-    const Parting& parting = *parted->parting(unit);
-    if (broken(Bug::kUnitFromOldOwner) && parting.dropped_by != 0 && reaches(*parted))
-      return {parted, parting.dropped_by};
+    if (departed == nullptr) return {serving};
+    const Departure& departure = *departed->departure(unit);
+    if (broken("unit-from-old-owner") && departure.dropped_by != 0 && reaches(*departed))
+      return {departed, departure.dropped_by};
     if (serving != nullptr &&
-        (!is_partial_ || serving->version() > parting.version || serving->span().reaches(time_)))
+        (!is_partial_ || serving->version() > departure.version || serving->span().reaches(time_)))
       return {serving};
-    // A fence may have been lifted behind the end of a log.
-    const bool is_final = parting.dropped_by != 0 || reaches(*parted);
-    return is_partial_ || (is_final && has_not_adopted(parting)) ? Origin{parted, parting.dropped_by}
-                                                                 : Origin();
+    // Frozen slots count as final only if the archived log reaches the time, because the hand-over may have
+    // been cancelled after the end of that log.
+    const bool is_final = departure.dropped_by != 0 || reaches(*departed);
+    return is_partial_ || (is_final && has_not_adopted(departure)) ? Origin{departed, departure.dropped_by}
+                                                                   : Origin();
   }
 
  private:
   bool reaches(const SpanState& state) const { return is_partial_ || state.span().reaches(time_); }
 
-  // The one with the newest topology; of equals, the one that gets furthest, and then the one with least to
-  // replay.
+  // Returns the snapshot and log (span) with the newest topology version. Ties go to the span that reaches
+  // furthest, and then to the span with the least log to replay.
   template <typename VersionOf>
   const SpanState* best(VersionOf version_of) const {
     const SpanState* best = nullptr;
@@ -154,11 +166,14 @@ class Sweep {
     return best;
   }
 
-  // If the heir had adopted the units, a span of it that began before the hand-over would show that.
-  bool has_not_adopted(const Parting& parting) const {
+  // Returns true if the new owner has provably not begun to serve the migrating slots yet. The proof is an
+  // archived log of the new owner that begins before the hand-over and reaches the time, because that log
+  // would show the slots' arrival.
+  bool has_not_adopted(const Departure& departure) const {
     return std::any_of(usable_.begin(), usable_.end(), [&](const SpanState* state) {
       const SnapshotRecord& snapshot = *state->span().snapshot;
-      return snapshot.shard == parting.heir && reaches(*state) && snapshot.version <= parting.version;
+      return snapshot.shard == departure.new_owner && reaches(*state) &&
+             snapshot.version <= departure.version;
     });
   }
 
@@ -177,7 +192,7 @@ std::vector<Period> covered_periods(const std::vector<Span>& spans, const SlotSe
     for (const UnitChange* change : span.changes) events.insert(change->time);
   }
   std::vector<Period> periods;
-  Sweep sweep(spans);
+  CoverageSweep sweep(spans);
   for (auto event = events.begin(); event != events.end() && std::next(event) != events.end(); ++event) {
     sweep.advance(*event, /*is_partial=*/false);
     if (!sweep.is_covered(wanted)) continue;
@@ -196,7 +211,8 @@ std::optional<Period> first_log_gap(std::vector<Span> spans, UnixMs time, const 
                                    [time](const Period& one) { return one.from <= time && time <= one.to; });
   if (period == periods.end()) return std::nullopt;
   if (std::next(period) != periods.end()) return Period{period->to, std::next(period)->from};
-  // A backup that was interrupted has some shards again, but no period.
+  // An interrupted backup may have new snapshots of some shards, but no time at which all shards can be
+  // restored. That counts as a gap too.
   for (const Span& span : spans) {
     const SnapshotRecord& snapshot = *span.snapshot;
     const auto is_wanted = [&wanted](const UnitChange& change) { return (change.units & wanted).any(); };
@@ -219,15 +235,14 @@ SlotSet Pick::units() const {
 }
 
 Cut choose_cut(const std::vector<Span>& spans, UnixMs time, bool is_partial) {
-  Sweep sweep(spans);
+  CoverageSweep sweep(spans);
   sweep.advance(time, is_partial);
   Cut cut{.time = time};
   std::map<const Span*, Pick> picks;
   for (std::uint32_t unit = 0; unit < kUnitCount; ++unit) {
     const Origin origin = sweep.origin(unit);
     cut.missing[unit] = origin.state == nullptr;
-    if (origin.state == nullptr || (broken(Bug::kMovingUnitOmitted) && !origin.state->served()[unit]))
-      continue;
+    if (origin.state == nullptr || (broken("moving-unit-omitted") && !origin.state->served()[unit])) continue;
     Pick& pick = picks[&origin.state->span()];
     pick.span = &origin.state->span();
     (origin.dropped_by != 0 ? pick.before[origin.dropped_by] : pick.at_end).set(unit);

@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "cluster/peer/messages.h"
-#include "common/base/tenants.h"
 #include "common/base/text.h"
 #include "common/command/envelopes.h"
 #include "common/command/scatter_traits.h"
 #include "common/command/script_names.h"
+#include "common/tenants/tenants.h"
 
 namespace ringhold::transfer {
 
@@ -25,12 +25,13 @@ DatabaseSet flushed_by(Args args, Database database, const Topology* topology) {
     if (!is_flush(inner) || !is_flush_option(command.subspan(1))) return;
     if (inner.id != CommandId::kFlushall) return databases.add(database);
     const std::string_view users = topology != nullptr ? topology->users : std::string_view();
-    databases.add(TenantTable::of_users(users).flushed_with(database));
+    databases.add(TenantTable::of_users(users).databases_of_flushall(database));
   });
   return databases;
 }
 
-// Saves decoding nearly all commands.
+// Returns true if a command with this name may be a flush. This quick test avoids decoding the arguments of
+// nearly all commands.
 bool may_flush(std::string_view name) {
   const std::string_view front = name.substr(0, 5);
   return equals_ignore_case(front, "flush") || front == "trans" || front == "scrip";
@@ -38,9 +39,10 @@ bool may_flush(std::string_view name) {
 
 }  // namespace
 
-// A topology that places no whole databases yet leaves them where the cluster was founded.
-SlotSet LogScanner::owned() const {
-  if (is_alone_) return ~SlotSet();
+// Returns the slots and databases that the shard owns. Unsharded databases that the topology has not assigned
+// yet belong to the shard that founded the cluster.
+SlotSet LogScanner::owned_units() const {
+  if (is_standalone_) return ~SlotSet();
   const Topology* topology = state_.topology.get();
   const Shard* own = topology == nullptr ? nullptr : topology->find_shard(shard_);
   if (own == nullptr) return {};
@@ -49,21 +51,21 @@ SlotSet LogScanner::owned() const {
                        topology->units());
 }
 
-SlotSet LogScanner::fenced() const {
+SlotSet LogScanner::frozen_units() const {
   return state_.fence && state_.topology != nullptr
              ? with_unplaced(state_.fence->slots, state_.topology->units())
              : SlotSet();
 }
 
-SlotSet LogScanner::placed_for_tenants() const {
+SlotSet LogScanner::assigned_tenant_databases() const {
   return state_.topology == nullptr ? SlotSet() : ~(shared_units() | ~SlotSet() << state_.topology->units());
 }
 
-// Units that go get one change for each heir. Those of tenants get their own, which show that there are
-// tenants.
+// Appends `change` to `changes`. Slots and databases that leave get one change for each new owner. Tenant
+// databases get separate changes, from which a reader can tell that the cluster has tenants.
 void LogScanner::add_change(UnitChange change, std::vector<UnitChange>& changes) const {
   if (change.units.none()) return;
-  if (const SlotSet of_tenants = change.units & placed_for_tenants();
+  if (const SlotSet of_tenants = change.units & assigned_tenant_databases();
       of_tenants.any() && of_tenants != change.units) {
     change.units ^= of_tenants;
     add_change(change, changes);
@@ -73,19 +75,20 @@ void LogScanner::add_change(UnitChange change, std::vector<UnitChange>& changes)
   change.time = state_.time;
   change.version = topology == nullptr ? TopologyVersion() : topology->version;
   if (change.state == UnitChange::State::kServed || topology == nullptr) return changes.push_back(change);
-  std::map<Id128, SlotSet> by_heir;
+  std::map<Id128, SlotSet> by_new_owner;
   for_each_unit(change.units, [&](std::uint32_t unit) {
     const std::uint32_t like = unit < topology->units() ? unit : unit_of(kOneRedis);
     if (like >= topology->units()) {
-      by_heir[topology->find_shard(topology->authority)->id].set(unit);
+      by_new_owner[topology->find_shard(topology->authority)->id].set(unit);
     } else {
       const bool is_gone = change.state == UnitChange::State::kGone;
-      by_heir[topology->shards[is_gone ? topology->owner_of_unit(like) : topology->wanted_of_unit(like)].id]
+      by_new_owner[topology->shards[is_gone ? topology->owner_of_unit(like) : topology->wanted_of_unit(like)]
+                       .id]
           .set(unit);
     }
   });
-  for (const auto& [heir, units] : by_heir) {
-    change.heir = heir;
+  for (const auto& [new_owner, units] : by_new_owner) {
+    change.new_owner = new_owner;
     change.units = units;
     changes.push_back(change);
   }
@@ -93,8 +96,8 @@ void LogScanner::add_change(UnitChange change, std::vector<UnitChange>& changes)
 
 std::vector<UnitChange> LogScanner::units() const {
   std::vector<UnitChange> changes;
-  add_change({.state = UnitChange::State::kServed, .units = owned() & ~fenced()}, changes);
-  add_change({.state = UnitChange::State::kFenced, .units = fenced()}, changes);
+  add_change({.state = UnitChange::State::kServed, .units = owned_units() & ~frozen_units()}, changes);
+  add_change({.state = UnitChange::State::kFenced, .units = frozen_units()}, changes);
   return changes;
 }
 
@@ -112,30 +115,31 @@ void LogScanner::scan(const raft::Entry& entry, LogRecord& record) {
   if (TopologyPtr topology = topology_after(payload, present)) on_topology(std::move(topology), record);
 }
 
-// These two decide as SlotMoves does. A replay checks that the shard has the units that the index says.
+// on_topology() and on_fence() must make the same decisions as SlotMoves does in a data server. A replay
+// verifies that the shard has the slots and databases that the index lists.
 void LogScanner::on_topology(TopologyPtr topology, LogRecord& record) {
-  const auto served = [this] { return owned() & ~fenced(); };
-  const SlotSet owned_before = owned();
+  const auto served = [this] { return owned_units() & ~frozen_units(); };
+  const SlotSet owned_before = owned_units();
   const SlotSet served_before = served();
-  const SlotSet placed_before = placed_for_tenants();
+  const SlotSet placed_before = assigned_tenant_databases();
   state_.topology = std::move(topology);
   const Shard* own = state_.topology->find_shard(shard_);
   if (state_.fence && (own == nullptr || own->settled != state_.fence->number)) state_.fence.reset();
   const std::uint64_t index = record.last.index.value;
-  add_change({.index = index, .state = UnitChange::State::kGone, .units = owned_before & ~owned()},
+  add_change({.index = index, .state = UnitChange::State::kGone, .units = owned_before & ~owned_units()},
              record.changes);
   add_change({.index = index,
               .state = UnitChange::State::kServed,
-              .units = served() & (~served_before | (placed_for_tenants() & ~placed_before))},
+              .units = served() & (~served_before | (assigned_tenant_databases() & ~placed_before))},
              record.changes);
 }
 
 void LogScanner::on_fence(const Fence& fence, LogRecord& record) {
   const Shard* own = state_.topology == nullptr ? nullptr : state_.topology->find_shard(shard_);
-  if (own == nullptr || own->settled != fence.number || state_.fence || (fence.slots & ~owned()).any())
+  if (own == nullptr || own->settled != fence.number || state_.fence || (fence.slots & ~owned_units()).any())
     return;
   state_.fence = fence;
-  add_change({.index = record.last.index.value, .state = UnitChange::State::kFenced, .units = fenced()},
+  add_change({.index = record.last.index.value, .state = UnitChange::State::kFenced, .units = frozen_units()},
              record.changes);
 }
 

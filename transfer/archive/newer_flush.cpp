@@ -15,7 +15,8 @@ namespace ringhold::transfer {
 
 namespace {
 
-// Null if the archive has no log of the shard.
+// Returns the shard's archived snapshot and log that end latest, or null if the archive has no log of the
+// shard.
 const Span* furthest_span(const std::vector<Span>& spans, const ShardName& shard) {
   const Span* furthest = nullptr;
   for (const Span& span : spans) {
@@ -26,10 +27,13 @@ const Span* furthest_span(const std::vector<Span>& spans, const ShardName& shard
   return furthest;
 }
 
-// Up to the entry that was the last when it began. Nullopt if the log does not go on behind the span.
-std::optional<std::vector<Flush>> flushes_behind(ShardLink& link, const Span& span,
-                                                 const TopologyPtr& topology) {
-  LogScanner scanner(span.snapshot->shard, /*is_alone=*/false, {.topology = topology, .time = span.end_time});
+// Returns the flushes in the running shard's log that are newer than the archived log in `span`, up to the
+// last entry at the time of the call. Returns nullopt if the running shard's log does not continue from the
+// end of the archived log.
+std::optional<std::vector<Flush>> flushes_after(ShardLink& link, const Span& span,
+                                                const TopologyPtr& topology) {
+  LogScanner scanner(span.snapshot->shard, /*is_standalone=*/false,
+                     {.topology = topology, .time = span.end_time});
   LogRecord scanned{.last = span.last};
   for (std::optional<raft::LogIndex> end; !end || scanned.last.index < *end;) {
     const Result<std::string> bytes =
@@ -57,7 +61,7 @@ Result<void> check_no_newer_flush(Cluster& cluster, const Layout& layout, const 
         layout.topology != nullptr ? layout.topology->shards[at].is_durable() : span != nullptr;
     ShardLink link(cluster, layout.shards[at]);
     const std::optional<std::vector<Flush>> flushes =
-        span != nullptr ? flushes_behind(link, *span, layout.topology) : std::nullopt;
+        span != nullptr ? flushes_after(link, *span, layout.topology) : std::nullopt;
     if (!flushes && has_log && (layout.units_of(at) & units_of(databases)).any()) {
       return Result<void>(Error{fmt::format(
           "the log of shard '{}' cannot be read from where the archive ends, so the archive may lack a later "

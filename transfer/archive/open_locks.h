@@ -1,6 +1,6 @@
-// OpenLocks: the slots that transactions across shards had locked at a cut. Their keys are set aside until
-// all shards are replayed. Then the part of each lock is executed if its home has committed it within the
-// cut.
+// OpenLocks: handles the slots that transactions across shards had locked at the restored point in time. The
+// keys of these slots are set aside until all shards have been replayed. A transaction's writes are then
+// applied to those keys if the shard that decides the transaction's outcome had committed it by that time.
 #pragma once
 
 #include <map>
@@ -14,24 +14,26 @@ namespace ringhold::transfer {
 
 class OpenLocks {
  public:
-  // Takes the keys of the shard's locked slots, as far as these are `wanted`, out of the replay.
+  // Moves the keys of the shard's locked slots out of `replay`, if those slots are in `wanted`.
   void take_locked(ShardReplay& replay, const SlotSet& wanted);
+  // Records the transactions whose outcome the replayed shard has decided.
   void take_outcomes(const ShardReplay& replay);
-  // Call it once, after all shards.
+  // Applies the committed transactions, and passes the keys to `sink`. Call this once, after all shards have
+  // been replayed.
   Result<void> yield(RecordSink& sink, ShardKeys::Scale scale);
 
  private:
-  struct Aside {
+  struct LockedKeys {
     std::unique_ptr<Store> store;
     std::vector<std::shared_ptr<const SlotLock>> locks;
     SlotSet slots;
     UnixMs log_time = 0;
   };
 
-  // Null unless the lock's attempt is committed.
-  const TransactionOutcome::Part* part_of(const SlotLock& lock) const;
+  // Returns the transaction's writes for the locked slots, or null if the transaction has not committed.
+  const TransactionOutcome::Part* committed_writes_of(const SlotLock& lock) const;
 
-  std::vector<Aside> shards_;
+  std::vector<LockedKeys> locked_keys_by_shard_;
   SlotLocks::Outcomes outcomes_;
 };
 

@@ -1,10 +1,11 @@
-// ShardArchiver: archives the log of one durable shard, and its snapshots, in a task of its own.
+// ShardArchiver: archives the log and the snapshots of one durable shard, in its own task.
 //
-//   claim ─▶ go on with the shard's last history, or begin one with a snapshot ─▶ each round: acknowledge,
-//   fetch, upload
-//                                        ▲─────────── the log does not go on there ──────────┘
+// 1. It asks the shard to keep its log until the archive has stored it (claims.h).
+// 2. It continues the shard's archived log, or begins a new sequence of entries (a history) with a snapshot.
+// 3. Whenever the Archiver asks, it acknowledges what is stored, fetches new entries, and uploads them.
 //
-// It tries again after every failure, with growing pauses if the store fails, until the Archiver ends.
+// If the shard no longer has the next entry, it returns to step 2. It retries after every failure until the
+// Archiver ends. The pauses grow while the store is failing.
 #pragma once
 
 #include <chrono>
@@ -20,51 +21,60 @@
 
 namespace ringhold::transfer {
 
-// What the tasks of one archiver share.
+// The state that the tasks of one archiver share.
 struct ArchiveRun {
-  // Waits for its turn among limits::kSnapshotsAtOnce.
+  // Copies a snapshot of the shard into the archive. Waits while limits::kSnapshotsAtOnce other copies are
+  // running.
   Result<CopiedSnapshot> copy(const ShardName& shard, const ShardInfo& info, bool is_new,
                               StoreFailures& failures);
-  // Counts the failure, and returns it. It ends a single backup at once, and one that follows if it lasts.
+  // Records a failure of the store, and returns `why`. The failure ends a one-time backup immediately, and
+  // ends a continuous backup if it lasts for `give_up_after`.
   Error store_failed(const Error& why, StoreFailures& failures);
-  // The archive needs a cut of at least this time to have all that was fetched.
+  // Records that a change with this time was fetched. The archive is up to date once it can restore that time
+  // or a later time.
   void record_change(UnixMs time);
 
   Cluster& cluster;
   ArchiveWriter& writer;
   Progress& progress;
-  ArchiveAck claim;  // its archive, token and kind of backup; `time` is the newest archive time that was seen
+  // The template for acknowledgements to the shards, with the archive's id, the token and the kind of backup.
+  // `claim.time` is the newest time of any shard's log so far.
+  ArchiveAck claim;
   bool no_snapshot = false;
   std::chrono::milliseconds snapshot_interval{};
   std::chrono::milliseconds cache_interval{};
   std::chrono::milliseconds give_up_after{};
 
-  std::uint64_t round = 0;         // a new one makes each shard acknowledge and fetch
-  std::uint64_t upload_round = 0;  // and up to this one, upload
-  std::size_t buffer_bytes = 0;    // a shard uploads earlier if it has so much
-  std::size_t copies = 0;          // that are running
-  std::map<std::string, std::pair<std::uint64_t, std::uint64_t>>
-      copied;             // by shard: bytes so far, and in all
-  UnixMs changed_at = 0;  // see record_change
+  // The number of the current poll. Incrementing it makes every shard's archiver acknowledge and fetch once.
+  std::uint64_t round = 0;
+  // The latest value of `round` in which the shards' archivers must also upload.
+  std::uint64_t upload_round = 0;
+  std::size_t buffer_bytes = 0;  // A shard uploads early when it has buffered this many bytes.
+  std::size_t copies = 0;        // The number of running snapshot copies.
+  // For each shard, the number of bytes of its snapshot that are copied so far, and the snapshot's size.
+  std::map<std::string, std::pair<std::uint64_t, std::uint64_t>> copied;
+  UnixMs changed_at = 0;  // The time of the newest change, by the servers' clocks. See record_change().
   MonoTime change_seen_at{};
-  bool lacks_room = false;     // since the Archiver last made some
-  std::optional<Error> fatal;  // ends the archiver
-  std::string note = {};       // an encoded ArchiveNote, which follows each acknowledgement; or empty
+  bool lacks_room = false;  // True if the store has been full since the last attempt to delete old backups.
+  std::optional<Error> fatal;  // If set, the archiver ends with this error.
+  std::string note = {};       // An encoded ArchiveNote that is appended to each acknowledgement, or empty.
 };
 
 class ShardArchiver {
  public:
-  // `last`: the span to go on with, or null; only read during the call. `is_late`: the shard may have come
-  // after the archive began.
-  ShardArchiver(ArchiveRun& run, ShardName shard, const ShardInfo& info, const Span* last, bool is_late);
+  // `last` is the archived snapshot and log to continue, or null. It is only read during this call.
+  // `may_have_joined_late` is true if the shard may have joined the cluster after the archive began.
+  ShardArchiver(ArchiveRun& run, ShardName shard, const ShardInfo& info, const Span* last,
+                bool may_have_joined_late);
 
-  // The last round that it has completed.
-  std::uint64_t round() const { return round_; }
+  // Returns the last poll (ArchiveRun::round) that this archiver has completed.
+  std::uint64_t round() const { return completed_round_; }
+  // Returns true once the archive has a starting point from which this shard's log is being archived.
   bool has_history() const { return scanner_.has_value(); }
   bool has_left() const { return task_->has_ended(); }
-  // Why its last attempts have failed, and since when; nullopt while it gets on.
-  const std::optional<Error>& trouble() const { return trouble_; }
-  MonoTime trouble_since() const { return trouble_since_; }
+  // Returns the error of the recent failed attempts, or nullopt while the archiver makes progress.
+  const std::optional<Error>& trouble() const { return last_error_; }
+  MonoTime trouble_since() const { return failing_since_; }
 
  private:
   struct LastLog {
@@ -76,43 +86,46 @@ class ShardArchiver {
   Result<void> step();
   Result<ReplyValue> call(std::initializer_list<std::string_view> words);
   Result<void> acknowledge();
-  Result<void> go_on_with(const LastLog& last);
+  Result<void> resume_history(const LastLog& last);
   Result<void> begin_history();
   void add_snapshot(CopiedSnapshot copied);
   Result<void> fetch();
   Result<void> end_history();
   Result<void> upload();
-  void renew_for_ever();
+  void renew_claim_forever();
   void take_snapshot_if_due();
 
   ArchiveRun& run_;
   Tasks& tasks_;
   ShardLink link_;
   ShardInfo info_;
-  bool is_late_;
-  std::optional<LastLog> last_;
+  bool may_have_joined_late_;
+  std::optional<LastLog> log_to_resume_;
   bool has_claimed_ = false;
-  bool is_gone_ = false;
-  std::uint64_t round_ = 0;
+  bool has_shard_left_ = false;
+  std::uint64_t completed_round_ = 0;
   std::uint64_t uploaded_round_ = 0;
-  std::optional<Error> trouble_;
-  MonoTime trouble_since_{};
+  std::optional<Error> last_error_;
+  MonoTime failing_since_{};
   StoreFailures store_failures_;
 
+  // The id of the current history, which is a sequence of the shard's log entries without a gap.
   std::uint64_t history_ = 0;
-  std::uint64_t history_begin_ = 0;  // the shard need not keep this entry, nor earlier ones
+  std::uint64_t history_begin_ = 0;  // The shard may discard the entries up to and including this index.
   std::optional<LogScanner> scanner_;
-  ByteBuffer entries_;  // fetched and scanned, but not uploaded
-  LogRecord scanned_;   // what they are; `last` stays
+  ByteBuffer fetched_entries_;  // Entries that are fetched and scanned, but not uploaded yet.
+  LogRecord fetched_record_;    // Describes `fetched_entries_`. Its field `last` is kept after an upload.
   Volume* volume_ = nullptr;
-  LogRecord* record_ = nullptr;  // that the next upload is added to; null: it begins one
-  std::string stored_state_;
+  // The record that the next upload extends, or null to begin a new record.
+  LogRecord* open_record_ = nullptr;
+  std::string stored_scanner_state_;
 
-  // The history's newest snapshot.
+  // The next three fields describe the shard's newest archived snapshot.
   UnixMs snapshot_time_ = 0;
   std::uint64_t snapshot_bytes_ = 0;
   ReleaseLevel snapshot_level_ = kOwnLevel;
-  std::uint64_t log_bytes_ = 0;  // since then
+  // The number of bytes of log that were uploaded since that snapshot.
+  std::uint64_t log_bytes_since_snapshot_ = 0;
   MonoTime next_snapshot_attempt_{};
   std::unique_ptr<Task> snapshot_task_;
   std::unique_ptr<Task> task_;

@@ -16,7 +16,7 @@ namespace ringhold::transfer {
 
 ShardReplay::ShardReplay(const World& world, const Id128& shard)
     : shard_(shard),
-      store_({.seed = broken(Bug::kReplayByOwnSeed) ? 1 : Replica::store_seed(shard)}),
+      store_({.seed = broken("replay-by-own-seed") ? 1 : Replica::store_seed(shard)}),
       machine_(world, state_, *this) {}
 
 Result<void> ShardReplay::load_header(const BackupHeader& header) {
@@ -42,31 +42,32 @@ UnixMs ShardReplay::time_of(const raft::Entry& entry) const {
 }
 
 Result<void> ShardReplay::apply(const raft::Entry& entry) {
-  // What a replica logs about an entry, such as "deleting keys", does not happen to the cluster here.
+  // Suppress the replica's informational messages. A message such as "deleting keys" would wrongly suggest
+  // that the live cluster is affected.
   const bool hides_info = log::enabled(log::Level::kInfo) && !log::enabled(log::Level::kDebug);
   if (hides_info) log::set_level(log::Level::kWarn);
   machine_.apply(entry);
   if (hides_info) log::set_level(log::Level::kInfo);
-  if (is_stopped_)
+  if (has_unknown_entry_)
     return Error{fmt::format("entry {} of a log was written by a newer release: upgrade this program",
                              entry.position.index.value)};
   position_ = entry.position;
-  store_.free_slice(limits::kFreeSliceEntries);
+  store_.free_slice(limits::free_slice_entries);
   return {};
 }
 
 Result<std::unique_ptr<Store>> ShardReplay::take_flushed(const raft::Entry& entry, std::uint32_t number) {
   wanted_flush_ = number;
-  if (broken(Bug::kFlushCutByBatch)) before_flush(number, ~SlotSet());
+  if (broken("flush-cut-by-batch")) before_flush(number, ~SlotSet());
   if (const Result<void> applied = apply(entry); !applied) return applied.error();
-  if (flushed_ == nullptr)
+  if (flushed_keys_ == nullptr)
     return Error{fmt::format("entry {} has no such flush", entry.position.index.value)};
-  return std::move(flushed_);
+  return std::move(flushed_keys_);
 }
 
 void ShardReplay::before_flush(std::uint32_t number, const SlotSet& units) {
-  if (number != wanted_flush_ || flushed_ != nullptr) return;
-  flushed_ = take_units(units);
+  if (number != wanted_flush_ || flushed_keys_ != nullptr) return;
+  flushed_keys_ = take_units(units);
   flushed_libraries_ = libraries();
 }
 
@@ -142,7 +143,7 @@ Result<void> check_not_half_loaded(const LoadJobs& jobs, DatabaseSet databases, 
   const auto job = std::ranges::find_if(jobs, [databases](const LoadJob& one) {
     return one.is_half_loaded() && one.spec.databases.meets(databases);
   });
-  if (job == jobs.end() || broken(Bug::kHalfLoadRestored)) return {};
+  if (job == jobs.end() || broken("half-load-restored")) return {};
   if (found != nullptr) found->add(job->spec.databases & databases);
   return Error{fmt::format(
       "`ringhold {}` was under way at that moment, so a part of the keys is missing: choose another "

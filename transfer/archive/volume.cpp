@@ -15,7 +15,8 @@ constexpr std::uint8_t kIndexFormat = 1;
 constexpr std::size_t kClusterDigits = 32;
 constexpr std::size_t kTimeDigits = 13;
 constexpr std::size_t kTokenDigits = 16;
-// Each takes 2 KB in memory, and a few bytes in an index. An archiver begins another volume long before.
+// The maximum number of UnitChanges in one index. A change takes only a few bytes in an index, but 2 KB in
+// memory. An archiver begins a new volume long before it reaches this limit.
 constexpr std::size_t kChangesMax = std::size_t{64} * 1024;
 
 void write_time(WireWriter& out, UnixMs time) {
@@ -25,8 +26,8 @@ void write_time(WireWriter& out, UnixMs time) {
 constexpr std::uint8_t kAsRuns = 1;
 constexpr std::uint8_t kHasTenants = 2;
 
-// As lengths of runs that are out and in by turns; or as bits, where the ring has scattered them. Those
-// for tenants are left out where with_unplaced() gives them, so that earlier releases can read the index.
+// Encodes a set of slots and databases with run-length encoding, or as a bitmap if they are scattered. Tenant
+// databases are omitted if with_unplaced() can reconstruct them, so that earlier releases can read the index.
 void write_units(WireWriter& out, SlotSet units) {
   const bool has_tenants = units != with_unplaced(units);
   if (!has_tenants) units &= shared_units();
@@ -49,7 +50,7 @@ void write_changes(WireWriter& out, const std::vector<UnitChange>& changes) {
     write_time(out, change.time);
     write_version(out, change.version);
     out.u8(static_cast<std::uint8_t>(change.state));
-    out.id(change.heir);
+    out.id(change.new_owner);
     write_units(out, change.units);
   }
 }
@@ -112,7 +113,7 @@ class IndexReader {
 
   void read(std::vector<UnitChange>& changes) {
     repeat([&] {
-      // The elements of a braced list are evaluated in order.
+      // The elements of a braced list are evaluated in order, so the fields are read in the right order.
       changes.push_back({in_.varint(), time(), read_version(in_), static_cast<UnitChange::State>(in_.u8()),
                          in_.id(), units()});
       is_valid_ = is_valid_ && changes.back().state <= UnitChange::State::kGone && ++changes_ <= kChangesMax;

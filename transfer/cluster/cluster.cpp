@@ -31,12 +31,12 @@ Result<std::unique_ptr<RespConnection>> Cluster::connect() {
 }
 
 Result<Layout> Cluster::layout() {
-  if (pretended_) return *pretended_;
+  if (simulated_layout_) return *simulated_layout_;
   ShardLink link(*this, {address().text(), ""});
   const Result<ReplyValue> reply = link.call({"ARCHIVE", "TOPOLOGY"});
   if (!reply) return reply.error();
   if (reply->is_error()) return explain(*reply, link.shard());
-  is_known_ = true;
+  has_answered_ = true;
   if (reply->is_null()) return Layout{nullptr, {{address().text(), std::string(kOnlyShard)}}};
   Result<Topology> topology = decode_topology(reply->text);
   if (!topology)
@@ -47,7 +47,7 @@ Result<Layout> Cluster::layout() {
   return layout;
 }
 
-// Only that address refuses ASKING, as a standalone Redis does.
+// Only the --one-redis address rejects ASKING, as a standalone Redis does.
 Result<bool> Cluster::is_one_redis() {
   const Result<Layout> known = layout();
   if (!known) return known.error();
@@ -89,7 +89,8 @@ Result<ReplyValue> ShardLink::call_once(Words words) {
     if (!opened) return opened.error();
     connection_ = std::move(*opened);
   }
-  // If the task is cancelled meanwhile, the reply must not be taken for that of a later command.
+  // Move the connection out of `connection_` during the call. If the task is cancelled, the connection
+  // closes, so that the reply cannot be mistaken for the reply to a later command.
   std::unique_ptr<RespConnection> connection = std::move(connection_);
   connection->send(words);
   Result<ReplyValue> reply = connection->receive(limits::kReplySilenceMax);
@@ -97,11 +98,11 @@ Result<ReplyValue> ShardLink::call_once(Words words) {
   return reply;
 }
 
-Result<ReplyValue> ShardLink::call(Words words, std::chrono::microseconds patience) {
+Result<ReplyValue> ShardLink::call(Words words, std::chrono::microseconds timeout) {
   Tasks& tasks = cluster_.tasks();
-  for (const MonoTime until = tasks.now() + patience;; tasks.sleep(limits::kTransferRetryPause)) {
+  for (const MonoTime until = tasks.now() + timeout;; tasks.sleep(limits::kTransferRetryPause)) {
     Result<ReplyValue> reply = call_once(words);
-    if (reply ? !is_temporary(*reply) : !cluster_.is_known()) return reply;
+    if (reply ? !is_temporary(*reply) : !cluster_.has_answered()) return reply;
     if (tasks.now() >= until) return reply ? explain(*reply, shard_) : reply.error();
   }
 }
@@ -114,10 +115,11 @@ Result<std::string> ShardLink::call_for_text(std::initializer_list<std::string_v
 }
 
 Result<ShardInfo> ShardLink::info() {
-  // A new shard's log has its level within a moment.
-  constexpr auto kLevelPatience = std::chrono::seconds(5);
+  // How long to wait for the shard to support LOAD and ARCHIVE. A new shard needs a short time to commit its
+  // level to its log.
+  constexpr auto kLevelTimeout = std::chrono::seconds(5);
   Tasks& tasks = cluster_.tasks();
-  for (const MonoTime until = tasks.now() + kLevelPatience;; tasks.sleep(limits::kTransferRetryPause)) {
+  for (const MonoTime until = tasks.now() + kLevelTimeout;; tasks.sleep(limits::kTransferRetryPause)) {
     const Result<std::string> bytes = call_for_text({"ARCHIVE", "INFO", shard_.id});
     if (!bytes) return bytes.error();
     const std::optional<ShardInfo> info = decode_shard_info(*bytes);

@@ -16,7 +16,8 @@ Result<std::unique_ptr<RespConnection>> RespConnection::open(Tasks& tasks, Netwo
   self->stream_ = network.connect(endpoint.address, Protocol::kRedis, handler);
   tasks.wait([&self] { return self->is_connected_ || self->is_closed(); });
   if (self->is_closed())
-    return Error{fmt::format("cannot connect to {}: {}", endpoint.address.text(), self->closed_->message)};
+    return Error{
+        fmt::format("cannot connect to {}: {}", endpoint.address.text(), self->close_reason_->message)};
   if (Result<void> known = self->authenticate(endpoint); !known) return known.error();
   return self;
 }
@@ -28,7 +29,7 @@ Result<void> RespConnection::authenticate(const Endpoint& endpoint) {
   const Result<ReplyValue> reply = receive(limits::kReplySilenceMax);
   if (!reply) return reply.error();
   if (!reply->is_error()) return {};
-  // A server that does not know AUTH quotes its arguments.
+  // A server that does not know AUTH quotes the arguments in its error, which would reveal the password.
   const bool is_safe =
       endpoint.password->empty() || reply->text.find(*endpoint.password) == std::string::npos;
   return Error{
@@ -41,7 +42,7 @@ void RespConnection::on_connected() {
 }
 
 void RespConnection::on_closed(const Error& why) {
-  closed_ = why;
+  close_reason_ = why;
   tasks_.wake();
 }
 
@@ -54,16 +55,17 @@ void RespConnection::send(Words words) {
 }
 
 bool RespConnection::can_receive() {
-  if (status_ == ReplyParser::Status::kNeedMore && !stream_->input().empty())
-    status_ = parser_.next(stream_->input().view());
-  return status_ != ReplyParser::Status::kNeedMore || is_closed();
+  if (parser_status_ == ReplyParser::Status::kNeedMore && !stream_->input().empty())
+    parser_status_ = parser_.next(stream_->input().view());
+  return parser_status_ != ReplyParser::Status::kNeedMore || is_closed();
 }
 
 Result<void> RespConnection::wait_until(const Tasks::Condition& condition,
                                         std::chrono::microseconds silence_max) {
   const auto activity = [this] { return std::pair(stream_->input().size(), stream_->unsent()); };
   for (auto seen = activity(); !tasks_.wait_for(condition, silence_max);) {
-    // This process may have been stopped, with the answer in its socket.
+    // This process may have been suspended while the reply arrived. Let the loop read the socket before
+    // reporting a timeout.
     tasks_.yield();
     if (const auto now = activity(); condition() || std::exchange(seen, now) != now) continue;
     return Error{fmt::format("{} has not answered for {} s", address_.text(),
@@ -75,11 +77,11 @@ Result<void> RespConnection::wait_until(const Tasks::Condition& condition,
 Result<ReplyValue> RespConnection::receive(std::chrono::microseconds silence_max) {
   if (Result<void> came = wait_until([this] { return can_receive(); }, silence_max); !came)
     return came.error();
-  if (status_ == ReplyParser::Status::kError)
+  if (parser_status_ == ReplyParser::Status::kError)
     return Error{fmt::format("{} does not speak RESP: {}", address_.text(), parser_.error())};
-  if (status_ == ReplyParser::Status::kNeedMore)
-    return Error{fmt::format("the connection to {} was lost: {}", address_.text(), closed_->message)};
-  status_ = ReplyParser::Status::kNeedMore;
+  if (parser_status_ == ReplyParser::Status::kNeedMore)
+    return Error{fmt::format("the connection to {} was lost: {}", address_.text(), close_reason_->message)};
+  parser_status_ = ReplyParser::Status::kNeedMore;
   Result<ReplyValue> reply = decode_reply(stream_->input().view().substr(0, parser_.consumed()));
   stream_->input().consume(parser_.consumed());
   return reply;
@@ -90,7 +92,7 @@ Result<void> RespConnection::wait_for_input(std::size_t bytes, std::chrono::micr
   if (Result<void> came = wait_until([&] { return has_them() || is_closed(); }, silence_max); !came)
     return came;
   if (has_them()) return {};
-  return Error{fmt::format("the connection to {} was lost: {}", address_.text(), closed_->message)};
+  return Error{fmt::format("the connection to {} was lost: {}", address_.text(), close_reason_->message)};
 }
 
 }  // namespace ringhold::transfer

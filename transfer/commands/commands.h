@@ -1,4 +1,4 @@
-// The commands of ringhold-transfer. Each has a file of its name. Within a task.
+// The entry points of the commands of ringhold-transfer. They must be called from a task.
 #pragma once
 
 #include "transfer/commands/context.h"
@@ -15,7 +15,7 @@ Result<Report> run_import(const Context& context);
 Result<Report> run_verify(const Context& context);
 Result<Report> run_export(const Context& context);
 
-// How to reach the Redis that the command line names.
+// Returns the options for connecting to the Redis that the command line names.
 Result<RedisSourceOptions> redis_options(const Context& context);
 
 }  // namespace ringhold::transfer

@@ -1,4 +1,4 @@
-// ringhold restore: from an archive, or from the files of data servers.
+// Implements `ringhold restore`, from an archive or from the files of data servers.
 #include <fmt/format.h>
 
 #include <set>
@@ -25,7 +25,8 @@ Result<bool> is_archive(Disk& disk, const std::string& place) {
   if (!path) return path.error();
   if (path->kind == PathInfo::Kind::kMissing) return Error{fmt::format("{} does not exist", place)};
   if (path->kind != PathInfo::Kind::kDirectory) return false;
-  // Backups may have gone into a server's data directory; its folder `raft` then names the server's files.
+  // A server's data directory may also contain an archive. The path then means the archive, and its `raft`
+  // subfolder means the server's files.
   const Result<PathInfo> index = disk.inspect_path(place + "/index");
   return (index && index->kind == PathInfo::Kind::kDirectory) || !is_data_directory(disk, place);
 }
@@ -35,18 +36,19 @@ bool is_same_cluster(const Target& target, const Id128& cluster) {
                                            : target.shards.front().info.shard == cluster;
 }
 
-// They may be parts of the same mistake. But to go back before them would lose the writes in between.
+// Flushes shortly before the chosen one may be part of the same mistake. They only cause a warning, because
+// restoring to before them would lose the writes in between.
 void warn_of_earlier_flushes(const ArchiveSource& source, Progress& progress) {
   for (const Flush& flush : source.flushes_just_before())
     progress.warn(fmt::format("an earlier flush of {} is not undone; the moment before it is --to {}",
                               describe(flush.databases), format_time(flush.time - 1)));
 }
 
-// The databases that a load was filling at the moment of the source. An attempt fails when it meets some, and
-// the next one may go without them.
-class HalfLoads {
+// Tracks the databases that another restore or import had only half loaded at the source's point in time. An
+// attempt to restore fails when it finds such databases, and the next attempt may leave them out.
+class HalfLoadedDatabases {
  public:
-  explicit HalfLoads(const Context& context) : context_(context) {}
+  explicit HalfLoadedDatabases(const Context& context) : context_(context) {}
 
   DatabaseSet* found() { return &found_; }
   DatabaseSet left_out() const { return left_out_; }
@@ -55,18 +57,20 @@ class HalfLoads {
     wanted_ = selection.sources();
   }
 
-  // Whether to try again after this outcome. If not, the outcome gets what there is to say.
-  bool tries_again(Result<Report>& outcome, const SourceUsers& users) {
+  // Returns true if the restore should be retried without the databases just found. Otherwise it adds any
+  // advice and the list of omitted databases to `outcome`.
+  bool should_retry(Result<Report>& outcome, const SourceUsers& users) {
     if (outcome && !names_.empty()) outcome->fields.texts("left_out", names_);
     const DatabaseSet found = std::exchange(found_, {});
     if (outcome || !found.any() || !without(wanted_, found).any()) return false;
     if (found.meets(wanted_)) {
       const Request& request = context_.request;
       const std::string name = describe(found & wanted_, users.tenants());
-      // After a disaster, one tenant must not keep the others from coming back.
-      const bool is_of_bystander =
+      // In a restore of the whole cluster, one half-loaded tenant must not prevent the recovery of the
+      // others.
+      const bool affects_only_tenants =
           request.to.empty() && request.load.selection.takes_all() && !found.meets(DatabaseSet::shared());
-      if (!request.partial && !is_of_bystander) {
+      if (!request.partial && !affects_only_tenants) {
         outcome =
             Error{fmt::format("{}. To restore all but {}, say --partial", outcome.error().message, name)};
         return false;
@@ -87,21 +91,22 @@ class HalfLoads {
 };
 
 Result<OpenedSource> open_cut(const Context& context, ObjectStore& store, const Target& target, UnixMs moment,
-                              std::set<std::string>& damaged, HalfLoads& half, SourceUsers& users) {
+                              std::set<std::string>& damaged, HalfLoadedDatabases& half, SourceUsers& users) {
   CutRequest cut = context.cut();
   cut.time = moment;
   cut.damaged = &damaged;
   cut.half_loaded = half.found();
   auto source = open_archive(context, store, cut);
   if (!source) return source.error();
-  // The job has begun with the keys that the shards keep. A cut of that time may be of a much older backup.
+  // The job that is being resumed was started from a flush that the shards keep, and not from the archive.
+  // The archive's state for that time may come from a much older backup.
   if (moment != 0 && equals_ignore_case(cut.to, kBeforeFlush) && !(*source)->flushed().any())
     return Error{fmt::format(
         "{} lacks the flush that this restore has begun to undo: give it up with --abort", store.location())};
   OpenedSource opened{.moment = (*source)->cut().time,
                       .moment_by_clock = (*source)->time_by_clock(),
                       .same_if = is_relative_time(cut.to) ? SameLoad::kAlways : SameLoad::kByMoment,
-                      .is_past = true};
+                      .is_earlier_state = true};
   Selection selection = context.request.load.selection;
   const bool has_one_tenant = !selection.source_tenant().empty();
   if (context.request.users || (cut.databases.meets(DatabaseSet::for_tenants()) && (*source)->has_tenants()))
@@ -110,12 +115,12 @@ Result<OpenedSource> open_cut(const Context& context, ObjectStore& store, const 
       !found)
     return found.error();
   if (equals_ignore_case(cut.to, kBeforeFlush)) warn_of_earlier_flushes(**source, context.progress);
-  // To undo a FLUSHDB must not take back what clients have written to the other databases since.
+  // Undoing a FLUSHDB must not roll back what clients have written to the other databases since.
   if (equals_ignore_case(cut.to, kBeforeFlush) && is_same_cluster(target, (*source)->cluster()) &&
       selection.source_tenant() == selection.target_tenant()) {
-    const Result<void> newest =
-        moment != 0 ? Result<void>()
-                    : check_no_newer_flush(context.cluster, target.layout, **source, (*source)->flushable());
+    const Result<void> newest = moment != 0 ? Result<void>()
+                                            : check_no_newer_flush(context.cluster, target.layout, **source,
+                                                                   (*source)->databases_for_flushes());
     if (!newest) return newest.error();
     const DatabaseSet flushed = (*source)->flushed();
     if (flushed.any() && flushed != cut.databases) {
@@ -134,15 +139,16 @@ Result<OpenedSource> open_cut(const Context& context, ObjectStore& store, const 
   opened.after_check = [&context, &users, &archive = **source](
                            const Target& now, const Contents& /*contents*/, LoadRun::Options& run) {
     if (users.text().empty()) users = archive.users_seen();
-    run.left_out_users = users_to_miss(context, users, now.layout);
+    run.left_out_users = left_out_users_to_record(context, users, now.layout);
     return Result<void>();
   };
   opened.source = std::move(*source);
   return opened;
 }
 
-// The shards keep a flush for longer than their logs have it. They stand in only for their own archive, and
-// not for a later flush that it has.
+// Opens a flush that the shards have kept, as a fallback for the archive. The shards keep flushes for longer
+// than they keep their logs. The fallback applies only if the archive belongs to this cluster and contains no
+// later flush.
 std::optional<OpenedSource> open_flush_of_shards(const Context& context, ObjectStore& store,
                                                  const Target& target, UnixMs moment) {
   const Request& request = context.request;
@@ -165,10 +171,11 @@ std::optional<OpenedSource> open_flush_of_shards(const Context& context, ObjectS
   return open_newest_flush(context, target.layout, newest, moment);
 }
 
-// Users come last: the one who restores may lose rights by them.
+// Restores the users after the keys have been loaded. Users come last, because they may take permissions away
+// from the user who runs the restore.
 Result<Report> with_users(const Context& context, const SourceUsers& users, Result<Report> report) {
   if (!report || !report->failure.empty()) return report;
-  if (const Result<void> done = settle_users(context, users, *report); !done)
+  if (const Result<void> done = restore_or_report_users(context, users, *report); !done)
     report->failure = done.error().message;
   return report;
 }
@@ -182,8 +189,8 @@ Result<Report> restore_archive(const Context& context) {
   if (!request.to.empty()) load.options = fmt::format(" --to '{}'", request.to);
   if (!request.cluster_id.empty()) load.options += " --cluster " + request.cluster_id;
   if (request.partial) load.options += " --partial";
-  HalfLoads half(context);
-  // Each further attempt has one snapshot less to choose from, or fewer databases.
+  HalfLoadedDatabases half(context);
+  // Each retry excludes a damaged snapshot or some half-loaded databases, so the loop ends.
   for (std::set<std::string> damaged;;) {
     const std::size_t known = damaged.size();
     SourceUsers users;
@@ -194,7 +201,7 @@ Result<Report> restore_archive(const Context& context) {
               cut ? std::nullopt : open_flush_of_shards(context, **store, target, moment);
           return kept ? Result<OpenedSource>(std::move(*kept)) : std::move(cut);
         });
-    if (damaged.size() == known && !half.tries_again(report, users))
+    if (damaged.size() == known && !half.should_retry(report, users))
       return with_users(context, users, std::move(report));
   }
 }
@@ -207,7 +214,7 @@ Result<Report> restore_server_files(const Context& context) {
   load.title = "restore " + request.places.front() + (request.places.size() > 1 ? " ..." : "");
   load.options = request.partial ? " --partial" : "";
   for (const std::string& place : request.places) load.words += "\n" + place;
-  HalfLoads half(context);
+  HalfLoadedDatabases half(context);
   SourceUsers users;
   const auto open = [&](const Target& /*target*/, UnixMs /*moment*/) -> Result<OpenedSource> {
     Result<ServerFiles> files =
@@ -216,7 +223,8 @@ Result<Report> restore_server_files(const Context& context) {
     if (!files) return files.error();
     if (load.ttl_remaining && files->time == 0)
       return Error{"--ttl remaining needs the time of a backup, which a data directory does not have"};
-    // A merge deletes nothing, and is the way to bring back one shard's keys.
+    // With --merge, the files need not cover all shards. A merge deletes nothing, and is the way to bring
+    // back a single shard's keys.
     if (!files->missing.empty() && !is_merge(load.existing) && !request.partial)
       return Error{files->missing + ": name one for each shard, or say --partial to do without these keys"};
     if (!files->missing.empty()) context.progress.warn(files->missing);
@@ -226,19 +234,19 @@ Result<Report> restore_server_files(const Context& context) {
       return found.error();
     half.apply_to(selection);
     const auto after_check = [&](const Target& now, const Contents& /*contents*/, LoadRun::Options& run) {
-      run.left_out_users = users_to_miss(context, users, now.layout);
+      run.left_out_users = left_out_users_to_record(context, users, now.layout);
       return Result<void>();
     };
     return OpenedSource{.source = std::move(files->source),
                         .moment = files->time,
                         .moment_by_clock = files->time,
-                        .is_past = true,
+                        .is_earlier_state = true,
                         .selection = std::move(selection),
                         .after_check = after_check};
   };
   while (true) {
     Result<Report> report = load_source(context.cluster, context.progress, load, open);
-    if (!half.tries_again(report, users)) return with_users(context, users, std::move(report));
+    if (!half.should_retry(report, users)) return with_users(context, users, std::move(report));
   }
 }
 
@@ -252,7 +260,8 @@ Result<Report> run_restore(const Context& context) {
     if (is_redis_url(place)) return Error{"for a running Redis, use `ringhold import`"};
     const Result<bool> archive = is_archive(context.tasks.world().disk, place);
     if (!archive) return archive.error();
-    // Its files change while they are read; those of the target's own shard would show the restore itself.
+    // Refuse the directory of a running server. Its files change while they are read, and if the server
+    // belongs to the target, they would include the restore's own writes.
     const auto& is_locked = context.surroundings.is_locked;
     if (!*archive && is_locked && (is_locked(place + "/lock") || is_locked(place + "/../lock")))
       return Error{fmt::format("a server is running on {}: stop it, or use `ringhold backup`", place)};

@@ -1,4 +1,5 @@
-// ringhold undo-flush: loads the keys that a flush has deleted, from the files that the replicas keep.
+// Implements `ringhold undo-flush`, which loads the keys that a flush has deleted from the files that the
+// replicas keep.
 #include "transfer/commands/undo_flush.h"
 
 #include <fmt/format.h>
@@ -27,12 +28,14 @@ void add_marks(const KeptFlush& flush, FlushMark::Kind kind, DatabaseSet databas
     marks.push_back({part.shard, {kind, part.record.id, part.entry.index.value, part.number, databases}});
 }
 
-// A look at the old keys in another database undoes nothing.
+// True if the keys return to their own databases. Loading them into another database, or with --match, does
+// not count as undoing the flush.
 bool undoes_in_place(const Selection& selection) {
   return !selection.renames() && !selection.has_match();
 }
 
-// The numbers that the clients of `tenant`, or else of no tenant, find empty; descending.
+// Returns the unused database numbers of `tenant`, in descending order. If `tenant` is null, it considers the
+// databases that belong to no tenant.
 std::vector<int> free_numbers(const Target& target, const LoadPlan& plan, const Tenant* tenant) {
   DatabaseSet taken;
   for (const DatabasePlan& one : plan.databases()) taken.add(one.database);
@@ -45,15 +48,17 @@ std::vector<int> free_numbers(const Target& target, const LoadPlan& plan, const 
   return numbers;
 }
 
-// Adds a command for each database with keys that have stayed, which loads its old state into a free one.
+// Some keys were written again after the flush, and were not overwritten. For each database with such keys,
+// this suggests a command that loads the old state into a free database.
 void advise_on_staying_keys(const Context& context, const Candidate& one, const Selection& selection,
                             const Target& target, const LoadPlan& plan, Report& report) {
   const LoadRequest load = load_to_undo(context.request, one);
-  std::map<const Tenant*, std::size_t> given;  // of the free numbers
+  // The number of free database numbers that are already suggested.
+  std::map<const Tenant*, std::size_t> given;
   std::vector<std::string> commands;
   one.databases.for_each([&](Database source) {
     const std::optional<Database> place = selection.target_of(source_database(source));
-    if (!place || plan.in_both.count(*place) == 0) return;
+    if (!place || plan.keys_in_both.count(*place) == 0) return;
     const Tenant* tenant = plan.tenants.owner(*place);
     const std::vector<int> free = free_numbers(target, plan, tenant);
     const std::size_t next = given[tenant]++;
@@ -70,11 +75,12 @@ void advise_on_staying_keys(const Context& context, const Candidate& one, const 
   context.progress.warn(
       fmt::format("clients or loads have written {} again, whose old content does not come back. {} "
                   "would put the old state in place of the present one",
-                  counted(plan.in_both.count(), "key"),
+                  counted(plan.keys_in_both.count(), "key"),
                   plan.may_replace && !context.request.partial ? "--replace" : "--merge overwrite"));
 }
 
-// `replaced`: those of its databases that --replace empties.
+// Returns the flush's deleted keys as a source. `replaced` is the subset of the flush's databases that
+// --replace empties.
 Result<OpenedSource> source_of(const Context& context, const Candidate& one, DatabaseSet replaced) {
   Selection selection = one.selection;
   if (const Result<void> found = select_flushed_tenants(context, one.tenants, replaced, selection); !found)
@@ -84,7 +90,7 @@ Result<OpenedSource> source_of(const Context& context, const Candidate& one, Dat
                       .moment = moment,
                       .moment_by_clock = moment,
                       .same_if = SameLoad::kByMoment,
-                      .is_past = true,
+                      .is_earlier_state = true,
                       .scope = {.known_empty = selection.targets_of(replaced)},
                       .selection = selection};
   if (undoes_in_place(selection) && one.missing().empty())
@@ -94,7 +100,7 @@ Result<OpenedSource> source_of(const Context& context, const Candidate& one, Dat
 
 Result<void> check_complete(const Context& context, const Candidate& one) {
   const std::string missing = one.missing();
-  if (const std::string unknown = one.flush->what_is_unknown(one.databases);
+  if (const std::string unknown = one.flush->describe_unknown(one.databases);
       missing.empty() && !unknown.empty()) {
     if (context.request.load.existing == Existing::kReplace)
       return Error{
@@ -120,7 +126,8 @@ Result<Report> undo(const Context& context, const FlushChoice& choice) {
   if (const Result<void> complete = check_complete(context, one); !complete) return complete.error();
   LoadRequest load = load_to_undo(context.request, one);
   load.always_asks = !choice.is_confirmed;
-  // Another application may have come since into a database that this flush has not changed.
+  // --replace empties only the databases that the flush has changed. Another application may have started to
+  // use one of the others since.
   DatabaseSet changed = one.flush->filled();
   changed.add(one.flush->loaded());
   Result<Report> report =
@@ -140,7 +147,8 @@ Result<Report> undo(const Context& context, const FlushChoice& choice) {
   return report;
 }
 
-// The error unless all of the flush is meant, and all of its shards can be told.
+// Returns an error unless the request covers the whole flush, and every shard that keeps the flush can be
+// told to forget it.
 Result<void> check_can_forget(const Candidate& one, const Target& target) {
   if (without(one.flush->filled(), one.databases).any())
     return Error{fmt::format(
@@ -191,7 +199,8 @@ Result<Report> forget(const Context& context, const std::vector<Candidate>& chos
 Result<Report> run_undo_flush(const Context& context) {
   const Request& request = context.request;
   if (request.abort) return run_restore(context);
-  // A job begins only at shards that have the newest topology, and so know of a tenant that was just dropped.
+  // Run a job without any keys first, as a barrier. A job begins only on shards with the newest topology, so
+  // afterwards all shards know of a tenant that was just dropped.
   if (request.flush == kAllFlushes && !request.load.is_dry_run) {
     if (const Result<void> done = run_empty_job(context.cluster, context.progress, kForgetTitle, {}); !done)
       return done.error();
@@ -200,7 +209,8 @@ Result<Report> run_undo_flush(const Context& context) {
   const Result<KeptFlushes> found =
       layout ? find_kept_flushes(context.cluster, *layout, request.places, request.partial) : layout.error();
   if (!found) return found.error();
-  for (const std::string& why : found->unheard) context.progress.warn(why + "; it may know further flushes");
+  for (const std::string& why : found->replica_errors)
+    context.progress.warn(why + "; it may know further flushes");
   std::vector<Candidate> candidates = candidates_of(*found, request.load.selection, *layout);
   std::erase_if(candidates, [](const Candidate& one) {
     return one.keys() + one.libraries() == 0 || one.flush->is_forgotten();
@@ -211,7 +221,8 @@ Result<Report> run_undo_flush(const Context& context) {
     return Error{
         "the shards keep no such flush. Caches keep none, and durable shards for --keep-flushed; a backup "
         "may have the keys"};
-  const Result<FlushChoice> choice = choose_flush(context, std::move(candidates), found->unheard.empty());
+  const Result<FlushChoice> choice =
+      choose_flush(context, std::move(candidates), found->replica_errors.empty());
   if (!choice) return choice.error();
   return request.load.forgets ? forget(context, {choice->candidate}) : undo(context, *choice);
 }
@@ -241,10 +252,11 @@ std::optional<OpenedSource> open_newest_flush(const Context& context, const Layo
            (moment != 0 && one.flush->time != moment + 1);
   });
   if (candidates.empty() || candidates.back().flush->time < not_before) return std::nullopt;
-  // A later flush may be known only to a replica that is silent, or to one that has left the topology since.
+  // A later flush may be known only to a replica that does not answer, or that has left the topology since.
   const KeptFlush& last = *candidates.back().flush;
-  const bool is_newest = found->unheard.empty() && last.first().epoch == layout.version().epoch.value &&
-                         context.tasks.wall_ms() - last.time < found->least_keep.count();
+  const bool is_newest = found->replica_errors.empty() &&
+                         last.first().epoch == layout.version().epoch.value &&
+                         context.tasks.wall_ms() - last.time < found->min_keep_time.count();
   if (!is_newest && moment == 0) {
     context.progress.say(
         fmt::format("the shards keep a flush of {}, which may not be the newest: see `ringhold undo-flush`",
@@ -252,12 +264,12 @@ std::optional<OpenedSource> open_newest_flush(const Context& context, const Layo
     return std::nullopt;
   }
   const Flush newest{candidates.back().flush->time, candidates.back().databases};
-  // As in an archive, a flush that was repeated at once counts from its first time.
+  // As with an archive, a flush that was repeated immediately is undone from its first occurrence.
   const auto first = std::find_if(candidates.begin(), candidates.end(), [&newest](const Candidate& one) {
     return one.keys() > 0 && are_one_flush(newest, {one.flush->time, one.databases});
   });
   if (first == candidates.end() || !first->missing().empty() ||
-      !first->flush->what_is_unknown(first->databases).empty())
+      !first->flush->describe_unknown(first->databases).empty())
     return std::nullopt;
   context.progress.say(
       fmt::format("the archive does not reach the flush of {}: taking its keys from the shards",

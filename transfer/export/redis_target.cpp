@@ -21,7 +21,7 @@ Result<RedisTarget> RedisTarget::open(Tasks& tasks, const RedisSourceOptions& op
   RedisTarget target(options.url.text, std::move(*node));
   Result<void> fits = target.check_server();
   if (fits) fits = target.read_databases();
-  if (fits) fits = target.try_commands();
+  if (fits) fits = target.probe_commands();
   if (!fits) return fits.error();
   target.read_size_limits();
   return target;
@@ -34,7 +34,7 @@ Result<void> RedisTarget::check_server() {
   const RedisInfo info(reply->text);
   const std::string version = info.text("redis_version");
   memory_bytes_max_ = info.number("maxmemory");
-  evicted_keys_ = info.number("evicted_keys");
+  evicted_keys_at_open_ = info.number("evicted_keys");
   const std::pair<bool, std::string> obstacles[] = {
       {!info.text("ringhold_version").empty(),
        "is a Ringhold: name a Redis or Valkey. To copy keys between clusters, use `ringhold backup` and "
@@ -58,7 +58,8 @@ Result<void> RedisTarget::check_server() {
   return {};
 }
 
-// Some services leave the keyspace out of INFO, and hide the number of their databases.
+// Counts the keys by selecting each database in turn. Some hosted services leave the keyspace out of INFO,
+// and hide the number of their databases.
 Result<void> RedisTarget::read_databases() {
   for (std::uint32_t number = 0; number < kSelectableDatabases; ++number) {
     const Result<ReplyValue> selected = node_.try_call({"SELECT", std::to_string(number)});
@@ -73,8 +74,9 @@ Result<void> RedisTarget::read_databases() {
   return {};
 }
 
-// A server queues a command only if it knows the command, and the user may run it. Nothing is executed.
-Result<void> RedisTarget::try_commands() {
+// Finds out which commands the server accepts, by queueing them in a transaction that is then discarded. A
+// server queues a command only if it knows the command and the user may run it.
+Result<void> RedisTarget::probe_commands() {
   const std::string_view key = kExportMarker;
   const std::pair<std::vector<std::string_view>, bool*> trials[] = {
       {{"RESTORE", key, "0", ""}, nullptr},
@@ -88,7 +90,8 @@ Result<void> RedisTarget::try_commands() {
     node_.connection().send(words);
     const Result<ReplyValue> reply = receive();
     if (!reply) return reply.error();
-    // A full server has room again once it has been emptied.
+    // An OOM error does not count as a refusal, because a full server accepts the command once it has been
+    // emptied.
     const bool is_accepted = !reply->is_error() || has_code(*reply, "OOM");
     if (!is_accepted && ability == nullptr) return refusal(words.front(), *reply);
     if (ability != nullptr) *ability = is_accepted;
@@ -104,7 +107,7 @@ void RedisTarget::read_size_limits() {
   };
   read("proto-max-bulk-len", abilities_.argument_bytes_max);
   read("client-query-buffer-limit", abilities_.request_bytes_max);
-  // The server also counts its own bookkeeping for each queued argument.
+  // Use only half of the limit, because the server also counts its own bookkeeping for each queued argument.
   abilities_.request_bytes_max /= 2;
 }
 
@@ -117,7 +120,7 @@ Result<std::vector<std::string>> RedisTarget::libraries() {
 Result<void> RedisTarget::check_nothing_evicted() {
   const Result<ReplyValue> reply = call({"INFO"});
   if (!reply) return reply.error();
-  if (RedisInfo(reply->text).number("evicted_keys") <= evicted_keys_) return {};
+  if (RedisInfo(reply->text).number("evicted_keys") <= evicted_keys_at_open_) return {};
   return Error{name_ + " has evicted keys during the export: send it CONFIG SET maxmemory-policy noeviction"};
 }
 
@@ -128,7 +131,7 @@ void RedisTarget::send(std::string_view commands) {
 }
 
 Result<ReplyValue> RedisTarget::receive() {
-  return node_.connection().receive(limits::kExportReplySilenceMax);
+  return node_.connection().receive(limits::kExportReplyTimeout);
 }
 
 Result<ReplyValue> RedisTarget::call(std::initializer_list<std::string_view> words) {

@@ -32,12 +32,12 @@ Result<void> AofCommands::take(CommandWords words, std::uint64_t offset) {
 }
 
 Result<void> AofCommands::translate(CommandWords words) {
-  switch (rewrite_redis_write(words, now_, rewritten_)) {
+  switch (rewrite_redis_write(words, now_, rewritten_command_)) {
     case WriteKind::kWrite:
     case WriteKind::kFieldDeadlines:
       break;
     case WriteKind::kIgnored:
-      // A later EVALSHA needs it.
+      // Keep SCRIPT LOAD, because a later EVALSHA needs the script.
       if (words.size() == 3 && equals_ignore_case(words[0], "script") && equals_ignore_case(words[1], "load"))
         break;
       return {};
@@ -47,12 +47,13 @@ Result<void> AofCommands::translate(CommandWords words) {
       }
       return {};
     case WriteKind::kUnknown:
-      return take_unknown(words);
+      return handle_unknown_command(words);
   }
   const std::vector<std::vector<std::string>> further = further_writes(words);
-  // A file that another program has written may have an MSETNX that fails.
-  if (!rewritten_.empty() && !equals_ignore_case(words[0], "msetnx")) {
-    views_.assign(rewritten_.begin(), rewritten_.end());
+  // MSETNX is not rewritten to MSET here, because a file from another program may contain an MSETNX that
+  // fails.
+  if (!rewritten_command_.empty() && !equals_ignore_case(words[0], "msetnx")) {
+    views_.assign(rewritten_command_.begin(), rewritten_command_.end());
     words = views_;
   }
   Result<void> taken =
@@ -64,7 +65,8 @@ Result<void> AofCommands::translate(CommandWords words) {
   return taken;
 }
 
-// So that its keys need not be in one partition.
+// Splits MSETEX into one SET for each key, so that its keys can be replayed separately when a large file is
+// split (aof_split.h).
 Result<void> AofCommands::split_msetex(CommandWords words) {
   const std::size_t end = 2 + 2 * parse_uint64(words[1]).value_or(0);
   std::vector<std::string_view> set = {"SET", {}, {}};
@@ -77,8 +79,8 @@ Result<void> AofCommands::split_msetex(CommandWords words) {
   return {};
 }
 
-Result<void> AofCommands::take_unknown(CommandWords words) {
-  if (const auto write = find_module_write(words)) return take_module_write(*write);
+Result<void> AofCommands::handle_unknown_command(CommandWords words) {
+  if (const auto write = find_module_write(words)) return handle_module_write(*write);
   std::string shown = to_upper(printable(words[0]));
   for (const std::string_view word : words.subspan(1, std::min<std::size_t>(words.size() - 1, 4)))
     shown.append(" ").append(printable(word, 32));
@@ -88,10 +90,11 @@ Result<void> AofCommands::take_unknown(CommandWords words) {
                   shown)};
 }
 
-Result<void> AofCommands::take_module_write(const ModuleWrite& write) {
+Result<void> AofCommands::handle_module_write(const ModuleWrite& write) {
   if (write.keys.empty()) warnings_.emplace(kSearchIndexesLeftOut);
   for (const std::string_view key : write.keys) {
-    if (Result<void> taken = sink_.take_misfit(database_, key, write.misfit); !taken) return taken;
+    if (Result<void> taken = sink_.take_incompatible(database_, key, write.incompatibility); !taken)
+      return taken;
   }
   return {};
 }

@@ -16,11 +16,13 @@ namespace ringhold::transfer {
 
 namespace {
 
-// About a minute. The script has ended in Redis, or it would not be in the file.
+// The number of time slices for which a script may run, which is about a minute. The script should end by
+// itself, because it would not be in the file if it had not ended in Redis.
 constexpr std::uint64_t kScriptSlicesMax = 6000;
-// A server has a few; the first ones are enough to stop an import.
-constexpr std::size_t kUnfitLibrariesMax = 1000;
-// Parts of the errors with which a script fails here, but has not failed in Redis.
+// The maximum number of incompatible function libraries that are remembered. A real server has only a few
+// libraries, and the first incompatible library is enough to stop an import.
+constexpr std::size_t kIncompatibleLibrariesMax = 1000;
+// Substrings of the errors with which a script fails in the replay although it succeeded in Redis.
 constexpr std::string_view kScriptRefusals[] = {
     "NOSCRIPT",         "its own database only", "DB index is out of range", "Unknown Redis command",
     "not allowed from", "LOADING a restore",     "Function not found",       "not enough memory"};
@@ -33,7 +35,7 @@ constexpr std::string_view kServerIsUnknown =
     "the file does not name its server, and Valkey or Redis 8 may have another result than Redis Stack, "
     "which is assumed. For those, let the source load the file and SAVE, and import that RDB";
 
-// Redis 8 would have deleted its key.
+// True if the command has left an empty document, in which case Redis 8 would have deleted the key.
 bool has_emptied_document(const Store& store, CommandWords words) {
   if (!equals_ignore_case(words[0], "json.del") && !equals_ignore_case(words[0], "json.forget")) return false;
   const Entry* entry = store.peek(store.hash(words[1]));
@@ -57,7 +59,7 @@ AofReplay::AofReplay(UnixMs now, std::optional<std::uint64_t> bytes_max,
     : now_(now),
       flavour_(flavour),
       bytes_max_(bytes_max),
-      next_check_bytes_(bytes_max.value_or(0)),
+      next_size_check_bytes_(bytes_max.value_or(0)),
       keys_(now),
       scripts_({.is_full = [] { return false; },
                 .on_slice_end =
@@ -75,19 +77,22 @@ Result<void> AofReplay::take(const Record& record) {
 Result<void> AofReplay::take_library(std::string_view code) {
   const Result<std::string> name = FunctionLibraries::name_of(code);
   if (!name)
-    return take_misfit(0, code.substr(0, code.find('\n')), {Misfit::kFunction, name.error().message});
+    return take_incompatible(0, code.substr(0, code.find('\n')),
+                             {IncompatibilityKind::kFunction, name.error().message});
   functions_.set(*name, std::string(code));
   return {};
 }
 
-Result<void> AofReplay::take_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause) {
-  if (cause.reason == Misfit::kFunction) {
-    if (unfit_libraries_.size() < kUnfitLibrariesMax) unfit_libraries_.emplace_back(key, cause.detail);
+Result<void> AofReplay::take_incompatible(SourceDatabase database, std::string_view key,
+                                          const Incompatibility& cause) {
+  if (cause.reason == IncompatibilityKind::kFunction) {
+    if (incompatible_libraries_.size() < kIncompatibleLibrariesMax)
+      incompatible_libraries_.emplace_back(key, cause.detail);
     return {};
   }
   const Result<Store*> store = keys_.select(database);
   if (!store) return store.error();
-  keys_.set_misfit(**store, key, cause);
+  keys_.mark_incompatible(**store, key, cause);
   return check_size();
 }
 
@@ -100,13 +105,14 @@ Result<void> AofReplay::take_command(SourceDatabase database, CommandWords words
   return check_size();
 }
 
-// The largest value is looked for only after some growth, since that takes a pass over all keys.
+// Fails if the keys exceed the memory limit. The largest value does not count, but it is searched for only
+// after some growth, because the search visits all keys.
 Result<void> AofReplay::check_size() {
-  if (!bytes_max_ || keys_.bytes() <= next_check_bytes_) return {};
+  if (!bytes_max_ || keys_.bytes() <= next_size_check_bytes_) return {};
   const std::uint64_t bytes = keys_.bytes();
   const std::uint64_t others = bytes - std::min(bytes, keys_.largest_value_bytes());
   is_too_large_ = others > *bytes_max_ - *bytes_max_ / 8;
-  next_check_bytes_ = bytes + *bytes_max_ - std::min(others, *bytes_max_);
+  next_size_check_bytes_ = bytes + *bytes_max_ - std::min(others, *bytes_max_);
   if (is_too_large_) return Error{"the keys do not fit into the memory for a replay"};
   return {};
 }
@@ -119,8 +125,9 @@ Result<void> AofReplay::dispatch(const Call& call) {
   const CommandRow* const row = find_command_row(call.words);
   if (row == nullptr && equals_ignore_case(call.words[0], "swapdb")) return swap_databases(call);
   if (row == nullptr && equals_ignore_case(call.words[0], "move")) return move_key(call);
-  // A stand-in is a stream, so these would not fail.
-  if ((row == nullptr || row->group == CommandGroup::kStream) && spreads_misfit(call)) return {};
+  // The placeholder for an incompatible key is a stream, so stream commands would not fail on it with
+  // WRONGTYPE.
+  if ((row == nullptr || row->group == CommandGroup::kStream) && propagate_incompatibility(call)) return {};
   if (row == nullptr)
     return Error{fmt::format("{} has a wrong number of arguments", to_upper(printable(call.words[0])))};
   return execute(call, *row);
@@ -139,14 +146,16 @@ Result<void> AofReplay::execute(const Call& call, const CommandRow& row) {
   if (error.empty()) return {};
   if (row.id != CommandId::kFunctionLoad && row.id != CommandId::kFunctionRestore)
     return count_failure(call, error);
-  // Redis refuses these, too.
+  // Redis rejects these cases too, so they count as failed commands and not as incompatible libraries.
   if (mentions(error, "already exists") || mentions(error, "Unknown option"))
     return count_failure(call, error);
   const std::string_view code = row.id == CommandId::kFunctionLoad ? call.words.back() : "FUNCTION RESTORE";
-  return take_misfit(0, code.substr(0, code.find('\n')), {Misfit::kFunction, std::string(error)});
+  return take_incompatible(0, code.substr(0, code.find('\n')),
+                           {IncompatibilityKind::kFunction, std::string(error)});
 }
 
-// Up to Redis 4, and on request up to Redis 6, the file has scripts instead of what they have written.
+// Executes a script. Up to Redis 4, and optionally up to Redis 6, the file contains scripts instead of their
+// effects.
 Result<void> AofReplay::execute_script(const Call& call, const CommandRow& row) {
   if (row.id == CommandId::kEval || row.id == CommandId::kScriptLoad) {
     const std::string_view text = call.words[row.id == CommandId::kEval ? 1 : 2];
@@ -186,10 +195,10 @@ void AofReplay::execute_json(const Call& call) {
     if (!known->rounding.empty()) warn(not_exact_warning(call.database, key, known->rounding));
     if (depends_on_server || (!flavour_ && has_emptied_document(call.store, call.words)))
       warn(not_exact_warning(call.database, key, kServerIsUnknown));
-  } else if (keys_.misfit(call.store, key) == nullptr) {
-    keys_.set_misfit(
+  } else if (keys_.incompatibility(call.store, key) == nullptr) {
+    keys_.mark_incompatible(
         call.store, key,
-        {Misfit::kNotExact,
+        {IncompatibilityKind::kNotExact,
          fmt::format("it is not exact after a {} that Ringhold cannot repeat as the source has executed it; "
                      "let the source load the file and SAVE, and import that RDB",
                      to_upper(printable(call.words[0])))},
@@ -197,11 +206,13 @@ void AofReplay::execute_json(const Call& call) {
   }
 }
 
-// A new document ends the doubt about the old one, but not about a deadline: the key may have been deleted.
+// A key whose value may differ from the source's becomes exact again when its whole document is replaced,
+// unless the key has an expiry time. That time is still uncertain, because the source may have deleted the
+// key in between.
 bool AofReplay::execute_translated(const Call& call) {
   const std::string_view key = call.words[1];
-  const MisfitCause* cause = keys_.misfit(call.store, key);
-  if (cause != nullptr && cause->reason == Misfit::kNotExact && replaces_document(call.words) &&
+  const Incompatibility* cause = keys_.incompatibility(call.store, key);
+  if (cause != nullptr && cause->reason == IncompatibilityKind::kNotExact && replaces_document(call.words) &&
       call.store.peek(call.store.hash(key))->deadline() == kNoDeadline)
     ScratchKeys::erase(call.store, key, now_);
   const CommandRow* row = find_command_row(call.words);
@@ -211,7 +222,8 @@ bool AofReplay::execute_translated(const Call& call) {
 std::string_view AofReplay::run_handler_of(const Call& call, const CommandRow& row) {
   reply_.clear();
   ReplyWriter reply(reply_, RespVersion::k2);
-  // Libraries are compiled by whoever takes them, so that one that fails is a misfit.
+  // Function libraries are not compiled here. The sink that receives them compiles them, and reports a
+  // library that fails as incompatible.
   const bool needs_lua = is_script(row) || row.id == CommandId::kScriptLoad;
   CommandContext context{.args = call.words,
                          .reply = reply,
@@ -268,7 +280,7 @@ Result<void> AofReplay::copy_key(const Call& call) {
   return copied ? Result<void>() : copied.error();
 }
 
-// Not by its handler, since the value may be one that does not fit.
+// Executes RESTORE. The normal handler is not used, because Ringhold may be unable to store the value.
 Result<void> AofReplay::restore_key(const Call& call) {
   const CommandWords options = call.words.subspan(4);
   const auto has = [options](std::string_view name) {
@@ -277,7 +289,7 @@ Result<void> AofReplay::restore_key(const Call& call) {
   };
   const std::string_view key = call.words[1];
   if (!has("replace") && call.store.peek(call.store.hash(key)) != nullptr &&
-      keys_.misfit(call.store, key) == nullptr)
+      keys_.incompatibility(call.store, key) == nullptr)
     return count_failure(call, "BUSYKEY Target key name already exists.");
   const std::int64_t time = parse_int64(call.words[2]).value_or(-1);
   UnixMs deadline = kNoDeadline;
@@ -291,28 +303,30 @@ Result<void> AofReplay::restore_key(const Call& call) {
   return {};
 }
 
-// What a command makes of a key that does not fit is not known, so none of its keys fits afterwards.
-bool AofReplay::spreads_misfit(const Call& call) {
-  if (!keys_.may_have_misfits()) return false;
-  find_command_keys(call.words, positions_);
-  const MisfitCause* found = nullptr;
-  for (const std::uint32_t at : positions_) {
-    if (found == nullptr) found = keys_.misfit(call.store, call.words[at]);
+// If one of the command's keys is incompatible, marks all its keys as incompatible and returns true, because
+// the command's effect on them is unknown.
+bool AofReplay::propagate_incompatibility(const Call& call) {
+  if (!keys_.may_have_incompatible_keys()) return false;
+  find_command_keys(call.words, key_positions_);
+  const Incompatibility* found = nullptr;
+  for (const std::uint32_t at : key_positions_) {
+    if (found == nullptr) found = keys_.incompatibility(call.store, call.words[at]);
   }
   if (found == nullptr) return false;
-  const MisfitCause cause = *found;
-  for (const std::uint32_t at : positions_) {
-    if (keys_.misfit(call.store, call.words[at]) == nullptr)
-      keys_.set_misfit(call.store, call.words[at], cause);
+  const Incompatibility cause = *found;
+  for (const std::uint32_t at : key_positions_) {
+    if (keys_.incompatibility(call.store, call.words[at]) == nullptr)
+      keys_.mark_incompatible(call.store, call.words[at], cause);
   }
   return true;
 }
 
 Result<void> AofReplay::count_failure(const Call& call, std::string_view reply) {
-  if (mentions(reply, "WRONGTYPE") && spreads_misfit(call)) return {};
-  if (failed_.count++ > 0) return {};
-  failed_.example = fmt::format("{} {}: {}", to_upper(printable(call.words[0])),
-                                call.words.size() > 1 ? printable(call.words[1]) : "", printable(reply, 200));
+  if (mentions(reply, "WRONGTYPE") && propagate_incompatibility(call)) return {};
+  if (failed_commands_.count++ > 0) return {};
+  failed_commands_.example =
+      fmt::format("{} {}: {}", to_upper(printable(call.words[0])),
+                  call.words.size() > 1 ? printable(call.words[1]) : "", printable(reply, 200));
   return {};
 }
 
@@ -320,8 +334,9 @@ Result<void> AofReplay::yield(RecordSink& sink, const OnProgress& on_progress) c
   for (const auto& [name, code] : functions_.all()) {
     if (Result<void> taken = sink.take_library(code); !taken) return taken;
   }
-  for (const auto& [name, cause] : unfit_libraries_) {
-    if (Result<void> taken = sink.take_misfit(0, name, {Misfit::kFunction, cause}); !taken) return taken;
+  for (const auto& [name, cause] : incompatible_libraries_) {
+    if (Result<void> taken = sink.take_incompatible(0, name, {IncompatibilityKind::kFunction, cause}); !taken)
+      return taken;
   }
   return keys_.yield(sink, on_progress);
 }

@@ -13,12 +13,12 @@ namespace ringhold::transfer {
 
 namespace {
 
-// A range of a reading's progress, which goes from 0 to 1.
-struct Stretch {
+// A subrange of a reading's progress, which runs from 0 to 1.
+struct ProgressRange {
   double begin = 0;
   double end = 1;
   double at(double part) const { return begin + (end - begin) * part; }
-  Stretch within(double from, double to) const { return {at(from), at(to)}; }
+  ProgressRange within(double from, double to) const { return {at(from), at(to)}; }
 };
 
 class AofSource final : public Source {
@@ -44,7 +44,7 @@ class AofSource final : public Source {
     return {};
   }
 
-  // The order of the records depends on the partitions.
+  // The fingerprint includes the partitioning, because the order of the records depends on it.
   std::uint64_t fingerprint() const override {
     std::string shape;
     for (const Piece& piece : pieces_) shape += std::to_string(piece.splits);
@@ -53,9 +53,9 @@ class AofSource final : public Source {
 
  private:
   struct Piece {
-    std::unique_ptr<PartitionFile> file;  // null: all of files_
+    std::unique_ptr<PartitionFile> file;  // The partition's file, or null if the input has not been split.
     std::size_t splits = 0;
-    double share = 1;  // of all pieces
+    double share = 1;  // The fraction of the whole input that this partition holds.
     bool is_bounded = true;
   };
   using Pieces = std::list<Piece>;
@@ -64,9 +64,9 @@ class AofSource final : public Source {
     return piece.file != nullptr ? static_cast<AofLog&>(*piece.file) : *files_;
   }
 
-  OnProgress progress_in(Stretch stretch) {
-    return [this, stretch](double part) {
-      progress_ = std::clamp(stretch.at(part), progress_, 1.0);
+  OnProgress progress_in(ProgressRange range) {
+    return [this, range](double part) {
+      progress_ = std::clamp(range.at(part), progress_, 1.0);
       sink_->advance(static_cast<std::uint64_t>(progress_ * static_cast<double>(files_->bytes())),
                      files_->bytes());
       tasks_.yield_if_due();
@@ -74,16 +74,16 @@ class AofSource final : public Source {
   }
 
   Result<void> read_pieces() {
-    if (whole_ != nullptr) return yield(*whole_, {});
-    Stretch all;
+    if (unsplit_replay_ != nullptr) return yield(*unsplit_replay_, {});
+    ProgressRange all;
     double before = 0;
     for (auto piece = pieces_.begin(); piece != pieces_.end();) {
-      const Stretch stretch = all.within(before, before + piece->share);
+      const ProgressRange range = all.within(before, before + piece->share);
       const std::optional<std::uint64_t> bound =
-          piece->is_bounded ? std::optional(limits::kReplayBytes) : std::nullopt;
+          piece->is_bounded ? std::optional(limits::replay_bytes) : std::nullopt;
       auto replay = std::make_unique<AofReplay>(options_.now, bound, files_->flavour());
       double part_read = 0;
-      const OnProgress report = progress_in(stretch.within(0, 0.5));
+      const OnProgress report = progress_in(range.within(0, 0.5));
       Result<void> done =
           log_of(*piece).read(*replay, AofLog::Part::kAll, [&](double part) { report(part_read = part); });
       if (replay->is_too_large()) {
@@ -92,28 +92,29 @@ class AofSource final : public Source {
         if (before == 0) all.begin = progress_;
         continue;
       }
-      if (done) done = yield(*replay, stretch.within(0.5, 1));
+      if (done) done = yield(*replay, range.within(0.5, 1));
       if (!done) return done;
-      if (piece->file == nullptr) whole_ = std::move(replay);
+      if (piece->file == nullptr) unsplit_replay_ = std::move(replay);
       before += piece++->share;
     }
     return {};
   }
 
-  Result<void> yield(const AofReplay& replay, Stretch stretch) {
+  Result<void> yield(const AofReplay& replay, ProgressRange range) {
     for (const std::string& text : replay.warnings()) warnings_.add(text);
     if (failed_.count == 0) failed_.example = replay.failed().example;
     failed_.count += replay.failed().count;
-    return replay.yield(*sink_, progress_in(stretch));
+    return replay.yield(*sink_, progress_in(range));
   }
 
-  // Replaces a piece, which has outgrown the bound after `part_read` of it, by its partitions; or lifts its
-  // bound. `piece` is then the next to be replayed.
+  // Replaces `piece`, whose keys have exceeded the memory limit, with several partitions. If it cannot be
+  // split, its memory limit is removed instead. `part_read` is the fraction of `piece` that had been read.
+  // Afterwards, `piece` points to the next partition to replay.
   Result<void> split(Pieces::iterator& piece, double part_read, const OnProgress& on_progress) {
     Result<Split> made = Split{.obstacle = std::string(kTiedKeysObstacle)};
     if (piece->file == nullptr) remove_leftovers();
     if (piece->splits < limits::kAofSplitsMax) {
-      // Each is expected to reach half of the bound.
+      // Choose the number of partitions so that each is expected to use half of the memory limit.
       const double wanted = 2 / std::max(part_read, 2.0 / limits::kAofPartitionsMax);
       const SplitOptions how{
           .partitions =
@@ -128,7 +129,7 @@ class AofSource final : public Source {
       warnings_.add(
           fmt::format("the append-only file needs more than {} MB of memory for its replay: {}. An RDB "
                       "would not",
-                      limits::kReplayBytes / limits::kMiB, made->obstacle));
+                      limits::replay_bytes / limits::kMiB, made->obstacle));
       return {};
     }
     const double share = piece->share / static_cast<double>(made->partitions.size());
@@ -138,7 +139,8 @@ class AofSource final : public Source {
     return {};
   }
 
-  // Of a run that was killed. A file that cannot be removed does no harm.
+  // Removes the partitions of an earlier run that was killed. Errors are ignored, because leftover files do
+  // no harm.
   void remove_leftovers() {
     Disk& disk = tasks_.world().disk;
     const auto names = disk.list_directory(options_.work_dir);
@@ -153,10 +155,10 @@ class AofSource final : public Source {
   std::unique_ptr<AofFiles> files_;
   AofSourceOptions options_;
   Pieces pieces_;
-  std::unique_ptr<AofReplay> whole_;  // if the file was not split
+  std::unique_ptr<AofReplay> unsplit_replay_;  // The finished replay, if the file was not split.
   std::size_t next_split_ = 0;
   KeyWarnings warnings_;
-  // Of the present reading:
+  // The remaining members belong to the current call of read().
   RecordSink* sink_ = nullptr;
   double progress_ = 0;
   FailedCommands failed_;

@@ -13,12 +13,12 @@ namespace ringhold::transfer {
 
 namespace {
 
-// Keys are tied by their buckets, which take 4 bytes each. With half as many ties as buckets, most buckets
-// end up in one group.
+// Keys that one command uses together are grouped by hash bucket, and each bucket takes 4 bytes. Once half as
+// many pairs of keys have been joined as there are buckets, most buckets end up in one group.
 constexpr std::uint64_t kTieBucketsMin = 1U << 16U;
 constexpr std::uint64_t kTieBucketsMax = 1U << 24U;
 
-// A union-find structure over hashes of names.
+// A union-find structure over the hashes of key names.
 class KeyGroups {
  public:
   KeyGroups(std::uint64_t log_bytes, std::uint64_t seed)
@@ -46,10 +46,10 @@ class KeyGroups {
  private:
   std::uint64_t buckets_;
   std::uint64_t seed_;
-  std::vector<std::uint32_t> parents_;  // empty: nothing is tied
+  std::vector<std::uint32_t> parents_;  // Empty until the first two keys are joined.
 };
 
-// How many words belong to each key of a command that can be split; 0 for other commands.
+// Returns the number of arguments per key for a command that can be split by key, and 0 for other commands.
 std::size_t words_per_key(const CommandRow* row) {
   if (row == nullptr) return 0;
   return row->id == CommandId::kMset                                   ? 2
@@ -71,8 +71,8 @@ class TieFinder final : public AofSink {
 
   Result<void> take(const Record& /*record*/) override { return {}; }
   Result<void> take_library(std::string_view /*code*/) override { return {}; }
-  Result<void> take_misfit(SourceDatabase /*database*/, std::string_view /*key*/,
-                           const MisfitCause& /*cause*/) override {
+  Result<void> take_incompatible(SourceDatabase /*database*/, std::string_view /*key*/,
+                                 const Incompatibility& /*cause*/) override {
     return {};
   }
   Result<void> take_command(SourceDatabase /*database*/, CommandWords words) override {
@@ -104,8 +104,9 @@ class Distributor final : public AofSink {
   Result<void> take_library(std::string_view code) override {
     return partitions_.front()->take_library(code);
   }
-  Result<void> take_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause) override {
-    return partition_of(key).take_misfit(database, key, cause);
+  Result<void> take_incompatible(SourceDatabase database, std::string_view key,
+                                 const Incompatibility& cause) override {
+    return partition_of(key).take_incompatible(database, key, cause);
   }
   Result<void> take_command(SourceDatabase database, CommandWords words) override {
     const CommandRow* const row = find_command_row(words);

@@ -12,8 +12,9 @@
 namespace ringhold::transfer {
 
 struct PartitionFile::Head {
-  // The words behind it: the key and the items; the code; the key and the cause; the command.
-  enum class Kind : std::uint8_t { kRecord, kLibrary, kMisfit, kCommand };
+  // The kind of an entry in the file. It decides which words follow the entry's header: the key and its
+  // items, the library's code, the key and the reason why it is incompatible, or the command.
+  enum class Kind : std::uint8_t { kRecord, kLibrary, kIncompatibleKey, kCommand };
 
   UnixMs deadline = 0;
   SourceDatabase database = 0;
@@ -23,7 +24,7 @@ struct PartitionFile::Head {
   std::uint8_t is_first = 0;
   std::uint8_t is_last = 0;
 
-  static constexpr std::size_t kBytes = 20;  // without padding
+  static constexpr std::size_t kBytes = 20;  // The size without trailing padding.
 };
 
 Result<std::unique_ptr<PartitionFile>> PartitionFile::create(Tasks& tasks, const std::string& path) {
@@ -56,10 +57,10 @@ Result<void> PartitionFile::take_library(std::string_view code) {
   return write({.kind = Head::Kind::kLibrary}, {&code, 1}, {});
 }
 
-Result<void> PartitionFile::take_misfit(SourceDatabase database, std::string_view key,
-                                        const MisfitCause& cause) {
+Result<void> PartitionFile::take_incompatible(SourceDatabase database, std::string_view key,
+                                              const Incompatibility& cause) {
   const Head head{.database = database,
-                  .kind = Head::Kind::kMisfit,
+                  .kind = Head::Kind::kIncompatibleKey,
                   .type_or_reason = static_cast<std::uint8_t>(cause.reason)};
   const std::string_view texts[] = {cause.detail, cause.foreign_type};
   return write(head, {&key, 1}, texts);
@@ -78,7 +79,7 @@ Result<void> PartitionFile::write(const Head& head, CommandWords first, CommandW
   while (unwritten_.size() >= kInputPieceBytes) {
     if (Result<void> written = write_piece(); !written) return written;
   }
-  // Each partition would otherwise keep the memory for its largest command.
+  // Shrink the buffers. Otherwise each partition would keep the memory for its largest command.
   words_ = std::vector<std::string_view>();
   if (unwritten_.capacity() > 4 * kInputPieceBytes) {
     ByteBuffer smaller;
@@ -88,7 +89,7 @@ Result<void> PartitionFile::write(const Head& head, CommandWords first, CommandW
   return {};
 }
 
-// In the pieces in which it is read, so that the checksums agree.
+// Writes pieces of the same size as InputFile reads, so that the checksums agree.
 Result<void> PartitionFile::write_piece() {
   std::string piece(unwritten_.view().substr(0, kInputPieceBytes));
   unwritten_.consume(piece.size());
@@ -107,7 +108,7 @@ Result<void> PartitionFile::finish() {
   return outcome;
 }
 
-Error PartitionFile::changed() const {
+Error PartitionFile::file_changed_error() const {
   return {fmt::format("{} is not as it was written; give each import a --work-dir of its own", path_)};
 }
 
@@ -117,21 +118,21 @@ Result<void> PartitionFile::read(AofSink& sink, Part /*part*/, const OnProgress&
   aof::Reader reader(0, {.word_bytes_max = bytes_, .command_bytes_max = bytes_});
   while (true) {
     const Result<bool> has_command = reader.next();
-    if (!has_command) return changed();
+    if (!has_command) return file_changed_error();
     if (*has_command) {
       if (Result<void> taken = deliver(reader.words(), sink); !taken) return taken;
       continue;
     }
     const Result<std::string> more = (*file)->read();
     if (!more) return more.error();
-    if (more->empty()) return (*file)->checksum_so_far() == checksum_ ? Result<void>() : changed();
+    if (more->empty()) return (*file)->checksum_so_far() == checksum_ ? Result<void>() : file_changed_error();
     reader.feed(*more);
     on_progress(static_cast<double>((*file)->bytes_read()) / static_cast<double>((*file)->size()));
   }
 }
 
 Result<void> PartitionFile::deliver(CommandWords words, AofSink& sink) const {
-  if (words.size() < 2 || words[0].size() != Head::kBytes) return changed();
+  if (words.size() < 2 || words[0].size() != Head::kBytes) return file_changed_error();
   Head head;
   std::memcpy(static_cast<void*>(&head), words[0].data(), Head::kBytes);
   switch (head.kind) {
@@ -147,15 +148,15 @@ Result<void> PartitionFile::deliver(CommandWords words, AofSink& sink) const {
                         .has_field_deadlines = ItemForm::of_byte(head.type_or_reason).has_field_deadlines});
     case Head::Kind::kLibrary:
       return sink.take_library(words[1]);
-    case Head::Kind::kMisfit:
-      if (words.size() != 4) return changed();
-      return sink.take_misfit(
-          head.database, words[1],
-          {static_cast<Misfit>(head.type_or_reason), std::string(words[2]), std::string(words[3])});
+    case Head::Kind::kIncompatibleKey:
+      if (words.size() != 4) return file_changed_error();
+      return sink.take_incompatible(head.database, words[1],
+                                    {static_cast<IncompatibilityKind>(head.type_or_reason),
+                                     std::string(words[2]), std::string(words[3])});
     case Head::Kind::kCommand:
       return sink.take_command(head.database, words.subspan(1));
   }
-  return changed();
+  return file_changed_error();
 }
 
 }  // namespace ringhold::transfer

@@ -21,7 +21,7 @@ namespace ringhold::transfer {
 
 namespace {
 
-// The different warnings of one file, which may name any number of modules.
+// The maximum number of distinct warnings for one file, which may name any number of modules.
 constexpr std::size_t kRdbWarningsMax = 64;
 
 ValueType record_type_of(rdb::Type type) {
@@ -37,7 +37,7 @@ ValueType record_type_of(rdb::Type type) {
     case rdb::Type::kStream:
       return ValueType::kStream;
     case rdb::Type::kString:
-    case rdb::Type::kOther:  // a document sets its type itself
+    case rdb::Type::kOther:  // For JSON, document() sets the type.
       break;
   }
   return ValueType::kString;
@@ -47,7 +47,7 @@ StreamId stream_id_of(const rdb::EntryId& id) {
   return {id.ms, id.number};
 }
 
-// Collects the items of each value, and gives them to the sink in parts.
+// Collects the items of each value, and passes them to the sink in parts.
 class RdbRecordMaker final : public rdb::FileVisitor {
  public:
   explicit RdbRecordMaker(RecordSink& sink) : sink_(sink) {}
@@ -75,12 +75,12 @@ class RdbRecordMaker final : public rdb::FileVisitor {
                  key.type);
   }
 
-  bool end_key() override { return ends_.empty() || give_collected(true); }
+  bool end_key() override { return item_ends_.empty() || give_collected(true); }
 
   bool string_piece(std::string_view piece, bool is_last) override { return give({&piece, 1}, is_last); }
 
   bool item(const rdb::Item& item) override {
-    if (!make_room()) return false;
+    if (!send_record_if_full()) return false;
     record_.has_field_deadlines = item.may_expire;
     item.may_expire ? collect(encode_field_item({item.name, item.deadline})) : collect(item.name);
     if (record_.type == ValueType::kHash) collect(item.value);
@@ -120,15 +120,18 @@ class RdbRecordMaker final : public rdb::FileVisitor {
       sink_.warn(*warning);
   }
 
-  bool unfit(rdb::Unfit reason, std::string_view detail) override {
-    const Misfit misfit = reason == rdb::Unfit::kTooLarge   ? Misfit::kTooLarge
-                          : reason == rdb::Unfit::kNotExact ? Misfit::kNotExact
-                                                            : Misfit::kModule;
-    return passed(sink_.take_misfit(record_.database, record_.key, {misfit, std::string(detail)}));
+  bool unsupported_value(rdb::UnsupportedReason reason, std::string_view detail) override {
+    const IncompatibilityKind incompatibility =
+        reason == rdb::UnsupportedReason::kTooLarge   ? IncompatibilityKind::kTooLarge
+        : reason == rdb::UnsupportedReason::kNotExact ? IncompatibilityKind::kNotExact
+                                                      : IncompatibilityKind::kModule;
+    return passed(
+        sink_.take_incompatible(record_.database, record_.key, {incompatibility, std::string(detail)}));
   }
   bool foreign(const ForeignType& type) override {
-    const MisfitCause cause{Misfit::kModule, type.misfit(), std::string(type.many)};
-    return passed(sink_.take_misfit(record_.database, record_.key, cause));
+    const Incompatibility cause{IncompatibilityKind::kModule, type.unsupported_reason(),
+                                std::string(type.plural_name)};
+    return passed(sink_.take_incompatible(record_.database, record_.key, cause));
   }
 
   bool library(std::string_view code) override { return passed(sink_.take_library(code)); }
@@ -180,36 +183,39 @@ class RdbRecordMaker final : public rdb::FileVisitor {
   bool give_collected(bool is_last) {
     views_.clear();
     std::size_t start = 0;
-    for (const std::size_t end : ends_) {
-      views_.emplace_back(bytes_.data() + start, end - start);
+    for (const std::size_t end : item_ends_) {
+      views_.emplace_back(item_bytes_.data() + start, end - start);
       start = end;
     }
     const bool is_taken = give(views_, is_last);
-    bytes_.clear();
-    ends_.clear();
+    item_bytes_.clear();
+    item_ends_.clear();
     return is_taken;
   }
 
-  // A part is given only when another item follows, so the last one is never empty. Empty items count, too.
-  bool make_room() {
-    return ends_.empty() || bytes_.size() + ends_.size() * sizeof(std::uint32_t) < limits::kRecordBytes ||
+  // Passes the collected items to the sink if they fill a record. This is called before the next item is
+  // added, so that a value's last record is never empty. Each item counts 4 extra bytes, so that empty items
+  // also fill a record.
+  bool send_record_if_full() {
+    return item_ends_.empty() ||
+           item_bytes_.size() + item_ends_.size() * sizeof(std::uint32_t) < limits::record_bytes ||
            give_collected(false);
   }
 
   void collect(std::string_view item) {
-    bytes_ += item;
-    ends_.push_back(bytes_.size());
+    item_bytes_ += item;
+    item_ends_.push_back(item_bytes_.size());
   }
 
   bool add(const StreamItem& item) {
-    if (!make_room()) return false;
+    if (!send_record_if_full()) return false;
     collect(encode_stream_item(item));
     return true;
   }
 
   bool add(const rdb::Group& group) {
     StreamItem about = item_of(StreamItem::Kind::kGroup, group.last);
-    about.count = static_cast<std::uint64_t>(group.read + 1);
+    about.count = static_cast<std::uint64_t>(group.entries_read + 1);
     about.rest = group.name;
     if (!add(about)) return false;
     StreamItem item = item_of(StreamItem::Kind::kConsumer, {});
@@ -231,7 +237,8 @@ class RdbRecordMaker final : public rdb::FileVisitor {
   }
 
   bool add(const rdb::Producers& producers) {
-    const ProducerMarks marks{producers.seconds, producers.each_max, producers.added, producers.duplicates};
+    const ProducerMarks marks{producers.seconds, producers.entries_per_producer_max, producers.added,
+                              producers.duplicates};
     return add(StreamItem{.kind = StreamItem::Kind::kProducerMarks, .producer_marks = marks}) &&
            std::ranges::all_of(producers.entries, [this](const rdb::Produced& entry) {
              return add(StreamItem{.kind = StreamItem::Kind::kProduced,
@@ -243,8 +250,8 @@ class RdbRecordMaker final : public rdb::FileVisitor {
 
   RecordSink& sink_;
   Record record_;
-  std::string bytes_;              // of the collected items
-  std::vector<std::size_t> ends_;  // of each of them
+  std::string item_bytes_;              // The collected items, concatenated.
+  std::vector<std::size_t> item_ends_;  // The end offset of each item in `item_bytes_`.
   std::vector<std::string_view> views_;
   std::set<std::string, std::less<>> warnings_;
   KeyWarnings rounded_;
@@ -257,12 +264,12 @@ class RdbRecordMaker final : public rdb::FileVisitor {
 }  // namespace
 
 Result<RdbSummary> read_rdb(const ReadBytes& read, RecordSink& sink, const std::string& prefix) {
-  // The function may have a state that the caller goes on with, so it is not copied.
-  rdb::Input in([&read] { return read(); }, {.piece_bytes = limits::kRecordBytes});
+  // `read` is not copied, because it may have state that the caller continues to use.
+  rdb::Input in([&read] { return read(); }, {.piece_bytes = limits::record_bytes});
   RdbRecordMaker maker(sink);
   const Result<std::uint64_t> checksum = rdb::read_file(in, maker);
   if (!checksum) {
-    const std::string& stopped = checksum.error().message;  // "at byte N: ..."
+    const std::string& stopped = checksum.error().message;  // It has the form "at byte N: ...".
     const std::optional<Error>& refusal = maker.sink_error();
     if (!refusal) return Error{prefix + stopped};
     if (!refusal->message.starts_with(kDamagedRecord)) return *refusal;
@@ -276,7 +283,7 @@ Result<RdbSummary> read_rdb(const ReadBytes& read, RecordSink& sink, const std::
 }
 
 Result<void> read_dump(std::string_view payload, const Record& key, RecordSink& sink) {
-  const dumps::Reader reader(payload, {.piece_bytes = limits::kRecordBytes});
+  const dumps::Reader reader(payload, {.piece_bytes = limits::record_bytes});
   if (!reader.is_intact()) return Error{"the DUMP payload has a wrong checksum"};
   RdbRecordMaker maker(sink);
   maker.begin_record(key, reader.type().value_or(rdb::Type::kOther));

@@ -11,17 +11,18 @@ namespace ringhold::transfer {
 
 namespace {
 
-// A check and a load.
+// An RDB is read once to check it, and once to load it.
 constexpr std::size_t kRdbReadings = 2;
 
-// Passes on the records of a file that has no commands.
+// Forwards the records of a file that must not contain commands.
 class RecordsOnly final : public AofSink {
  public:
   explicit RecordsOnly(RecordSink& sink) : sink_(sink) {}
   Result<void> take(const Record& record) override { return sink_.take(record); }
   Result<void> take_library(std::string_view code) override { return sink_.take_library(code); }
-  Result<void> take_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause) override {
-    return sink_.take_misfit(database, key, cause);
+  Result<void> take_incompatible(SourceDatabase database, std::string_view key,
+                                 const Incompatibility& cause) override {
+    return sink_.take_incompatible(database, key, cause);
   }
   Result<void> take_command(SourceDatabase /*database*/, CommandWords /*words*/) override {
     return Error{"a command follows the RDB"};

@@ -26,8 +26,8 @@ struct Rewriting {
   std::vector<std::string>& out;
 
   void add(Words more) const { out.insert(out.end(), more.begin(), more.end()); }
-  // Makes it `name`, the key, and `rest`.
-  WriteKind become(std::string_view name, Words rest) const {
+  // Rewrites the command as `name`, followed by the original key and by `rest`.
+  WriteKind rewrite_as(std::string_view name, Words rest) const {
     out.emplace_back(name);
     out.emplace_back(words[1]);
     add(rest);
@@ -40,7 +40,8 @@ bool is_any_of(std::string_view word, std::initializer_list<std::string_view> na
                      [word](std::string_view name) { return equals_ignore_case(word, name); });
 }
 
-// Nullopt if it is no number, or out of range.
+// Converts a relative time to an absolute time in milliseconds. Returns nullopt if `time` is not a number, or
+// is out of range.
 std::optional<std::string> absolute_ms(std::string_view time, bool is_seconds, UnixMs now) {
   const auto number = parse_int64(time);
   UnixMs deadline = 0;
@@ -52,7 +53,8 @@ std::optional<std::string> absolute_ms(std::string_view time, bool is_seconds, U
 
 // --- strings and keys ---
 
-// The options of SET, GETEX and MSETEX, from words[first] on. Those that need no change keep their places.
+// Rewrites the options of SET, GETEX and MSETEX, which begin at words[first]. Unchanged options keep their
+// order.
 WriteKind rewrite_string_options(const Rewriting& command, std::size_t first, CommandId id) {
   const Words words = command.words.subspan(first);
   const auto options =
@@ -93,7 +95,7 @@ WriteKind rewrite_msetex(const Rewriting& command) {
 }
 
 WriteKind rewrite_msetnx(const Rewriting& command) {
-  return command.words.size() % 2 == 1 ? command.become("MSET", command.words.subspan(2))
+  return command.words.size() % 2 == 1 ? command.rewrite_as("MSET", command.words.subspan(2))
                                        : WriteKind::kUnknown;
 }
 
@@ -102,32 +104,32 @@ WriteKind rewrite_setex(const Rewriting& command) {
   const auto deadline = absolute_ms(command.words[2], IsSeconds, command.now);
   if (!deadline || command.words.size() != 4) return WriteKind::kUnknown;
   const std::string_view rest[] = {command.words[3], "PXAT", *deadline};
-  return command.become("SET", rest);
+  return command.rewrite_as("SET", rest);
 }
 
 template <bool IsSeconds>
 WriteKind rewrite_expire(const Rewriting& command) {
   const auto deadline = absolute_ms(command.words[2], IsSeconds, command.now);
   if (!deadline) return WriteKind::kUnknown;
-  command.become("PEXPIREAT", {});
+  command.rewrite_as("PEXPIREAT", {});
   command.out.push_back(*deadline);
   command.add(command.words.subspan(3));
   return WriteKind::kWrite;
 }
 
 WriteKind rewrite_delex(const Rewriting& command) {
-  return command.become("DEL", {});
+  return command.rewrite_as("DEL", {});
 }
 
 WriteKind rewrite_restore_asking(const Rewriting& command) {
-  return command.become("RESTORE", command.words.subspan(2));
+  return command.rewrite_as("RESTORE", command.words.subspan(2));
 }
 
 WriteKind check_bitop(const Rewriting& command) {
   return parse_bitop(command.words, kOwnLevel) ? WriteKind::kWrite : WriteKind::kUnknown;
 }
 
-// ZUNIONSTORE and ZINTERSTORE.
+// Validates ZUNIONSTORE and ZINTERSTORE.
 WriteKind check_aggregate(const Rewriting& command) {
   const auto parsed =
       parse_zset_combination(command.words, ZsetOperation::kUnion, ZsetTarget::kKey, kOwnLevel);
@@ -136,7 +138,8 @@ WriteKind check_aggregate(const Rewriting& command) {
 
 // --- hashes ---
 
-// What follows `word` and a count at words[at]; empty unless that is `count` groups of `width` words.
+// Parses a clause such as "FIELDS count ..." at words[at], and returns the words after the count. Returns an
+// empty span unless words[at] is `word` and exactly `count` groups of `width` words follow.
 Words counted_words(Words words, std::size_t at, std::string_view word, std::size_t width) {
   if (at + 2 >= words.size() || !equals_ignore_case(words[at], word)) return {};
   const Words rest = words.subspan(at + 2);
@@ -145,17 +148,18 @@ Words counted_words(Words words, std::size_t at, std::string_view word, std::siz
 
 WriteKind rewrite_hgetdel(const Rewriting& command) {
   const Words fields = counted_words(command.words, 2, "fields", 1);
-  return fields.empty() ? WriteKind::kUnknown : command.become("HDEL", fields);
+  return fields.empty() ? WriteKind::kUnknown : command.rewrite_as("HDEL", fields);
 }
 
-// Valkey allows later deadlines than Redis and Ringhold do.
+// Rewrites a command that sets the expiry of hash fields. The time is capped, because Valkey allows later
+// expiry times than Redis and Ringhold do.
 template <bool IsSeconds, bool IsDate>
 WriteKind rewrite_hexpire(const Rewriting& command) {
   auto deadline = absolute_ms(command.words[2], IsSeconds, IsDate ? 0 : command.now);
   if (!deadline) return WriteKind::kUnknown;
   if (parse_int64(*deadline) > limits::kFieldDeadlineMax)
     deadline = std::to_string(limits::kFieldDeadlineMax);
-  command.become("HPEXPIREAT", {});
+  command.rewrite_as("HPEXPIREAT", {});
   command.out.push_back(*deadline);
   command.add(command.words.subspan(3));
   return WriteKind::kFieldDeadlines;
@@ -165,8 +169,8 @@ WriteKind rewrite_hsetex(const Rewriting& command) {
   const FieldOptions options =
       parse_field_access(command.words, FieldAccess::kReplicatedSet, command.now, kOwnLevel);
   if (!options.error.empty()) return WriteKind::kUnknown;
-  if (!options.deadline && !options.keeps_deadlines) return command.become("HSET", options.fields);
-  command.become("HSETEX", {});
+  if (!options.deadline && !options.keeps_deadlines) return command.rewrite_as("HSET", options.fields);
+  command.rewrite_as("HSETEX", {});
   command.out.emplace_back(options.keeps_deadlines ? "KEEPTTL" : "PXAT");
   if (!options.keeps_deadlines) command.out.push_back(std::to_string(*options.deadline));
   command.out.insert(command.out.end(), {"FIELDS", std::to_string(options.fields.size() / 2)});
@@ -176,18 +180,18 @@ WriteKind rewrite_hsetex(const Rewriting& command) {
 
 // --- streams ---
 
-// XADD and XTRIM. A `~` is passed on as `=` with the threshold that was reached; its LIMIT stays in the
-// command, and no longer counts.
+// Rewrites XADD and XTRIM. The source propagates `~` as `=` with the threshold that was actually reached. It
+// leaves the LIMIT in the command, but the LIMIT no longer applies.
 template <bool IsAdd>
 WriteKind rewrite_stream_options(const Rewriting& command) {
   const Result<StreamAdd> add = parse_stream_add(command.words, IsAdd, kOwnLevel, /*is_replicated=*/true);
   if (!add || (IsAdd && add->fields.empty())) return WriteKind::kUnknown;
-  // Redis also passes on the duplicates that it has turned down. Only they still have `*` for an ID.
+  // Redis also propagates the duplicates that it has rejected. Only those still have `*` as their ID.
   if (add->idempotence && !add->id.ms) return WriteKind::kIgnored;
   const StreamTrim& trim = add->trim;
   if (!add->idempotence && trim.references != GroupReferences::kKeep && (!trim.limit || trim.is_about))
     return WriteKind::kWrite;
-  command.become(command.words[0], trim.threshold);
+  command.rewrite_as(command.words[0], trim.threshold);
   if (trim.limit && trim.is_about)
     command.out.insert(command.out.end(), {"LIMIT", std::to_string(*trim.limit)});
   if (trim.references == GroupReferences::kDelete) command.out.emplace_back("DELREF");
@@ -197,15 +201,16 @@ WriteKind rewrite_stream_options(const Rewriting& command) {
   return WriteKind::kWrite;
 }
 
-// XDEL also suits shards of earlier releases. With ACKED, only a single entry is known to have been deleted.
+// Prefer XDEL, which shards of earlier releases also understand. With ACKED, this is correct only for a
+// single ID, because with several IDs it is unknown which entries were deleted.
 WriteKind rewrite_xdelex(const Rewriting& command) {
   const bool is_acked = equals_ignore_case(command.words[2], "acked");
   const bool has_mode = is_acked || equals_ignore_case(command.words[2], "keepref");
   const Words ids = counted_words(command.words, has_mode ? 3 : 2, "ids", 1);
-  return ids.empty() || (is_acked && ids.size() > 1) ? WriteKind::kWrite : command.become("XDEL", ids);
+  return ids.empty() || (is_acked && ids.size() > 1) ? WriteKind::kWrite : command.rewrite_as("XDEL", ids);
 }
 
-// --- by name ---
+// --- dispatch by command name ---
 
 template <WriteKind Kind>
 WriteKind always(const Rewriting& /*command*/) {
@@ -253,7 +258,7 @@ constexpr RewriteRule kRewriteRules[] = {
     {"xadd", 5, rewrite_stream_options<true>},
     {"xtrim", 4, rewrite_stream_options<false>},
     {"xdelex", 5, rewrite_xdelex},
-    // It changes only the value's form.
+    // PFDEBUG changes only the value's encoding.
     {"pfdebug", 3, always<WriteKind::kIgnored>},
     {"publish", 3, always<WriteKind::kIgnored>},
     {"spublish", 3, always<WriteKind::kIgnored>},
@@ -299,8 +304,11 @@ std::optional<ModuleWrite> find_module_write(std::span<const std::string_view> w
   if (words.size() < 2 || (type == nullptr && name.find('.') == std::string::npos)) return std::nullopt;
   if (type == &search_indexes()) return ModuleWrite();
   ModuleWrite write;
-  write.misfit.detail = "it was written by " + printable(name) + ", whose type Ringhold does not have";
-  if (type != nullptr) write.misfit = {Misfit::kModule, type->misfit(), std::string(type->many)};
+  write.incompatibility.detail =
+      "it was written by " + printable(name) + ", whose type Ringhold does not have";
+  if (type != nullptr)
+    write.incompatibility = {IncompatibilityKind::kModule, type->unsupported_reason(),
+                             std::string(type->plural_name)};
   const std::size_t step = name == "TS.MADD" ? 3 : words.size();
   for (std::size_t i = 1; i < words.size(); i += step) write.keys.push_back(words[i]);
   return write;

@@ -7,29 +7,30 @@
 
 #include "common/base/text.h"
 #include "dataserver/backup/value_items.h"
-#include "dataserver/store/streams.h"
+#include "dataserver/store/types/stream/streams.h"
 #include "transfer/files/store_records.h"
 
 namespace ringhold::transfer {
 
 namespace {
 
-// A stand-in claims this many entries, which is more than XSETID takes. Its last ID has the index of its
-// cause.
-constexpr std::uint64_t kStandInMark = std::numeric_limits<std::uint64_t>::max();
-// Causes differ by the names of types and commands. From here on, they are told apart only by their reason.
-constexpr std::size_t kMisfitCausesMax = 256;
-// An even number, so that pairs stay together.
+// The count of added entries that marks a stream as the placeholder for an incompatible key. It is more than
+// XSETID accepts. The placeholder's last ID holds an index into causes_.
+constexpr std::uint64_t kPlaceholderMark = std::numeric_limits<std::uint64_t>::max();
+// The maximum number of distinct Incompatibility values, which differ in the names of types and commands.
+// Beyond this number, new values are distinguished only by their reason.
+constexpr std::size_t kIncompatibilitiesMax = 256;
+// The number of items that copy() transfers at a time. It must be even, so that a field stays with its value.
 constexpr std::size_t kCopiedItemsMax = 1024;
 
 }  // namespace
 
-// Gives the records of one store the numbers that their databases have in the source.
+// Translates the database numbers of one store's records back to the source's numbers.
 class ScratchKeys::Renumbering final : public RecordSink {
  public:
   Renumbering(const ScratchKeys& keys, std::size_t index, RecordSink& sink, const OnProgress& on_progress)
       : keys_(keys), index_(index), sink_(sink), on_progress_(on_progress) {
-    for (const auto& [database, place] : keys.places_) {
+    for (const auto& [database, place] : keys.locations_) {
       if (place / kSelectableDatabases == index) numbers_.at(place % kSelectableDatabases) = database;
     }
   }
@@ -40,13 +41,14 @@ class ScratchKeys::Renumbering final : public RecordSink {
     if (record.type != ValueType::kStream) return sink_.take(renumbered);
     const Store& store = *keys_.stores_[index_];
     const Database database{static_cast<std::uint8_t>(record.database)};
-    const MisfitCause* const cause = keys_.cause_of(store.peek(store.hash(record.key, database)));
+    const Incompatibility* const cause = keys_.cause_of(store.peek(store.hash(record.key, database)));
     if (cause == nullptr) return sink_.take(renumbered);
-    return take_misfit(renumbered.database, record.key, *cause);
+    return take_incompatible(renumbered.database, record.key, *cause);
   }
   Result<void> take_library(std::string_view code) override { return sink_.take_library(code); }
-  Result<void> take_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause) override {
-    return sink_.take_misfit(database, key, cause);
+  Result<void> take_incompatible(SourceDatabase database, std::string_view key,
+                                 const Incompatibility& cause) override {
+    return sink_.take_incompatible(database, key, cause);
   }
   void advance(std::uint64_t done, std::uint64_t total) override {
     const double part = total == 0 ? 1 : static_cast<double>(done) / static_cast<double>(total);
@@ -62,13 +64,13 @@ class ScratchKeys::Renumbering final : public RecordSink {
 };
 
 Result<Store*> ScratchKeys::select(SourceDatabase database) {
-  auto found = places_.find(database);
-  if (found == places_.end()) {
+  auto found = locations_.find(database);
+  if (found == locations_.end()) {
     const bool is_usual = database < kSelectableDatabases;
-    if (!is_usual && next_place_ == kScratchDatabasesMax)
+    if (!is_usual && next_location_ == kScratchDatabasesMax)
       return Error{
           fmt::format("more than {} databases are in use; import an RDB instead", kScratchDatabasesMax)};
-    found = places_.emplace(database, is_usual ? database : next_place_++).first;
+    found = locations_.emplace(database, is_usual ? database : next_location_++).first;
   }
   const std::size_t index = found->second / kSelectableDatabases;
   while (stores_.size() <= index) {
@@ -84,7 +86,7 @@ Result<void> ScratchKeys::swap(SourceDatabase one, SourceDatabase other) {
   for (const SourceDatabase database : {one, other}) {
     if (const Result<Store*> store = select(database); !store) return store.error();
   }
-  std::swap(places_[one], places_[other]);
+  std::swap(locations_[one], locations_[other]);
   return {};
 }
 
@@ -120,7 +122,7 @@ Result<void> ScratchKeys::add(const Record& record) {
   return {};
 }
 
-// Item by item, as the two keys may be in different stores.
+// Copies item by item, because the two keys may be in different stores.
 Result<bool> ScratchKeys::copy(Key from, Key to, bool replaces) {
   const Result<Store*> source = select(from.database);
   if (!source) return source.error();
@@ -129,8 +131,8 @@ Result<bool> ScratchKeys::copy(Key from, Key to, bool replaces) {
   if (!target) return target.error();
   const Entry* const old = (*target)->peek((*target)->hash(to.name));
   if (entry == nullptr || entry == old || (old != nullptr && !replaces)) return false;
-  if (const MisfitCause* const cause = cause_of(entry)) {
-    set_misfit(**target, to.name, *cause, entry->deadline());
+  if (const Incompatibility* const cause = cause_of(entry)) {
+    mark_incompatible(**target, to.name, *cause, entry->deadline());
     return true;
   }
   Record record{.database = to.database,
@@ -157,9 +159,11 @@ Result<bool> ScratchKeys::copy(Key from, Key to, bool replaces) {
   return true;
 }
 
-void ScratchKeys::set_misfit(Store& store, std::string_view key, const MisfitCause& cause, UnixMs deadline) {
-  const bool is_full = causes_.size() >= kMisfitCausesMax;
-  const MisfitCause kept = is_full ? MisfitCause{cause.reason, "Ringhold cannot hold its value"} : cause;
+void ScratchKeys::mark_incompatible(Store& store, std::string_view key, const Incompatibility& cause,
+                                    UnixMs deadline) {
+  const bool is_full = causes_.size() >= kIncompatibilitiesMax;
+  const Incompatibility kept =
+      is_full ? Incompatibility{cause.reason, "Ringhold cannot hold its value"} : cause;
   const auto index =
       static_cast<std::size_t>(std::find(causes_.begin(), causes_.end(), kept) - causes_.begin());
   if (index == causes_.size()) causes_.push_back(kept);
@@ -167,7 +171,7 @@ void ScratchKeys::set_misfit(Store& store, std::string_view key, const MisfitCau
   streams::Stream stream(store, key, now_, Use::kWrite);
   stream.create();
   stream.edit([index](CountedHeap&, StreamValue& value) {
-    value.marks = {.last = {index, 0}, .added = kStandInMark};
+    value.marks = {.last = {index, 0}, .added = kPlaceholderMark};
   });
   if (deadline == kNoDeadline) return;
   const HashedKey hashed = store.hash(key);
@@ -175,14 +179,15 @@ void ScratchKeys::set_misfit(Store& store, std::string_view key, const MisfitCau
   store.set_deadline(hashed, place, deadline);
 }
 
-const MisfitCause* ScratchKeys::misfit(const Store& store, std::string_view key) const {
+const Incompatibility* ScratchKeys::incompatibility(const Store& store, std::string_view key) const {
   return cause_of(store.peek(store.hash(key)));
 }
 
-const MisfitCause* ScratchKeys::cause_of(const Entry* entry) const {
+const Incompatibility* ScratchKeys::cause_of(const Entry* entry) const {
   if (entry == nullptr || entry->type() != ValueType::kStream) return nullptr;
   const StreamMarks& marks = static_cast<const StreamValue&>(*entry->collection()).marks;
-  return marks.added == kStandInMark && marks.last.ms < causes_.size() ? &causes_[marks.last.ms] : nullptr;
+  return marks.added == kPlaceholderMark && marks.last.ms < causes_.size() ? &causes_[marks.last.ms]
+                                                                           : nullptr;
 }
 
 std::uint64_t ScratchKeys::bytes() const {

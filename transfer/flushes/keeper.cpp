@@ -58,7 +58,7 @@ class RemoteKeptFile final : public ReadableFile {
   std::string replica_;
   std::string name_;
   std::uint64_t size_ = 0;
-  std::uint64_t offset_ = 0;  // of range_
+  std::uint64_t offset_ = 0;  // The file offset of `range_`.
   std::string range_;
   std::size_t at_ = 0;
 };
@@ -100,7 +100,7 @@ class DirectoryKeeper final : public Keeper {
   DirectoryKeeper(Disk& disk, std::string folder) : disk_(disk), folder_(std::move(folder)) {}
 
   std::string name() const override { return folder_; }
-  bool runs() const override { return false; }
+  bool is_running() const override { return false; }
 
   Result<raft_io::KeptList> list() override {
     constexpr std::size_t kListBytesMax = 16 * limits::kMiB;

@@ -18,66 +18,69 @@ namespace ringhold::transfer {
 
 namespace {
 
-// What the store needs beside the bytes, roughly: dataserver/store/README.md.
+// The approximate memory overhead of the store. See dataserver/store/README.md.
 constexpr std::size_t kKeyOverheadBytes = 28;
 constexpr std::size_t kPackedItemOverheadBytes = 2;
 constexpr std::size_t kTableItemOverheadBytes = 16;
 constexpr std::size_t kPackedItemsMax = 256;
-// The estimate is never so much too high: integers take less than their digits.
-constexpr std::uint64_t kSureFactor = 4;
+// The estimate never exceeds the real memory use by this factor. It can be too high because integers take
+// less space than their digits.
+constexpr std::uint64_t kEstimateErrorFactor = 4;
 constexpr std::size_t kNumberDigitsMax = 20;
 
-// An item that may be a number may be stored as one.
-std::size_t least_item_bytes(std::string_view item) {
+// Returns a lower bound for the memory of an item. An item that looks like a number may be stored in one
+// byte.
+std::size_t min_item_bytes(std::string_view item) {
   const bool may_be_number =
       !item.empty() && item.size() <= kNumberDigitsMax && item.back() >= '0' && item.back() <= '9';
   return may_be_number ? 1 : item.size();
 }
 
-// Entries may share the names of their fields, so only the values count.
-std::size_t least_stream_item_bytes(std::string_view bytes) {
+// Stream entries may share their field names, so only the values are counted.
+std::size_t min_stream_item_bytes(std::string_view bytes) {
   const std::optional<StreamItem> item = decode_stream_item(bytes);
   if (!item || item->kind != StreamItem::Kind::kEntry || !StreamFields::check(item->rest)) return 0;
   std::size_t least = 0;
   std::size_t index = 0;
   StreamFields::visit(
       item->rest, [](std::uint64_t /*count*/) {},
-      [&](std::string_view text) { least += index++ % 2 == 1 ? least_item_bytes(text) : 0; });
+      [&](std::string_view text) { least += index++ % 2 == 1 ? min_item_bytes(text) : 0; });
   return least;
 }
 
-std::size_t least_timed_field_bytes(std::string_view item, std::string_view value, UnixMs now) {
+std::size_t min_timed_field_bytes(std::string_view item, std::string_view value, UnixMs now) {
   const std::optional<FieldItem> field = decode_field_item(item);
   if (!field || (field->deadline != kNoDeadline && field->deadline <= now)) return 0;
-  return least_item_bytes(field->name) + least_item_bytes(value);
+  return min_item_bytes(field->name) + min_item_bytes(value);
 }
 
-// A lower bound for the memory that the record takes in the store.
-std::size_t least_record_bytes(const Record& record, UnixMs now) {
+// Returns a lower bound for the memory that the record takes in the store.
+std::size_t min_record_bytes(const Record& record, UnixMs now) {
   std::size_t least = record.is_first ? record.key.size() : 0;
   const auto& items = record.items;
   if (record.type == ValueType::kStream) {
-    for (const std::string_view item : items) least += least_stream_item_bytes(item);
+    for (const std::string_view item : items) least += min_stream_item_bytes(item);
   } else if (record.has_field_deadlines) {
     for (std::size_t i = 0; i + 1 < items.size(); i += 2)
-      least += least_timed_field_bytes(items[i], items[i + 1], now);
+      least += min_timed_field_bytes(items[i], items[i + 1], now);
   } else {
-    const std::size_t step = record.type == ValueType::kZset ? 2 : 1;  // skips the scores
-    for (std::size_t i = 0; i < items.size(); i += step) least += least_item_bytes(items[i]);
+    const std::size_t step = record.type == ValueType::kZset ? 2 : 1;  // Skip the scores.
+    for (std::size_t i = 0; i < items.size(); i += step) least += min_item_bytes(items[i]);
   }
   return least;
 }
 
-std::string name_misfit(const NamedMisfit& misfit) {
-  if (misfit.reason == Misfit::kFunction)
-    return fmt::format("library '{}' does not fit: {}", printable(misfit.key), misfit.detail);
-  return fmt::format("key '{}' of database {} does not fit: {}", printable(misfit.key, 200),
-                     source_database_name(misfit.database), misfit.detail);
+std::string describe_incompatible_key(const IncompatibleKey& incompatibility) {
+  if (incompatibility.reason == IncompatibilityKind::kFunction)
+    return fmt::format("library '{}' does not fit: {}", printable(incompatibility.key),
+                       incompatibility.detail);
+  return fmt::format("key '{}' of database {} does not fit: {}", printable(incompatibility.key, 200),
+                     source_database_name(incompatibility.database), incompatibility.detail);
 }
 
 constexpr const char* kMemoryAdvice = ": raise it (CONFIG SET maxmemory), or add shards";
 
-// Empty if the shard has room for about `added` bytes.
+// Returns a message if the shard has no room for about `added` more bytes, and otherwise an empty string.
 std::string lack_of_memory(const TargetShard& shard, std::uint64_t added, DatabaseSet replaced) {
   const std::uint64_t most = shard.info.memory_bytes_max;
   std::uint64_t staying = shard.info.used_bytes;
@@ -88,8 +91,8 @@ std::string lack_of_memory(const TargetShard& shard, std::uint64_t added, Databa
                      format_bytes(staying + added), format_bytes(most));
 }
 
-Result<void> judge_memory(const Contents& contents, const Target& target, DatabaseSet replaced,
-                          Progress& progress, Report& report) {
+Result<void> check_shard_memory(const Contents& contents, const Target& target, DatabaseSet replaced,
+                                Progress& progress, Report& report) {
   Result<void> verdict;
   std::vector<JsonObject> shards;
   for (std::size_t index = 0; index < target.shards.size(); ++index) {
@@ -101,19 +104,20 @@ Result<void> judge_memory(const Contents& contents, const Target& target, Databa
     const std::string text = lack_of_memory(shard, added, replaced);
     if (text.empty()) continue;
     progress.warn(text);
-    if (std::max(added / kSureFactor, contents.least_bytes[index]) > most)
+    if (std::max(added / kEstimateErrorFactor, contents.min_bytes[index]) > most)
       verdict = Error{text + kMemoryAdvice};
   }
   report.fields.list("shards", shards);
   return verdict;
 }
 
-// A tenant's own backup may be somewhat above its quota. No quota keeps a whole cluster from being restored.
-Result<void> judge_quotas(const Contents& contents, const Selection& selection, Progress& progress) {
+// Checks the tenants' memory quotas leniently, because a tenant's own backup may be somewhat above its quota.
+// A quota never prevents the restore of a whole cluster.
+Result<void> check_quotas(const Contents& contents, const Selection& selection, Progress& progress) {
   for (const Tenant& tenant : selection.written_tenants()) {
     std::uint64_t needed = 0;
     tenant.all_databases().for_each(
-        [&](Database one) { needed = std::max(needed, contents.least_by_database[one.number]); });
+        [&](Database one) { needed = std::max(needed, contents.min_bytes_by_database[one.number]); });
     const std::uint64_t quota = tenant.settings.memory;
     if (quota == 0 || needed <= quota) continue;
     const std::string text = fmt::format(
@@ -131,7 +135,7 @@ FitCheck::FitCheck(Tasks& tasks, Progress& progress, const Selection& selection,
                    const Options& options)
     : tasks_(tasks), progress_(progress), selection_(selection), target_(target), options_(options) {
   contents_.bytes.resize(target.shards.size());
-  contents_.least_bytes.resize(target.shards.size());
+  contents_.min_bytes.resize(target.shards.size());
 }
 
 FitCheck::~FitCheck() = default;
@@ -141,30 +145,36 @@ void FitCheck::advance(std::uint64_t done, std::uint64_t total) {
   tasks_.yield_if_due();
 }
 
-void FitCheck::add_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause) {
+void FitCheck::add_incompatible_key(SourceDatabase database, std::string_view key,
+                                    const Incompatibility& cause) {
   const auto& [reason, detail, type] = cause;
-  ++contents_.misfits[reason];
-  if (reason == Misfit::kModule) ++contents_.foreign_keys[type.empty() ? "values of other modules" : type];
-  if (contents_.named.size() < limits::kMisfitsNamedMax || contents_.misfits[reason] == 1)
+  ++contents_.incompatible_keys[reason];
+  if (reason == IncompatibilityKind::kModule)
+    ++contents_.foreign_keys[type.empty() ? "values of other modules" : type];
+  if (contents_.named.size() < limits::kIncompatibleKeysNamedMax || contents_.incompatible_keys[reason] == 1)
     contents_.named.push_back({database, std::string(key), reason, detail});
-  if (reason == Misfit::kFunction || reason == Misfit::kDatabase) return;
-  if (reason == Misfit::kTooLarge || contents_.left_out.size() < limits::kMisfitsKeptMax) {
+  if (reason == IncompatibilityKind::kFunction || reason == IncompatibilityKind::kDatabase) return;
+  if (reason == IncompatibilityKind::kTooLarge ||
+      contents_.left_out.size() < limits::kIncompatibleKeysKeptMax) {
     contents_.left_out.emplace(database, key);
   } else {
     contents_.has_all_left_out = false;
   }
 }
 
-Result<void> FitCheck::take_misfit(SourceDatabase database, std::string_view key, const MisfitCause& cause) {
-  if (selection_.takes(database, key)) add_misfit(database, key, cause);
+Result<void> FitCheck::take_incompatible(SourceDatabase database, std::string_view key,
+                                         const Incompatibility& cause) {
+  if (selection_.takes(database, key)) add_incompatible_key(database, key, cause);
   return {};
 }
 
-// `bytes`: of this record's items.
+// Returns true if the record's value is too large for the shard. `bytes` is the total size of this record's
+// items.
 bool FitCheck::is_too_large(const Record& record, std::size_t bytes, const ShardInfo& shard) {
   if (record.type == ValueType::kString) {
     if (record.is_first && record.is_last) return bytes > shard.value_bytes_max;
-    return (open_[{record.database, std::string(record.key)}] += bytes) > shard.value_bytes_max;
+    return (bytes_of_split_values_[{record.database, std::string(record.key)}] += bytes) >
+           shard.value_bytes_max;
   }
   if (bytes <= shard.value_bytes_max || record.type == ValueType::kStream) return false;
   for (std::size_t i = 0; i < record.items.size(); ++i) {
@@ -179,10 +189,10 @@ Result<void> FitCheck::take(const Record& record) {
   const std::optional<Database> database = selection_.target_of(record.database);
   if (!database || !target_.layout.has_owner(*database)) {
     if (record.is_first)
-      add_misfit(record.database, record.key,
-                 {Misfit::kDatabase,
-                  fmt::format("its database has no place here; give it one, as in --database {}=5",
-                              source_database_name(record.database))});
+      add_incompatible_key(record.database, record.key,
+                           {IncompatibilityKind::kDatabase,
+                            fmt::format("its database has no place here; give it one, as in --database {}=5",
+                                        source_database_name(record.database))});
     return {};
   }
   if (!record.is_first && contents_.left_out.contains({record.database, std::string(record.key)})) return {};
@@ -192,7 +202,8 @@ Result<void> FitCheck::take(const Record& record) {
   const ShardInfo& info = target_.shards[shard].info;
   if (record.has_field_deadlines && !target_.knows_field_deadlines(record.key, *database)) {
     if (record.is_first)
-      add_misfit(record.database, record.key, {Misfit::kFieldDeadlines, kFieldDeadlinesUnknown});
+      add_incompatible_key(record.database, record.key,
+                           {IncompatibilityKind::kFieldDeadlines, kFieldDeadlinesUnknown});
     return {};
   }
   if (info.level < kOwnLevel && !can_hold(info.level, needs_of(record.form(), record.items)))
@@ -200,15 +211,16 @@ Result<void> FitCheck::take(const Record& record) {
         fmt::format("key '{}' is a JSON document or a stream of Redis 8.8, which its shard does not know "
                     "yet: upgrade all its servers",
                     printable(record.key))};
-  // A part has its key twice: also in the temporary name.
+  // Count the key twice, to leave room for the temporary name under which a large value is built.
   const bool exceeds_step = info.is_durable && bytes + 2 * record.key.size() > durable_step_bytes_max();
-  const bool is_misfit = is_too_large(record, bytes, info) || exceeds_step;
+  const bool is_incompatible = is_too_large(record, bytes, info) || exceeds_step;
   const bool is_whole = record.is_first && record.is_last;
-  if (!is_whole && (is_misfit || record.is_last)) open_.erase({record.database, std::string(record.key)});
-  if (is_misfit) {
-    add_misfit(
+  if (!is_whole && (is_incompatible || record.is_last))
+    bytes_of_split_values_.erase({record.database, std::string(record.key)});
+  if (is_incompatible) {
+    add_incompatible_key(
         record.database, record.key,
-        {Misfit::kTooLarge,
+        {IncompatibilityKind::kTooLarge,
          fmt::format("a string or element may have {} at its shard{}", format_bytes(info.value_bytes_max),
                      exceeds_step ? ", and with its key " + format_bytes(durable_step_bytes_max()) : "")});
     return {};
@@ -216,11 +228,11 @@ Result<void> FitCheck::take(const Record& record) {
   const bool is_packed = is_whole && record.items.size() <= kPackedItemsMax;
   const bool is_expired = record.deadline != kNoDeadline && record.deadline <= options_.now;
   if (!is_expired) {
-    const std::size_t least = least_record_bytes(record, options_.now);
+    const std::size_t least = min_record_bytes(record, options_.now);
     if (options_.probe != nullptr) options_.probe->take(record, *database, shard, bytes);
     contents_.keys_by_database[database->number] += record.is_last ? 1 : 0;
-    contents_.least_bytes[shard] += least;
-    contents_.least_by_database[database->number] += least;
+    contents_.min_bytes[shard] += least;
+    contents_.min_bytes_by_database[database->number] += least;
     contents_.bytes[shard] +=
         bytes + (record.is_first ? record.key.size() + kKeyOverheadBytes : 0) +
         record.items.size() * (is_packed || record.type == ValueType::kList ? kPackedItemOverheadBytes
@@ -231,22 +243,23 @@ Result<void> FitCheck::take(const Record& record) {
     ++contents_.keys;
     contents_.expired += is_expired ? 1 : 0;
   }
-  return options_.builds_values && record.type != ValueType::kString ? build(record) : Result<void>();
+  return options_.builds_values && record.type != ValueType::kString ? build_in_scratch_store(record)
+                                                                     : Result<void>();
 }
 
-Result<void> FitCheck::build(const Record& record) {
-  if (scratch_ == nullptr)
-    scratch_ = std::make_unique<Store>(StoreOptions{.value_bytes_max = limits::kStringBytesMax});
-  const HashedKey key = scratch_->hash(record.key);
-  if (!record.is_first && !record.items.empty()) drop_checked_items(*scratch_, key);
+Result<void> FitCheck::build_in_scratch_store(const Record& record) {
+  if (scratch_store_ == nullptr)
+    scratch_store_ = std::make_unique<Store>(StoreOptions{.value_bytes_max = limits::kStringBytesMax});
+  const HashedKey key = scratch_store_->hash(record.key);
+  if (!record.is_first && !record.items.empty()) drop_checked_items(*scratch_store_, key);
   items_.assign(record.items.begin(), record.items.end());
-  if (const Result<void> added = add_items(*scratch_, record.form(), record.key, items_, 0); !added) {
+  if (const Result<void> added = add_items(*scratch_store_, record.form(), record.key, items_, 0); !added) {
     return Error{fmt::format("{} at key '{}' of database {}: {}", kDamagedRecord, printable(record.key),
                              source_database_name(record.database), added.error().message)};
   }
-  if (const Place place = scratch_->find(key, 0, Use::kWrite); place && record.is_last)
-    scratch_->erase(key, place);
-  scratch_->free_slice(std::numeric_limits<std::size_t>::max());
+  if (const Place place = scratch_store_->find(key, 0, Use::kWrite); place && record.is_last)
+    scratch_store_->erase(key, place);
+  scratch_store_->free_slice(std::numeric_limits<std::size_t>::max());
   return {};
 }
 
@@ -258,8 +271,8 @@ Result<void> FitCheck::take_library(std::string_view code) {
   if (functions) {
     contents_.libraries.insert_or_assign(*name, code);
   } else {
-    add_misfit(0, name ? *name : code.substr(0, code.find('\n')),
-               {Misfit::kFunction, functions.error().message});
+    add_incompatible_key(0, name ? *name : code.substr(0, code.find('\n')),
+                         {IncompatibilityKind::kFunction, functions.error().message});
   }
   return {};
 }
@@ -272,24 +285,25 @@ Result<void> check_estimated_memory(const Contents& contents, const Target& targ
   return {};
 }
 
-Result<void> judge_fit(const Contents& contents, const Selection& selection, const Target& target,
+Result<void> check_fit(const Contents& contents, const Selection& selection, const Target& target,
                        DatabaseSet replaced, Progress& progress, Report& report) {
-  Result<void> verdict = judge_memory(contents, target, replaced, progress, report);
-  if (verdict) verdict = judge_quotas(contents, selection, progress);
+  Result<void> verdict = check_shard_memory(contents, target, replaced, progress, report);
+  if (verdict) verdict = check_quotas(contents, selection, progress);
   std::vector<JsonObject> named;
-  for (const NamedMisfit& misfit : contents.named) {
-    report.lines.push_back(name_misfit(misfit));
+  for (const IncompatibleKey& incompatibility : contents.named) {
+    report.lines.push_back(describe_incompatible_key(incompatibility));
     named.push_back(JsonObject()
-                        .text("database", source_database_name(misfit.database))
-                        .text("key", misfit.key)
-                        .text("reason", misfit_name(misfit.reason))
-                        .text("detail", misfit.detail));
+                        .text("database", source_database_name(incompatibility.database))
+                        .text("key", incompatibility.key)
+                        .text("reason", incompatibility_name(incompatibility.reason))
+                        .text("detail", incompatibility.detail));
   }
   std::uint64_t all = 0;
   std::string unskipped;
-  for (const auto& [reason, count] : contents.misfits) {
+  for (const auto& [reason, count] : contents.incompatible_keys) {
     all += count;
-    if (!selection.skips(reason)) unskipped.append(unskipped.empty() ? "" : ",").append(misfit_name(reason));
+    if (!selection.skips(reason))
+      unskipped.append(unskipped.empty() ? "" : ",").append(incompatibility_name(reason));
   }
   if (all > named.size()) report.lines.push_back(fmt::format("and {} more", all - named.size()));
   std::vector<JsonObject> types;
@@ -301,10 +315,11 @@ Result<void> judge_fit(const Contents& contents, const Selection& selection, con
   if (!counts.empty()) report.lines.push_back("keys of types that Ringhold does not have: " + counts);
   report.fields.number("misfit_count", all).list("misfits", named).list("misfit_types", types);
   if (unskipped.empty()) return verdict;
-  const auto first =
-      std::find_if(contents.named.begin(), contents.named.end(),
-                   [&selection](const NamedMisfit& misfit) { return !selection.skips(misfit.reason); });
-  return Error{fmt::format("{}{}; to load the rest, say --skip {}", name_misfit(*first),
+  const auto first = std::find_if(contents.named.begin(), contents.named.end(),
+                                  [&selection](const IncompatibleKey& incompatibility) {
+                                    return !selection.skips(incompatibility.reason);
+                                  });
+  return Error{fmt::format("{}{}; to load the rest, say --skip {}", describe_incompatible_key(*first),
                            all > 1 ? fmt::format(" (one of {})", all) : "", unskipped)};
 }
 

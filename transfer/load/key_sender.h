@@ -1,7 +1,8 @@
-// KeySender: sorts records by shard, and sends them as the steps of a run.
+// KeySender: routes records to their shards, and sends them in numbered batches (steps) through a LoadRun.
 //
-// It counts the pieces that it makes of the records. A step stores that count as its position, so a later
-// process that reads the same records sends each shard only what it lacks.
+// The sender cuts the records into pieces, and counts the pieces. With each batch, the shard stores the
+// current count as its position. A later process that reads the same records can therefore skip the pieces
+// that a shard already has.
 #pragma once
 
 #include <cstdint>
@@ -18,29 +19,33 @@ namespace ringhold::transfer {
 class KeySender final : public RecordSink {
  public:
   struct Options {
+    // The number of milliseconds that is added to every expiry time.
     UnixMs deadlines_later_by = 0;
-    // If set, a step of that shard stores this position instead, and no record is passed over.
+    // If set, this function supplies the position that a shard stores with each batch, instead of the count
+    // of pieces. No record is skipped in that case.
     std::function<std::string(std::size_t shard)> position;
   };
-  // The references must outlive it. `left_out`: as FitCheck has found them.
+  // The referenced objects must outlive the KeySender. `left_out` is the set of keys to skip, from FitCheck.
   KeySender(Tasks& tasks, Progress& progress, LoadRun& run, const Selection& selection,
             const std::set<SourceKey>& left_out, Options options);
 
   Result<void> take(const Record& record) override;
   Result<void> take_library(std::string_view /*code*/) override { return {}; }
-  Result<void> take_misfit(SourceDatabase /*database*/, std::string_view /*key*/,
-                           const MisfitCause& /*cause*/) override {
+  Result<void> take_incompatible(SourceDatabase /*database*/, std::string_view /*key*/,
+                                 const Incompatibility& /*cause*/) override {
     return {};
   }
   void warn(std::string_view text) override { progress_.warn(text); }
   void advance(std::uint64_t done, std::uint64_t total) override;
 
-  // Behind all records so far. What the run's writers still have belongs before it.
+  // Returns the position in the source after all records so far. It includes the records that are still
+  // buffered in the LoadRun.
   std::string position() const;
-  // Call it after the last record. The error if the records that were skipped are not those that the shards
-  // have.
+  // Call this after the last record. Returns an error if the skipped records differ from the records that the
+  // shards already have.
   Result<void> check_order();
-  // If so, the load has to begin anew.
+  // Returns true if the source has yielded its records in a different order than for the interrupted job. The
+  // job must then start over.
   bool has_other_order() const { return has_other_order_; }
 
  private:
@@ -49,10 +54,10 @@ class KeySender final : public RecordSink {
     std::uint64_t items = 0;
   };
 
-  Result<void> take_string(const Record& record, const BackupKey& about);
-  Result<void> take_timed_hash(const Record& record, const BackupKey& about);
+  Result<void> send_string(const Record& record, const BackupKey& about);
+  Result<void> send_timed_hash(const Record& record, const BackupKey& about);
   Result<void> count_piece(const Record& piece);
-  Result<void> take_piece(const Record& piece, const BackupKey& about);
+  Result<void> send_piece(const Record& piece, const BackupKey& about);
 
   Tasks& tasks_;
   Progress& progress_;
@@ -60,12 +65,14 @@ class KeySender final : public RecordSink {
   const Selection& selection_;
   const std::set<SourceKey>& left_out_;
   Options options_;
-  std::uint64_t pieces_ = 0;
-  std::vector<std::uint64_t> applied_;  // by shard: it has the pieces before this one
-  std::map<SourceKey, OpenValue> open_;
-  std::uint64_t order_ = 0;  // a digest of the pieces so far
-  std::multimap<std::uint64_t, std::string>
-      unproved_;  // the shards' positions that lie ahead, by their counts
+  std::uint64_t piece_count_ = 0;
+  // For each shard, the number of pieces of the source that it had applied before this process started.
+  std::vector<std::uint64_t> applied_pieces_;
+  std::map<SourceKey, OpenValue> incomplete_values_;
+  std::uint64_t order_digest_ = 0;  // A digest of all pieces of the source so far.
+  // The positions that the shards have stored, and that have not been reached and verified yet, by their
+  // count of pieces.
+  std::multimap<std::uint64_t, std::string> unverified_positions_;
   bool has_other_order_ = false;
 };
 

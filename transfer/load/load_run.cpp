@@ -28,7 +28,7 @@ std::uint64_t draw_token(Cluster& cluster) {
   return cluster.tasks().world().rng.next() | 1U;
 }
 
-// False if a shard says that slots are moving.
+// Sends LOAD BEGIN to all shards. Returns false if a shard reports that slots are migrating.
 Result<bool> begin_everywhere(Cluster& cluster, const Target& target, const LoadSpec& spec,
                               std::uint64_t token) {
   bool is_moving = false;
@@ -38,13 +38,13 @@ Result<bool> begin_everywhere(Cluster& cluster, const Target& target, const Load
         const std::optional<LoadJob>& job = shard.job;
         if (has_run(shard, spec.run) && !job->is_open()) return Result<void>();
         const LoadJob* replaced = shard.status.takes_several_jobs ? find_job(shard.status.jobs, spec.name)
-                                                                  : foremost_job(shard.status.jobs);
+                                                                  : job_for_old_loaders(shard.status.jobs);
         ShardLink link(cluster, shard.name);
         const Result<ReplyValue> reply = link.call(
             {"LOAD", "BEGIN", shard.name.id, std::to_string(token),
              encode_load_begin({spec, replaced != nullptr ? replaced->token : 0, target.layout.version()})});
         if (!reply) return Result<void>(reply.error());
-        if (broken(Bug::kClearedBeforeAllBegan) && spec.mode == LoadMode::kClose &&
+        if (broken("cleared-before-all-began") && spec.mode == LoadMode::kClose &&
             !has_run(shard, spec.run)) {
           StepWriter clear;
           clear.add_phase(LoadPhase::kLoading);
@@ -59,9 +59,9 @@ Result<bool> begin_everywhere(Cluster& cluster, const Target& target, const Load
   return !is_moving;
 }
 
-// Ends a job of this name where that deletes no key: it has changed nothing yet, or it merges. It would hold
-// up a resize.
-Result<void> withdraw(Cluster& cluster, std::uint64_t name) {
+// Aborts the job with this name on the shards where aborting deletes no keys: where the job has not changed
+// anything yet, or where it uses --merge. If the job stayed open, it would block slot migrations.
+Result<void> abort_where_harmless(Cluster& cluster, std::uint64_t name) {
   const Result<Target> target = survey(cluster, name);
   if (!target) return target.error();
   for (const TargetShard& shard : target->shards) {
@@ -81,7 +81,7 @@ SlotSet units_to_move(const Target& target, const LoadSpec& spec) {
   return topology == nullptr ? SlotSet() : units_wanted_elsewhere(*topology) & spec.pinned();
 }
 
-Error has_not_ended(const LoadSpec& other, std::string_view consequence) {
+Error unfinished_job_error(const LoadSpec& other, std::string_view consequence) {
   if (is_export(other))
     return Error{
         fmt::format("`ringhold {}` has closed the cluster: open it with `ringhold export --abort --job {}`",
@@ -93,19 +93,20 @@ Error has_not_ended(const LoadSpec& other, std::string_view consequence) {
                   other.title, consequence, other.title.substr(0, other.title.find(' ')), other.id())};
 }
 
-// Returns the target as it is once all shards have begun.
-Result<Target> begin_at_rest(Cluster& cluster, Progress& progress, const LoadRun::Options& options,
-                             LoadSpec& spec, std::uint64_t token) {
+// Waits until none of the job's slots is migrating, and then begins the job. Returns the state of the target
+// after all shards have begun.
+Result<Target> begin_after_migrations(Cluster& cluster, Progress& progress, const LoadRun::Options& options,
+                                      LoadSpec& spec, std::uint64_t token) {
   constexpr auto kLookAgain = std::chrono::milliseconds(250);
   Tasks& tasks = cluster.tasks();
   std::uint32_t left = 0;
-  for (MonoTime changed_at = tasks.now(); tasks.now() - changed_at < limits::kShardPatience;
+  for (MonoTime changed_at = tasks.now(); tasks.now() - changed_at < limits::kShardTimeout;
        tasks.sleep(kLookAgain)) {
     const Result<Target> target = survey(cluster, spec.name);
     if (!target) return target.error();
     if (Result<void> free = LoadRun::check_no_other_job(*target, spec); !free) return free.error();
     if (const Result<void> allowed = LoadRun::check_existing(*target, options); !allowed) {
-      static_cast<void>(withdraw(cluster, spec.name));
+      static_cast<void>(abort_where_harmless(cluster, spec.name));
       return allowed.error();
     }
     const std::uint32_t moving = static_cast<std::uint32_t>(units_to_move(*target, spec).count());
@@ -117,7 +118,7 @@ Result<Target> begin_at_rest(Cluster& cluster, Progress& progress, const LoadRun
       spec.run = (open->spec.run & ~LoadSpec::kRunOwnBits) | (spec.run & LoadSpec::kRunOwnBits);
     const Result<bool> begun = begin_everywhere(cluster, *target, spec, token);
     Result<Target> now = begun && *begun ? survey(cluster, spec.name) : Error{};
-    // Shards that were added since have none of the job's units.
+    // Ignore shards that were added in the meantime. They own none of the job's slots.
     if (now) {
       std::vector<TargetShard> shards;
       for (const TargetShard& before : target->shards) {
@@ -127,7 +128,7 @@ Result<Target> begin_at_rest(Cluster& cluster, Progress& progress, const LoadRun
       }
       if (shards.size() == target->shards.size()) return Target{target->layout, std::move(shards)};
     }
-    const Result<void> withdrawn = withdraw(cluster, spec.name);
+    const Result<void> withdrawn = abort_where_harmless(cluster, spec.name);
     if (!begun) return begun.error();
     if (!withdrawn) return withdrawn.error();
   }
@@ -140,8 +141,8 @@ Result<Target> begin_at_rest(Cluster& cluster, Progress& progress, const LoadRun
 }  // namespace
 
 Result<Target> begin_without_steps(Cluster& cluster, Progress& progress, LoadSpec& spec) {
-  return begin_at_rest(cluster, progress, {.spec = spec, .replaced = spec.databases}, spec,
-                       draw_token(cluster));
+  return begin_after_migrations(cluster, progress, {.spec = spec, .replaced = spec.databases}, spec,
+                                draw_token(cluster));
 }
 
 Result<void> run_empty_job(Cluster& cluster, Progress& progress, const std::string& title,
@@ -194,10 +195,10 @@ Result<void> LoadRun::check_no_other_job(const Target& target, const LoadSpec& s
     if (other.name == spec.name) continue;
     if (other.conflicts_with(spec)) {
       const DatabaseSet both = other.databases & spec.databases;
-      return has_not_ended(other, "also loads " + (both.any() ? describe(both) : "functions"));
+      return unfinished_job_error(other, "also loads " + (both.any() ? describe(both) : "functions"));
     }
     if (!takes_several)
-      return has_not_ended(other, "loads run side by side only once all servers are upgraded");
+      return unfinished_job_error(other, "loads run side by side only once all servers are upgraded");
   }
   return {};
 }
@@ -209,7 +210,7 @@ Result<void> LoadRun::check_moves_can_end(const Target& target, const LoadSpec& 
     return Error{"a resize is paused, and a load cannot begin during one: say `ringhold cluster resume`"};
   for (const LoadSpec& other : target.all_open_jobs()) {
     if ((other.pinned() & moving).any())
-      return has_not_ended(other, "holds up a resize that this load has to wait for");
+      return unfinished_job_error(other, "holds up a resize that this load has to wait for");
   }
   return {};
 }
@@ -256,11 +257,11 @@ Result<std::unique_ptr<LoadRun>> LoadRun::begin(Cluster& cluster, Progress& prog
   LoadSpec spec = options.spec;
   spec.mode = mode_of(options.existing);
   const std::uint64_t token = draw_token(cluster);
-  Result<Target> target = begin_at_rest(cluster, progress, options, spec, token);
+  Result<Target> target = begin_after_migrations(cluster, progress, options, spec, token);
   if (!target) return target.error();
-  // A client may have written just before the databases were closed.
+  // Check for existing keys again, because a client may have written just before the databases were closed.
   if (const Result<void> allowed = check_existing(*target, options); !allowed) {
-    static_cast<void>(withdraw(cluster, spec.name));
+    static_cast<void>(abort_where_harmless(cluster, spec.name));
     return allowed.error();
   }
   std::unique_ptr<LoadRun> run(new LoadRun(cluster, std::move(*target), std::move(spec), options, token));
@@ -275,7 +276,8 @@ Result<std::unique_ptr<LoadRun>> LoadRun::resume(Cluster& cluster, Target target
   std::erase_if(members.shards, [&spec](const TargetShard& shard) { return !has_run(shard, spec.run); });
   if (const Result<bool> begun = begin_everywhere(cluster, members, spec, token); !begun)
     return begun.error();
-  // The last loader's steps may have come in until now.
+  // Read the status again, because the previous process of this job may have sent more keys until LOAD BEGIN
+  // displaced it.
   for (TargetShard& shard : target.shards) {
     if (!has_run(shard, spec.run)) continue;
     ShardLink link(cluster, shard.name);
@@ -291,13 +293,13 @@ Result<std::unique_ptr<LoadRun>> LoadRun::resume(Cluster& cluster, Target target
 
 LoadRun::LoadRun(Cluster& cluster, Target target, LoadSpec spec, const Options& options, std::uint64_t token)
     : cluster_(cluster), target_(std::move(target)), spec_(std::move(spec)), marks_(options.marks) {
-  const std::size_t share = limits::kStepWindowsBytes / target_.shards.size();
+  const std::size_t share = limits::kStepWindowTotalBytes / target_.shards.size();
   const bool merges = spec_.mode != LoadMode::kClose;
-  step_bytes_ = std::min(limits::kStepBytes / (merges ? limits::kMergeStepShare : 1), share / 2);
-  window_bytes_ = merges ? 2 * step_bytes_ : std::min(limits::kStepWindowBytes, share);
+  step_bytes_ = std::min(limits::step_bytes / (merges ? limits::kMergeStepDivisor : 1), share / 2);
+  window_bytes_ = merges ? 2 * step_bytes_ : std::min(limits::step_window_bytes, share);
   for (std::size_t index = 0; index < target_.shards.size(); ++index) {
     const TargetShard& shard = target_.shards[index];
-    ShardFeed::Options feed{.token = token, .life = shard.info.life, .patience = options.patience};
+    ShardFeed::Options feed{.token = token, .life = shard.info.life, .timeout = options.timeout};
     feed.piece_bytes_max = std::clamp<std::uint64_t>(shard.info.value_bytes_max, 1, feed.piece_bytes_max);
     feed.may_leave = (target_.layout.units_of(index) & units_of(spec_.databases)).none();
     if (has_run(shard, spec_.run)) {
@@ -316,14 +318,15 @@ bool LoadRun::is_done(std::size_t shard) const {
 }
 
 void LoadRun::clear(const Options& options) {
-  // The shards would keep their libraries for any job with functions.
+  // If nothing is lost, tell the shards not to keep a copy for undo-flush. Otherwise they would keep their
+  // libraries for every job that loads functions.
   const bool loses_nothing = !options.loses_libraries && !target_.filled(spec_.databases).any() &&
                              std::ranges::none_of(target_.shards, [](const TargetShard& shard) {
                                return shard.cleared_by_job().any();
                              });
   for (std::size_t shard = 0; shard < shards(); ++shard) {
     writer(shard).add_phase(LoadPhase::kLoading);
-    // Also what an earlier run has filled.
+    // Use the databases of the shard's job, which include the databases that an earlier attempt has filled.
     if (spec_.mode == LoadMode::kClose) {
       target_.shards[shard].job->spec.databases.for_each(
           [&](Database database) { writer(shard).add_clear(database, nullptr); });
@@ -374,7 +377,7 @@ Result<LoadCounts> LoadRun::end(const std::string& position) {
   if (const Result<void> drained = drain(); !drained) return drained.error();
   if (const Result<void> ended = end_run(cluster_, target_, spec_.run, /*is_done=*/true); !ended)
     return ended.error();
-  // The load is done, whatever becomes of its figures.
+  // The job has succeeded, even if its statistics cannot be fetched.
   const Result<Target> after = survey(cluster_, spec_.name);
   if (!after) return LoadCounts();
   for (const TargetShard& shard : after->shards) {

@@ -46,7 +46,7 @@ DatabaseSet Target::filled(DatabaseSet databases) const {
   return filled;
 }
 
-std::uint64_t Target::keys_of_clients(Database database) const {
+std::uint64_t Target::preexisting_keys(Database database) const {
   std::uint64_t keys = 0;
   for (const TargetShard& shard : shards)
     keys += shard.cleared_by_job().has(database) ? 0 : shard.status.keys[database.number];
@@ -56,7 +56,7 @@ std::uint64_t Target::keys_of_clients(Database database) const {
 DatabaseSet Target::in_use(DatabaseSet databases) const {
   DatabaseSet used;
   databases.for_each([&](Database database) {
-    if (keys_of_clients(database) > 0) used.add(database);
+    if (preexisting_keys(database) > 0) used.add(database);
   });
   return used;
 }
@@ -97,7 +97,8 @@ Result<void> survey_shards(Cluster& cluster, Target& target) {
 
 }  // namespace
 
-// A shard may leave while it is being asked.
+// A shard may leave the cluster while it is being queried, so a failure is retried if the topology has
+// changed.
 Result<Target> survey(Cluster& cluster) {
   Result<Layout> layout = cluster.layout();
   while (layout) {
@@ -117,7 +118,7 @@ Result<Target> survey(Cluster& cluster, std::uint64_t name) {
 }
 
 Result<void> end_run(Cluster& cluster, const Target& target, std::uint64_t run, bool is_done) {
-  // One shard's failure must not keep the others closed.
+  // Continue after an error, so that one shard's failure does not leave the other shards' databases closed.
   Result<void> outcome;
   const Result<void> all =
       cluster.tasks().run_all(target.shards.size(), limits::kShardsAtOnce, [&](std::size_t index) {

@@ -1,5 +1,5 @@
-// ProgressLines: shows progress as text. A terminal gets one line that changes; a log gets a line now and
-// then.
+// ProgressLines: shows progress as text. On a terminal, it updates one status line in place. Otherwise it
+// prints a new line from time to time.
 #pragma once
 
 #include <functional>
@@ -26,27 +26,27 @@ class ProgressLines final : public Progress {
   void advance(std::uint64_t done, std::uint64_t total) override;
   void show(std::string_view state) override;
   void say(std::string_view text) override;
-  // A source is read twice, so a warning that is repeated within some minutes is shown once.
+  // A warning that repeats within a few minutes is shown only once, because a source is read twice.
   void warn(std::string_view text) override;
-  // Takes the changing line away.
+  // Erases the status line.
   void clear();
-  // The recent ones.
-  std::vector<std::string> warnings() const { return {warned_.begin(), warned_.end()}; }
+  // Returns the recent warnings.
+  std::vector<std::string> warnings() const { return {recent_warnings_.begin(), recent_warnings_.end()}; }
 
  private:
   bool is_due(std::chrono::milliseconds log_interval);
-  void put_state(std::string_view text);
+  void write_status_line(std::string_view text);
 
   Clock& clock_;
   Write write_;
   bool is_terminal_;
-  bool has_line_ = false;
+  bool has_status_line_ = false;
   std::string stage_;
-  MonoTime began_{};
-  std::optional<MonoTime> shown_;
+  MonoTime stage_began_at_{};
+  std::optional<MonoTime> last_shown_at_;
   bool shows_state_ = false;
-  std::set<std::string, std::less<>> warned_;
-  MonoTime first_warned_{};
+  std::set<std::string, std::less<>> recent_warnings_;
+  MonoTime first_warning_at_{};
 };
 
 }  // namespace ringhold::transfer

@@ -12,7 +12,7 @@ namespace ringhold::transfer {
 namespace {
 
 constexpr const char* kForceAdvice = "; repeat the command, or say --force if the source is lost for good";
-// Of a master whose stream is not the one that is being applied.
+// The lag in bytes that is assumed for a master whose current stream is not the stream that is being applied.
 constexpr std::uint64_t kBytesOfAnotherStream = std::uint64_t{1} << 48U;
 
 }  // namespace
@@ -30,9 +30,9 @@ CutOver::CutOver(const Following& following, const LoadRun& run, Applier& applie
       tasks_(following.cluster.tasks()),
       run_(run),
       applier_(applier),
-      shard_(finish_shard(run.target(), run.spec())) {
-  task_ = tasks_.spawn([this] {
-    for (ShardLink link(following_.cluster, run_.target().shards[shard_].name);;
+      finish_shard_(finish_shard(run.target(), run.spec())) {
+  poll_task_ = tasks_.spawn([this] {
+    for (ShardLink link(following_.cluster, run_.target().shards[finish_shard_].name);;
          tasks_.sleep(limits::kFinishPollInterval)) {
       if (Result<FinishRequest> request = read_request(link)) request_ = std::move(*request);
     }
@@ -46,27 +46,30 @@ Result<FinishRequest> CutOver::read_request(ShardLink& link) const {
   return job != nullptr && job->spec.run == run_.spec().run ? job->finish : FinishRequest();
 }
 
-Result<void> CutOver::run_beside(const std::function<void()>& work) {
+Result<void> CutOver::run_while_applying(const std::function<void()>& work) {
   const std::unique_ptr<Task> task = tasks_.spawn(work);
   return applier_.work_until([&task] { return task->has_ended(); });
 }
 
 Result<bool> CutOver::serve() {
   const FinishRequest request = request_;
-  served_ = request.number;
-  if (const Result<void> answered = applier_.answer(shard_, served_, ""); !answered) return answered.error();
-  const Result<Refusal> refusal = decide(request.is_forced);
+  last_handled_request_ = request.number;
+  if (const Result<void> answered = applier_.answer(finish_shard_, last_handled_request_, ""); !answered)
+    return answered.error();
+  const Result<Refusal> refusal = decide_on_request(request.is_forced);
   if (!refusal) return refusal.error();
   if (!refusal->empty()) {
     following_.progress.say("not finishing: " + *refusal);
-    if (const Result<void> answered = applier_.answer(shard_, served_, *refusal); !answered)
+    if (const Result<void> answered = applier_.answer(finish_shard_, last_handled_request_, *refusal);
+        !answered)
       return answered.error();
     return false;
   }
-  // `--finish` may have given up meanwhile, and told its user so.
-  ShardLink link(following_.cluster, run_.target().shards[shard_].name);
+  // Check that the request still stands. `--finish` may have given up in the meantime, and reported that to
+  // its user.
+  ShardLink link(following_.cluster, run_.target().shards[finish_shard_].name);
   const Result<FinishRequest> standing = read_request(link);
-  if (!standing) served_ = 0;
+  if (!standing) last_handled_request_ = 0;
   if (!standing || standing->number != request.number) return false;
   for (const std::unique_ptr<MasterLink>& master : following_.links) master->disconnect();
   if (const Result<void> rest = applier_.work_until([this] { return !applier_.has_work(); }); !rest)
@@ -74,7 +77,7 @@ Result<bool> CutOver::serve() {
   return true;
 }
 
-Result<CutOver::Refusal> CutOver::decide(bool is_forced) {
+Result<CutOver::Refusal> CutOver::decide_on_request(bool is_forced) {
   if (!applier_.is_readable())
     return Refusal("the copy of the source is not complete yet: wait until the import is in step");
   std::vector<StreamMark> first;
@@ -108,7 +111,7 @@ Result<CutOver::Refusal> CutOver::decide(bool is_forced) {
 
 Result<CutOver::Refusal> CutOver::wait_for_stale_keys() {
   for (std::size_t left = applier_.stale_key_count(); left > 0; left = applier_.stale_key_count()) {
-    const MonoTime until = tasks_.now() + limits::kCatchUpPatience;
+    const MonoTime until = tasks_.now() + limits::kCatchUpTimeout;
     const auto has_ended = [&] { return applier_.stale_key_count() < left || tasks_.now() >= until; };
     if (const Result<void> worked = applier_.work_until(has_ended); !worked) return worked.error();
     if (applier_.stale_key_count() >= left) return applier_.describe_stale_keys();
@@ -129,12 +132,12 @@ std::uint64_t CutOver::bytes_missing(const std::vector<StreamMark>& ends) const 
 
 Result<CutOver::Refusal> CutOver::catch_up(std::vector<StreamMark>& ends) {
   Result<std::vector<StreamMark>> asked = Error{};
-  if (const Result<void> ran = run_beside([&] { asked = following_.source.ends_of_streams(); }); !ran)
+  if (const Result<void> ran = run_while_applying([&] { asked = following_.source.ends_of_streams(); }); !ran)
     return ran.error();
   if (!asked) return "the source cannot say how much it has written: " + asked.error().message;
   ends = std::move(*asked);
   for (std::uint64_t missing = bytes_missing(ends); missing > 0;) {
-    const MonoTime until = tasks_.now() + limits::kCatchUpPatience;
+    const MonoTime until = tasks_.now() + limits::kCatchUpTimeout;
     const auto has_ended = [&] { return bytes_missing(ends) < missing || tasks_.now() >= until; };
     if (const Result<void> worked = applier_.work_until(has_ended); !worked) return worked.error();
     if (bytes_missing(ends) >= missing) return Refusal("the source has writes that do not arrive here");

@@ -1,4 +1,5 @@
-// `ringhold import --finish`: asks the importer through the job, and waits for its answer (cut_over.h).
+// Implements `ringhold import --finish`. It sends a request to the importer through the job, and waits for
+// the answer (see cut_over.h).
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -80,7 +81,7 @@ class FinishCall {
       if (!job->finish.refusal.empty()) return Error{"the import goes on: " + job->finish.refusal};
       // An outage of the shard does not count as the importer's silence.
       heard_at +=
-          tasks_.now() - asked_at > limits::kFollowBeat ? tasks_.now() - asked_at : MonoTime::duration();
+          tasks_.now() - asked_at > limits::kFollowHeartbeat ? tasks_.now() - asked_at : MonoTime::duration();
       if (std::exchange(step, job->next_step) != job->next_step) heard_at = tasks_.now();
       if (tasks_.now() - heard_at >=
           (job->finish.is_answered ? limits::kFinishSilenceMax : limits::kFinishAnswerTime))
@@ -89,7 +90,8 @@ class FinishCall {
   }
 
  private:
-  // The job may have ended just now; read_job() tells how.
+  // Stores the request to finish in the job. A DISPLACED error is ignored, because the job may have just
+  // ended. read_job() then finds out how it ended.
   Result<void> ask(std::uint64_t number) {
     const Result<ReplyValue> reply = link_.call({"LOAD", "FINISH", link_.shard().id, std::to_string(run_),
                                                  std::to_string(number), is_forced_ ? "FORCE" : "WAIT"});
@@ -123,8 +125,8 @@ class FinishCall {
   std::uint64_t number_;
 };
 
-// An importer that has stopped before an emptied master, or before a command, would stop there again. This is
-// the only way to keep its copy.
+// Ends the job when no importer is running. An importer that has stopped at an emptied master or at an
+// unsupported command would stop there again, so this is the only way to keep the imported keys.
 Result<void> end_without_importer(Cluster& cluster, Progress& progress, const LoadSpec& spec) {
   const Error incomplete{"no importer runs, and not all shards have a whole copy: repeat `ringhold " +
                          spec.title + "`, or give it up with `ringhold import --abort`"};
@@ -142,8 +144,8 @@ Result<void> end_without_importer(Cluster& cluster, Progress& progress, const Lo
   return ended ? Result<void>() : ended.error();
 }
 
-Result<void> have_import_ended(Cluster& cluster, Progress& progress, const Target& target,
-                               const LoadSpec& spec, bool is_forced) {
+Result<void> request_finish(Cluster& cluster, Progress& progress, const Target& target, const LoadSpec& spec,
+                            bool is_forced) {
   if (!is_readable_everywhere(target))
     return Error{
         fmt::format("the copy of the source is not complete yet: wait until `ringhold {}` is in step, or "
@@ -173,8 +175,9 @@ Result<Report> finish_import(Cluster& cluster, Progress& progress, const JobChoi
   const LoadJob* job = target->open_job();
   if (is_forced) warn_of_stale_keys(*job, progress);
   Result<void> ended;
-  if (!is_partly_done(*target)) ended = have_import_ended(cluster, progress, *target, job->spec, is_forced);
-  // Once one shard has ended the job, all have had their last step; the importer may not live to end them.
+  if (!is_partly_done(*target)) ended = request_finish(cluster, progress, *target, job->spec, is_forced);
+  // End the job on the remaining shards, in case the importer dies first. Once one shard has ended the job,
+  // all shards have received all their keys.
   if (ended) ended = end_run(cluster, *target, job->spec.run, /*is_done=*/true);
   if (!ended) return ended.error();
   return finished_report(job->spec);

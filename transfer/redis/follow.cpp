@@ -36,14 +36,14 @@ Report cut_over_report(const LoadCounts& counts) {
   return report;
 }
 
-// Clients have written to the cluster since, and a service manager that repeats the command must not undo
-// that.
+// Returns a report if this import was already finished. Clients have written to the cluster since, and a
+// service manager that restarts the command must not undo their writes.
 std::optional<Report> report_if_finished(const Target& target, const LoadRequest& request) {
   const DatabaseSet filled = target.filled(request.selection.targets(false));
   for (const TargetShard& shard : target.shards) {
     for (const LoadJob& job : shard.status.jobs) {
       const bool is_same = job.spec.name == request.name();
-      // Other databases of the same source may well be imported later.
+      // A finished import of the same source into other databases is no obstacle.
       if (job.phase != LoadPhase::kDone || !job.spec.has_commands ||
           !job.spec.title.starts_with(request.title + " ") || (!is_same && !filled.meets(job.spec.databases)))
         continue;
@@ -72,7 +72,8 @@ std::set<std::uint64_t> ended_imports(const Target& target, DatabaseSet database
   return runs;
 }
 
-// A copy takes minutes, and clients write as soon as an import is finished.
+// Returns true if another import into these databases has ended between the two states. That may happen
+// during the minutes that a full copy takes, and clients start to write as soon as an import is finished.
 bool has_import_ended_since(const Target& before, const Target& now, DatabaseSet databases) {
   return !std::ranges::includes(ended_imports(before, databases), ended_imports(now, databases));
 }
@@ -85,13 +86,14 @@ LoadRun::Options options_to_follow(const LoadRequest& request, const RedisSource
                    .title = request.command(),
                    .note = encode_source_note(source.shape())},
           .existing = request.existing,
-          .patience = limits::kFollowPatience,
+          .timeout = limits::kFollowShardTimeout,
           .tenants = request.selection.written_tenants(),
           .forgets = request.forgets};
 }
 
-// A database in which only the cluster has keys is another application's, unless --database chooses it. The
-// cluster's libraries become the source's, also at each FUNCTION FLUSH and each new copy.
+// Makes the plan for `import --follow`. A database that has keys only in the cluster is assumed to belong to
+// another application, unless --database selects it. The cluster's function libraries are replaced by the
+// source's, and again at each FUNCTION FLUSH and each new full copy.
 Result<LoadPlan> plan_following(Cluster& cluster, const Target& target, const LoadRequest& request,
                                 const RedisSource& source, const Contents& contents, Report& report) {
   const Selection& selection = request.selection;
@@ -109,7 +111,8 @@ Result<LoadPlan> plan_following(Cluster& cluster, const Target& target, const Lo
   return plan;
 }
 
-// Until the job ends, or a shard loses steps.
+// One attempt at following the source. It lasts until the job ends, or until a cache restarts and loses
+// imported keys.
 class FollowAttempt {
  public:
   FollowAttempt(Cluster& cluster, Progress& progress, const LoadRequest& request,
@@ -120,11 +123,12 @@ class FollowAttempt {
         request_(request),
         options_(options),
         space_(space),
-        announced_(announced),
+        announced_databases_(announced),
         source_(tasks_, options),
         following_{cluster, progress, request.selection, source_, links_} {}
 
-  // `is_first`: a source that is away is a mistake, unless there is a job to go on with.
+  // `is_first` is true until this process has begun or resumed the job. An unreachable source is then treated
+  // as a wrong address, unless there is a job to resume.
   Result<Report> run(const Target& target, bool is_first) {
     const LoadJob* job = LoadRun::resumable(target, request_.name());
     const std::optional<SourceShape> known = known_shape(target);
@@ -134,20 +138,20 @@ class FollowAttempt {
       found = {};
     }
     if (!found) {
-      is_passing_ = !is_first;
+      is_failure_temporary_ = !is_first;
       return found.error();
     }
     watcher_ = tasks_.spawn([this] {
-      for (;; tasks_.sleep(limits::kFollowBeat)) source_.look_for_failover();
+      for (;; tasks_.sleep(limits::kFollowHeartbeat)) source_.look_for_failover();
     });
     const bool goes_on = job != nullptr && known && known->has_slots_of(source_.shape().masters);
     Result<void> begun = goes_on ? resume(target) : begin(target, is_first);
     if (begun) {
       Result<Report> report = follow();
-      name_stale_keys();
+      report_stale_keys();
       return report;
     }
-    if (run_ == nullptr && !is_passing_) {
+    if (run_ == nullptr && !is_failure_temporary_) {
       report_.failure = begun.error().message;
       return std::move(report_);
     }
@@ -157,8 +161,8 @@ class FollowAttempt {
   bool has_lost_steps() const {
     return (run_ != nullptr && run_->has_lost_steps()) || (applier_ && applier_->has_lost_steps());
   }
-  // Whether the error may be that of an outage.
-  bool is_passing() const { return is_passing_; }
+  // True if the error may be caused by a temporary outage.
+  bool is_failure_temporary() const { return is_failure_temporary_; }
   std::uint64_t run_number() const { return run_ == nullptr ? 0 : run_->spec().run; }
 
  private:
@@ -185,10 +189,10 @@ class FollowAttempt {
   Result<void> resume(const Target& target) {
     Result<std::unique_ptr<LoadRun>> run =
         LoadRun::resume(cluster_, target, options_to_follow(request_, source_));
-    is_passing_ = !run;
+    is_failure_temporary_ = !run;
     if (!run) return run.error();
     run_ = std::move(*run);
-    announced_.add(run_->spec().databases);
+    announced_databases_.add(run_->spec().databases);
     progress_.say("going on where this command was interrupted");
     const std::vector<ShardPosition> positions = stored_positions(*run_, source_.masters());
     for (std::size_t master = 0; master < source_.masters(); ++master) {
@@ -207,7 +211,7 @@ class FollowAttempt {
     if (Result<void> chosen = check_selection_to_follow(request_, source_); !chosen) return chosen;
     if (Result<void> allowed = LoadRun::check_no_other_job(target, options.spec); !allowed) return allowed;
     Result<void> good = source_.confirm_masters();
-    is_passing_ = !good && !is_first && !source_.resharding();
+    is_failure_temporary_ = !good && !is_first && !source_.resharding();
     if (good) good = receive_copies();
     if (!good) return good;
     std::vector<std::shared_ptr<Replication>> copies;
@@ -215,19 +219,20 @@ class FollowAttempt {
     const Result<Contents> contents = check_copies(copies, options);
     if (!contents) return contents.error();
     for (const std::string& line : std::exchange(report_.lines, {})) progress_.warn(line);
-    // An import that begins anew by itself deletes keys only where it has announced that.
+    // When an import starts over by itself, it deletes keys only in the databases that its first plan
+    // announced.
     if (is_first) good = announce_plan(plan_, request_, progress_);
     if (!good) return good;
-    if (is_first) announced_ = options.spec.databases;
-    options.replaced = options.replaced & announced_;
-    const Target now = survey_patiently(cluster_, progress_, request_.name());
+    if (is_first) announced_databases_ = options.spec.databases;
+    options.replaced = options.replaced & announced_databases_;
+    const Target now = survey_with_retries(cluster_, progress_, request_.name());
     if (has_import_ended_since(target, now, options.spec.databases))
       return Error{
           "an import has been finished or given up while this one was receiving its copy; nothing was "
           "changed"};
     if (Result<void> allowed = LoadRun::check_existing(now, options); !allowed) return allowed;
     Result<std::unique_ptr<LoadRun>> run = LoadRun::begin(cluster_, progress_, options);
-    is_passing_ = !run && !is_first;
+    is_failure_temporary_ = !run && !is_first;
     if (!run) return run.error();
     run_ = std::move(*run);
     if (target.open_job() == nullptr) plan_.count(run_->target());
@@ -259,10 +264,10 @@ class FollowAttempt {
     return {};
   }
 
-  // Also makes the plan, and binds `options` to it.
+  // Checks the masters' full copies, makes the plan, and applies the plan to `options`.
   Result<Contents> check_copies(const std::vector<std::shared_ptr<Replication>>& copies,
                                 LoadRun::Options& options) {
-    const Target target = survey_patiently(cluster_, progress_, request_.name());
+    const Target target = survey_with_retries(cluster_, progress_, request_.name());
     progress_.begin("checking");
     std::uint64_t bytes = 0;
     for (const std::shared_ptr<Replication>& copy : copies) bytes += copy->copy->size();
@@ -284,13 +289,14 @@ class FollowAttempt {
           "leaving {} alone, where only the cluster has keys; a write of the source there would "
           "stop the import. Empty databases take no writes until --finish, unless --database leaves them out",
           describe(left, plan_.tenants)));
-    good = judge_fit(fit.contents(), request_.selection, target, options.spec.databases, progress_, report_);
+    good = check_fit(fit.contents(), request_.selection, target, options.spec.databases, progress_, report_);
     if (!good) return good.error();
     return std::move(fit.contents());
   }
 
-  // No other process knows them, and `--finish --force` keeps them as they are.
-  void name_stale_keys() {
+  // Warns of the keys whose values have not been fetched from their master yet. No other process knows these
+  // keys, and `--finish --force` leaves them with outdated values.
+  void report_stale_keys() {
     const std::vector<SourceKey> named = applier_->stale_keys(KeyWarnings::kKeysNamedMax);
     for (const auto& [database, key] : named)
       progress_.warn(
@@ -324,7 +330,7 @@ class FollowAttempt {
   const LoadRequest& request_;
   const RedisSourceOptions& options_;
   SpoolSpace& space_;
-  DatabaseSet& announced_;  // the databases of the first attempt
+  DatabaseSet& announced_databases_;  // The databases that the first attempt's plan has shown to the user.
   RedisSource source_;
   std::vector<std::unique_ptr<MasterLink>> links_;
   Following following_;
@@ -332,12 +338,13 @@ class FollowAttempt {
   std::optional<Applier> applier_;
   std::optional<FollowMonitor> monitor_;
   std::unique_ptr<Task> watcher_;
-  LoadPlan plan_;  // of the first copy; empty if another process has loaded that
-  Report report_;  // with what does not fit
-  bool is_passing_ = false;
+  LoadPlan plan_;  // The plan for the first full copy. Empty if another process has loaded that copy.
+  Report report_;  // Collects the incompatible keys.
+  bool is_failure_temporary_ = false;
 };
 
-// Nullopt if there is something to follow. `run`: this process's last one, or 0.
+// Returns the command's result if the import has already ended, or nullopt if the source should be followed.
+// `run` is the id of this process's last attempt, or 0.
 std::optional<Result<Report>> outcome_without_following(Cluster& cluster, const Target& target,
                                                         const LoadRequest& request, std::uint64_t run) {
   if (is_partly_done(target)) {
@@ -372,7 +379,8 @@ Result<Report> follow_to_the_end(Cluster& cluster, Progress& progress, const Loa
       FollowAttempt attempt(cluster, progress, request, options, space, announced);
       Result<Report> report = attempt.run(*target, /*is_first=*/run == 0);
       run = attempt.run_number() != 0 ? attempt.run_number() : run;
-      const bool tries_again = attempt.is_passing() && (run != 0 || attempts < limits::kLoadAttempts);
+      const bool tries_again =
+          attempt.is_failure_temporary() && (run != 0 || attempts < limits::kLoadAttempts);
       if (report || !(attempt.has_lost_steps() || tries_again)) return report;
       if (attempt.has_lost_steps())
         progress.warn("a shard has lost a part of what it was sent: sending it again");
@@ -380,7 +388,7 @@ Result<Report> follow_to_the_end(Cluster& cluster, Progress& progress, const Loa
         progress.warn(warned + "; trying again");
     }
     cluster.tasks().sleep(limits::kReconnectPauseMax);
-    target = survey_patiently(cluster, progress, request.name());
+    target = survey_with_retries(cluster, progress, request.name());
   }
 }
 
@@ -391,8 +399,8 @@ Result<void> check_selection_to_follow(const LoadRequest& request, const RedisSo
   return Error{"--database selects no database that the source can have"};
 }
 
-Result<LoadPlan> foresee_following(Cluster& cluster, const Target& target, const LoadRequest& request,
-                                   const RedisSource& source, const Contents& contents, Report& report) {
+Result<LoadPlan> preview_follow_plan(Cluster& cluster, const Target& target, const LoadRequest& request,
+                                     const RedisSource& source, const Contents& contents, Report& report) {
   const bool is_new = target.open_job() == nullptr;
   if (const auto finished = is_new && !request.again ? report_if_finished(target, request) : std::nullopt)
     return finished->failure.empty() ? Result<LoadPlan>(LoadPlan()) : Error{finished->failure};
@@ -406,7 +414,8 @@ Result<LoadPlan> foresee_following(Cluster& cluster, const Target& target, const
   return plan_following(cluster, target, request, source, contents, report);
 }
 
-// The work has a task of its own, since it may wait for a shard or a master that never comes back.
+// The work runs in its own task, so that it can be cancelled while it waits for a shard or a master that
+// never returns.
 Result<Report> follow_redis(Cluster& cluster, Progress& progress, const LoadRequest& request,
                             const RedisSourceOptions& options) {
   Tasks& tasks = cluster.tasks();

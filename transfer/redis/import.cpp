@@ -1,4 +1,5 @@
-// `ringhold import URL`. Unless it follows, the source is spooled, and then loaded like a file.
+// Implements `ringhold import URL`. Without --follow, the source's data is first buffered in the work
+// directory, and then loaded like a file.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -19,7 +20,8 @@ namespace ringhold::transfer {
 
 namespace {
 
-// What the masters had, by PSYNC or by --scan. It is fetched once, however often the load begins.
+// A buffered copy of the masters' data, read by PSYNC or by --scan. It is fetched only once, even if the
+// import starts over.
 class SpooledRedis {
  public:
   SpooledRedis(Tasks& tasks, Progress& progress, const Selection& selection,
@@ -34,7 +36,8 @@ class SpooledRedis {
   RedisSource& source() { return source_; }
   UnixMs moment() const { return moment_; }
 
-  // Keys that move between two masters meanwhile could be missed.
+  // A Redis Cluster is checked for resharding before and after the fetch, because keys that move between
+  // masters could be missed.
   Result<void> fetch() {
     if (moment_ != 0) return {};
     Result<void> done = source_.discover();
@@ -77,7 +80,7 @@ class SpooledRedis {
       ReplicaConnection connection(tasks_, source_, master);
       const Result<ReplicaConnection::Answer> answer = connection.open(std::nullopt, 0);
       Result<void> received = answer ? connection.receive_copy(*copies_[master], advance) : answer.error();
-      if (received || connection.is_hopeless()) return received;
+      if (received || connection.is_failure_permanent()) return received;
       if (attempt == limits::kCopyAttempts)
         return Error{received.error().message + "; see the source's log, or read it key by key with --scan"};
       progress_.warn(received.error().message + "; asking for the copy again");
@@ -129,7 +132,7 @@ class SpooledRedis {
   SpoolSpace space_;
   RedisSource source_;
   UnixMs moment_ = 0;
-  std::vector<std::unique_ptr<Spool>> copies_;  // by master
+  std::vector<std::unique_ptr<Spool>> copies_;  // The RDB file of each master.
   std::optional<RecordSpool> records_;
   std::uint64_t keys_ = 0;
   std::uint64_t scanned_ = 0;
@@ -145,7 +148,7 @@ class SpooledRedisSource final : public Source {
   SpooledRedis& redis_;
 };
 
-// Ringhold lacks these, but they reach a replica in a form that is followed (redis_writes.h).
+// True for commands that Ringhold lacks, but whose replicated form can be translated (see redis_writes.h).
 bool is_followed_in_another_form(std::string_view name) {
   constexpr std::string_view kNames[] = {"delex",   "delifeq", "migrate",        "msetex",     "pfdebug",
                                          "xcfgset", "xdelex",  "restore-asking", "xidmprecord"};
@@ -156,13 +159,13 @@ bool is_followed_in_another_form(std::string_view name) {
 Result<void> add_unfollowed_commands(RedisNode& node, std::set<std::string>& names) {
   const Result<ReplyValue> stats = node.call({"INFO", "commandstats"});
   if (!stats) return stats.error();
-  for (const auto& [name, figures] : RedisInfo(stats->text).fields_with("cmdstat_")) {
-    if (figures.starts_with("calls=0,") || is_followed_in_another_form(name)) continue;
+  for (const auto& [name, calls] : RedisInfo(stats->text).fields_with("cmdstat_")) {
+    if (calls.starts_with("calls=0,") || is_followed_in_another_form(name)) continue;
     if (name == "move" || name == "swapdb") names.insert(name);
     if (find_row(name) != nullptr) continue;
     const Result<ReplyValue> about = node.call({"COMMAND", "INFO", name});
     if (!about) return about.error();
-    // Its name, its arity, its flags.
+    // The reply lists the command's name, its arity and its flags.
     if (about->elements.empty() || about->elements.front().elements.size() < 3) continue;
     for (const ReplyValue& flag : about->elements.front().elements[2].elements) {
       if (flag.text == "write") names.insert(name);
@@ -195,7 +198,7 @@ Result<Report> import_once(Cluster& cluster, Progress& progress, const LoadReque
   decltype(OpenedSource::own_plan) own_plan;
   if (options.follow) {
     own_plan = [&](const Target& target, const Contents& contents, Report& report) {
-      return foresee_following(cluster, target, request, redis.source(), contents, report);
+      return preview_follow_plan(cluster, target, request, redis.source(), contents, report);
     };
   }
   Result<Report> report = load_source(

@@ -32,7 +32,7 @@ std::map<SourceDatabase, std::uint64_t> KeyReader::databases(const Selection& se
   for (const SourceDatabase named : selection.named_databases()) databases.try_emplace(named);
   std::erase_if(databases,
                 [&](const auto& one) { return one.first == kOneRedisSource || !selection.takes(one.first); });
-  // Trying each would copy the keys many times from a proxy that ignores SELECT.
+  // Do not try every database, because a proxy that ignores SELECT would return the same keys for each.
   if (!info_.has_keyspace() && !selection.chooses_databases()) {
     progress.warn(fmt::format(
         "{} does not say which databases have keys, so only database 0 and those of --database are read",
@@ -68,7 +68,7 @@ Result<void> KeyReader::scan(SourceDatabase database, const std::function<Result
   return {};
 }
 
-Result<KeyReader::Keys> KeyReader::absent_ones(SourceDatabase database, Keys keys) {
+Result<KeyReader::Keys> KeyReader::missing_keys(SourceDatabase database, Keys keys) {
   const Result<bool> selected = select(database);
   if (!selected) return selected.error();
   if (!*selected) return keys;
@@ -103,15 +103,16 @@ Result<void> KeyReader::print_documents(
   return {};
 }
 
-// A node that does not tell them has all its keys dumped.
+// Returns the memory that each key takes. If the node refuses MEMORY USAGE, all sizes are 0, so that every
+// key is read with DUMP.
 Result<std::vector<std::uint64_t>> KeyReader::sizes_of(std::span<const std::string> keys) {
   std::vector<std::uint64_t> sizes(keys.size());
-  if (!tells_sizes_) return sizes;
+  if (!reports_sizes_) return sizes;
   for (const std::string& key : keys) node_.connection().send({"MEMORY", "USAGE", key});
   for (std::uint64_t& size : sizes) {
     const Result<ReplyValue> reply = node_.receive();
     if (!reply) return reply.error();
-    tells_sizes_ = tells_sizes_ && !reply->is_error();
+    reports_sizes_ = reports_sizes_ && !reply->is_error();
     size = static_cast<std::uint64_t>(std::max<std::int64_t>(reply->integer, 0));
   }
   return sizes;
@@ -175,7 +176,7 @@ Result<void> KeyReader::read_large(const std::string& key, std::uint64_t bytes, 
   const Result<ReplyValue> name = node_.call({"TYPE", key});
   if (!name) return name.error();
   const std::optional<ValueType> type = type_with_ranges(name->text);
-  // Only DUMP shows the deadlines of fields.
+  // Only DUMP includes the expiry times of hash fields.
   if (!type || (type == ValueType::kHash && info_.has_field_deadlines())) return dump({&key, 1}, sink);
   ask_for_deadline(key);
   const Result<std::optional<UnixMs>> deadline = receive_deadline();
@@ -190,7 +191,7 @@ Result<std::vector<std::string>> KeyReader::libraries(Progress& progress) {
   const Result<ReplyValue> reply = node_.try_call({"FUNCTION", "DUMP"});
   if (!reply) return reply.error();
   if (!reply->is_error()) return dumps::read_libraries(reply->text);
-  // Functions came with Redis 7.0, like exact deadlines.
+  // Functions were added in Redis 7.0, together with PEXPIRETIME.
   if (has_exact_deadlines_)
     progress.warn(node_.refusal("FUNCTION DUMP", *reply).message + "; its functions are left out");
   return std::vector<std::string>();

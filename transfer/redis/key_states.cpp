@@ -12,7 +12,7 @@ namespace ringhold::transfer {
 
 namespace {
 
-// The parts of a key follow each other here.
+// Computes the KeyState of each key. It requires the records of a key to arrive consecutively.
 class DigestSink final : public RecordSink {
  public:
   DigestSink(const Target& target, Database database, UnixMs now)
@@ -30,28 +30,31 @@ class DigestSink final : public RecordSink {
     }
     if (!record.is_last || digest_.has_expired()) return {};
     if (record.has_field_deadlines && !target_.knows_field_deadlines(record.key, database_))
-      return take_misfit(record.database, record.key, {Misfit::kFieldDeadlines, kFieldDeadlinesUnknown});
+      return take_incompatible(record.database, record.key,
+                               {IncompatibilityKind::kFieldDeadlines, kFieldDeadlinesUnknown});
     if (record.type == ValueType::kString) digest_.add(text_);
     const ShardInfo& shard = target_.shards[target_.layout.owner(record.key, database_)].info;
     const bool is_too_large = largest_ > shard.value_bytes_max && record.type != ValueType::kStream;
-    states[std::string(record.key)] = {true, digest_.value(), record.deadline,
-                                       is_too_large ? std::optional(Misfit::kTooLarge) : std::nullopt,
-                                       std::exchange(rounding_, {})};
+    states[std::string(record.key)] = {
+        true, digest_.value(), record.deadline,
+        is_too_large ? std::optional(IncompatibilityKind::kTooLarge) : std::nullopt,
+        std::exchange(rounding_, {})};
     if (record.type == ValueType::kJson) keep_document(record);
     return {};
   }
   Result<void> take_library(std::string_view /*code*/) override { return {}; }
-  Result<void> take_misfit(SourceDatabase /*database*/, std::string_view key,
-                           const MisfitCause& cause) override {
-    states[std::string(key)] = {.exists = true, .misfit = cause.reason};
+  Result<void> take_incompatible(SourceDatabase /*database*/, std::string_view key,
+                                 const Incompatibility& cause) override {
+    states[std::string(key)] = {.exists = true, .incompatibility = cause.reason};
     return {};
   }
 
   void warn(std::string_view text) override { rounding_ = change_in_warning(text); }
 
   std::map<std::string, KeyState> states;
-  std::map<std::string, std::string> documents;  // as an import stores them
-  KeyReader::Keys postponed;  // documents beyond limits::kDumpPipelineBytes, which must be read again
+  std::map<std::string, std::string> documents;  // The JSON documents, in the form that an import stores.
+  // Documents that were not kept because of limits::kDumpPipelineBytes. They must be read again.
+  KeyReader::Keys postponed;
 
  private:
   void keep_document(const Record& record) {
@@ -62,17 +65,17 @@ class DigestSink final : public RecordSink {
   }
 
   std::size_t document_bytes_ = 0;
-  std::string rounding_;  // in the next record
+  std::string rounding_;  // The description of a rounded number, which applies to the next record.
   const Target& target_;
   Database database_;
   UnixMs now_;
   ValueDigest digest_{ItemForm()};
-  std::string text_;  // of a string
+  std::string text_;  // The value of the current string key.
   std::size_t largest_ = 0;
 };
 
-// The digest of a document comes from the importer's own conversion. Only the text that the source prints can
-// show a mistake in that.
+// Compares the documents with the source's JSON.GET. A document's digest comes from the importer's own
+// conversion, so only the source's text can reveal a mistake in that conversion.
 Result<void> compare_with_printed(KeyReader& reader, SourceDatabase database, DigestSink& sink,
                                   std::string& refusal) {
   KeyReader::Keys keys;
@@ -131,7 +134,7 @@ Result<KeyStates::Keys> KeyStates::absent_at_source(SourceDatabase database, con
   std::vector<Keys> groups = by_master(keys);
   Keys absent = std::move(groups.back());
   for (std::size_t master = 0; master < readers_.size(); ++master) {
-    const Result<Keys> more = readers_[master].absent_ones(database, std::move(groups[master]));
+    const Result<Keys> more = readers_[master].missing_keys(database, std::move(groups[master]));
     if (!more) return more.error();
     absent.insert(absent.end(), more->begin(), more->end());
   }
@@ -142,7 +145,7 @@ Result<std::vector<StatePair>> KeyStates::read(SourceDatabase from, Database to,
   Tasks& tasks = cluster_.tasks();
   std::vector<StatePair> states(keys.size());
   if (const Result<void> read = read_source(from, to, keys, states); !read) return read.error();
-  for (const MonoTime until = tasks.now() + limits::kShardPatience;;
+  for (const MonoTime until = tasks.now() + limits::kShardTimeout;;
        tasks.sleep(limits::kTransferRetryPause)) {
     const Result<bool> found = read_target(to, keys, states);
     if (!found) return found.error();
@@ -168,7 +171,7 @@ Result<void> KeyStates::read_source(SourceDatabase from, Database to, const Keys
   for (std::size_t master = 0; master < readers_.size(); ++master) {
     const auto read_keys = [&](std::span<const std::string> some) {
       const Result<void> read = readers_[master].read(from, some, sink);
-      return read ? compare_with_printed(readers_[master], from, sink, print_refusal_) : read;
+      return read ? compare_with_printed(readers_[master], from, sink, json_get_error_) : read;
     };
     Result<void> read = read_keys(groups[master]);
     for (const std::string& key : std::exchange(sink.postponed, {})) {

@@ -28,16 +28,17 @@ class RangeReader {
 
  private:
   Result<void> read_string() {
-    for (std::uint64_t at = 0;; at += limits::kRecordBytes) {
+    for (std::uint64_t at = 0;; at += limits::record_bytes) {
       Result<ReplyValue> reply = node_.call(
-          {"GETRANGE", record_.key, std::to_string(at), std::to_string(at + limits::kRecordBytes - 1)});
+          {"GETRANGE", record_.key, std::to_string(at), std::to_string(at + limits::record_bytes - 1)});
       if (!reply || reply->text.empty()) return reply ? Result<void>() : reply.error();
-      if (Result<void> room = make_room(); !room) return room;
+      if (Result<void> room = send_record_if_full(); !room) return room;
       add(std::move(reply->text));
     }
   }
 
-  // Large elements come few at a time.
+  // Reads a collection of about `bytes` bytes in ranges. The larger the elements are, the fewer are requested
+  // at a time.
   Result<void> read_collection(std::uint64_t bytes) {
     const ValueType type = record_.type;
     const Result<ReplyValue> size = node_.call({type == ValueType::kList   ? "LLEN"
@@ -61,7 +62,7 @@ class RangeReader {
           node_.call({"LRANGE", record_.key, std::to_string(at), std::to_string(at + count - 1)});
       if (!reply || reply->elements.empty()) return reply ? Result<void>() : reply.error();
       for (ReplyValue& element : reply->elements) {
-        if (Result<void> room = make_room(); !room) return room;
+        if (Result<void> room = send_record_if_full(); !room) return room;
         add(std::move(element.text));
       }
     }
@@ -77,8 +78,9 @@ class RangeReader {
       cursor = reply->elements[0].text;
       std::vector<ReplyValue>& found = reply->elements[1].elements;
       for (std::size_t at = 0; at + width <= found.size(); at += width) {
-        if (!seen_.emplace(checksum(found[at].text, 1), checksum(found[at].text, 2)).second) continue;
-        if (Result<void> room = make_room(); !room) return room;
+        if (!seen_member_hashes_.emplace(checksum(found[at].text, 1), checksum(found[at].text, 2)).second)
+          continue;
+        if (Result<void> room = send_record_if_full(); !room) return room;
         add(std::move(found[at].text));
         if (record_.type == ValueType::kHash) add(std::move(found[at + 1].text));
         if (record_.type == ValueType::kZset)
@@ -88,9 +90,10 @@ class RangeReader {
     return {};
   }
 
-  // Only before another item, so that the last part is never empty.
-  Result<void> make_room() {
-    return bytes_ < limits::kRecordBytes ? Result<void>() : send(/*is_last=*/false);
+  // Passes the collected items to the sink if they fill a record. This is called only before adding another
+  // item, so that the value's last record is never empty.
+  Result<void> send_record_if_full() {
+    return bytes_ < limits::record_bytes ? Result<void>() : send(/*is_last=*/false);
   }
 
   void add(std::string item) {
@@ -115,8 +118,9 @@ class RangeReader {
   RecordSink& sink_;
   std::vector<std::string> items_;
   std::size_t bytes_ = 0;
-  // A scan may return a member twice. This takes 64 bytes for each member of the key.
-  std::set<std::pair<std::uint64_t, std::uint64_t>> seen_;
+  // The hashes of the members seen so far, because a scan may return a member twice. This takes 64 bytes for
+  // each member.
+  std::set<std::pair<std::uint64_t, std::uint64_t>> seen_member_hashes_;
 };
 
 }  // namespace

@@ -10,17 +10,19 @@ namespace ringhold::transfer {
 
 namespace {
 
-// A frame is its size and its checksum, 8 bytes each, then one of these and its fields.
-enum class SpooledKind : std::uint8_t { kRecord, kLibrary, kMisfit };
+// A frame consists of its size and its checksum, with 8 bytes each, followed by a SpooledKind and the fields
+// of that kind.
+enum class SpooledKind : std::uint8_t { kRecord, kLibrary, kIncompatibleKey };
 constexpr std::size_t kSpooledHeadBytes = 16;
 
 Result<void> replay_frame(WireReader in, std::vector<std::string_view>& items, RecordSink& sink) {
   const auto kind = static_cast<SpooledKind>(in.u8());
   if (kind == SpooledKind::kLibrary) return sink.take_library(in.bytes());
   Record record{.database = static_cast<SourceDatabase>(in.varint()), .key = in.bytes()};
-  if (kind == SpooledKind::kMisfit) {
-    const MisfitCause cause{static_cast<Misfit>(in.u8()), std::string(in.bytes()), std::string(in.bytes())};
-    return sink.take_misfit(record.database, record.key, cause);
+  if (kind == SpooledKind::kIncompatibleKey) {
+    const Incompatibility cause{static_cast<IncompatibilityKind>(in.u8()), std::string(in.bytes()),
+                                std::string(in.bytes())};
+    return sink.take_incompatible(record.database, record.key, cause);
   }
   record.set_form(ItemForm::of_byte(in.u8()));
   record.deadline = static_cast<UnixMs>(in.u64());
@@ -45,29 +47,29 @@ Result<void> RecordSpool::take(const Record& record) {
   out.u8(record.is_first ? 1 : 0);
   out.u8(record.is_last ? 1 : 0);
   for (const std::string_view item : record.items) out.bytes(item);
-  return keep_frame();
+  return append_frame();
 }
 
 Result<void> RecordSpool::take_library(std::string_view code) {
   WireWriter out(frame_);
   out.u8(static_cast<std::uint8_t>(SpooledKind::kLibrary));
   out.bytes(code);
-  return keep_frame();
+  return append_frame();
 }
 
-Result<void> RecordSpool::take_misfit(SourceDatabase database, std::string_view key,
-                                      const MisfitCause& cause) {
+Result<void> RecordSpool::take_incompatible(SourceDatabase database, std::string_view key,
+                                            const Incompatibility& cause) {
   WireWriter out(frame_);
-  out.u8(static_cast<std::uint8_t>(SpooledKind::kMisfit));
+  out.u8(static_cast<std::uint8_t>(SpooledKind::kIncompatibleKey));
   out.varint(database);
   out.bytes(key);
   out.u8(static_cast<std::uint8_t>(cause.reason));
   out.bytes(cause.detail);
   out.bytes(cause.foreign_type);
-  return keep_frame();
+  return append_frame();
 }
 
-Result<void> RecordSpool::keep_frame() {
+Result<void> RecordSpool::append_frame() {
   const std::size_t size = frame_.size();
   const std::uint64_t sum = checksum(frame_.view());
   WireWriter out(frame_);

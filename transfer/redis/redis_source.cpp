@@ -18,15 +18,16 @@ SlotSet slots_of_all(const std::vector<RedisMaster>& masters) {
   return slots;
 }
 
-// Empty if the node does not tell them.
+// Returns the node's statistics of the commands that delete keys or fields, or an empty string if the node
+// does not report them.
 std::string read_delete_statistics(RedisNode& node) {
   const Result<ReplyValue> reply = node.call({"INFO", "commandstats"});
   if (!reply) return {};
   const RedisInfo info(reply->text);
-  std::string figures;
+  std::string stats;
   for (const std::string_view name : {"del", "unlink", "getdel", "delex", "delifeq", "hdel", "hgetdel"})
-    figures.append(info.text(fmt::format("cmdstat_{}", name))).append("\n");
-  return figures;
+    stats.append(info.text(fmt::format("cmdstat_{}", name))).append("\n");
+  return stats;
 }
 
 }  // namespace
@@ -85,7 +86,7 @@ Result<RedisNode> RedisSource::connect(const Address& address, bool is_sentinel)
   return node;
 }
 
-// The reply to AUTH is not shown: a server that does not know the command quotes its arguments.
+// The reply to AUTH is never shown, because a server that does not know the command quotes its arguments.
 Result<void> RedisSource::log_in(RedisNode& node, bool is_sentinel) {
   const std::optional<std::string>& password =
       is_sentinel ? options_.sentinel_password : options_.url.password;
@@ -114,12 +115,12 @@ Result<void> RedisSource::log_in(RedisNode& node, bool is_sentinel) {
 // --- the masters ---
 
 Result<void> RedisSource::discover(const std::vector<Address>& remembered) {
-  std::vector<Address> guides = options_.url.addresses;
-  guides.insert(guides.end(), remembered.begin(), remembered.end());
+  std::vector<Address> seeds = options_.url.addresses;
+  seeds.insert(seeds.end(), remembered.begin(), remembered.end());
   std::optional<Error> first;
-  for (next_guide_ = 0; next_guide_ < guides.size(); ++next_guide_) {
-    const Address& guide = guides[next_guide_];
-    const Result<Address> node = options_.url.sentinel_name.empty() ? guide : ask_sentinel(guide);
+  for (next_node_to_ask_ = 0; next_node_to_ask_ < seeds.size(); ++next_node_to_ask_) {
+    const Address& seed = seeds[next_node_to_ask_];
+    const Result<Address> node = options_.url.sentinel_name.empty() ? seed : ask_sentinel(seed);
     const Result<void> found = node ? discover_at(*node) : node.error();
     if (found) return {};
     if (!first) first = found.error();
@@ -179,36 +180,37 @@ Result<ClusterView> RedisSource::view_of(RedisNode& node) const {
   return view;
 }
 
-Result<void> RedisSource::learn_from(const Address& address) {
+Result<void> RedisSource::update_masters_from(const Address& address) {
   Result<RedisNode> node = connect(address);
   Result<ClusterView> view = node ? view_of(*node) : node.error();
   if (!view) return view.error();
-  // A node that is joining, or has left, knows only a part.
+  // A node that is joining or has left the cluster knows only some of the slots.
   if ((slots_of_all(shape_.masters) & ~slots_of_all(view->masters)).any())
     return Error{fmt::format("{} does not know the masters of all slots", address.text())};
   if (view->is_migrating || !shape_.has_slots_of(view->masters)) {
-    resharding_ = resharding_error();
-    return *resharding_;
+    resharding_error_ = resharding_error();
+    return *resharding_error_;
   }
   for (std::size_t master = 0; master < masters(); ++master) {
     if (view->masters[master].epoch >= shape_.masters[master].epoch)
       shape_.masters[master] = view->masters[master];
   }
-  // Each node lists them in an order of its own, with which look_for_failover could skip one for ever.
+  // Sort the nodes. Each node lists them in its own order, so look_for_failover() could otherwise skip one
+  // node forever.
   std::sort(view->nodes.begin(), view->nodes.end());
   if (!view->nodes.empty()) shape_.nodes = std::move(view->nodes);
   return {};
 }
 
 void RedisSource::look_for_failover() {
-  // A node that is cut off does not learn that it was replaced, so each is asked in turn.
+  // The nodes are asked in rotation, because a partitioned node does not learn that it was replaced.
   if (shape_.is_cluster && !shape_.nodes.empty())
-    static_cast<void>(learn_from(Address(shape_.nodes[next_guide_++ % shape_.nodes.size()])));
+    static_cast<void>(update_masters_from(Address(shape_.nodes[next_node_to_ask_++ % shape_.nodes.size()])));
   if (options_.url.sentinel_name.empty()) return;
   const std::vector<Address>& sentinels = options_.url.addresses;
-  const Result<Address> master = ask_sentinel(sentinels[next_guide_ % sentinels.size()]);
+  const Result<Address> master = ask_sentinel(sentinels[next_node_to_ask_ % sentinels.size()]);
   if (master) shape_.masters.front().address = *master;
-  if (!master) ++next_guide_;
+  if (!master) ++next_node_to_ask_;
 }
 
 Result<void> RedisSource::confirm_by_sentinels() {
@@ -216,7 +218,7 @@ Result<void> RedisSource::confirm_by_sentinels() {
   for (std::size_t index = 0; index < options_.url.addresses.size(); ++index) {
     const Result<Address> master = ask_sentinel(options_.url.addresses[index]);
     if (master && *master != address(0)) {
-      next_guide_ = index;
+      next_node_to_ask_ = index;
       return Error{fmt::format("a failover from {} to {} is going on", address(0).text(), master->text())};
     }
     if (!outcome) outcome = master ? Result<void>() : master.error();
@@ -228,7 +230,7 @@ Result<void> RedisSource::confirm_masters() {
   if (!options_.url.sentinel_name.empty()) return confirm_by_sentinels();
   if (!shape_.is_cluster) return {};
   return tasks_.run_all(masters(), limits::kShardsAtOnce,
-                        [this](std::size_t master) { return learn_from(Address(address(master))); });
+                        [this](std::size_t master) { return update_masters_from(Address(address(master))); });
 }
 
 Result<StreamMark> RedisSource::end_of_stream(std::size_t index) {

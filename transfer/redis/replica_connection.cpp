@@ -12,12 +12,13 @@ namespace ringhold::transfer {
 
 namespace {
 
-constexpr std::size_t kReplicationIdBytes = 40;  // also of the mark behind a copy
+// The length of a replication id. The marker at the end of an RDB transfer has this length too.
+constexpr std::size_t kReplicationIdBytes = 40;
 constexpr std::size_t kReplicationLineBytesMax = 1024;
-// The newest Valkey whose RDB is read.
+// The newest Valkey release whose RDB format this program reads.
 constexpr std::string_view kValkeyVersionRead = "9.0.0";
 
-bool is_passing_refusal(std::string_view code) {
+bool is_temporary_refusal(std::string_view code) {
   return code == "LOADING" || code == "NOMASTERLINK" || code == "MASTERDOWN" || code == "TRYAGAIN" ||
          code == "BUSY";
 }
@@ -32,10 +33,12 @@ Result<ReplicaConnection::Answer> ReplicaConnection::open(const std::optional<St
   const Result<RedisInfo> info = node_->info();
   if (!info) return info.error();
   source_.set_flavour(json_flavour_of(info->text("redis_version"), info->text("valkey_version")));
-  // A master that lacks these abilities, or the command, still sends a copy.
+  // An error reply is ignored, because a master without these capabilities, or without REPLCONF, still sends
+  // a copy.
   if (const auto told = node_->try_call({"REPLCONF", "capa", "eof", "capa", "psync2"}); !told)
     return told.error();
-  // Without this, Valkey 9 writes an RDB of Redis 7.2, and fails at the first field with a deadline.
+  // Without this, Valkey 9 writes the RDB format of Redis 7.2, and fails at the first hash field with an
+  // expiry time.
   if (!info->text("valkey_version").empty()) {
     if (const auto told = node_->try_call({"REPLCONF", "version", kValkeyVersionRead}); !told)
       return told.error();
@@ -68,15 +71,15 @@ Result<ReplicaConnection::Answer> ReplicaConnection::read_answer(const std::opti
       return Answer{true, {std::string(line.substr(kCopy.size(), kReplicationIdBytes)), *offset}};
   }
   has_save_failed_ = kind_of_error(line.substr(1)) == ErrorKind::kSaveFailed;
-  is_hopeless_ = !has_save_failed_ && !is_passing_refusal(code_of_error(line.substr(1)));
-  return Error{
-      fmt::format("{} has refused PSYNC ({}){}", node_->address().text(), printable(line.substr(1), 200),
-                  is_hopeless_ ? ": allow this user PSYNC and REPLCONF, or read it key by key with --scan, "
-                                 "which cannot follow"
-                               : "")};
+  is_failure_permanent_ = !has_save_failed_ && !is_temporary_refusal(code_of_error(line.substr(1)));
+  return Error{fmt::format(
+      "{} has refused PSYNC ({}){}", node_->address().text(), printable(line.substr(1), 200),
+      is_failure_permanent_ ? ": allow this user PSYNC and REPLCONF, or read it key by key with --scan, "
+                              "which cannot follow"
+                            : "")};
 }
 
-// A master sends empty lines while it prepares a copy.
+// Reads the next line that is not empty. A master sends empty lines while it prepares a full copy.
 Result<std::string> ReplicaConnection::read_line() {
   while (true) {
     input().consume(std::min(input().view().find_first_not_of("\r\n"), input().size()));
@@ -87,11 +90,11 @@ Result<std::string> ReplicaConnection::read_line() {
       return line;
     }
     if (front.size() == kReplicationLineBytesMax) {
-      is_hopeless_ = true;
+      is_failure_permanent_ = true;
       return Error{fmt::format("{} does not answer PSYNC like a Redis: try --scan, without --follow",
                                node_->address().text())};
     }
-    if (const Result<bool> came = wait_for_more_than(front.size(), limits::kFollowBeat); !came)
+    if (const Result<bool> came = wait_for_more_than(front.size(), limits::kFollowHeartbeat); !came)
       return came.error();
   }
 }
@@ -108,12 +111,13 @@ Result<void> ReplicaConnection::receive_copy(
     const std::string_view bytes = input().view();
     const std::uint64_t end = mark.empty() ? size - spool.size() : bytes.find(mark);
     const bool is_whole = end <= bytes.size();
-    // The last bytes may be the beginning of the mark.
+    // Hold back the last bytes, because they may be the beginning of the end marker.
     const std::size_t held = std::min(bytes.size(), mark.size());
     if (Result<void> kept = keep(is_whole ? end : bytes.size() - held, spool); !kept) return kept;
     advance(spool.size(), size);
     if (is_whole) break;
-    if (const Result<bool> came = wait_for_more_than(held, limits::kFollowBeat); !came) return came.error();
+    if (const Result<bool> came = wait_for_more_than(held, limits::kFollowHeartbeat); !came)
+      return came.error();
   }
   input().consume(mark.size());
   return {};
@@ -132,13 +136,14 @@ Result<void> ReplicaConnection::keep(std::size_t bytes, Spool& spool) {
   Result<void> kept = spool.append(input().view().substr(0, bytes));
   input().consume(bytes);
   stream.resume_reading();
-  is_hopeless_ = !kept;
+  is_failure_permanent_ = !kept;
   return kept;
 }
 
-// With its true offset, FAILOVER could choose this program as the new master, and WAIT would count it.
+// The acknowledged offset is always 0. With the real offset, FAILOVER could choose this program as the new
+// master, and WAIT would count it.
 void ReplicaConnection::acknowledge() {
-  // A master that reads nothing needs no more of them.
+  // Do not queue more acknowledgements for a master that is not reading.
   if (node_->connection().stream().unsent() < kReplicationLineBytesMax)
     node_->connection().send({"REPLCONF", "ACK", "0"});
 }

@@ -17,14 +17,14 @@ namespace ringhold::transfer {
 
 namespace {
 
-// Only the source expires keys, so none is due at the scratch store's time.
+// The scratch store's time. No key has expired at this time, because only the source expires keys.
 constexpr UnixMs kBeforeAllDeadlines = 0;
 
 bool moves_item(const CommandRow& row) {
   return row.id == CommandId::kLmove || row.id == CommandId::kRpoplpush;
 }
 
-// Writes one key of a store into a batch, whole.
+// Adds one complete key of a store to a batch.
 class KeyToBatch final : public RecordSink {
  public:
   KeyToBatch(std::string_view key, std::size_t shard, WriteBatch& batch)
@@ -38,8 +38,8 @@ class KeyToBatch final : public RecordSink {
     return {};
   }
   Result<void> take_library(std::string_view /*code*/) override { return {}; }
-  Result<void> take_misfit(SourceDatabase /*database*/, std::string_view /*key*/,
-                           const MisfitCause& cause) override {
+  Result<void> take_incompatible(SourceDatabase /*database*/, std::string_view /*key*/,
+                                 const Incompatibility& cause) override {
     return Error{cause.detail};
   }
 
@@ -93,18 +93,19 @@ Result<void> SpanningReader::compute(const SpanningWrite& write, WriteBatch& bat
   Result<void> computed = run_on_copies(write, batch);
   scratch_->drop_slot(slot_of(write.destination));
   for (const std::string_view key : write.inputs) scratch_->drop_slot(slot_of(key));
-  while (scratch_->free_slice(limits::kFreeSliceEntries)) {
+  while (scratch_->free_slice(limits::free_slice_entries)) {
   }
   return computed;
 }
 
-// The position shows that the answer is neither stale nor from a cache that has restarted.
+// Reads a key from its shard with LOAD READ. The reply includes the shard's stream position, which proves
+// that the reply is neither outdated nor from a cache that has restarted.
 Result<ReplyValue> SpanningReader::read(std::string_view what, std::string_view key) {
   const std::size_t shard = owner(key);
   const ShardName& name = run_.target().shards[shard].name;
   if (links_[shard] == nullptr) links_[shard] = std::make_unique<ShardLink>(cluster_, name);
   const std::string_view words[] = {"LOAD", "READ", name.id, what, key};
-  Result<ReplyValue> reply = links_[shard]->call(words, limits::kFollowPatience);
+  Result<ReplyValue> reply = links_[shard]->call(words, limits::kFollowShardTimeout);
   if (!reply) return reply;
   if (has_kind(*reply, ErrorKind::kUnknownSubcommand))
     return Error{fmt::format(

@@ -23,7 +23,7 @@ Result<void> write_spool_file(Tasks& tasks, const std::string& path, std::string
 }
 
 void remove_spool_file(Tasks& tasks, const std::string& path) {
-  // What stays is removed with the directory.
+  // Errors are ignored, because leftover files are removed with the work directory.
   tasks.world().disk.remove_file(path, [](const Result<void>& /*removed*/) {});
 }
 
@@ -38,19 +38,22 @@ Result<void> Spool::append(std::string_view bytes) {
     return Error{fmt::format("more than {} of the source wait for the cluster, which is too slow or down",
                              format_bytes(bytes_max_))};
   if (bytes.empty()) return {};
-  if (chunks_.empty() || chunks_.back().size >= limits::kSpoolFileBytes) chunks_.push_back({.offset = size_});
+  if (chunks_.empty() || chunks_.back().size >= limits::spool_file_bytes)
+    chunks_.push_back({.offset = size_});
   Chunk& last = chunks_.back();
   last.bytes += bytes;
   last.size += bytes.size();
   size_ += bytes.size();
   space_.memory_bytes += bytes.size();
-  const bool is_due = last.size >= limits::kSpoolFileBytes && space_.memory_bytes > limits::kSpoolMemoryBytes;
-  if (last.size >= limits::kSpoolFileBytes && !is_due) last.bytes.shrink_to_fit();
-  return is_due ? write_out(last.offset) : Result<void>();
+  const bool is_due =
+      last.size >= limits::spool_file_bytes && space_.memory_bytes > limits::spool_memory_bytes;
+  if (last.size >= limits::spool_file_bytes && !is_due) last.bytes.shrink_to_fit();
+  return is_due ? move_chunk_to_file(last.offset) : Result<void>();
 }
 
-// The reader may take the chunk from memory, and release it, while it is being written.
-Result<void> Spool::write_out(std::uint64_t offset) {
+// Moves the chunk at `offset` from memory to a file. The reader may read the chunk from memory and release it
+// while the file is being written.
+Result<void> Spool::move_chunk_to_file(std::uint64_t offset) {
   const std::string path = fmt::format("{}/spool-{}", space_.directory, ++space_.files);
   const Result<void> written = write_spool_file(space_.tasks, path, find(offset)->bytes);
   Chunk* chunk = find(offset);

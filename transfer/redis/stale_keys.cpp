@@ -16,7 +16,7 @@ Result<void> StaleKeyFetcher::work(StaleKeys& keys, const StreamMark& applied, c
     return mark && mark->id == applied.id;
   };
   Result<void> fetched;
-  auto at = keys.lower_bound(next_);
+  auto at = keys.lower_bound(next_key_);
   for (const MonoTime until = tasks_->now() + limits::kFetchSlice;
        fetched && at != keys.end() && tasks_->now() < until;) {
     const SourceDatabase database = at->first.first;
@@ -26,10 +26,10 @@ Result<void> StaleKeyFetcher::work(StaleKeys& keys, const StreamMark& applied, c
     }
     if (!names.empty()) fetched = fetch(keys, database, names, applied.id, watched);
   }
-  next_ = at == keys.end() ? SourceKey() : at->first;
+  next_key_ = at == keys.end() ? SourceKey() : at->first;
   std::erase_if(
       keys, [&](const auto& key) { return is_fetched(key.second) && key.second->offset <= applied.offset; });
-  trouble_ = fetched ? "" : fetched.error().message;
+  last_error_ = fetched ? "" : fetched.error().message;
   if (!fetched) reader_.reset();
   due_at_ = tasks_->now() + (fetched ? limits::kFetchSlice : limits::kReconnectPauseMax);
   return loaded;
@@ -53,7 +53,8 @@ Result<void> StaleKeyFetcher::fetch(StaleKeys& keys, SourceDatabase database, co
   const Result<void> read = reader_->read(database, names, sink);
   const Result<StreamMark> mark = read ? reader_->end_of_stream() : read.error();
   if (!mark) return mark.error();
-  // A master that has restarted empty must not take the keys with it.
+  // Do not delete absent keys if the master's replication id has changed, because the master may have
+  // restarted empty.
   if (mark->id != history) return Error{reader_->address().text() + " has begun another history"};
   for (const std::string_view name : absent) {
     if (Result<void> loaded = load({database, std::string(name)}, {}); !loaded) return loaded;

@@ -1,5 +1,6 @@
-// `ringhold verify`: compares the keys of the source with the cluster's, then looks for keys that only the
-// cluster has. Either side may change meanwhile, so a key that differs is a suspect, and is read again.
+// Implements `ringhold verify`. It compares the source's keys with the cluster's, and then looks for keys
+// that only the cluster has. Either side may change meanwhile, so a key that differs is only a suspect at
+// first, and is read again.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -17,7 +18,8 @@ namespace ringhold::transfer {
 
 namespace {
 
-// A database of the source that is empty is found by its renaming only below this number.
+// The search for extra keys considers source databases below this number. The limit matters only for a
+// renamed database that is empty at the source.
 constexpr SourceDatabase kRenamedDatabasesSought = 4096;
 
 std::string describe_deadline(UnixMs deadline) {
@@ -25,7 +27,8 @@ std::string describe_deadline(UnixMs deadline) {
 }
 
 std::string describe_difference(const StatePair& pair) {
-  if (pair.source.misfit) return fmt::format("does not fit (--skip {})", misfit_name(*pair.source.misfit));
+  if (pair.source.incompatibility)
+    return fmt::format("does not fit (--skip {})", incompatibility_name(*pair.source.incompatibility));
   if (!pair.target.exists) return "is missing in the cluster";
   if (!pair.source.exists) return "is only in the cluster";
   if (pair.source.digest != pair.target.digest) return "has another value";
@@ -52,10 +55,10 @@ class Verification {
     if (done) done = settle();
     if (done && !selection_.is_partial()) done = compare_libraries();
     if (!done) return done.error();
-    if (!states_.print_refusal().empty())
+    if (!states_.json_get_error().empty())
       progress_.warn(
           "documents are compared only as the import reads them, since the source has refused JSON.GET: " +
-          printable(states_.print_refusal(), 200));
+          printable(states_.json_get_error(), 200));
     return make_report();
   }
 
@@ -96,21 +99,23 @@ class Verification {
   Result<void> compare(SourceDatabase database, const KeyStates::Keys& keys) {
     const std::optional<Database> place = place_of(database);
     const Result<std::vector<StatePair>> states =
-        place
-            ? states_.read(database, *place, keys)
-            : std::vector<StatePair>(keys.size(), {.source = {.exists = true, .misfit = Misfit::kDatabase}});
+        place ? states_.read(database, *place, keys)
+              : std::vector<StatePair>(
+                    keys.size(),
+                    {.source = {.exists = true, .incompatibility = IncompatibilityKind::kDatabase}});
     if (!states) return states.error();
     for (std::size_t at = 0; at < keys.size(); ++at) {
       const StatePair& pair = (*states)[at];
       if (!pair.source.exists) continue;
       ++compared_;
-      if (is_in_order(pair)) continue;
+      if (matches_or_is_skipped(pair)) continue;
       place ? suspect(database, keys[at], pair) : add_difference(database, keys[at], pair);
     }
     return suspect_count_ < limits::kSuspectsMax ? Result<void>() : settle();
   }
 
-  // An import leaves the other databases alone, so their keys are no differences.
+  // An import does not change the databases that the source does not use, so keys in those databases are not
+  // differences.
   bool is_used_by_source(SourceDatabase database, Database place) {
     bool is_empty = true;
     for (const KeyReader& reader : states_.readers()) {
@@ -153,7 +158,7 @@ class Verification {
         if (shard.status.keys[pair.second.number] == 0) continue;
         Result<void> done = scan_shard(link, pair.second, [&](KeyStates::Keys keys) {
           progress_.advance(std::min(scanned += keys.size(), total), total);
-          return suspect_absent_ones(pair.first, std::move(keys));
+          return suspect_missing_keys(pair.first, std::move(keys));
         });
         if (!done) return done;
       }
@@ -161,7 +166,7 @@ class Verification {
     return {};
   }
 
-  Result<void> suspect_absent_ones(SourceDatabase database, KeyStates::Keys keys) {
+  Result<void> suspect_missing_keys(SourceDatabase database, KeyStates::Keys keys) {
     std::erase_if(keys, [&](const std::string& key) { return !selection_.takes(database, key); });
     const Result<KeyStates::Keys> absent = states_.absent_at_source(database, keys);
     if (!absent) return absent.error();
@@ -169,10 +174,10 @@ class Verification {
     return suspect_count_ < limits::kSuspectsMax ? Result<void>() : settle();
   }
 
-  // It counts a key that is skipped.
-  bool is_in_order(const StatePair& pair) {
+  // True if both sides are equal, or if --skip covers the key. A skipped key is counted.
+  bool matches_or_is_skipped(const StatePair& pair) {
     if (states_.are_equal(pair.source, pair.target)) return true;
-    const bool is_skipped = pair.source.misfit && selection_.skips(*pair.source.misfit);
+    const bool is_skipped = pair.source.incompatibility && selection_.skips(*pair.source.incompatibility);
     skipped_ += is_skipped ? 1 : 0;
     return is_skipped;
   }
@@ -184,7 +189,7 @@ class Verification {
   Result<void> settle() {
     const MonoTime began = tasks_.now();
     while (suspect_count_ > 0) {
-      const bool is_last = tasks_.now() - began >= limits::kVerifyPatience;
+      const bool is_last = tasks_.now() - began >= limits::kVerifyTimeout;
       for (auto& [database, suspects] : suspects_) {
         for (auto next = suspects.begin(); next != suspects.end();) {
           if (Result<void> read = read_again(database, suspects, next, began, is_last); !read) return read;
@@ -195,7 +200,7 @@ class Verification {
     return {};
   }
 
-  // Reads some suspects from `next` on, and moves it behind them.
+  // Reads a batch of the mismatching keys again, from `next` on, and advances `next` past them.
   Result<void> read_again(SourceDatabase database, Suspects& suspects, Suspects::iterator& next,
                           MonoTime began, bool is_last) {
     KeyStates::Keys keys;
@@ -210,9 +215,10 @@ class Verification {
       const bool is_new_in_cluster = !states_.are_equal(pair.target, suspect.states.target);
       if (is_new_in_cluster || !states_.are_equal(pair.source, suspect.states.source))
         suspect = {pair, now, is_new_in_cluster || suspect.has_changed_in_cluster};
-      const bool is_good = is_in_order(pair);
+      const bool is_good = matches_or_is_skipped(pair);
       const bool is_at_rest = now - std::max(suspect.changed_at, began) >= limits::kVerifySettleTime;
-      // However often the source changes it, a key that stands still in the cluster does not follow.
+      // A key that never changes in the cluster is not being replicated, so it differs even if the source
+      // keeps changing it.
       const bool differs = !is_good && (is_at_rest || (is_last && !suspect.has_changed_in_cluster));
       if (differs) add_difference(database, next->first, pair);
       if (!is_good && !differs && is_last) ++undecided_;
@@ -241,7 +247,7 @@ class Verification {
         const Result<std::string> known = FunctionLibraries::name_of(code);
         const std::string name = known ? *known : code.substr(0, code.find('\n'));
         const auto other = present->find(name);
-        const bool is_skipped = other == present->end() && selection_.skips(Misfit::kFunction);
+        const bool is_skipped = other == present->end() && selection_.skips(IncompatibilityKind::kFunction);
         skipped += is_skipped ? 1 : 0;
         found[name] = other == present->end() ? "is missing in the cluster" : "has other code";
         if (is_skipped || (other != present->end() && other->second == code)) found.erase(name);

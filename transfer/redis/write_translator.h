@@ -1,5 +1,5 @@
-// WriteTranslator: turns the commands of one master's replication stream into operations of steps. It knows
-// the stream's selected database, its open transaction, and the keys that are left out or stale.
+// WriteTranslator: translates the commands of one master's replication stream into operations for the shards.
+// It tracks the stream's selected database, its open transaction, and the keys that are skipped or stale.
 #pragma once
 
 #include <cstdint>
@@ -19,82 +19,87 @@ namespace ringhold::transfer {
 
 class WriteTranslator {
  public:
-  // What they point to must outlive it.
+  // The objects that these pointers refer to must outlive the translator.
   struct Options {
     const Selection* selection = nullptr;
     const Target* target = nullptr;
     Progress* progress = nullptr;
-    DatabaseSet databases;                 // of the job
-    const SlotSet* slots = nullptr;        // of this master; null: it has all keys
-    bool has_functions = false;            // its libraries are the target's
-    const JsonFlavour* flavour = nullptr;  // null: Ringhold's own
-    bool has_huge_integers = false;        // see JsonOrigin; a write can set it
+    DatabaseSet databases;                 // The job's databases.
+    const SlotSet* slots = nullptr;        // This master's slots, or null if it has all keys.
+    bool has_functions = false;            // True if the target takes its libraries from this master.
+    const JsonFlavour* flavour = nullptr;  // If null, JsonFlavour::kRedisStack is assumed.
+    // True if a document may hold an integer beyond ±2^62 (see JsonOrigin). A later write may set it.
+    bool has_huge_integers = false;
   };
   WriteTranslator(const Options& options, SourceDatabase database, std::set<SourceKey> skipped);
 
-  // Adds to batch(). Relative deadlines count from `now`. After an error the import cannot go on.
+  // Translates a command, and adds the result to batch(). Relative expiry times count from `now`. After an
+  // error, the import cannot continue.
   Result<void> take(Words words, UnixMs now);
-  // Adds a stale key's value to batch().
+  // Adds a key's value to batch() that was fetched from the master, because a write to it could not be
+  // translated.
   Result<void> take_fetched(const SourceKey& key, const WholeValue& value);
 
-  // While a transaction is open, the batch is not whole.
+  // True while a transaction is open. The batch is incomplete until then.
   bool is_in_transaction() const { return is_in_transaction_; }
   WriteBatch& batch() { return batch_; }
-  // Whether the batch does more than delete keys or fields, as expiry and eviction do.
+  // True if the batch does more than delete keys or fields. Deletions alone may come from expiry or eviction.
   bool has_written() const { return has_written_; }
   void begin_batch();
 
   SourceDatabase database() const { return database_; }
-  bool has_skipped_keys() const { return !skipped_.empty(); }
+  bool has_skipped_keys() const { return !skipped_keys_.empty(); }
   bool has_huge_integers() const { return options_.has_huge_integers; }
-  StaleKeys& stale_keys() { return stale_; }
-  const StaleKeys& stale_keys() const { return stale_; }
+  StaleKeys& stale_keys() { return stale_keys_; }
+  const StaleKeys& stale_keys() const { return stale_keys_; }
 
  private:
   Result<void> select(std::string_view number);
-  Result<void> take_write(Words words, UnixMs now);
-  Result<void> take_json(Words words, UnixMs now);
-  Result<void> take_unknown(Words words);
-  Result<void> take_across_databases(Words words, std::string_view from, std::string_view to);
-  void take_flush(bool is_of_all);
-  Result<void> take_restore(Words words, UnixMs now);
-  Result<void> take_on_keys(const CommandRow& row, Words words);
-  Result<void> take_split(const CommandRow& row, Words words);
-  Result<void> take_partly_wanted(const CommandRow& row, Words words) const;
-  Result<void> take_spanning(const CommandRow& row, Words words);
+  Result<void> translate_write(Words words, UnixMs now);
+  Result<void> translate_json_write_command(Words words, UnixMs now);
+  Result<void> handle_unknown_command(Words words);
+  Result<void> translate_across_databases(Words words, std::string_view from, std::string_view to);
+  void translate_flush(bool is_of_all);
+  Result<void> translate_restore(Words words, UnixMs now);
+  Result<void> translate_command_on_keys(const CommandRow& row, Words words);
+  Result<void> split_by_key(const CommandRow& row, Words words);
+  Result<void> handle_partly_imported(const CommandRow& row, Words words) const;
+  Result<void> translate_spanning_write(const CommandRow& row, Words words);
   Result<void> check_patterns(const CommandRow& row, Words words) const;
   Result<void> add(Words words, std::string_view key);
   Result<void> add_value(Words cause, const WholeValue& value);
   Result<void> mark_stale(Words words, std::string_view key);
   void warn(std::string_view text);
-  Result<void> leave_out(std::string_view key, Misfit reason, std::string_view detail);
+  Result<void> leave_out(std::string_view key, IncompatibilityKind reason, std::string_view detail);
 
-  bool is_sharded() const;  // the target of the selected database
+  bool is_sharded() const;  // True if the target of the selected database is sharded.
   bool is_wanted(std::string_view key) const;
-  // True if it was left out.
+  // Removes `key` from the skipped keys, and returns true if it was skipped.
   bool stop_skipping(std::string_view key);
   bool is_in_job(SourceDatabase database) const;
-  std::size_t owner(std::string_view key) const { return options_.target->layout.owner(key, *target_); }
+  std::size_t owner(std::string_view key) const {
+    return options_.target->layout.owner(key, *target_database_);
+  }
 
   Options options_;
   SourceDatabase database_ = 0;
-  bool is_taken_ = false;           // that database
-  std::optional<Database> target_;  // of it, if the job has one
+  bool is_database_imported_ = false;        // True if the selected database is imported.
+  std::optional<Database> target_database_;  // The selected database's target, if the job includes it.
   bool is_in_transaction_ = false;
-  std::set<SourceKey> skipped_;
-  StaleKeys stale_;
+  std::set<SourceKey> skipped_keys_;
+  StaleKeys stale_keys_;
   KeyWarnings warnings_;
-  std::uint64_t named_ = 0;  // keys that were left out on the way
+  std::uint64_t skipped_key_count_ = 0;  // The number of keys that were skipped while following the stream.
   WriteBatch batch_;
   bool has_written_ = false;
-  bool has_seen_index_ = false;
-  // Scratch.
+  bool has_seen_search_index_ = false;
+  // Buffers that are reused between commands.
   std::vector<std::string> rewritten_;
   std::vector<std::string_view> views_;
-  std::vector<std::uint32_t> keys_;
+  std::vector<std::uint32_t> key_positions_;
 };
 
-// "the source has executed RENAME a, which ..."
+// Returns the error that stops the import, such as "the source has executed RENAME a, which ...".
 Error cannot_follow(Words words, std::string_view why);
 
 }  // namespace ringhold::transfer

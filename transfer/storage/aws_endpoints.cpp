@@ -14,10 +14,10 @@ namespace {
 struct AwsPartition {
   std::string_view region_prefix;
   std::string_view domain;
-  std::string_view dual_stack_domain;  // S3 does not use it
+  std::string_view dual_stack_domain;  // Only STS uses this domain.
 };
 
-// The first row that matches counts.
+// The first matching row is used.
 constexpr std::array<AwsPartition, 7> kAwsPartitions = {{
     {"cn-", "amazonaws.com.cn", "api.amazonwebservices.com.cn"},
     {"eusc-", "amazonaws.eu", "api.amazonwebservices.eu"},
@@ -28,7 +28,7 @@ constexpr std::array<AwsPartition, 7> kAwsPartitions = {{
     {"", "amazonaws.com", "api.aws"},
 }};
 
-// The variable AWS_<SETTING> overrides the profile's `setting`.
+// Reads a setting that is true or false. The variable AWS_<SETTING> overrides the profile's `setting`.
 Result<bool> read_aws_switch(const AwsSettings& settings, const std::string& setting, AwsService service) {
   std::string name = "AWS_" + to_upper(setting);
   std::string value = settings.variable(name.c_str());

@@ -13,7 +13,8 @@ namespace ringhold::transfer {
 
 namespace {
 
-// Room for hundreds of profiles with session tokens.
+// The maximum size of a credentials or config file. This is enough for hundreds of profiles with session
+// tokens.
 constexpr std::size_t kAwsFileBytesMax = limits::kMiB;
 
 std::string_view without_blanks(std::string_view text) {
@@ -22,8 +23,9 @@ std::string_view without_blanks(std::string_view text) {
   return text.substr(0, text.find_last_not_of(kBlanks) + 1);
 }
 
-// People add quotes and comments. A secret may contain '#' or ';', but hardly after a blank.
-std::string bare_setting(std::string_view value) {
+// Strips quotes and a trailing comment. A secret may contain '#' or ';', so these begin a comment only after
+// whitespace.
+std::string unquoted_setting(std::string_view value) {
   for (const char* comment : {" #", "\t#", " ;", "\t;"}) value = value.substr(0, value.find(comment));
   value = without_blanks(value);
   const bool is_quoted =
@@ -31,9 +33,10 @@ std::string bare_setting(std::string_view value) {
   return std::string(is_quoted ? value.substr(1, value.size() - 2) : value);
 }
 
-// [KIND NAME]; a profile may also be [NAME].
+// Returns true if `heading` begins the named section. A heading has the form [KIND NAME]. The heading of a
+// profile may also be [NAME].
 bool is_aws_heading(std::string_view heading, const std::string& kind, const std::string& name) {
-  if (heading.starts_with(kind + ' ')) return bare_setting(heading.substr(kind.size())) == name;
+  if (heading.starts_with(kind + ' ')) return unquoted_setting(heading.substr(kind.size())) == name;
   return kind == "profile" && heading == name;
 }
 
@@ -41,7 +44,7 @@ bool is_aws_heading(std::string_view heading, const std::string& kind, const std
 struct AwsLines {
   std::map<std::string, std::string> settings;
   bool is_listed = false;
-  std::string parent;  // with its dot
+  std::string parent;  // Includes the trailing dot.
   std::size_t parent_indent = 0;
 
   bool add(std::string_view line) {
@@ -51,7 +54,7 @@ struct AwsLines {
     const std::string name = to_lower(without_blanks(line.substr(0, sign)));
     if (indent <= parent_indent) parent.clear();
     settings[parent + name] = without_blanks(line.substr(sign + 1));
-    if (parent.empty() && bare_setting(line.substr(sign + 1)).empty()) {
+    if (parent.empty() && unquoted_setting(line.substr(sign + 1)).empty()) {
       parent = name + '.';
       parent_indent = indent;
     }
@@ -82,7 +85,7 @@ Result<AwsLines> parse_aws_section(std::string_view text, const std::string& kin
 
 std::string AwsSection::get(const std::string& setting) const {
   const auto found = settings.find(setting);
-  return found == settings.end() ? "" : bare_setting(found->second);
+  return found == settings.end() ? "" : unquoted_setting(found->second);
 }
 
 Result<AwsSettings> AwsSettings::read(const std::string& file, Variables variables, Disk& disk) {
@@ -110,7 +113,8 @@ std::string AwsSettings::endpoint(const std::string& service) const {
   return url.empty() ? profile_.get("endpoint_url") : url;
 }
 
-// Empty if the variable is not set, and ~/.aws has no such file.
+// Returns the path from the variable, or else the usual file in ~/.aws. Returns an empty string if neither
+// exists.
 std::string AwsSettings::path_of(const char* variable_name, const char* usual_name, Disk& disk) const {
   const std::string home = variables_("HOME");
   std::string path = variables_(variable_name);
@@ -123,7 +127,7 @@ Result<void> AwsSettings::add_file(const std::string& path, Disk& disk) {
   if (path.empty()) return {};
   const Result<std::string> bytes = disk.read_file(path, kAwsFileBytesMax);
   if (!bytes) {
-    if (!unreadable_) unreadable_ = bytes.error();
+    if (!read_error_) read_error_ = bytes.error();
     return {};
   }
   Result<TextFile> file = read_text(*bytes);

@@ -18,19 +18,20 @@ namespace ringhold::transfer {
 
 namespace {
 
-// Sets a flag for as long as it lives, also if its task is cancelled.
-class RaisedFlag {
+// Sets a flag for its lifetime, so that the flag is cleared even if the task is cancelled.
+class ScopedFlag {
  public:
-  explicit RaisedFlag(bool& flag) : flag_(flag) { flag_ = true; }
-  ~RaisedFlag() { flag_ = false; }
-  RaisedFlag(const RaisedFlag&) = delete;
-  RaisedFlag& operator=(const RaisedFlag&) = delete;
+  explicit ScopedFlag(bool& flag) : flag_(flag) { flag_ = true; }
+  ~ScopedFlag() { flag_ = false; }
+  ScopedFlag(const ScopedFlag&) = delete;
+  ScopedFlag& operator=(const ScopedFlag&) = delete;
 
  private:
   bool& flag_;
 };
 
-// All kinds of roles use these names. `field` gives "" for one that is missing.
+// Builds credentials from a provider's reply. All providers use the same field names. `field` returns "" for
+// a missing field.
 Result<S3Credentials> credentials_of(const std::function<std::string(const char*)>& field) {
   S3Credentials found{field("AccessKeyId"), field("SecretAccessKey"), field("SessionToken")};
   if (found.token.empty()) found.token = field("Token");
@@ -60,7 +61,7 @@ Result<S3Credentials> credentials_in_xml(const std::string& xml, const std::stri
   return credentials_of([&found](const char* name) { return found.child_value(name); });
 }
 
-// Checks fetched credentials, and names their origin in them or in the error.
+// Validates fetched credentials, and adds `origin` to the credentials or to the error.
 Result<S3Credentials> with_origin(Result<S3Credentials> fetched, const std::string& origin) {
   if (!fetched)
     return Error{fmt::format("cannot get credentials from {}: {}", origin, fetched.error().message)};
@@ -81,18 +82,18 @@ bool CredentialKeeper::is_valid() const {
          (credentials_.expires_at == 0 || tasks_.wall_ms() < credentials_.expires_at);
 }
 
-// While a renewal runs or fails, the old credentials serve until they expire.
+// While a renewal is running or failing, the old credentials are used until they expire.
 Result<S3Credentials> CredentialKeeper::current() {
   tasks_.wait([this] { return !is_fetching_ || is_valid(); });
   if (options_.source.needs_fetching() && !is_fetching_ && tasks_.now() >= fetch_due_at_) fetch();
-  if (failure_ && !is_valid()) return *failure_;
+  if (last_fetch_error_ && !is_valid()) return *last_fetch_error_;
   return credentials_;
 }
 
 bool CredentialKeeper::replace(const S3Credentials& refused) {
   tasks_.wait([this] { return !is_fetching_; });
   if (credentials_ != refused) return true;
-  // Another program may have renewed the file.
+  // Read the credentials again, because another program may have renewed their file.
   if (Result<CredentialSource> found = options_.find_again()) options_.source = std::move(*found);
   if (!options_.source.needs_fetching()) credentials_ = options_.source.keys;
   if (options_.source.needs_fetching() && tasks_.now() >= fetch_allowed_at_) fetch();
@@ -100,18 +101,18 @@ bool CredentialKeeper::replace(const S3Credentials& refused) {
 }
 
 void CredentialKeeper::fetch() {
-  const RaisedFlag fetching(is_fetching_);
+  const ScopedFlag fetching(is_fetching_);
   is_failure_temporary_ = false;
   // Another program may have renewed the keys with which a role is assumed.
   if (!options_.source.assumed.empty()) {
     if (Result<CredentialSource> found = options_.find_again()) options_.source = std::move(*found);
   }
-  Result<S3Credentials> fetched = with_origin(fetch_first(), options_.source.keys.origin);
+  Result<S3Credentials> fetched = with_origin(fetch_source_credentials(), options_.source.keys.origin);
   for (const AssumedRole& role : options_.source.assumed) {
     if (fetched) fetched = with_origin(assume(role, *fetched), "the role " + printable(role.arn, 200));
   }
   fetch_due_at_ = fetch_allowed_at_ = tasks_.now() + options_.pause;
-  failure_ = fetched ? std::nullopt : std::optional(fetched.error());
+  last_fetch_error_ = fetched ? std::nullopt : std::optional(fetched.error());
   if (!fetched) return;
   credentials_ = std::move(*fetched);
   const std::chrono::milliseconds life(credentials_.expires_at - tasks_.wall_ms());
@@ -120,7 +121,7 @@ void CredentialKeeper::fetch() {
       credentials_.expires_at == 0 ? MonoTime::max() : std::max(fetch_due_at_, tasks_.now() + life - lead);
 }
 
-Result<S3Credentials> CredentialKeeper::fetch_first() {
+Result<S3Credentials> CredentialKeeper::fetch_source_credentials() {
   if (!options_.source.role) return options_.source.keys;
   const S3Role& role = *options_.source.role;
   if (role.kind == S3Role::Kind::kWebIdentity) return ask_sts(role);
@@ -139,7 +140,8 @@ Result<std::string> CredentialKeeper::read_token(const S3Role& role) const {
   return token;
 }
 
-// The body of a successful reply. Errors do not quote `hidden`.
+// Performs the request, and returns the body of a successful reply. Errors never quote the credentials in
+// `hidden`.
 Result<std::string> CredentialKeeper::ask(S3Request request, const S3Credentials& hidden) {
   const std::string url = request.url;
   request.reply_bytes_max = limits::kCredentialBytesMax;
@@ -185,7 +187,8 @@ Result<S3Credentials> CredentialKeeper::assume(const AssumedRole& role, const S3
   const std::size_t scheme_end = request.url.find("://");
   if (scheme_end == std::string::npos)
     return Error{"the endpoint of STS must begin with https:// or http://"};
-  if (request.url.find('/', scheme_end + 3) == std::string::npos) request.url += '/';  // the path is signed
+  // The signature needs a path.
+  if (request.url.find('/', scheme_end + 3) == std::string::npos) request.url += '/';
   request.credentials = source;
   request.time = tasks_.wall_ms();
   const Result<std::string> xml = ask(std::move(request), source);

@@ -12,11 +12,13 @@ namespace ringhold::transfer {
 
 namespace {
 
-// Real chains of source_profile have two or three roles; a longer one is a loop.
+// The maximum length of a chain of source_profile settings. Real chains have two or three roles, so a longer
+// chain is treated as a loop.
 constexpr std::size_t kAssumedRolesMax = 8;
 
-// Plain HTTP is only for this machine, and for the addresses of ECS and EKS, as in AWS's own libraries.
-bool may_hand_out_credentials(std::string_view url) {
+// As in AWS's own libraries, plain HTTP is allowed only for this machine and for the addresses of ECS and
+// EKS.
+bool is_allowed_credentials_url(std::string_view url) {
   constexpr std::string_view kPlain = "http://";
   if (!url.starts_with(kPlain)) return url.starts_with("https://");
   url.remove_prefix(kPlain.size());
@@ -54,7 +56,8 @@ class CredentialSearch {
                   profile.name);
       return std::move(*found);
     }
-    // Whoever names a profile, or credentials in it, does not mean the container's role.
+    // If the user has named a profile or configured credentials in it, do not fall back to the container's
+    // role.
     const bool means_profile = !value("AWS_PROFILE").empty() || settings_.unreadable() ||
                                has_any_setting(profile, {"aws_access_key_id", "aws_secret_access_key",
                                                          "credential_process", "role_arn", "sso_role_name"});
@@ -63,14 +66,14 @@ class CredentialSearch {
   }
 
  private:
-  // Nullopt: nothing names this source.
-  using Found = std::optional<Result<CredentialSource>>;
+  // The credentials from one source, or nullopt if that source is not configured.
+  using ConfiguredSource = std::optional<Result<CredentialSource>>;
 
   std::string value(const char* name) const { return settings_.variable(name); }
 
   static std::string session_or_default(const std::string& name) { return name.empty() ? "ringhold" : name; }
 
-  Found of_variables() const {
+  ConfiguredSource of_variables() const {
     const std::string key_id = value("AWS_ACCESS_KEY_ID");
     const std::string secret = value("AWS_SECRET_ACCESS_KEY");
     if (key_id.empty() != secret.empty())
@@ -100,12 +103,12 @@ class CredentialSearch {
                    .session = session_or_default(session)}};
   }
 
-  Found of_container() const {
+  ConfiguredSource of_container() const {
     const std::string relative = value("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI");
     std::string url =
         relative.empty() ? value("AWS_CONTAINER_CREDENTIALS_FULL_URI") : "http://169.254.170.2" + relative;
     if (url.empty()) return std::nullopt;
-    if (!may_hand_out_credentials(url)) {
+    if (!is_allowed_credentials_url(url)) {
       return Error{
           "the container's endpoint for credentials must use https://, or be on this machine or at the "
           "address "
@@ -118,7 +121,8 @@ class CredentialSearch {
                                    .token = value("AWS_CONTAINER_AUTHORIZATION_TOKEN")}};
   }
 
-  // `depth`: how many roles wait for these credentials. As in botocore, a source's keys come before its role.
+  // Returns the credentials that a profile configures. `depth` is the number of roles that will be assumed
+  // with these credentials. As in botocore, the keys of a source profile take precedence over its role.
   Result<CredentialSource> of_profile(const AwsSection& profile, std::size_t depth) const {
     const std::string arn = profile.get("role_arn");
     if (arn.empty() || (depth > 0 && !profile.get("aws_access_key_id").empty())) return without_role(profile);
@@ -145,9 +149,9 @@ class CredentialSearch {
     if (const std::string kind = profile.get("credential_source"); !kind.empty()) {
       if (!name.empty())
         return profile_error(profile, "has both source_profile and credential_source; remove one");
-      Found found = kind == "Environment"    ? of_variables()
-                    : kind == "EcsContainer" ? of_container()
-                                             : Found();
+      ConfiguredSource found = kind == "Environment"    ? of_variables()
+                               : kind == "EcsContainer" ? of_container()
+                                                        : ConfiguredSource();
       if (found) return std::move(*found);
       return profile_error(profile,
                            "has a credential_source that gives nothing; use Environment or EcsContainer, and "
@@ -164,12 +168,12 @@ class CredentialSearch {
                              profile.get("aws_session_token"), origin};
     if (!keys.key_id.empty() && !keys.secret.empty()) return with_keys(keys);
     const auto command = profile.settings.find("credential_process");
-    if (command == profile.settings.end()) return why_none_in(profile);
+    if (command == profile.settings.end()) return no_credentials_error(profile);
     return CredentialSource{{.origin = "the credential_process of " + origin},
                             S3Role{.kind = S3Role::Kind::kProcess, .address = command->second}};
   }
 
-  Error why_none_in(const AwsSection& profile) const {
+  Error no_credentials_error(const AwsSection& profile) const {
     if (const auto& why = settings_.unreadable())
       return {"cannot read the credentials for S3: " + why->message};
     if (!profile.path.empty()) {

@@ -15,7 +15,7 @@ namespace ringhold::transfer {
 
 namespace {
 
-// With libcurl's defaults, an object would take thousands of system calls.
+// With libcurl's default buffer size, one object would take thousands of system calls.
 constexpr long kCurlBufferBytes = 256 * limits::kKiB;
 
 void read_header_line(std::string_view line, S3Reply& reply) {
@@ -27,7 +27,7 @@ void read_header_line(std::string_view line, S3Reply& reply) {
     reply.bucket_region = trim_blanks(line.substr(colon + 1));
 }
 
-// Empty if the system's policy forbids the algorithm.
+// Returns an empty string if the system's policy forbids MD5.
 std::string md5_of(std::string_view bytes) {
   std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
   unsigned size = 0;
@@ -62,7 +62,7 @@ void S3Transfer::set(CURLoption option, Value value) {
 }
 
 S3Transfer::S3Transfer(S3Request request) : request_(std::move(request)), handle_(curl_easy_init()) {
-  INVARIANT(handle_ != nullptr);  // only for lack of memory
+  INVARIANT(handle_ != nullptr);  // This fails only if memory is exhausted.
   set_up_connection();
   set_up_trust();
   set_up_headers();
@@ -79,11 +79,11 @@ S3Transfer::~S3Transfer() {
 // Redirects are not followed, and certificates are verified: both are libcurl's defaults.
 void S3Transfer::set_up_connection() {
   const long stall_seconds = request_.stall_timeout.count();
-  set(CURLOPT_ERRORBUFFER, detail_.data());
+  set(CURLOPT_ERRORBUFFER, curl_error_text_.data());
   set(CURLOPT_URL, request_.url.c_str());
 #if CURL_AT_LEAST_VERSION(7, 87, 0)
   set(CURLOPT_PROTOCOLS_STR, "http,https");
-  set(CURLOPT_QUICK_EXIT, 1L);  // a cancellation does not wait for a name server
+  set(CURLOPT_QUICK_EXIT, 1L);  // A cancellation must not wait for a DNS lookup.
 #else
   set(CURLOPT_PROTOCOLS, long{CURLPROTO_HTTP | CURLPROTO_HTTPS});
 #endif
@@ -113,7 +113,7 @@ void S3Transfer::set_up_trust() {
 
 void S3Transfer::set_up_headers() {
   HttpHeaders headers = request_.headers;
-  // Not every service checks the SHA-256, and a bucket with Object Lock requires this.
+  // Send an MD5 too. Not every service checks the SHA-256, and a bucket with Object Lock requires the MD5.
   if (const std::string md5 = request_.method == S3Method::kPut ? md5_of(*request_.body) : ""; !md5.empty())
     headers["content-md5"] = base64(md5);
   if (request_.credentials) sign_request(request_, *request_.credentials, headers);
@@ -127,14 +127,14 @@ void S3Transfer::set_up_headers() {
 void S3Transfer::set_up_upload() {
   const curl_read_callback read = [](char* to, std::size_t size, std::size_t count, void* user) {
     auto& self = *static_cast<S3Transfer*>(user);
-    const std::size_t copied = self.request_.body->copy(to, size * count, self.sent_);
-    self.sent_ += copied;
+    const std::size_t copied = self.request_.body->copy(to, size * count, self.uploaded_bytes_);
+    self.uploaded_bytes_ += copied;
     return copied;
   };
-  // libcurl starts again if a reused connection was closed.
+  // libcurl rewinds the body if a reused connection turns out to be closed.
   const curl_seek_callback seek = [](void* user, curl_off_t offset, int origin) {
     if (origin != SEEK_SET || offset != 0) return CURL_SEEKFUNC_CANTSEEK;
-    static_cast<S3Transfer*>(user)->sent_ = 0;
+    static_cast<S3Transfer*>(user)->uploaded_bytes_ = 0;
     return CURL_SEEKFUNC_OK;
   };
   set(CURLOPT_UPLOAD, 1L);
@@ -167,7 +167,7 @@ void S3Transfer::set_up_download() {
 }
 
 std::string S3Transfer::describe(CURLcode code) const {
-  std::string detail = detail_[0] != '\0' ? detail_.data() : curl_easy_strerror(code);
+  std::string detail = curl_error_text_[0] != '\0' ? curl_error_text_.data() : curl_easy_strerror(code);
   if (code == CURLE_WRITE_ERROR)
     return fmt::format("the reply is larger than {} bytes, the limit", request_.reply_bytes_max);
   if (code == CURLE_PEER_FAILED_VERIFICATION) {
@@ -182,7 +182,7 @@ S3Reply S3Transfer::finish(CURLcode code) {
   if (code != CURLE_OK) {
     S3Reply failed;
     failed.failure = describe(code);
-    // These are OpenSSL's words for a port that speaks plain HTTP.
+    // This is OpenSSL's message for a port that speaks plain HTTP.
     const bool is_plain_port = failed.failure.find("wrong version number") != std::string::npos;
     if (is_plain_port) failed.failure = "the server does not speak TLS; check the endpoint's scheme and port";
     failed.is_failure_temporary = is_network_trouble(code) && !is_plain_port;

@@ -3,11 +3,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cctype>
 
 #include "cluster/upstream/limits.h"
 #include "dataserver/migration/limits.h"
 #include "dataserver/replica/kept_read_limits.h"
 #include "dataserver/replica/transaction_limits.h"
+#include "tests/sim/world/memory_caps.h"
 
 namespace ringhold::sim {
 
@@ -17,71 +19,84 @@ using limits::kKiB;
 using limits::kMiB;
 
 #define KNOB(name) #name, limits::name
+#define CAP(name) #name, memory_caps.name
 const KnobRow kKnobs[] = {
-    {KNOB(kArgumentsMax), 128},
-    {KNOB(kBackupChunkBytes), 100, Bounds::kPiece},
-    {KNOB(kBackupPartBytes), 100, Bounds::kPiece},
-    {KNOB(kBackupSliceEntries), 1},
-    {KNOB(kBusyClientsPerLink), 1},
-    {KNOB(kChangedKeysMax), 3},
-    {KNOB(kCheckedValueBytesMax), kKiB},
-    {KNOB(kCopyPageBytes), 100, Bounds::kPiece},
-    {KNOB(kDigestsKept), 16},
-    {KNOB(kEntryPayloadBytes), 400, Bounds::kPiece},
-    {KNOB(kExpirySliceKeys), 1},
-    {KNOB(kFreeBacklogBytes), 256 * kKiB, Bounds::kMemory},
-    {KNOB(kFreeLaterBytesMin), 100},
-    {KNOB(kFreeSliceEntries), 2},
-    {KNOB(kGroupBytesMax), 200},
-    {KNOB(kGroupCopyBytes), 200},
-    {KNOB(kGroupKeysMax), 4},
-    {KNOB(kGroupMembersMax), 2},
-    {KNOB(kHeldMessageBytesMax), 100},
-    {KNOB(kHeldRepliesBytesMax), kMiB, Bounds::kMemory},
-    {KNOB(kInFlightCommandsMax), 2},
-    {KNOB(kKeptReadBytesMax), 16},
-    {KNOB(kLoadedScriptsMax), 1},
-    {KNOB(kMemberLeafBucketsMax), 32},
-    {KNOB(kMemoryOverdraftBytes), 512 * kKiB, Bounds::kMemory},
-    {KNOB(kMoveBytesMax), 2 * kKiB},
-    {KNOB(kMoveChangedBytesMax), 100},
-    {KNOB(kMoveChangedMax), 1},
-    {KNOB(kMoveEditedBytesMin), 50},
-    {KNOB(kMoveEditsBytesMax), kKiB, Bounds::kMemory},
-    {KNOB(kMovePieceBytes), 100, Bounds::kPiece},
-    {KNOB(kMoveRepliesBytesMax), kKiB},
-    {KNOB(kMoveSlotsMax), 1000},
-    {KNOB(kReplicaCommandBytesMax), 256 * kKiB, Bounds::kMemory},
-    {KNOB(kReplyBytesMax), kMiB, Bounds::kMemory},
-    {KNOB(kReplyPageBytes), 16},
-    {KNOB(kReplyRecordsBytesMax), kMiB, Bounds::kMemory},
-    {KNOB(kRunBytesMax), 100},
-    {KNOB(kRunCommandsMax), 2},
-    {KNOB(kScratchBytesMax), 512 * kKiB, Bounds::kMemory},
-    {KNOB(kScriptMemoryBytesMax), kMiB, Bounds::kMemory},
-    {KNOB(kScriptMessagesBytesMax), 100},
-    {KNOB(kScriptReplyBytesMax), kMiB, Bounds::kMemory},
-    {KNOB(kScriptSliceSteps), 1},
-    {KNOB(kScriptsMax), 3},
-    {KNOB(kScriptWritesBytesMax), 4 * kKiB, Bounds::kMemory},
-    {KNOB(kSlowReplyBytesMin), 200},
-    {KNOB(kSlowReplyPieceBytes), 100, Bounds::kPiece},
-    {KNOB(kSmallCopyBytes), 50},
-    {KNOB(kTouchedSlotsMax), 1},
-    {KNOB(kTransactionBytesMax), 4 * kKiB},
-    {KNOB(kTransactionCommandsMax), 4},
-    {KNOB(kTransactionReplyBytesMax), 256 * kKiB, Bounds::kMemory},
-    {KNOB(kUnacknowledgedBytesMax), 100},
-    {KNOB(kUndoBytesMax), 16 * kKiB, Bounds::kMemory},
+    {KNOB(arguments_max), 128},
+    {KNOB(backup_chunk_bytes), 100, Bounds::kPiece},
+    {KNOB(backup_part_bytes), 100, Bounds::kPiece},
+    {KNOB(backup_slice_entries), 1},
+    {KNOB(busy_clients_per_link), 1},
+    {KNOB(changed_keys_max), 3},
+    {KNOB(checked_value_bytes_max), kKiB},
+    {KNOB(copy_page_bytes), 100, Bounds::kPiece},
+    {KNOB(digests_kept), 16},
+    {KNOB(entry_payload_bytes), 400, Bounds::kPiece},
+    {KNOB(expiry_slice_keys), 1},
+    {KNOB(free_backlog_bytes), 256 * kKiB, Bounds::kMemory},
+    {KNOB(free_later_bytes_min), 100},
+    {KNOB(free_slice_entries), 2},
+    {KNOB(group_bytes_max), 200},
+    {KNOB(group_copy_bytes), 200},
+    {KNOB(group_keys_max), 4},
+    {KNOB(group_members_max), 2},
+    {KNOB(held_message_bytes_max), 100},
+    {CAP(held_replies_bytes_max), kMiB, Bounds::kMemory},
+    {KNOB(in_flight_commands_max), 2},
+    {KNOB(kept_read_bytes_max), 16},
+    {KNOB(loaded_scripts_max), 1},
+    {KNOB(member_leaf_buckets_max), 32},
+    {CAP(memory_overdraft_bytes), 512 * kKiB, Bounds::kMemory},
+    {KNOB(move_bytes_max), 2 * kKiB},
+    {KNOB(move_changed_bytes_max), 100},
+    {KNOB(move_changed_max), 1},
+    {KNOB(move_edited_bytes_min), 50},
+    {CAP(move_edits_bytes_max), kKiB, Bounds::kMemory},
+    {KNOB(move_piece_bytes), 100, Bounds::kPiece},
+    {KNOB(move_replies_bytes_max), kKiB},
+    {KNOB(move_slots_max), 1000},
+    {KNOB(replica_command_bytes_max), 256 * kKiB, Bounds::kMemory},
+    {CAP(reply_bytes_max), kMiB, Bounds::kMemory},
+    {KNOB(reply_page_bytes), 16},
+    {CAP(reply_records_bytes_max), kMiB, Bounds::kMemory},
+    {KNOB(run_bytes_max), 100},
+    {KNOB(run_commands_max), 2},
+    {CAP(scratch_bytes_max), 512 * kKiB, Bounds::kMemory},
+    {KNOB(script_memory_bytes_max), kMiB, Bounds::kMemory},
+    {CAP(script_messages_bytes_max), 100},
+    {CAP(script_reply_bytes_max), kMiB, Bounds::kMemory},
+    {KNOB(script_slice_steps), 1},
+    {KNOB(scripts_max), 3},
+    {CAP(script_writes_bytes_max), 4 * kKiB, Bounds::kMemory},
+    {KNOB(slow_reply_bytes_min), 200},
+    {KNOB(slow_reply_piece_bytes), 100, Bounds::kPiece},
+    {KNOB(small_copy_bytes), 50},
+    {KNOB(touched_slots_max), 1},
+    {KNOB(transaction_bytes_max), 4 * kKiB},
+    {KNOB(transaction_commands_max), 4},
+    {KNOB(transaction_reply_bytes_max), 256 * kKiB, Bounds::kMemory},
+    {KNOB(unacknowledged_bytes_max), 100},
+    {KNOB(undo_bytes_max), 16 * kKiB, Bounds::kMemory},
 };
 #undef KNOB
+#undef CAP
+
+// Each knob has random numbers of its own, so that a new one leaves the others as they were. The stream of
+// scripts_max is called kScriptsMax. The seeds in canaries.txt depend on that spelling.
+SimRng rng_of(std::uint64_t seed, const KnobRow& row) {
+  std::string stream = "k";
+  bool begins_word = true;
+  for (const char c : row.name) {
+    if (c != '_') stream += begins_word ? static_cast<char>(std::toupper(c)) : c;
+    begins_word = c == '_';
+  }
+  return SimRng(seed, stream);
+}
 
 }  // namespace
 
-// Each knob has random numbers of its own, so that a new one leaves the others as they were.
 ShrunkKnobs::ShrunkKnobs(std::uint64_t seed, bool has_large_values) {
   for (const KnobRow& row : kKnobs) {
-    SimRng rng(seed, row.name);
+    SimRng rng = rng_of(seed, row);
     const bool goes_by_values = has_large_values && row.bounds != Bounds::kCount;
     if (goes_by_values ? row.bounds == Bounds::kPiece : !rng.one_in(3)) continue;
     shrink(row, rng);
@@ -90,7 +105,7 @@ ShrunkKnobs::ShrunkKnobs(std::uint64_t seed, bool has_large_values) {
 
 ShrunkKnobs::ShrunkKnobs(std::uint64_t seed, std::span<const KnobRow> rows, bool all) {
   for (const KnobRow& row : rows) {
-    SimRng rng(seed, row.name);
+    SimRng rng = rng_of(seed, row);
     if (all || !rng.one_in(4)) shrink(row, rng);
   }
 }

@@ -7,8 +7,9 @@
 #include "dataserver/backup/field_items.h"
 #include "dataserver/backup/value_items.h"
 #include "dataserver/commands/command_events.h"
-#include "dataserver/store/field_deadlines.h"
+#include "dataserver/store/types/hash/field_deadlines.h"
 #include "tests/sim/raft/state_hash.h"
+#include "tests/sim/world/memory_caps.h"
 
 namespace ringhold::sim {
 
@@ -67,7 +68,8 @@ KeyContents key_contents(const Store& store, UnixMs now) {
   return contents;
 }
 
-PlainStore::PlainStore(std::uint64_t value_bytes_max) : store_({.value_bytes_max = value_bytes_max}) {
+PlainStore::PlainStore(std::uint64_t value_bytes_max)
+    : store_({.value_bytes_max = value_bytes_max, .memory_limits = &memory_caps}) {
   store_.select(kScratchDatabase);  // makes the tables of whole databases
 }
 
@@ -89,7 +91,7 @@ ReplyValue PlainStore::execute(const Words& words, Database database, const Sett
                          .clustered = !database.is_whole(),
                          .in_script = setting.in_script};
   run_handler(*row, context);
-  while (store_.free_slice(limits::kFreeSliceEntries)) {
+  while (store_.free_slice(limits::free_slice_entries)) {
   }
   return *decode_reply(bytes.view());
 }

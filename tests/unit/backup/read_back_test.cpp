@@ -8,7 +8,7 @@
 
 #include "dataserver/backup/seen_keys.h"
 #include "dataserver/backup/value_items.h"
-#include "dataserver/store/streams.h"
+#include "dataserver/store/types/stream/streams.h"
 #include "tests/unit/shrunk_limit.h"
 
 namespace ringhold {
@@ -86,7 +86,7 @@ TEST_CASE("read back: short keys in several databases are not taken for each oth
 }
 
 TEST_CASE("read back: a huge value is checked a piece at a time") {
-  const testing::ShrunkLimit bound(limits::kCheckedValueBytesMax, 1);
+  const testing::ShrunkLimit bound(limits::checked_value_bytes_max, 1);
   Restorer check;
   SUBCASE("a hash") {
     const BackupKey hash{.type = ValueType::kHash};

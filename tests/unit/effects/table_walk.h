@@ -16,6 +16,7 @@
 #include "dataserver/scripts/script_engine.h"
 #include "dataserver/store/store.h"
 #include "tests/sim/everything/command_draw.h"
+#include "tests/sim/world/memory_caps.h"
 
 namespace ringhold::table_walk {
 
@@ -131,11 +132,11 @@ class Shard {
     run_handler(*find_command_row(args), context);
   }
   void free_deleted() {
-    while (store.free_slice(limits::kFreeSliceEntries)) {
+    while (store.free_slice(limits::free_slice_entries)) {
     }
   }
 
-  Store store{{.value_bytes_max = limits::kStringBytesMax}};
+  Store store{{.value_bytes_max = limits::kStringBytesMax, .memory_limits = &sim::memory_caps}};
 
  private:
   ScriptEngine scripts_{{.is_full = [] { return false; },

@@ -44,7 +44,7 @@ struct Listing final : rdb::FileVisitor {
       return add(fmt::format(" {}:{}={}", id_text(id), fields[0], fields[1]));
     });
     for (const rdb::Group& group : stream.groups) {
-      add(fmt::format(" {}:{}/{}", group.name, id_text(group.last), group.read));
+      add(fmt::format(" {}:{}/{}", group.name, id_text(group.last), group.entries_read));
       for (const rdb::Pending& one : group.pending) {
         const rdb::Consumer owner =
             one.is_released() ? rdb::Consumer{"released"} : group.consumers[one.consumer];
@@ -58,7 +58,7 @@ struct Listing final : rdb::FileVisitor {
     return true;
   }
   bool document(std::string_view canonical) override { return add(std::string(canonical)); }
-  bool unfit(rdb::Unfit /*reason*/, std::string_view detail) override {
+  bool unsupported_value(rdb::UnsupportedReason /*reason*/, std::string_view detail) override {
     return add(fmt::format(" ({})", detail));
   }
   bool library(std::string_view code) override { return add(fmt::format("library {}\n", code)); }
@@ -294,7 +294,7 @@ TEST_CASE("rdb file: a stream that contradicts itself is an error") {
 
 TEST_CASE("rdb file: what has to be held is held up to a limit, and the next key is read") {
   const std::string next = rdb_key(0, "next", rdb_string("v"));
-  const ShrunkLimit stream_bytes(rdb::kStreamBytesMax, 50);
+  const ShrunkLimit stream_bytes(rdb::stream_bytes_max, 50);
   CHECK(listing_of(rdb_file(rdb_key(15, "s", stream_nodes() + hex("02 07 00 00")) + next)).text ==
         "0 s: (the stream has more than 50 bytes)\n0 next:v.\n");
 }

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "common/resp/reply_parser.h"
-#include "dataserver/store/strings.h"
+#include "dataserver/store/types/string/strings.h"
 #include "tests/unit/replica/two_replicas.h"
 #include "tests/unit/shrunk_limit.h"
 
@@ -43,9 +43,9 @@ struct BoundedShard : TwoReplicas {
   }
 
   const std::string large = std::string(kLarge, 'x');
-  const ShrunkLimit replies{limits::kTransactionReplyBytesMax, 1};
-  const ShrunkLimit overdraft{limits::kMemoryOverdraftBytes, 2 * kLarge};
-  const ShrunkLimit backlog{limits::kFreeBacklogBytes, kLarge};
+  const ShrunkLimit replies{limits::transaction_reply_bytes_max, 1};
+  const ShrunkLimit overdraft{memory_limits.memory_overdraft_bytes, 2 * kLarge};
+  const ShrunkLimit backlog{limits::free_backlog_bytes, kLarge};
 };
 
 TEST_CASE_FIXTURE(BoundedShard, "bounds: a batch ends at --max-memory, at the same command on all replicas") {
@@ -128,7 +128,7 @@ TEST_CASE_FIXTURE(BoundedShard, "bounds: a transaction or script goes beyond --m
     CHECK(got.front().starts_with("-OOM"));
   }
   CHECK(follower->store.live_bytes() > kBound + kLarge);
-  CHECK(follower->store.live_bytes() < leader->memory.ceiling() + 2 * kLarge);
+  CHECK(follower->store.live_bytes() < leader->memory.ceiling(leader->store) + 2 * kLarge);
   CHECK(agree());
 }
 
@@ -204,8 +204,8 @@ TEST_CASE_FIXTURE(BoundedShard,
 
 TEST_CASE_FIXTURE(BoundedShard, "bounds: the replies of a batch do not pile up") {
   SUBCASE("for retries") {
-    const ShrunkLimit kept(limits::kReplyRecordsBytesMax, kLarge);
-    const ShrunkLimit command(limits::kReplicaCommandBytesMax, kValueBytesMax);
+    memory_limits.reply_records_bytes_max = kLarge;
+    const ShrunkLimit command(limits::replica_command_bytes_max, kValueBytesMax);
     stamps = true;
     apply(repeated({"GETEX", "k"}));
     CHECK(follower->shard.records().size() == 40);
@@ -213,7 +213,7 @@ TEST_CASE_FIXTURE(BoundedShard, "bounds: the replies of a batch do not pile up")
     CHECK(agree());
   }
   SUBCASE("for clients, but what is popped is delivered") {
-    const ShrunkLimit held(limits::kHeldRepliesBytesMax, 2 * kLarge);
+    memory_limits.held_replies_bytes_max = 2 * kLarge;
     apply_one({"RPUSH", "l", large});
     std::vector<Words> commands = repeated({"GET", "k"});
     commands.push_back({"LPOP", "l"});
@@ -222,7 +222,7 @@ TEST_CASE_FIXTURE(BoundedShard, "bounds: the replies of a batch do not pile up")
     CHECK(got.back().starts_with("$80000"));
   }
   SUBCASE("also if the pop frees no memory") {
-    const ShrunkLimit held(limits::kHeldRepliesBytesMax, 2 * kLarge);
+    memory_limits.held_replies_bytes_max = 2 * kLarge;
     for (int i = 0; i < 40; ++i) apply_one({"RPUSH", "l", std::string(1000, 'j')});
     std::vector<Words> commands = repeated({"GET", "k"});
     commands.insert(commands.end(), 4, Words{"LPOP", "l"});
@@ -235,7 +235,7 @@ TEST_CASE_FIXTURE(BoundedShard, "bounds: the replies of a batch do not pile up")
 
 TEST_CASE_FIXTURE(BoundedShard,
                   "bounds: a batch ends behind scripts that have written, returned or published much") {
-  const ShrunkLimit command(limits::kReplicaCommandBytesMax, kValueBytesMax);
+  const ShrunkLimit command(limits::replica_command_bytes_max, kValueBytesMax);
   for (const char* text : {"redis.call('SET', 'a', redis.call('GET', 'k'))", "return redis.call('GET', 'k')",
                            "redis.call('PUBLISH', 'c', redis.call('GET', 'k'))"}) {
     CAPTURE(text);
@@ -245,7 +245,7 @@ TEST_CASE_FIXTURE(BoundedShard,
 }
 
 TEST_CASE_FIXTURE(BoundedShard, "bounds: a script cannot publish or write without end") {
-  const ShrunkLimit messages(limits::kScriptMessagesBytesMax, 1000);
+  memory_limits.script_messages_bytes_max = 1000;
   leader->memory = {kBound, {}};
   const Replies got =
       run_ahead({script("for i = 1, 100 do redis.call('PUBLISH', 'c', 'm') end"),
@@ -256,7 +256,7 @@ TEST_CASE_FIXTURE(BoundedShard, "bounds: a script cannot publish or write withou
 }
 
 TEST_CASE_FIXTURE(TwoReplicas, "bounds: a command in the log is applied, however many words it has") {
-  const ShrunkLimit words(limits::kArgumentsMax, 8);
+  const ShrunkLimit words(limits::arguments_max, 8);
   CHECK(apply_one(transaction(std::vector<Words>(20, {"INCR", "k"}))).starts_with("*20"));
   CHECK(follower->get("k") == "20");
 }

@@ -6,6 +6,7 @@
 #include "dataserver/replica/shard_state.h"
 #include "dataserver/replica/transaction_limits.h"
 #include "dataserver/replica/transaction_part.h"
+#include "dataserver/store/memory/evictor.h"
 #include "tests/unit/shrunk_limit.h"
 
 namespace ringhold {
@@ -14,7 +15,7 @@ namespace {
 std::string part_with(const std::vector<std::string_view>& command) {
   BareTransaction commands;
   commands.add(command);
-  return ShareWriter().encode(commands, RespVersion::k2, 1);
+  return TransactionPartWriter().encode(commands, RespVersion::k2, 1);
 }
 
 // Each number is a member's home slot, and the sequence number of its stamp.
@@ -62,7 +63,7 @@ TEST_CASE("locks: time stands still in a locked slot") {
   const StepAnswer grant = shard.lock(1, 1500);
   REQUIRE(grant.verdict == StepVerdict::kDone);
   shard.store.expire_slice(3000, 100);
-  CHECK(shard.store.evict_slice(3000, 0, 100, {EvictionPolicy::kAllKeysLru}) == 0);
+  CHECK(shard.store.evictor().evict_slice(3000, 0, 100, {EvictionPolicy::kAllKeysLru}) == 0);
   CHECK(shard.run({"get", "key"}, 3000) == "$-1\r\n");
   CHECK(shard.increment(1, grant.token, 3000).text == "*1\r\n:42\r\n");
   // It has kept its deadline, instead of becoming a new key that lasts.
@@ -181,8 +182,8 @@ TEST_CASE("locks: each member of a group keeps its stamp, its home slot and its 
 }
 
 TEST_CASE("locks: a group's parts run once and in order, and one large reply costs no other") {
-  const testing::ShrunkLimit page(limits::kReplyPageBytes, 100);
-  const testing::ShrunkLimit room(limits::kPartRepliesBytesMax, 1000);
+  const testing::ShrunkLimit page(limits::reply_page_bytes, 100);
+  const testing::ShrunkLimit room(limits::kept_transaction_replies_bytes_max, 1000);
   LockedShard shard;
   const std::string large(2000, 'v');
   shard.run({"set", "{key}large", large}, 1);
