@@ -95,7 +95,7 @@ def choices(rows, settings):
     bound = " ≥ means that the clients' core was full." if "≥" in text else ""
     return (
         f"{text}\nThese are medians of {settings['rounds']} rounds. A ratio below 1 means that Ringhold needs less CPU time. "
-        f"Both sides sync every SET to disk.\nAll processes of a system share one core.{bound}\n"
+        f"Both sides sync every SET to disk.\nRinghold's processes together have one CPU core, and so have the rival's.{bound}\n"
     )
 
 
