@@ -51,7 +51,7 @@ std::string stream_payload(std::string_view value) {
   rdb::StreamWriter nodes;
   nodes.add(id, std::array<std::string_view, 2>{"m0", value});
   const rdb::Group group{
-      .name = "g0", .last = id, .read = 1, .consumers = {{"c0", 1}}, .pending = {{id, 0, 1, 1}}};
+      .name = "g0", .last = id, .entries_read = 1, .consumers = {{"c0", 1}}, .pending = {{id, 0, 1, 1}}};
   dumps::Writer writer;
   writer.begin(dumps::Type::kStream, 0);
   nodes.finish({.last = id, .max_deleted = {}, .added = 1, .groups = {group}}, writer);
