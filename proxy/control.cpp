@@ -205,8 +205,7 @@ void Control::on_link_pong(PeerLink& link, const PongMessage& pong) {
     server->site->disk_free_bytes = before->disk_free_bytes;
     server->site->disk_size_bytes = before->disk_size_bytes;
   }
-  // Older releases do not say which ping they answer.
-  if (pong.ping == server->awaited_ping || link.peer_level() < kLevelOfNumberedPings) {
+  if (pong.ping == server->awaited_ping) {
     server->awaited_ping = 0;
     server->holds_up_refresh = false;
   }

@@ -46,9 +46,8 @@ control::ShardCandidates Control::candidates_of(const Shard& shard) const {
     if (!is_up || shard.replicas[k] != leader || replica.role != "leader") continue;
     candidates.leader = k;
     candidates.term = replica.term;
-    candidates.is_occupied = server.pong->is_busy || server.link->was_busy_lately() ||
-                             server.pong->site.unlisted_members > 0 ||
-                             server.link->peer_level() < kLevelOfTransfers;
+    candidates.is_occupied =
+        server.pong->is_busy || server.link->was_busy_lately() || server.pong->site.unlisted_members > 0;
   }
   return candidates;
 }
@@ -70,7 +69,6 @@ void Control::spread_leaders() {
   for (const control::LeaderTransfer& transfer :
        leader_plan_.step(world_.clock.turn_time(), std::move(shards))) {
     PeerLink& link = *servers_.at(transfer.from).link;
-    if (link.peer_level() < kLevelOfTransfers) continue;
     log::info("asking {} to hand its leadership to {}", transfer.from.text(), transfer.to.text());
     write_message(link.output(), TransferMessage{transfer.term, transfer.to.text()});
     link.flush();
@@ -128,9 +126,6 @@ void Control::drain(const ClusterChange& change, ChangeDone done) {
   for (const std::string& address : *addresses) {
     PeerLink& link = *servers_.at(*parse_address(address)).link;
     if (!link.up()) continue;
-    if (link.peer_level() < kLevelOfTransfers)
-      return done(Error{fmt::format(
-          "the release of {} cannot be drained; it hands off its leadership when it is stopped", address)});
     write_message(link.output(), DrainMessage{drains});
     link.flush();
   }

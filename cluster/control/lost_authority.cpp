@@ -43,8 +43,6 @@ std::string why_authority_cannot_be_replaced(const Servers& servers, const Topol
           "shard '{}' needs a leader first, since it {}", shard.name,
           &shard == successor ? "is to take the authority's place" : "may know of slots that have moved");
     }
-    if (&shard == successor && leader->level < kLevelOfLostAuthority)
-      return fmt::format("the release of {} cannot take the authority's place: upgrade it", address.text());
   }
   return {};
 }

@@ -86,9 +86,6 @@ std::string who_cannot_move_keys(const Servers& servers, const Topology& running
                                  const std::vector<ShardSpec>& next, MonoTime now) {
   std::map<Id128, ReleaseLevel> log_levels;
   for (const auto& [address, server] : servers) {
-    if (server.is_up && server.level < kLevelOfMoves) {
-      return fmt::format("the release of {} cannot move slots with their keys: upgrade it", address.text());
-    }
     if (!server.held) continue;
     ReleaseLevel& level = log_levels[server.held->shard];
     level = std::max(level, server.held->log_level);
@@ -105,9 +102,7 @@ std::string who_cannot_move_keys(const Servers& servers, const Topology& running
 }
 
 bool know_databases(const Servers& servers) {
-  return std::all_of(servers.begin(), servers.end(), [](const auto& item) {
-    return item.second.is_up && item.second.level >= kLevelOfDatabases;
-  });
+  return std::ranges::all_of(servers, [](const auto& item) { return item.second.is_up; });
 }
 
 bool know_revisions(const Servers& servers, const Topology* running) {

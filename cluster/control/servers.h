@@ -66,12 +66,12 @@ bool is_replica_of(const ServerFacts& server, const Shard& shard);
 
 // An error if `next` moves keys of durable shards to caches, which is never possible; else an empty text.
 std::string caches_that_get_keys(const Servers& servers, const Topology& next);
-// Which server or shard does not support moving slots with their keys, or has not reported it yet, as a
-// sentence; empty if all do. Shards that `next` removes and that have been down for kTakeoverAfter are
-// ignored.
+// Returns a sentence that names a shard whose log has not yet reported the level at which slots move with their
+// keys, or an empty string if there is none. A shard is ignored if `next` removes it and it has been down for
+// kTakeoverAfter.
 std::string who_cannot_move_keys(const Servers& servers, const Topology& running,
                                  const std::vector<ShardSpec>& next, MonoTime now);
-// Whether all servers are up and support whole databases.
+// Returns true if all servers are up, and so have shown that they support whole databases.
 bool know_databases(const Servers& servers);
 // Whether all servers that are up support revisions, and all replicas of `running`, which may be null.
 bool know_revisions(const Servers& servers, const Topology* running);

@@ -140,14 +140,14 @@ struct InviteMessage {
   std::string address;  // where the sender accepts links
 };
 
-// Asks the leader of that term to hand the leadership to another replica. From kLevelOfTransfers on.
+// Asks the leader of that term to hand the leadership to another replica.
 struct TransferMessage {
   std::uint64_t term = 0;
   std::string address;
 };
 
 // Marks the server as one that should not lead, until it restarts; or takes the mark away. It only reports
-// the mark, and proxies move the leaders. From kLevelOfTransfers on.
+// the mark, and proxies move the leaders.
 struct DrainMessage {
   bool is_draining = true;
 };
@@ -188,7 +188,7 @@ std::string busy_frame();
 
 struct PingMessage {
   TopologyVersion version;
-  std::uint64_t number = 0;  // comes back in the Pong, from kLevelOfNumberedPings on; 0: none
+  std::uint64_t number = 0;  // The Pong repeats this number. It is 0 if the ping has none.
 };
 
 // Counters of what happened to keys since the server's start.
@@ -347,7 +347,7 @@ struct CommandMessage {
   // For how long the client has waited already, in ms; from kLevelOfWaiting on.
   std::uint64_t waited = 0;
   StampSharing sharing = StampSharing::kNone;  // from kLevelOfSharedStamps on
-  std::uint8_t tracking = 0;                   // TrackingFlags; from kLevelOfTracking on
+  std::uint8_t tracking = 0;                   // The bits are TrackingFlags.
   // Only with a database for tenants: the one that the sender takes to be its owner.
   TenantId tenant = kNoTenant;
   // The number of the client's series (cluster/upstream/README.md#late-commands), or 0; from kLevelOfSeries

@@ -6,9 +6,6 @@ namespace ringhold {
 
 namespace {
 
-// From this level on, a server that advertises a host name says so in its Welcome.
-constexpr ReleaseLevel kLevelOfAdvertisedNames = 9;
-
 Error another_server(std::string_view which) {
   return Error{fmt::format("another server answers there, which {}: check DNS and --advertise", which)};
 }
@@ -27,8 +24,8 @@ Result<void> check_server(const Address& wanted, const WelcomeMessage& server, c
     if (*advertised == wanted) return {};
     return another_server("advertises " + advertised->text());
   }
-  if (wanted.is_named() && server.level >= kLevelOfAdvertisedNames)
-    return another_server("advertises an IP address");
+  // Every release sends the address that it advertises if that has a host name.
+  if (wanted.is_named()) return another_server("advertises an IP address");
   // The right server with the wrong data reports no shard, once it has the topology that lists it. So a
   // different shard means a different server.
   if (topology == nullptr || topology->version != server.version || server.leadership.shard.is_none())

@@ -79,10 +79,8 @@ void LeaderClient::send_if_leader(PeerLink& link) {
   const std::string payload = request_.payload();
   message.payload = payload;
   link.show_topology();  // The leader needs the topology to judge the request.
-  if (link.peer_level() >= kLevelOfScripts) {
-    for (const ScriptText& script : scripts_)
-      write_message(link.output(), ScriptMessage{script.text, script.is_loaded, script.tenant});
-  }
+  for (const ScriptText& script : scripts_)
+    write_message(link.output(), ScriptMessage{script.text, script.is_loaded, script.tenant});
   write_message(link.output(), message);
   link.flush();
 }

@@ -281,6 +281,7 @@ Result<void> PeerLink::handle(const Frame& frame) {
 Result<void> PeerLink::handle_welcome(std::string_view body) {
   WelcomeMessage welcome;
   if (!read_message(body, welcome)) return Error{"bad welcome"};
+  if (welcome.level < kOldestPeerLevel) return Error{fmt::format("it {}", kPeerIsTooOld)};
   if (!topology_.compatible(welcome.cluster)) {
     return Error{fmt::format("it belongs to cluster {}, this process to cluster {}", welcome.cluster.hex(),
                              topology_.cluster().hex())};

@@ -8,6 +8,7 @@
 #include "cluster/upstream/lagging_shards.h"
 #include "cluster/upstream/limits.h"
 #include "cluster/upstream/script_texts.h"
+#include "cluster/upstream/sender.h"
 #include "common/base/bug.h"
 #include "common/base/check.h"
 #include "common/base/text.h"
@@ -24,27 +25,20 @@ namespace {
 constexpr std::uint64_t kKeptByNobody = 0;
 constexpr std::uint64_t kKeptByLog = 1;
 
-// Returns null if the server understands the request. A chain may be retried after its slots have moved to a
+// Returns null if the server can execute the request. A chain may be retried after its slots have moved to a
 // cache, or to an older release.
 const char* why_too_old(const PeerLink& link, const UpstreamRequest& request) {
-  const ReleaseLevel level = link.peer_level();
-  if (request.attempt.chain != StampSharing::kNone &&
-      (level < kLevelOfKeptReads || link.leadership().term == 0))
-    return "it cannot tell what this command has read before";
-  if (request.context.tracking != 0 && level < kLevelOfTracking)
-    return "its release does not support CLIENT TRACKING: upgrade it";
-  if (request.context.database.is_whole() && level < kLevelOfDatabases)
-    return "its release supports only database 0: upgrade it";
-  return nullptr;
+  const bool keeps_reads = link.peer_level() >= kLevelOfKeptReads && link.leadership().term != 0;
+  if (request.attempt.chain == StampSharing::kNone || keeps_reads) return nullptr;
+  return "it cannot tell what this command has read before";
 }
 
-// To an older release, a shared stamp is a plain one. Caches take only those of flushes, to clear a slot
-// once.
-void share_stamp(const UpstreamRequest& request, ReleaseLevel level, CommandMessage& message) {
+// A cache takes a shared stamp only from a flush, so that it clears each slot once.
+void share_stamp(const UpstreamRequest& request, CommandMessage& message) {
   const Stamp& stamp = request.stamp;
-  if (level >= kLevelOfSharedStamps) message.sharing = stamp.sharing;
+  message.sharing = stamp.sharing;
   if (message.term > 0 || stamp.sharing != StampSharing::kNumbered) return;
-  message.session = level >= kLevelOfSharedStamps ? stamp.session : 0;
+  message.session = stamp.session;
   message.sequence = stamp.sequence;
   message.acknowledged_below = stamp.acknowledged_below;
 }
@@ -438,14 +432,14 @@ void ShardUpstream::write(Lane& lane, UpstreamRequest& request) {
   if (request.may_wait() && !request.row->is_read_only()) [[unlikely]]
     stamp_take(lane, request, message);
   if (request.stamp.sharing != StampSharing::kNone) [[unlikely]]
-    share_stamp(request, lane.link->peer_level(), message);
+    share_stamp(request, message);
   message.arguments = request.arguments.view();
   message.database = broken("database-lost-on-retry") && request.delivery.retries > 0
                          ? Database()
                          : request.context.database;
   message.tenant = request.origin.tenant;
   message.waited = request.delivery.queued_ms;
-  if (request.may_wait() && lane.link->peer_level() >= kLevelOfWaiting && !broken("wait-begins-anew")) {
+  if (request.may_wait() && !broken("wait-begins-anew")) {
     const auto waited = world_.clock.turn_time() - request.delivery.began_at;
     message.waited =
         static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::milliseconds>(waited).count());
@@ -464,7 +458,7 @@ void ShardUpstream::write(Lane& lane, UpstreamRequest& request) {
   // Commands that join it get its deadline, so it must be as new as they are.
   const bool may_grow = std::exchange(request.may_begin_run, false) &&
                         request.delivery.began_at == request.attempt.sent_at &&
-                        lane.link->peer_level() >= kLevelOfRuns && out.generation() == generation;
+                        out.generation() == generation;
   lane.last_frame = may_grow ? OpenFrame(out, start) : OpenFrame();
   lane.needs_stamps = message.term > 0;
 }
@@ -493,9 +487,7 @@ void ShardUpstream::stamp_take(const Lane& lane, UpstreamRequest& request, Comma
 
 // The server may have been restarted since a client has sent them.
 void ShardUpstream::tell_scripts(Lane& lane, const UpstreamRequest& request) const {
-  if (options_.scripts == nullptr || request.names_unknown_script ||
-      lane.link->peer_level() < kLevelOfScripts)
-    return;
+  if (options_.scripts == nullptr || request.names_unknown_script) return;
   if (const auto now = options_.scripts->generation(); std::exchange(lane.scripts_generation, now) != now)
     lane.scripts.clear();
   const std::vector<std::string_view> args = sink_arguments(request.arguments.view());
@@ -552,7 +544,7 @@ void ShardUpstream::end_wait(const UpstreamRequest& request) {
 }
 
 void ShardUpstream::end_wait(const Lane& lane, std::uint64_t number) {
-  if (!lane.link->up() || lane.link->peer_level() < kLevelOfWaiting) return;
+  if (!lane.link->up()) return;
   write_message(lane.link->output(), EndWaitMessage{number});
   lane.link->flush();
 }

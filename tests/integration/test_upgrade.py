@@ -118,30 +118,6 @@ def an_older_proxy_does_not_spread_leaders_out_of_their_zone():
 
 
 @case(timeout=2400, full_only=True)
-def slots_move_once_all_servers_know_how():
-    """An edit that takes slots waits, and says for whom; it is made by itself when the last server has been upgraded."""
-    previous = previous_programs(BEFORE_MOVES)
-    made = ReplicatedCluster(1, 2, spare_shards=1)
-    with with_programs(made, previous, made.servers.values()) as cluster:
-        pairs = cluster.fill(5000)
-        with Counting(cluster.proxy, may_fail=True) as load:
-            cluster.listed = ["a1", "b1", "c1"]
-            cluster.write(cluster.entries(*cluster.listed))
-            for server in cluster.servers.values():
-                eventually(lambda: "upgrade it" in cluster.status()["pending"]["note"], "the edit waits for an upgrade", 10, 0.1)
-                assert not cluster.status()["pending"]["error"]
-                assert cluster.slots() == {"a": 8192, "b": 8192}
-                server.stop()
-                server.command[0] = str(workspace.DATASERVER)
-                server.start()
-            eventually(lambda: sorted(cluster.slots().values()) == [5461, 5461, 5462], "the slots have moved", 30, 0.1)
-            load.flows()
-        load.check(cluster.proxy)
-        with cluster.proxy.redis() as client:
-            assert client.mget(list(pairs)) == list(pairs.values())
-
-
-@case(timeout=2400, full_only=True)
 def a_version_before_the_first_release_is_refused_but_its_data_opens():
     made = ReplicatedCluster()
     nodes = [*made.servers.values(), made.proxy]
@@ -205,18 +181,6 @@ def a_wait_on_many_keys_goes_on_at_an_older_leader():
         newer.stop()
         assert client.command("RPUSH", keys[2], "job") == 1
         assert waiter.reply() == [keys[2].encode(), b"job"]
-
-
-@case(timeout=2400, full_only=True)
-def users_are_refused_until_every_server_can_check_them():
-    made = ReplicatedCluster(1, 2)
-    with with_programs(made, previous_programs(BEFORE_MOVES), [made["b1"]]) as cluster, cluster.proxy.connect("admin") as admin:
-        assert "upgrade" in str(reply := admin.command("ACL", "SETUSER", "shop", "on")), reply
-        assert admin.command("ACL", "USERS") == [b"default"]
-        cluster["b1"].stop()
-        cluster["b1"].command[0] = str(workspace.DATASERVER)
-        cluster["b1"].start()
-        eventually(lambda: admin.command("ACL", "SETUSER", "shop", "on") == "OK", "the user is taken", 30)
 
 
 class MixedPipelines(threading.Thread):

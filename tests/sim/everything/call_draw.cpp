@@ -131,7 +131,6 @@ void CallDraw::use_group(const KeyGroup& group) {
 bool CallDraw::suits(const CommandRow& row, Inside inside) const {
   const bool is_in_script = inside == Inside::kScript || inside == Inside::kReadOnlyScript;
   if (is_in_script && row.has(kNoScript)) return false;
-  if (!options_.writes_sets && row.group == CommandGroup::kSet && row.is_write()) return false;
   if (inside == Inside::kReadOnlyScript && !row.is_read_only()) return false;
   // As in Redis, DBSIZE counts expired keys until they are removed, which each replica does in its own time.
   const bool differs_by_replica =

@@ -34,7 +34,6 @@ class CallDraw {
     std::uint64_t seed = 0;
     std::uint64_t large_bytes = 0;  // see VocabularyOptions
     bool reads_layout_in_transactions = true;
-    bool writes_sets = true;   // below kLevelOfOneOrder, that depends on the layout
     bool is_untagged = false;  // the keys of a group are in many slots
   };
 

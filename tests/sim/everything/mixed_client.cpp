@@ -141,16 +141,12 @@ bool MixedClient::report(std::span<const Call> calls, const std::optional<Replie
       continue;
     }
     const ReplyValue& reply = (*replies)[i];
-    // Exempt by docs/client-caching.md: "During an upgrade, tracked reads get CLUSTERDOWN"
-    const bool needs_upgrade =
-        load_.has_older_servers && reply.text.find("does not support CLIENT TRACKING") != std::string::npos;
     // Exempt by docs/errors.md: "A reply above 16 MB is not kept for that"
     const auto was_too_large = [&] {
       return is_uncertain(reply) &&
              load_.oracle.measure_lost_reply(calls[i]) > ReplyRecords::reply_kept_max();
     };
-    if (load_.must_be_available && is_at_proxy_ && is_unavailable(reply) && !needs_upgrade &&
-        !was_too_large())
+    if (load_.must_be_available && is_at_proxy_ && is_unavailable(reply) && !was_too_large())
       load_.complain(
           fmt::format("'{}' got {} though nothing has failed", calls[i].text(), describe_reply(reply)));
     // Exempt by docs/errors.md: "all keys of a command must be in the same slot."

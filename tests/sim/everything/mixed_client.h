@@ -29,7 +29,6 @@ struct MixedLoad {
   std::uint64_t exclusive_percent = 0;
   std::int64_t think_us_max = 0;
   bool must_be_available = false;  // nothing goes wrong: a client of a proxy gets no CLUSTERDOWN or UNCERTAIN
-  bool has_older_servers = false;  // they refuse tracked reads all the same
   bool has_caches = false;         // a proxy sends a waiting command to them again if its connection breaks
   bool is_over = false;            // clients begin nothing more
   std::function<std::uint64_t()> elements_in_doubt;  // as all processes have counted them so far

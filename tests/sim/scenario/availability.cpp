@@ -11,6 +11,8 @@ namespace {
 
 // A slot that changes hands troubles its requests for as long as it takes to be sent again.
 constexpr auto kMoveAftermath = std::chrono::milliseconds(200);
+// How long a topology may take on a link that delivers a few bytes at a time.
+constexpr auto kTopologyDelay = std::chrono::milliseconds(200);
 
 class Checker {
  public:
@@ -22,7 +24,7 @@ class Checker {
     for (const RequestRecord& request : run_.requests) {
       if (request.given_up || request.returned == MonoTime::max()) continue;
       const bool failed = request.lost || !request.error.empty();
-      const bool slow = !request.dozed && request.returned - request.sent > rules_.slow;
+      const bool slow = !request.dozed && is_slow(request);
       if (!failed && !slow) continue;
       const bool redirected = request.error.starts_with("MOVED") || request.error.starts_with("CROSSSLOT");
       if (request.cluster_aware && redirected) continue;
@@ -33,6 +35,13 @@ class Checker {
   }
 
  private:
+  // Each hand-over makes a topology of 32 KB, which goes ahead of the replies on a link.
+  bool is_slow(const RequestRecord& request) const {
+    const auto took = request.returned - request.sent;
+    return took > rules_.slow &&
+           took > rules_.slow + kTopologyDelay * ownership_.topologies_made(request.sent, request.returned);
+  }
+
   // Replies come in order: a slow one may have waited for another one of its connection.
   bool excused(const RequestRecord& request, bool slow) const {
     if (excused(request)) return true;

@@ -170,9 +170,6 @@ void SimCluster::start(SimServer& server) {
         options.zone = server.zone;
         options.leader_zones = server.leader_zones;
         if (plan_.shares_machines()) options.machine = server.machine;
-      } else if (!plan_.moves_slots) {
-        // Caches of earlier releases lose the keys of slots that move, which these histories allow for.
-        options.level = kFirstLevel;
       }
       if (proxy != nullptr) {
         server.local = std::make_unique<LocalNetwork>(loop.world());

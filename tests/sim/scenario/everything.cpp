@@ -55,9 +55,8 @@ Everything::Everything(SimWorld& world, SimCluster& cluster, const FileEditor& e
               {has_no_certain_keys(plan),
                plan.replicas > 0 ? limits::replica_command_bytes_max : limits::kValueBytesMax,
                plan.first_level < kOwnLevel}),
-      load_({plan.seed, plan.large_bytes, plan.keeps_layout_replies, plan.first_level >= kLevelOfOneOrder,
-             plan.is_untagged},
-            oracle_, first_complaint_to(world)) {
+      load_({plan.seed, plan.large_bytes, plan.keeps_layout_replies, plan.is_untagged}, oracle_,
+            first_complaint_to(world)) {
   books_.complain = first_complaint_to(world);
   // Half of the crowds of make_across_plan: a failover then leaves many LOCKs waiting for one slot.
   books_.is_one_line = plan.has_only_failovers && plan.seed % 64 == 30;
@@ -71,7 +70,6 @@ Everything::Everything(SimWorld& world, SimCluster& cluster, const FileEditor& e
       count += server.program ? server.program->lost_elements() : 0;
     return count;
   };
-  load_.has_older_servers = plan.first_level < kLevelOfTracking;
   load_.must_be_available = (plan.faults.total() == 0 || plan.has_only_failovers) && !plan.faults.at_edits &&
                             plan.large_bytes == 0 && !LongCommands::are_drawn(plan);
   cluster_.check_turn = [this](SimServer& server) { check_memory(server); };

@@ -32,6 +32,7 @@ void OwnershipLog::observe_server(const std::string& server, const TopologyPtr& 
   if (s.topology == topology) return;
   check_version(server, s.topology, topology);
   s.topology = topology;
+  if (topology != nullptr) first_seen_.emplace(topology->version, world_.now());
   end_ignorance(server);
   note_beliefs(server, topology);
   update(server,
@@ -54,15 +55,20 @@ void OwnershipLog::end_ignorance(const std::string& server) {
 
 void OwnershipLog::note_beliefs(const std::string& who, const TopologyPtr& topology) {
   for (auto& [slot, changes] : changes_) {
-    std::string owner;
-    if (topology != nullptr) {
-      const Address& address = topology->owner(slot).replicas.front();
+    std::set<std::string> needed;
+    const auto add = [&](const Shard& shard) {
       for (const auto& [name, server] : servers_) {
-        if (server.address == address) owner = name;
+        if (server.address == shard.replicas.front()) needed.insert(name);
       }
+    };
+    if (topology != nullptr) add(topology->owner(slot));
+    // The commands on a slot wait during its hand-over, which needs the next owner and the authority.
+    if (topology != nullptr && &topology->wanted_owner(slot) != &topology->owner(slot)) {
+      add(topology->wanted_owner(slot));
+      add(*topology->find_shard(topology->authority));
     }
     auto& list = beliefs_[slot][who];
-    if (list.empty() || list.back().owner != owner) list.push_back({world_.now(), owner});
+    if (list.empty() || list.back().servers != needed) list.push_back({world_.now(), std::move(needed)});
   }
 }
 
@@ -74,10 +80,15 @@ std::set<std::string> OwnershipLog::believed_owners(const std::string& key, Mono
   for (const auto& [who, list] : found->second) {
     for (std::size_t i = 0; i < list.size(); ++i) {
       const MonoTime until = i + 1 < list.size() ? list[i + 1].time : MonoTime::max();
-      if (list[i].time <= to && until >= from && !list[i].owner.empty()) all.insert(list[i].owner);
+      if (list[i].time <= to && until >= from) all.insert(list[i].servers.begin(), list[i].servers.end());
     }
   }
   return all;
+}
+
+std::int64_t OwnershipLog::topologies_made(MonoTime from, MonoTime to) const {
+  return std::ranges::count_if(first_seen_,
+                               [&](const auto& seen) { return seen.second >= from && seen.second <= to; });
 }
 
 bool OwnershipLog::was_ignorant(const std::string& server, MonoTime from, MonoTime to) const {
@@ -123,16 +134,22 @@ void OwnershipLog::update(const std::string& name, const std::string& what) {
 std::vector<Disturbance> OwnershipLog::disturbances(const std::string& key) const {
   std::vector<Disturbance> list;
   std::map<std::string, MonoTime> owner_since;
+  // All servers that have owned the slot since the last disturbance ended.
+  std::set<std::string> involved;
   for (const Change& change : changes_.at(slot_of(key))) {
     std::erase_if(owner_since, [&](const auto& entry) { return !change.owners.contains(entry.first); });
     for (const std::string& owner : change.owners) owner_since.emplace(owner, change.time);
-    // Each change disturbs; one that leaves a single owner ends what is going on.
+    involved.insert(change.owners.begin(), change.owners.end());
+    // Every change is a disturbance, which ends when the slot has a single owner again.
     if (list.empty() || list.back().end != MonoTime::max())
       list.push_back({change.time, MonoTime::max(), false, change.what});
     if (change.owners.size() != 1) continue;
     Disturbance& last = list.back();
     last.end = change.time;
-    last.leaves_nil = owner_since.begin()->second >= last.begin;
+    // A cache that has restarted has lost the key. A slot that came from another cache may have brought it.
+    const bool has_moved = list.size() > 1 && involved.size() > 1;
+    last.leaves_nil = owner_since.begin()->second >= last.begin && !has_moved;
+    involved = change.owners;
   }
   return list;
 }

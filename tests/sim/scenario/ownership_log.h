@@ -3,7 +3,7 @@
 // A data server runs a command only on a slot that it owns by the topology that it holds, and a slot that it
 // does not own is empty there. So the set of servers that own a slot says when a key's history is undisturbed
 // (one owner, the same all the time), and what the key holds when it has settled again (nil, if the owner has
-// just got the slot). It also checks that the version that a process holds never goes back in its life.
+// just restarted). It also checks that the version that a process holds never goes back in its life.
 #pragma once
 
 #include <cstdint>
@@ -32,12 +32,15 @@ class OwnershipLog {
 
   // When the slot of `key` had no single, settled owner, and what it holds after that.
   std::vector<Disturbance> disturbances(const std::string& key) const;
-  // The servers to which the slot of `key` belonged at some time between the two, in the eyes of any process.
+  // Returns the servers that the slot of `key` needed at some time between the two, in the eyes of any process.
+  // These are its owner and, while the slot moves, its next owner and the authority.
   std::set<std::string> believed_owners(const std::string& key, MonoTime from, MonoTime to) const;
   // Whether `server` was alive without a topology at some time between the two.
   bool was_ignorant(const std::string& server, MonoTime from, MonoTime to) const;
   // The servers that owned the slot of `key`, by their own topology, at some time between the two.
   std::set<std::string> owners(const std::string& key, MonoTime from, MonoTime to) const;
+  // Returns how many topologies were first seen at a data server between the two times.
+  std::int64_t topologies_made(MonoTime from, MonoTime to) const;
 
  private:
   struct Server {
@@ -52,10 +55,10 @@ class OwnershipLog {
     std::string what;
   };
 
-  // From `time` on, a process believes that a server owns a slot; empty: it believes nothing.
+  // From `time` on, a process believes that a slot needs these servers. Without a topology there are none.
   struct Belief {
     MonoTime time;
-    std::string owner;
+    std::set<std::string> servers;
   };
   struct Ignorance {
     MonoTime begin;
@@ -68,6 +71,7 @@ class OwnershipLog {
   void update(const std::string& name, const std::string& what);
 
   SimWorld& world_;
+  std::map<TopologyVersion, MonoTime> first_seen_;
   std::map<std::string, Server> servers_;
   std::map<std::string, std::pair<std::uint32_t, TopologyPtr>> proxies_;  // by loop
   std::map<Slot, std::map<std::string, std::vector<Belief>>> beliefs_;    // by process

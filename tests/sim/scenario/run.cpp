@@ -235,7 +235,6 @@ class Run {
     traffic_->stop();
   }
 
-  // Caches that never move slots stand for the first release.
   bool has_calm_stretch() const {
     return !traffic_ && plan_.proxies > 0 && (plan_.replicas > 0 || plan_.moves_slots) && plan_.seed % 4 == 2;
   }

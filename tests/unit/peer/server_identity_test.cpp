@@ -14,7 +14,7 @@ TEST_CASE("server identity: a server is known by the address that it advertises"
   WelcomeMessage server{.leadership = {3, "db-2:9443"}, .address = "db-1:9443"};
   SUBCASE("a replica") {}
   SUBCASE("a cache of the first release") {
-    server = {.leadership = {0, "db-1:9443"}, .level = kFirstLevel};
+    server = {.leadership = {0, "db-1:9443"}, .level = kOldestPeerLevel};
   }
   CHECK(is_server_for("db-1", server));
   CHECK_FALSE(is_server_for("db-2", server));
@@ -30,9 +30,8 @@ TEST_CASE("server identity: a replica that tells no address is known by its shar
   topology.shards.resize(1);
   topology.shards[0].id = {1, 1};
   topology.shards[0].replicas = {{"db-1", 9443}, {"10.0.0.1", 9443}};
-  WelcomeMessage server{.version = topology.version, .leadership = {3, "", {1, 1}}, .level = 8};
-  CHECK(is_server_for("db-1", server, &topology));
-  server.level = 14;  // which would tell a name
+  WelcomeMessage server{.version = topology.version, .leadership = {3, "", {1, 1}}, .level = 14};
+  // Such a release would have sent a host name.
   CHECK_FALSE(is_server_for("db-1", server, &topology));
   CHECK(is_server_for("10.0.0.1", server, &topology));
   server.leadership.shard = {2, 2};

@@ -134,7 +134,7 @@ TEST_CASE("regression: a dead authority that the file no longer lists is taken o
   w.listed.back().weight = 2;
   w.save();
   CHECK(w.agrees_within(seconds(2)));
-  CHECK(w.topology()->version.text() == "2.3");
+  CHECK(w.topology()->version.text() == "2.4");
   CHECK(w.sim.violations().empty());
 }
 
@@ -150,7 +150,7 @@ TEST_CASE("regression: an edit that keeps a dead authority waits for it") {
   CHECK(w.agrees_within(seconds(2)));
   CHECK(w.topology()->authority == "d0");
   // A cache that was restarted does not know what it had decided.
-  CHECK(w.topology()->version.text() == "2.2");
+  CHECK(w.topology()->version.text() == "2.4");
 }
 
 TEST_CASE("regression: a living authority is asked, never taken over, though the edit removes it") {
@@ -170,7 +170,7 @@ TEST_CASE("regression: a living authority is asked, never taken over, though the
     w.sim.fabric().refuse(*w.server(0).process, false);
   }
   CHECK(w.agrees_within(seconds(2)));
-  CHECK(w.topology()->version.text() == "1.2");
+  CHECK(w.topology()->version.text() == "1.4");
   CHECK(w.topology()->authority == "d1");
 }
 

@@ -14,7 +14,7 @@ namespace {
 
 constexpr int kKeys = 200;
 
-// Three servers with backups and a proxy, at topology 2.3 (there was a restart before): the third was taken
+// Three servers with backups and a proxy, at topology 2.7 (there was a restart before): the third was taken
 // out, and came back, so that its slots are not those that a new cluster would give it.
 struct Restarted : ClusterWorld {
   Restarted() : ClusterWorld(3, 1, /*backups=*/true) {
@@ -27,7 +27,7 @@ struct Restarted : ClusterWorld {
     save();
     REQUIRE(agrees_within(seconds(1)));
     arrived_at = topology();
-    REQUIRE(arrived_at->version.text() == "2.3");
+    REQUIRE(arrived_at->version.text() == "2.7");
     RespClient& client = connect();
     for (int i = 0; i < kKeys; ++i) {
       REQUIRE(ask(client, {"SET", fmt::format("key:{}", i), std::to_string(i)}) == "+OK\r\n");
@@ -110,7 +110,7 @@ TEST_CASE("restart: the whole cluster goes on with the topology that it had arri
   w.listed.back().weight = 2;
   w.save();
   CHECK(w.agrees_within(seconds(2)));
-  CHECK(w.topology()->version.text() == "3.4");
+  CHECK(w.topology()->version.text() == "3.10");
   CHECK(w.sim.violations().empty());
 }
 

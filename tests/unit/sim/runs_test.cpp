@@ -3,19 +3,17 @@
 
 namespace ringhold::sim {
 
-TEST_CASE("runs: the commands of a turn share a frame, unless the shard is of an older release") {
-  for (const bool is_old : {false, true}) {
-    RunWorld w(/*is_durable=*/false, is_old ? kLevelOfRuns - 1 : kLevelOfRuns);
-    w.send({{"SET", "k", "a"}, {"GET", "b"}, {"LPUSH", "l", "c"}});
-    CHECK(w.received() == "abc");
-    CHECK(w.shard().command_frames == (is_old ? 3U : 1U));
-    CHECK(w.router->report().shards["a"].in_flight == 3);
-    for (const std::size_t which : {1U, 2U, 1U, 0U}) w.answer(which);
-    CHECK(w.replies.text[0] + w.replies.text[1] + w.replies.text[2] == "+a\r\n+b\r\n+c\r\n");
-    CHECK(w.client->idle());
-    CHECK(w.client->backlog().argument_bytes == 0);
-    CHECK(w.router->report().totals.requests == 3);
-  }
+TEST_CASE("runs: the commands of a turn share a frame") {
+  RunWorld w(/*is_durable=*/false);
+  w.send({{"SET", "k", "a"}, {"GET", "b"}, {"LPUSH", "l", "c"}});
+  CHECK(w.received() == "abc");
+  CHECK(w.shard().command_frames == 1);
+  CHECK(w.router->report().shards["a"].in_flight == 3);
+  for (const std::size_t which : {1U, 2U, 1U, 0U}) w.answer(which);
+  CHECK(w.replies.text[0] + w.replies.text[1] + w.replies.text[2] == "+a\r\n+b\r\n+c\r\n");
+  CHECK(w.client->idle());
+  CHECK(w.client->backlog().argument_bytes == 0);
+  CHECK(w.router->report().totals.requests == 3);
 }
 
 TEST_CASE("runs: a run ends at its limits") {
@@ -68,15 +66,21 @@ TEST_CASE("runs: a command for all shards, and a message, wait for a write insid
 }
 
 TEST_CASE("runs: a command that is held behind a run does not time out before it") {
-  const auto replies_at = [](ReleaseLevel level) {
-    RunWorld w(/*is_durable=*/true, level);
-    w.send({{"GET", "k"}, {"GET", "k"}, {"SET", "k", "v"}});
-    w.pass(seconds(3));
-    CHECK(w.replies.text.size() == 2);  // its own time has begun when it was sent
-    w.pass(seconds(2));
-    return w.replies.text.at(2);
-  };
-  CHECK(replies_at(kLevelOfRuns) == replies_at(kLevelOfRuns - 1));
+  RunWorld w(/*is_durable=*/true);
+  w.send({{"GET", "k"}, {"GET", "k"}, {"SET", "k", "v"}});
+  w.pass(seconds(3));
+  CHECK(w.replies.text.size() == 2);  // The deadline of the SET began only when it was sent.
+  w.pass(seconds(2));
+  CHECK(w.replies.text.at(2).starts_with("-UNCERTAIN"));
+}
+
+TEST_CASE("runs: nothing is sent to a server that is older than the first release") {
+  RunWorld w(/*is_durable=*/false, kOldestPeerLevel - 1);
+  w.send({{"SET", "k", "v"}});
+  w.pass(seconds(3));
+  CHECK(w.received().empty());
+  CHECK(w.replies.text.at(0).starts_with("-CLUSTERDOWN"));
+  CHECK(w.replies.text.at(0).find(kPeerIsTooOld) != std::string::npos);
 }
 
 TEST_CASE("runs: each command ends as it would by itself") {

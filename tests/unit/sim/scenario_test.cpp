@@ -40,9 +40,7 @@ struct Log {
   OwnershipLog log{world, {"k"}};
 };
 
-TEST_CASE(
-    "a slot that moves disturbs its keys from the first change to the settled owner, who begins with "
-    "nothing") {
+TEST_CASE("a slot that moves disturbs its keys from the first change to the settled owner") {
   Log l;
   l.log.observe_server("a", topology(1, 0));
   l.log.observe_server("b", topology(1, 0));
@@ -57,7 +55,7 @@ TEST_CASE(
   REQUIRE(list.size() == 2);
   CHECK(list[1].begin == begin);
   CHECK(list[1].end == l.world.now());
-  CHECK(list[1].leaves_nil);
+  CHECK_FALSE(list[1].leaves_nil);  // The key may have moved with its slot.
   CHECK(l.log.owners("k", begin, l.world.now()) == std::set<std::string>{"a", "b"});
 }
 

@@ -21,7 +21,6 @@ struct ScriptWorld : ClusterWorld {
   static Plan plan_of(std::uint32_t replicas, ReleaseLevel level) {
     Plan plan{.servers = 2, .replicas = replicas, .spares = 0};
     plan.first_level = level;
-    plan.moves_slots = true;  // else caches are of the first level
     return plan;
   }
 

@@ -56,19 +56,16 @@ TEST_CASE("upgrade: one-redis is placed when the last replica can read that, and
   CHECK(w.sim.violations().empty());
 }
 
-TEST_CASE("upgrade: deadlines of fields move only to a shard that knows them") {
-  ClusterWorld w(Plan{.servers = 2,
-                      .replicas = 1,
-                      .spares = 0,
-                      .moves_slots = true,
-                      .first_level = kLevelOfFieldDeadlines - 1});
+TEST_CASE("upgrade: documents move only to a shard that knows them") {
+  ClusterWorld w(
+      Plan{.servers = 2, .replicas = 1, .spares = 0, .moves_slots = true, .first_level = kLevelOfJson - 1});
   REQUIRE(is_complete_within(w, seconds(5)));
   upgrade(w, w.server(0));
   RespClient& client = w.connect(w.cluster.proxies()[0].address);
   std::vector<std::string> keys;
   for (int i = 0; i < 20; ++i) {
     const std::string key = std::to_string(i);
-    if (w.ask(client, {"HSETEX", key, "EX", "999", "FIELDS", "1", "f", "v"}) == ":1\r\n") keys.push_back(key);
+    if (w.ask(client, {"JSON.SET", key, "$", "[1]"}) == "+OK\r\n") keys.push_back(key);
   }
   REQUIRE((!keys.empty() && keys.size() < 20));
   w.listed[1].weight = 9;
@@ -79,8 +76,7 @@ TEST_CASE("upgrade: deadlines of fields move only to a shard that knows them") {
   w.server(1).level = kOwnLevel;
   w.cluster.start(w.server(1));
   REQUIRE(w.sim.run_until([&] { return w.topology()->slots_to_move() == 0; }, seconds(20)));
-  for (const std::string& key : keys)
-    CHECK(w.ask(client, {"HTTL", key, "FIELDS", "1", "f"}).starts_with("*1\r\n:9"));
+  for (const std::string& key : keys) CHECK(w.ask(client, {"JSON.GET", key}) == "$3\r\n[1]\r\n");
 }
 
 TEST_CASE("upgrade: a replica that is down counts with what it said, and one that never spoke as old") {
